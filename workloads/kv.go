@@ -3,6 +3,7 @@ package workloads
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -50,9 +51,7 @@ func asks() []ask {
 		{280, func(d draw) harness.Call { return callOf(put, mvcc.Op{Put: d.put(d.key())}) }},
 		{60, func(d draw) harness.Call { return callOf(remove, mvcc.Op{Delete: d.remove(d.key())}) }},
 		{230, func(d draw) harness.Call { return callOf(txn, mvcc.Op{Txn: d.txn()}) }},
-		{25, func(d draw) harness.Call {
-			return callOf(grant, mvcc.Op{Grant: &mvcc.Lease{ID: d.lease(), TTL: int64(2 + d.IntN(8))}})
-		}},
+		{25, func(d draw) harness.Call { return d.grant(d.lease()) }},
 		{20, func(d draw) harness.Call { return callOf(keepAlive, mvcc.Op{KeepAlive: &mvcc.Lease{ID: d.lease()}}) }},
 		{15, func(d draw) harness.Call { return callOf(revoke, mvcc.Op{Revoke: &mvcc.Lease{ID: d.lease()}}) }},
 		{10, func(d draw) harness.Call { return callOf(compact, mvcc.Op{Compact: d.oldest()}) }},
@@ -177,6 +176,9 @@ func (w *storeMix) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	if edge := d.edge(); edge > 0 {
 		return d.atEdge(edge)
 	}
+	if lease := d.lost(); lease > 0 {
+		return d.grant(lease)
+	}
 	n := d.IntN(d.sums[len(d.sums)-1])
 	return asks()[slices.IndexFunc(d.sums, func(sum int) bool { return n < sum })].call(d)
 }
@@ -220,10 +222,30 @@ func (*storeMix) name(i int) string { return fmt.Sprintf("%s%02d", prefix, i) }
 // value is one that nobody else writes.
 func (d draw) value() string { return strconv.Itoa(d.Seq*maxWorkers + d.Worker + 1) }
 
-// lease returns the number of one of the few leases in use at this time; the first client to ask is granted it.
+// lease returns the number of one of the few leases in use at this time; the first client to ask is granted it. Each
+// second, one is left to expire and a new one comes into use, so that leases begin and end at all times.
 func (d draw) lease() int64 {
-	const era, each = 4 * time.Second, 4
-	return int64(d.Elapsed/era)*each + int64(d.IntN(each)) + 1
+	const inUse = 4
+	return int64(d.Elapsed/time.Second) + int64(d.IntN(inUse)) + 1
+}
+
+func (d draw) grant(lease int64) harness.Call {
+	return callOf(grant, mvcc.Op{Grant: &mvcc.Lease{ID: lease, TTL: int64(2 + d.IntN(8))}})
+}
+
+// lost returns the lease that this client has just tried to use and was told is not there; 0 if there is none. Real
+// clients ask for a lease then. If ours did not, most calls with leases would be refused, and test little.
+func (d draw) lost() int64 {
+	var op mvcc.Op
+	var refusal harness.Refusal
+	switch {
+	case d.Last == nil || !errors.As(d.Last.Err, &refusal) || json.Unmarshal(d.Last.Call.Value, &op) != nil:
+	case op.Put != nil && refusal.Reason == history.NoLease:
+		return op.Put.Lease
+	case op.KeepAlive != nil:
+		return op.KeepAlive.ID
+	}
+	return 0
 }
 
 // span is a key, a part of them, or all.

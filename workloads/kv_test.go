@@ -175,3 +175,33 @@ func TestKVMixesAll(t *testing.T) {
 	_, err = w.Invoke(t.Context(), noKV{}, harness.Call{})
 	require.ErrorIs(t, err, harness.ErrNotApplied)
 }
+
+// Under a light load, too, leases are granted in every part of a run, and most calls find the lease that they name.
+func TestKVKeepsLeasesInUse(t *testing.T) {
+	const perSecond, seconds, part = 200, 30, 3
+	for seed := range uint64(20) {
+		w, err := NewKV(3, seed)
+		require.NoError(t, err)
+		r := rand.New(rand.NewPCG(seed, 1))
+		turn := harness.Turn{Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		there, grantedIn, found := map[int64]bool{}, map[int]bool{}, map[bool]int{}
+		for n := range perSecond * seconds {
+			turn.Elapsed = time.Duration(n) * time.Second / perSecond
+			turn.Last = &harness.Outcome{Call: w.Next(r, turn), Kind: history.OK}
+			var op mvcc.Op
+			require.NoError(t, json.Unmarshal(turn.Last.Call.Value, &op))
+			switch {
+			case op.Grant != nil && !there[op.Grant.ID]:
+				there[op.Grant.ID], grantedIn[n/perSecond/part] = true, true
+			case op.Revoke != nil:
+				delete(there, op.Revoke.ID)
+			case op.Put != nil && op.Put.Lease > 0:
+				if found[there[op.Put.Lease]]++; !there[op.Put.Lease] {
+					turn.Last.Kind, turn.Last.Err = history.Fail, harness.Refusal{Reason: history.NoLease}
+				}
+			}
+		}
+		require.Len(t, grantedIn, seconds/part, "seed %d", seed)
+		require.Greater(t, found[true], 2*found[false], "seed %d", seed)
+	}
+}
