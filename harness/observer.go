@@ -286,7 +286,7 @@ func (o *observer) tap(node string, w io.Writer) io.Writer {
 		if tells {
 			if told, ok := teller.Tell(line); ok {
 				o.note(node, history.FTold, told)
-				o.events.changedRole()
+				o.events.logged(told.What)
 			}
 		}
 	}}

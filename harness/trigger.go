@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,11 +23,13 @@ const (
 	// FollowerBehind: a node that answers has applied fewer entries than another one, by at least the given number. This
 	// is a state, and may already exist when a fault begins to wait for it.
 	FollowerBehind Event = "behind"
-	// WriteAcknowledged: a call that changes something has succeeded.
+	// WriteAcknowledged: a call that changes something has succeeded: any, or one of the given operation.
 	WriteAcknowledged Event = "write-acknowledged"
 	// RoleChanged: a node reports another role, term or leader than before, or logs a step of its protocol, such as a
 	// vote; see [Teller].
 	RoleChanged Event = "role-changed"
+	// Logged: a node logs the given step of its protocol, such as [history.ToldSendsSnapshot]; see [Teller].
+	Logged Event = "logged"
 	// FaultInForce: a fault of the given family, name or lane is in force, or was already.
 	FaultInForce Event = "fault"
 )
@@ -37,6 +40,7 @@ type Trigger struct {
 	Event   Event
 	Entries uint64        // of [FollowerBehind]
 	Fault   string        // of [FaultInForce]
+	What    string        // the operation of [WriteAcknowledged], or the step of [Logged]
 	After   time.Duration // how much later than the event
 }
 
@@ -51,7 +55,13 @@ func ParseTrigger(text string) (t Trigger, err error) {
 		}
 	}
 	switch t.Event {
-	case LeaderElected, WriteAcknowledged, RoleChanged:
+	case WriteAcknowledged:
+		t.What = argument
+	case Logged:
+		if t.What = argument; !slices.Contains(history.AllTold(), argument) {
+			return t, fmt.Errorf("trigger %q: logged needs one of %s", text, strings.Join(history.AllTold(), ", "))
+		}
+	case LeaderElected, RoleChanged:
 		if argument != "" {
 			return t, fmt.Errorf("trigger %q: %s takes no argument", text, event)
 		}
@@ -64,8 +74,8 @@ func ParseTrigger(text string) (t Trigger, err error) {
 			return t, fmt.Errorf("trigger %q: fault needs the name of one, such as fault:kill", text)
 		}
 	default:
-		return t, fmt.Errorf("trigger %q: there is no such event; there are %s, %s, %s:ENTRIES, %s, %s:NAME", text,
-			LeaderElected, RoleChanged, FollowerBehind, WriteAcknowledged, FaultInForce)
+		return t, fmt.Errorf("trigger %q: there is no such event; there are %s, %s, %s:ENTRIES, %s, %s:NAME, %s:STEP",
+			text, LeaderElected, RoleChanged, FollowerBehind, WriteAcknowledged, FaultInForce, Logged)
 	}
 	return t, nil
 }
@@ -78,6 +88,9 @@ func (t Trigger) String() string {
 		text += ":" + strconv.FormatUint(t.Entries, 10)
 	case FaultInForce:
 		text += ":" + t.Fault
+	}
+	if t.What != "" {
+		text += ":" + t.What
 	}
 	if t.After > 0 {
 		text += "/" + t.After.String()
@@ -96,20 +109,14 @@ func (t *Trigger) UnmarshalText(text []byte) (err error) {
 
 // happened is what has happened in a run so far, as far as triggers look at it.
 type happened struct {
-	elections, writes, roles uint64
-	applied                  map[string]uint64 // by node
-	faults                   map[string]int    // in force, by family, name and lane
+	counts  map[Trigger]uint64 // of events that are no states, by Event and What
+	applied map[string]uint64  // by node
+	faults  map[string]int     // in force, by family, name and lane
 }
 
 // fires reports whether the trigger has fired, given what had happened when it began to wait (then) and by now.
 func (t Trigger) fires(then, now happened) bool {
 	switch t.Event {
-	case LeaderElected:
-		return now.elections > then.elections
-	case WriteAcknowledged:
-		return now.writes > then.writes
-	case RoleChanged:
-		return now.roles > then.roles
 	case FaultInForce:
 		return now.faults[t.Fault] > 0
 	case FollowerBehind:
@@ -121,7 +128,8 @@ func (t Trigger) fires(then, now happened) bool {
 		}
 		return most-least >= t.Entries
 	}
-	return false
+	event := Trigger{Event: t.Event, What: t.What}
+	return now.counts[event] > then.counts[event]
 }
 
 // events is where a run tells what happens in it, for triggers to hear.
@@ -136,7 +144,7 @@ func (e *events) tell(change func(*happened)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.now.applied == nil {
-		e.now.applied, e.now.faults = map[string]uint64{}, map[string]int{}
+		e.now = happened{counts: map[Trigger]uint64{}, applied: map[string]uint64{}, faults: map[string]int{}}
 	}
 	change(&e.now)
 	if e.changed != nil {
@@ -145,11 +153,26 @@ func (e *events) tell(change func(*happened)) {
 	}
 }
 
-func (e *events) elected() { e.tell(func(h *happened) { h.elections++ }) }
+// count tells that each of some events has happened once more.
+func (e *events) count(events ...Trigger) {
+	e.tell(func(h *happened) {
+		for _, event := range events {
+			h.counts[event]++
+		}
+	})
+}
 
-func (e *events) changedRole() { e.tell(func(h *happened) { h.roles++ }) }
+func (e *events) elected() { e.count(Trigger{Event: LeaderElected}) }
 
-func (e *events) wrote() { e.tell(func(h *happened) { h.writes++ }) }
+func (e *events) changedRole() { e.count(Trigger{Event: RoleChanged}) }
+
+func (e *events) logged(step string) {
+	e.count(Trigger{Event: RoleChanged}, Trigger{Event: Logged, What: step})
+}
+
+func (e *events) wrote(f string) {
+	e.count(Trigger{Event: WriteAcknowledged}, Trigger{Event: WriteAcknowledged, What: f})
+}
 
 func (e *events) status(node string, s history.Status) {
 	e.tell(func(h *happened) { h.applied[node] = s.Applied })
@@ -184,7 +207,7 @@ func (e *events) faulty() bool {
 func (e *events) until() happened {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return happened{elections: e.now.elections, writes: e.now.writes, roles: e.now.roles}
+	return happened{counts: maps.Clone(e.now.counts)}
 }
 
 // await waits until the trigger fires for something that has happened since then, and after that for the trigger's

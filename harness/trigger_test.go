@@ -18,6 +18,8 @@ func TestTriggersAreText(t *testing.T) {
 		"leader-elected/2s":        {Event: LeaderElected, After: 2 * time.Second},
 		"behind:5000":              {Event: FollowerBehind, Entries: 5000},
 		"write-acknowledged/300ms": {Event: WriteAcknowledged, After: 300 * time.Millisecond},
+		"write-acknowledged:grant": {Event: WriteAcknowledged, What: "grant"},
+		"logged:vote/1ms":          {Event: Logged, What: "vote", After: time.Millisecond},
 		"fault:kill":               {Event: FaultInForce, Fault: "kill"},
 		"fault:partition:halves":   {Event: FaultInForce, Fault: "partition:halves"},
 	} {
@@ -35,6 +37,7 @@ func TestTriggersAreText(t *testing.T) {
 		"":                       "there is no such event",
 		"noon":                   "there is no such event; there are leader-elected, role-changed, behind:ENTRIES, write-acknowledged, fault:NAME",
 		"leader-elected:n1":      "takes no argument",
+		"logged:lunch":           "logged needs one of candidate, vote, ",
 		"behind":                 "behind needs a number of entries",
 		"behind:0":               "behind needs a number of entries",
 		"fault":                  "fault needs the name of one",
@@ -51,11 +54,14 @@ func TestTriggersFire(t *testing.T) {
 	kill := Fault{Family: "kill"}
 	halves := Fault{Family: "partition", Shape: "halves"}
 	tells := map[string]func(e *events){
-		"leader-elected":         func(e *events) { e.elected() },
-		"write-acknowledged":     func(e *events) { e.wrote() },
-		"fault:kill":             func(e *events) { e.fault("one", kill, +1) },
-		"fault:two":              func(e *events) { e.fault("two", Fault{Family: "pause"}, +1) },
-		"fault:partition:halves": func(e *events) { e.fault("three", halves, +1) },
+		"leader-elected":           func(e *events) { e.elected() },
+		"write-acknowledged:put":   func(e *events) { e.wrote("put") },
+		"write-acknowledged:grant": func(e *events) { e.wrote("grant") },
+		"logged:vote":              func(e *events) { e.logged(history.ToldVote) },
+		"logged:sends-snapshot":    func(e *events) { e.logged(history.ToldSendsSnapshot) },
+		"fault:kill":               func(e *events) { e.fault("one", kill, +1) },
+		"fault:two":                func(e *events) { e.fault("two", Fault{Family: "pause"}, +1) },
+		"fault:partition:halves":   func(e *events) { e.fault("three", halves, +1) },
 		"behind:100": func(e *events) {
 			e.status("n1", history.Status{Applied: 150})
 			e.status("n2", history.Status{Applied: 50})
@@ -96,7 +102,7 @@ func TestTriggersWaitForWhatIsToCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var e events
 		e.elected()
-		e.wrote()
+		e.wrote("put")
 		e.fault("lane", Fault{Family: "kill"}, +1)
 		e.fault("lane", Fault{Family: "kill"}, -1)
 		for _, text := range []string{"leader-elected", "write-acknowledged", "fault:kill", "fault:lane"} {

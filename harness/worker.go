@@ -167,7 +167,7 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 	case history.OK:
 		w.ok.Add(1)
 		if !call.ReadOnly {
-			w.events.wrote()
+			w.events.wrote(call.F)
 		}
 	case history.Fail:
 		w.fail.Add(1)

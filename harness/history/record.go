@@ -184,6 +184,11 @@ const (
 	ToldInstalledSnapshot = "installed-snapshot" // it has replaced its state by a snapshot
 )
 
+// AllTold returns all that nodes can tell.
+func AllTold() []string {
+	return []string{ToldCandidate, ToldVote, ToldFollower, ToldSendsSnapshot, ToldInstalledSnapshot}
+}
+
 // Alias is a name by which a node is known in logs, such as the number that its Raft gives it.
 type Alias struct {
 	Alias string `json:"alias"`
