@@ -221,8 +221,16 @@ func versionFlags(v version) []string {
 	if name := catchUpFlag(v); name != "" {
 		flags = append(flags, name+"="+strconv.Itoa(catchUpEntries))
 	}
-	return flags
+	batch := "--compaction-batch-limit="
+	if v.minor <= 5 {
+		batch = "--experimental-compaction-batch-limit="
+	}
+	return append(flags, batch+strconv.Itoa(compactionBatch))
 }
+
+// compactionBatch is how many revisions a compaction handles between two commits. With etcd's 1000, the small stores of
+// a run would be compacted in one step, and no fault would find a compaction half done, as it would in production.
+const compactionBatch = 25
 
 // fixedCatchUp is how many entries versions keep behind a snapshot that cannot be told.
 const fixedCatchUp = 5000

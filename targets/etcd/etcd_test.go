@@ -136,6 +136,7 @@ func dialAt(t *testing.T, addr string) *Client {
 func TestVersions(t *testing.T) {
 	for version, want := range map[string]string{
 		"v3.4.37": "--pre-vote=true", "v3.5.14": "--experimental-snapshot-catchup-entries=100", "v3.5.2": "--snapshot-count=1000",
+		"v3.5.35": "--experimental-compaction-batch-limit=25", "v3.6.0": " --compaction-batch-limit=25",
 		"v3.6.16": " --snapshot-catchup-entries=100", "v3.7.0-rc.1": " --snapshot-catchup-entries=100",
 	} {
 		target, err := New(version, false, []string{"--snapshot-count=10"})
