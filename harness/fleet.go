@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
 // Fleet runs the nodes of one cluster. One that shapes the links between them too is a [Shaper].
@@ -138,12 +139,11 @@ type Clocked interface {
 
 // Failpointed is a node whose process can be stopped at places in its code.
 type Failpointed interface {
-	// Failpoints returns the names of those places, sorted.
-	Failpoints(ctx context.Context) ([]string, error)
-	// StopAt waits until a thread of the process reaches one of the given places, and stops this thread there for the
-	// time still. It returns the place as soon as the thread has stopped. Places at the beginning of the list are
-	// preferred.
-	StopAt(ctx context.Context, places []string, still time.Duration) (reached string, err error)
+	// Failpoints returns those places, sorted by name.
+	Failpoints(ctx context.Context) ([]failpoint.Point, error)
+	// SetTrap sets a trap in the process until ctx ends. The caller must call wait, which returns the name of the
+	// failpoint as soon as the trap has caught a goroutine, or an error when ctx or the process ends.
+	SetTrap(ctx context.Context, trap failpoint.Trap) (wait func() (string, error), err error)
 }
 
 // DiskLoss is what a disk had not got when its power failed.

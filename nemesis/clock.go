@@ -46,13 +46,9 @@ var bentClock = Family{
 			}
 			return history.Takes{Clock: d.Nodes}, nil
 		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-			s, err := harness.Settings[clockSettings](d)
-			if err != nil {
-				return err
-			}
-			return in.Hold(ctx, bent(clock.Setting{Rate: s.Rate, Ahead: time.Duration(s.Ahead)}), d.Nodes...)
-		},
+		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s clockSettings) error {
+			return in.Hold(ctx, bent(clock.Setting{Rate: s.Rate, Ahead: time.Duration(s.Ahead)}), nodes...)
+		}),
 	}},
 	New: func(shape, aim string) harness.Nemesis {
 		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {

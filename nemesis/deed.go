@@ -125,3 +125,16 @@ func around(v harness.View, nodes []string) (links []harness.Link) {
 	}
 	return links
 }
+
+// withSettings is how a deed on nodes is done that has settings of type S.
+func withSettings[S any](
+	do func(ctx context.Context, in *harness.Injection, nodes []string, s S) error,
+) func(context.Context, *harness.Injection, harness.Deed) error {
+	return func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+		s, err := onNodes[S](d)
+		if err != nil {
+			return err
+		}
+		return do(ctx, in, d.Nodes, s)
+	}
+}

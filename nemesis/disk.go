@@ -29,24 +29,17 @@ var power = Family{
 			_, err := onNodes[powerSettings](d)
 			return history.Takes{Down: d.Nodes}, err // the disk has what it promised to have
 		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-			settings, err := harness.Settings[powerSettings](d)
-			if err != nil {
+		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s powerSettings) error {
+			if err := in.Hold(ctx, killed, nodes...); err != nil {
 				return err
 			}
-			if err := in.Hold(ctx, killed, d.Nodes...); err != nil {
-				return err
-			}
-			return loseUnsynced(in, d.Nodes, settings.Torn)
-		},
+			return loseUnsynced(in, nodes, s.Torn)
+		}),
 	}},
 	New: func(shape, aim string) harness.Nemesis {
 		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
 			shape, aim := draw(r, shape, []string{lostShape, tornShape}), draw(r, aim, aims)
-			var settings powerSettings
-			if shape == tornShape {
-				settings.Torn = 1 + uint64(r.Uint32())
-			}
+			settings := drawPower(r, shape)
 			return hitWith("power", shape, aim, up(v, targets(r, v, aim)), "lose-power", settings)
 		})
 	},
@@ -78,6 +71,13 @@ type powerSettings struct {
 	Torn uint64 `json:"torn,omitempty"`
 }
 
+func drawPower(r *rand.Rand, shape string) (s powerSettings) {
+	if shape == tornShape {
+		s.Torn = 1 + uint64(r.Uint32())
+	}
+	return s
+}
+
 // slowDisk makes syncs late. A server that waits for its disk does nothing else meanwhile, or should not.
 var slowDisk = Family{
 	About:  "let disks be slow: each sync takes a while longer, or none ends until the fault does",
@@ -94,13 +94,9 @@ var slowDisk = Family{
 			}
 			return history.Takes{Disk: d.Nodes}, err
 		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-			s, err := harness.Settings[syncSettings](d)
-			if err != nil {
-				return err
-			}
-			return in.Hold(ctx, slowed(time.Duration(s.By)), d.Nodes...)
-		},
+		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s syncSettings) error {
+			return in.Hold(ctx, slowed(time.Duration(s.By)), nodes...)
+		}),
 	}},
 	New: func(shape, aim string) harness.Nemesis {
 		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {

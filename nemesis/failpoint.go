@@ -7,10 +7,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -18,155 +18,216 @@ import (
 const (
 	crashShape = "crash"
 	stallShape = "stall"
+	errorShape = "error"
 )
 
 // failpoints stops processes at places in their code where something is half done, and where another part of the
 // process, or the next process, finds it in that state. A kill at a random moment hardly ever hits such a place.
 var failpoints = Family{
-	About:  "crash or stall processes at places in their code where something is half done",
-	Shapes: []string{crashShape, stallShape},
+	About:  "crash or stall processes at places in their code where something is half done, or return an error there",
+	Shapes: []string{crashShape, stallShape, errorShape},
+	Detail: checkPoint,
 	Aims:   aims,
-	Weight: 4,
+	Weight: 3,
 	Deeds: harness.Deeds{
 		"crash-at": {
-			About: "end processes when they come to a failpoint, and start them again",
+			About: "end processes when they reach a failpoint, and start them again",
 			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
 			Asks:  []harness.Capability{harness.Failpoints},
 			Takes: func(d harness.Deed) (history.Takes, error) {
-				_, err := onNodes[pointSettings](d)
-				return history.Takes{Down: d.Nodes}, err
+				return takenAt[pointSettings](d, history.Takes{Down: d.Nodes})
 			},
-			Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-				s, err := onNodes[pointSettings](d)
-				if err != nil {
-					return err
-				}
-				err = stopAt(ctx, in, d.Nodes, s, stoodUntilKilled)
-				if err != nil && (s.Point != "" || errors.Is(err, harness.ErrUnsupported)) {
-					return err // who asked for that place is not given another one
-				}
-				if err != nil {
-					in.CameTo("they were killed before they had reached a failpoint")
-				}
-				return in.Hold(ctx, killed, d.Nodes...)
-			},
+			Do: withSettings(crashAt),
 		},
 		"stall-at": {
-			About:     "let the first part of a process that comes to a failpoint stand still there for a while",
+			About:     "hold the first goroutine that reaches a failpoint for a while",
 			Needs:     []harness.Capability{harness.NodeFailpoint},
 			Asks:      []harness.Capability{harness.Failpoints},
 			Operation: true, // it is over by itself
 			Takes: func(d harness.Deed) (history.Takes, error) {
-				s, err := onNodes[pointSettings](d)
-				if err == nil && (s.For < harness.Time(time.Millisecond) || s.For > harness.Time(mostStall)) {
-					err = fmt.Errorf("for %v: from 1ms to %v", time.Duration(s.For), mostStall)
+				if s, err := onNodes[pointSettings](d); err == nil && s.For == 0 {
+					return history.Takes{}, errors.New(`it needs "for": how long the goroutine is held`)
 				}
-				return history.Takes{}, err
+				return takenAt[pointSettings](d, history.Takes{})
 			},
-			Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-				s, err := onNodes[pointSettings](d)
-				if err == nil {
-					err = stopAt(ctx, in, d.Nodes, s, time.Duration(s.For))
-				}
-				if err != nil {
-					return err
-				}
-				select {
-				case <-time.After(time.Duration(s.For)):
-				case <-ctx.Done(): // it stands a little longer
-				}
-				return nil
+			Do: withSettings(stallAt),
+		},
+		"fail-at": {
+			About: "let the code at a failpoint return an error, then end processes, and start them again",
+			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
+			Asks:  []harness.Capability{harness.Failpoints},
+			Takes: func(d harness.Deed) (history.Takes, error) { // these are errors of storage, at which a server may exit
+				return takenAt[pointSettings](d, history.Takes{Down: d.Nodes, Disk: d.Nodes})
 			},
+			Do: withSettings(failAt),
 		},
 	},
 	New: func(shape, aim string) harness.Nemesis {
+		shape, detail, _ := strings.Cut(shape, ":")
 		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
+			// Errors are never drawn: many releases have no failpoint that can return one.
 			shape, aim := draw(r, shape, []string{crashShape, stallShape}), draw(r, aim, aims)
-			deed, settings := "crash-at", pointSettings{Draw: 1 + uint64(r.Uint32())}
-			if shape == stallShape {
-				deed = "stall-at"
-				settings.For = harness.Time(time.Duration(logUniform(r, 10, 600)) * time.Millisecond)
+			deed := map[string]string{crashShape: "crash-at", stallShape: "stall-at", errorShape: "fail-at"}[shape]
+			return hitWith("failpoint", shape, aim, up(v, targets(r, v, aim)), deed, drawPoint(r, v, shape, detail))
+		})
+	},
+}
+
+// failpointPower is a power failure at a failpoint, such as between two writes of which only one is synced. It is a
+// family of its own because it needs disks, which other faults at failpoints do without.
+var failpointPower = Family{
+	About:  "end processes at places in their code where something is half done, and lose what they did not sync",
+	Shapes: []string{lostShape, tornShape},
+	Detail: checkPoint,
+	Aims:   aims,
+	Deeds: harness.Deeds{"lose-power-at": {
+		About: "end processes when they reach a failpoint, and lose what they did not sync",
+		Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint, harness.NodeDisk},
+		Asks:  []harness.Capability{harness.Failpoints},
+		Takes: func(d harness.Deed) (history.Takes, error) {
+			return takenAt[pointPowerSettings](d, history.Takes{Down: d.Nodes})
+		},
+		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s pointPowerSettings) error {
+			if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
+				return err
 			}
-			return hitWith("failpoint", shape, aim, up(v, targets(r, v, aim)), deed, settings)
+			return loseUnsynced(in, nodes, s.Torn)
+		}),
+	}},
+	New: func(shape, aim string) harness.Nemesis {
+		shape, detail, _ := strings.Cut(shape, ":")
+		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
+			shape, aim := draw(r, shape, []string{lostShape, tornShape}), draw(r, aim, aims)
+			settings := pointPowerSettings{drawPoint(r, v, crashShape, detail), drawPower(r, shape)}
+			return hitWith("failpoint-power", shape, aim, up(v, targets(r, v, aim)), "lose-power-at", settings)
 		})
 	},
 }
 
 type pointSettings struct {
-	// Point is the name of a failpoint. Without one, they are drawn by the seed Draw, and all are waited for in the end.
+	// Point is the name of a failpoint. Without one, failpoints are drawn by the seed Draw; Rare prefers those that the
+	// process seldom passes.
 	Point string `json:"point,omitempty"`
 	Draw  uint64 `json:"draw,omitempty"`
-	// For is how long a process stands still.
+	Rare  bool   `json:"rare,omitempty"`
+	// During are operations that a node is asked for until it has reached the failpoint.
+	During []harness.Capability `json:"during,omitempty"`
+	// For is how long the rest of the process runs on, until the goroutine resumes or the process is killed.
 	For harness.Time `json:"for,omitempty"`
 }
 
-const (
-	// pointWait is how long a process has to come to a failpoint.
-	pointWait = time.Second
-	// stoodUntilKilled is how long it stands there, unless it is ended before.
-	stoodUntilKilled = 2 * time.Second
-	// mostStall is how long a process stands still at the most, where that is all.
-	mostStall = 5 * time.Second
-)
+type pointPowerSettings struct {
+	pointSettings
+	powerSettings
+}
 
-// stopAt lets nodes stand still at failpoints, and returns once they do. It fails if none does: one that has just been
-// started, or waits for another fault to end, comes to none in time.
-func stopAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings, still time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, pointWait)
-	defer cancel()
-	var mu sync.Mutex
-	stood, failed := make(map[string]string), make(map[string]string)
-	var wait sync.WaitGroup
-	var errs []error
-	for i, name := range nodes {
-		stand := func() error {
-			node, ok := in.Node(name).(harness.Failpointed)
-			if !ok {
-				return fmt.Errorf("nodes of this fleet cannot be stopped at a failpoint: %w", harness.ErrUnsupported)
-			}
-			points := []string{s.Point}
-			if s.Point == "" {
-				all, err := node.Failpoints(ctx)
-				if err != nil {
-					return err
-				}
-				points = drawPoints(rand.New(rand.NewPCG(s.Draw, uint64(i))), all)
-			}
-			at, err := node.StopAt(ctx, points, still)
-			if err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				stood[name] = at
-			}
-			return err
+// maintenance are the operations during which a node can be caught.
+var maintenance = []harness.Capability{harness.Compact, harness.Defragment, harness.SaveSnapshot}
+
+// mostStall is the most that For may be. With namedWait, it fits into the time that a fault has to come into force.
+const mostStall = 4 * time.Second
+
+// takes checks the settings, and returns what they take beside the deed itself.
+func (s pointSettings) takes() (history.Takes, error) {
+	if s.For < 0 || s.For > harness.Time(mostStall) {
+		return history.Takes{}, fmt.Errorf("for %v: from 0s to %v", time.Duration(s.For), mostStall)
+	}
+	if unknown := harness.Missing(s.During, maintenance); len(unknown) > 0 {
+		return history.Takes{}, fmt.Errorf("during %v: known are %v", unknown, maintenance)
+	}
+	return history.Takes{Past: slices.Contains(s.During, harness.Compact)}, nil
+}
+
+// takenAt checks a deed at failpoints, and adds what its settings take to what it always takes.
+func takenAt[S interface{ takes() (history.Takes, error) }](
+	d harness.Deed, always history.Takes,
+) (history.Takes, error) {
+	s, err := onNodes[S](d)
+	if err != nil {
+		return history.Takes{}, err
+	}
+	more, err := s.takes()
+	return always.And(more), err
+}
+
+// parsePoint reads what may follow a shape: "raftBeforeSave", or "raftBeforeSave:300ms" with the setting For.
+func parsePoint(detail string) (s pointSettings, err error) {
+	name, text, timed := strings.Cut(detail, ":")
+	if name == "" {
+		return s, errors.New("the name of a failpoint is missing")
+	}
+	if s.Point = name; !timed {
+		return s, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 || d > mostStall {
+		return s, fmt.Errorf("%q is no time above 0s and up to %v", text, mostStall)
+	}
+	s.For = harness.Time(d)
+	return s, nil
+}
+
+func checkPoint(detail string) error {
+	_, err := parsePoint(detail)
+	return err
+}
+
+// drawPoint draws the settings of a fault, as far as the detail, which may be empty, does not give them.
+func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings {
+	able := harness.Missing(maintenance, harness.Missing(maintenance, v.Can))
+	s, _ := parsePoint(detail) // it was checked
+	if s.Point != "" {
+		s.During = able
+	} else {
+		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(3) == 0
+		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
+			s.During = []harness.Capability{able[r.IntN(len(able))]}
 		}
-		wait.Go(func() {
-			if err := stand(); err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				failed[name] = err.Error()
-				errs = append(errs, fmt.Errorf("%s: %w", name, err))
-			}
-		})
 	}
-	wait.Wait()
-	if len(failed) > 0 {
-		in.DidNot("did_not_stand", failed)
+	// Most crashes come a little late, so that other goroutines can store or send what is half done.
+	if s.For == 0 && (shape != crashShape || r.IntN(3) > 0) {
+		s.For = harness.Time(time.Duration(logUniform(r, 20, 600)) * time.Millisecond)
 	}
-	if len(stood) == 0 {
-		return errors.Join(errs...)
+	return s
+}
+
+// crashAt kills nodes while they are held at failpoints.
+func crashAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+	const untilKilled = pointWait + time.Second // other nodes are waited for
+	switch err := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled}).catchAll(ctx); {
+	case err == nil:
+		linger(ctx, time.Duration(s.For))
+	case s.Point != "" || errors.Is(err, harness.ErrUnsupported):
+		return err // who asked for that place is not given another one
+	default:
+		in.CameTo("they were killed before they had reached a failpoint")
 	}
-	in.Saw("stood_at", stood)
+	return in.Hold(ctx, killed, nodes...)
+}
+
+// stallAt holds nodes at failpoints, and returns when they resume.
+func stallAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+	if err := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For)}).catchAll(ctx); err != nil {
+		return err
+	}
+	linger(ctx, time.Duration(s.For))
 	return nil
 }
 
-// drawPoints puts failpoints into a random order of preference. In half of the cases, those that the server's authors
-// have added come first, because the authors know which places matter. Their names contain no package.
-func drawPoints(r *rand.Rand, all []string) []string {
-	all = shuffled(r, all)
-	if r.IntN(2) == 0 {
-		slices.SortStableFunc(all,
-			func(a, b string) int { return min(strings.Count(a, "."), 1) - min(strings.Count(b, "."), 1) })
+// failAt lets failpoints return an error. The nodes count as killed from the start, because they may exit at it.
+func failAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+	t, failed := newTrapper(in, nodes, s, failpoint.Trap{Fail: true}), killed
+	failed.Enter = func(ctx context.Context, n harness.Node) error {
+		if t.catch(ctx, n) {
+			linger(ctx, time.Duration(s.For))
+		}
+		return killed.Enter(ctx, n)
 	}
-	return all
+	if err := in.Hold(ctx, failed, nodes...); err != nil {
+		return err
+	}
+	if err := t.record(); err != nil {
+		in.CameTo(err.Error())
+	}
+	return nil
 }

@@ -2,26 +2,13 @@ package nemesis
 
 import (
 	"math/rand/v2"
-	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
 )
-
-// All failpoints are drawn at some time, and half of the time first one that the server's authors have put there.
-func TestDrawPoints(t *testing.T) {
-	all := []string{"beforeSave", "store.Read.1", "store.Write.1", "store.Write.2", "wal.Sync.1", "wal.Sync.2"}
-	first := make(map[string]int)
-	for seed := range uint64(1000) {
-		drawn := drawPoints(rand.New(rand.NewPCG(seed, 0)), all)
-		require.ElementsMatch(t, all, drawn)
-		first[drawn[0]]++
-	}
-	require.Len(t, first, len(all))
-	require.InDelta(t, 1000*(0.5+0.5/6), first["beforeSave"], 60)
-}
 
 // A fault at failpoints is for nodes that run, each time at other places.
 func TestFailpointFaults(t *testing.T) {
@@ -34,7 +21,36 @@ func TestFailpointFaults(t *testing.T) {
 		seen[string(f.Deeds[0].With)] = true
 		_, err := failpoints.Deeds[f.Deeds[0].Kind].Takes(f.Deeds[0])
 		require.NoError(t, err)
-		require.Equal(t, f.Shape == stallShape, strings.Contains(string(f.Deeds[0].With), "for"))
+		require.NotEqual(t, errorShape, f.Shape)
+		require.NotContains(t, string(f.Deeds[0].With), "during", "this target has no operations")
 	}
 	require.Greater(t, len(seen), 90)
+}
+
+func TestFailpointsByName(t *testing.T) {
+	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Can: []harness.Capability{harness.Compact}}
+	for spec, deed := range map[string]string{
+		"failpoint:crash": "crash-at", "failpoint:stall": "stall-at", "failpoint:error": "fail-at", "failpoint-power:lost": "lose-power-at",
+	} {
+		lanes, err := Default().Parse(spec+":beforeSave:300ms@n1:n3", time.Second, time.Second)
+		require.NoError(t, err)
+		f := lanes[0].Nemesis.Next(rand.New(rand.NewPCG(1, 1)), v)
+		require.Equal(t, spec, f.Name())
+		require.Equal(t, []string{"n1", "n3"}, f.Nodes)
+		require.Equal(t, deed, f.Deeds[0].Kind)
+		require.JSONEq(t, `{"point":"beforeSave","during":["store.compact"],"for":"300ms"}`, string(f.Deeds[0].With))
+		takes, err := lanes[0].Deeds[deed].Takes(f.Deeds[0])
+		require.NoError(t, err)
+		require.True(t, takes.Past, "checkers must know of the compaction")
+	}
+	for spec, say := range map[string]string{
+		"failpoint:crash:":       "the name of a failpoint is missing",
+		"failpoint:stall:a:soon": `"soon" is no time above 0s and up to 4s`,
+		"failpoint:stall:a:1m":   `"1m" is no time`,
+		"failpoint:beforeSave":   "known are crash, stall, error",
+		"power:lost:beforeSave":  `power has no shape "lost:beforeSave"`,
+	} {
+		_, err := Default().Parse(spec, time.Second, time.Second)
+		require.ErrorContains(t, err, say, spec)
+	}
 }

@@ -22,6 +22,9 @@ type Family struct {
 	About string
 	// Shapes and Aims are what can be chosen after ':' and '@'; nil if there is no choice.
 	Shapes, Aims []string
+	// Detail checks what follows a shape after another ':', such as the name of a failpoint; nil if nothing may. New is
+	// given the shape together with it.
+	Detail func(text string) error
 	// Weight is how often nemeses that decide for themselves draw it, beside others; 0 is 1.
 	Weight int
 	// Rare says that its faults take little from a cluster: nemeses that decide for themselves choose them now and then.
@@ -55,32 +58,33 @@ type Families map[string]Family
 // Default returns the families of sunder.
 func Default() Families {
 	return Families{
-		"partition":   partition,
-		"kill":        kill,
-		"pause":       pause,
-		"power":       power,
-		"lost-names":  lostNames,
-		"slow-disk":   slowDisk,
-		"disk-error":  diskError,
-		"clock":       bentClock,
-		"failpoint":   failpoints,
-		"unplug":      unplug,
-		"loss":        loss,
-		"delay":       delay,
-		"rate":        rate,
-		"flaky":       flaky,
-		"reorder":     reorder,
-		"duplicate":   duplicate,
-		"corrupt":     corrupt,
-		"clients":     cutClients,
-		"amnesia":     amnesia,
-		"bitrot":      bitrot,
-		"move-leader": moveLeader,
-		"compact":     compact,
-		"defragment":  defragment,
-		"snapshot":    snapshot,
-		"replace":     replace,
-		"version":     otherVersion,
+		"partition":       partition,
+		"kill":            kill,
+		"pause":           pause,
+		"power":           power,
+		"lost-names":      lostNames,
+		"slow-disk":       slowDisk,
+		"disk-error":      diskError,
+		"clock":           bentClock,
+		"failpoint":       failpoints,
+		"failpoint-power": failpointPower,
+		"unplug":          unplug,
+		"loss":            loss,
+		"delay":           delay,
+		"rate":            rate,
+		"flaky":           flaky,
+		"reorder":         reorder,
+		"duplicate":       duplicate,
+		"corrupt":         corrupt,
+		"clients":         cutClients,
+		"amnesia":         amnesia,
+		"bitrot":          bitrot,
+		"move-leader":     moveLeader,
+		"compact":         compact,
+		"defragment":      defragment,
+		"snapshot":        snapshot,
+		"replace":         replace,
+		"version":         otherVersion,
 	}
 }
 
@@ -96,17 +100,18 @@ func (all Families) Deeds() harness.Deeds {
 	return deeds
 }
 
-// Words for specs with a name of their own.
-const (
-	mixWord  = "mix"
-	mixSpec  = "partition,kill,pause"
-	noneWord = "none"
-)
+// noneWord is the spec without any lane.
+const noneWord = "none"
+
+// Lists returns the words that are short for lists of nemeses.
+func Lists() map[string]string {
+	return map[string]string{"mix": "partition,kill,pause", "deep": "power,disk-error,slow-disk:slow,clock"}
+}
 
 // Parse reads a spec into lanes. A spec is a list of lanes joined by "+", which act side by side; a lane is a list of
 // nemeses joined by ",", of which one is drawn for each fault; a nemesis is "family", "family:shape", "family@aim" or
 // "family:shape@aim", where an aim may also be the names of nodes, "n1:n3". A lane holds and rests as given, unless it
-// ends in "=hold/rest" or "=hold/rest/trigger". "mix" is short for "partition,kill,pause", and "none" is no lane.
+// ends in "=hold/rest" or "=hold/rest/trigger". The words of [Lists] are short for lists, and "none" is no lane.
 // "swarm" and "watch" are lanes that decide for themselves what they do, and when.
 func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane, error) {
 	var lanes []harness.Lane
@@ -150,8 +155,8 @@ func (all Families) parseLane(list string) (harness.Lane, error) {
 	var turns mix
 	var specs []string
 	for one := range strings.SplitSeq(list, ",") {
-		if one == mixWord {
-			one = mixSpec
+		if long, ok := Lists()[one]; ok {
+			one = long
 		}
 		specs = append(specs, strings.Split(one, ",")...)
 	}
@@ -190,10 +195,11 @@ func parseRhythm(text string) (hold, rest time.Duration, when *harness.Trigger, 
 	return hold, rest, nil, nil
 }
 
-// parseOne reads "family:shape@aim".
+// parseOne reads "family:shape:detail@aim".
 func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
 	rest, aim, aimed := strings.Cut(text, "@")
-	name, shape, shaped := strings.Cut(rest, ":")
+	name, whole, shaped := strings.Cut(rest, ":")
+	shape, detail, detailed := strings.Cut(whole, ":")
 	family, ok := all[name]
 	switch {
 	case name == swarmSpec || name == watchSpec:
@@ -210,8 +216,14 @@ func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
 		return nil, family, choice(name, "aim", aim, family.Aims)
 	case aimed && !slices.Contains(family.Aims, holder) && namesCompanion(aim):
 		return nil, family, fmt.Errorf("%s is done to members of the cluster, and %s names a client", name, aim)
+	case detailed && family.Detail == nil:
+		return nil, family, choice(name, "shape", whole, family.Shapes)
+	case detailed:
+		if err := family.Detail(detail); err != nil {
+			return nil, family, fmt.Errorf("%s:%s: %w", name, shape, err)
+		}
 	}
-	return family.New(shape, aim), family, nil
+	return family.New(whole, aim), family, nil
 }
 
 func choice(family, what, got string, known []string) error {

@@ -16,7 +16,7 @@ func TestArrows(t *testing.T) {
 	may := map[string][]string{
 		"harness/history":        {},
 		"harness/history/jepsen": {"harness/history"},
-		"harness":                {"harness/clock", "harness/history", "harness/programs", "harness/waypoint"},
+		"harness":                {"harness/clock", "harness/failpoint", "harness/history", "harness/programs", "harness/waypoint"},
 		"harness/waypoint":       {"harness/history"},
 		"harness/fleet/local":    {"harness", "harness/history", "harness/fleet/process"},
 		"harness/fleet/netns": {
@@ -32,7 +32,7 @@ func TestArrows(t *testing.T) {
 		"harness/fleet/agent":     {"harness"},
 		"harness/fleet/packets":   {"harness"},
 		"checkers/ddmin":          {},
-		"harness/programs":        {"harness/clock"},
+		"harness/programs":        {"harness/clock", "harness/failpoint"},
 		"harness/clock":           {},
 		"harness/failpoint":       {},
 		"targets/etcd":            {"harness", "harness/history", "harness/history/mvcc", "harness/programs"},
@@ -42,8 +42,8 @@ func TestArrows(t *testing.T) {
 			"harness", "harness/history", "harness/fleet/process", "targets/described/maelstrom",
 		},
 		"targets/described/maelstrom": {"harness"},
-		"harness/harnesstest":         {"harness", "harness/clock", "harness/history"},
-		"nemesis":                     {"harness", "harness/clock", "harness/history"},
+		"harness/harnesstest":         {"harness", "harness/clock", "harness/failpoint", "harness/history"},
+		"nemesis":                     {"harness", "harness/clock", "harness/failpoint", "harness/history"},
 		"workloads":                   {"harness", "harness/history", "harness/history/mvcc", "workloads/endpoint", "workloads/guard", "workloads/holder"},
 		"workloads/endpoint":          {"harness"},
 		"workloads/guard":             {"harness/history", "workloads/endpoint"},

@@ -50,5 +50,5 @@ func sorted[E any](entries map[string]E) []string { return slices.Sorted(maps.Ke
 
 // nemesisNames are the words that --nemesis begins with.
 func (a app) nemesisNames() []string {
-	return slices.Concat(a.Nemeses.Names(), sorted(nemesis.Directors()), []string{"mix", "none"})
+	return slices.Concat(a.Nemeses.Names(), sorted(nemesis.Directors()), sorted(nemesis.Lists()), []string{"none"})
 }

@@ -118,6 +118,37 @@ func TestDisksFailInNamespaces(t *testing.T) {
 	require.Positive(t, failed)
 }
 
+// A real server is caught at the failpoint that is named, also in code that only an operator's call leads to.
+func TestFailpointsInNamespaces(t *testing.T) {
+	needNamespaces(t, "etcd")
+	schedule := filepath.Join(t.TempDir(), "faults.yaml")
+	require.NoError(t, os.WriteFile(schedule, []byte(`faults:
+  - at 1s failpoint:stall:raftBeforeSave:300ms n1 for 100ms
+  - at 2s failpoint:crash:defragBeforeRename n1 for 3s
+  - at 9s failpoint-power:torn:walBeforeSync n2 for 3s
+  - at 14s failpoint:error:beforeWriteMetaError n3 for 3s
+`), 0o644))
+	code, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile", "fixed", "--target", "etcd", "--nodes", "3",
+		"--rate", "400", "--schedule", schedule, "--time-limit", "21s", "--fleet", "netns", "--seed", "1")
+	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
+	h, _, err := open(filepath.Dir(lastLine(stdout)), formatAuto, os.Stderr)
+	require.NoError(t, err)
+	var caught []map[string]string
+	for _, f := range h.Notes().Faults {
+		var seen struct {
+			At map[string]string `json:"stood_at"`
+		}
+		require.NoError(t, json.Unmarshal(f.Evidence, &seen))
+		caught = append(caught, seen.At)
+	}
+	require.Equal(t, []map[string]string{
+		{"n1": "raftBeforeSave"}, {"n1": "defragBeforeRename"}, {"n2": "walBeforeSync"}, {"n3": "beforeWriteMetaError"},
+	}, caught)
+	log, err := os.ReadFile(filepath.Join(filepath.Dir(lastLine(stdout)), "logs", "n3.log"))
+	require.NoError(t, err)
+	require.Contains(t, string(log), "injected by sunder at beforeWriteMetaError", "the server itself saw the error")
+}
+
 // cached is the program of a target in the cache.
 func cached(t *testing.T, target string) string {
 	entry := Default().Targets[target]

@@ -109,7 +109,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	)
 	flags.StringVar(&f.workload, "workload", "register", "what clients do: "+names(f.Workloads))
 	flags.StringVar(&f.nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject: "+
-		strings.Join(f.Nemeses.Names(), ", ")+`; "mix" is partition,kill,pause; "none" injects nothing; `+
+		strings.Join(f.Nemeses.Names(), ", ")+`; "mix" is partition,kill,pause; "deep" is faults of disks and clocks; `+
+		`"none" injects nothing; `+
 		`"watch" and "swarm" draw other faults every few seconds`)
 	flags.IntVar(&f.nodes, "nodes", sunder.DefaultNodes, "nodes of the cluster")
 	flags.IntSliceVar(&f.sites, "sites", nil, "number of nodes in each site, such as 3,2 for two sites (default one site)")

@@ -13,6 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
@@ -125,17 +126,17 @@ func smallerRuns(flags map[string]string, within time.Duration) (runs []map[stri
 			with("time-limit", (within + time.Second).Round(time.Second).String())
 		}
 	}
-	nemesis, own := flags["nemesis"]
+	spec, own := flags["nemesis"]
 	if own {
 		with("nemesis", "none")
 	}
-	if nemesis == "mix" {
-		for _, family := range []string{"partition", "kill", "pause"} {
+	if list, short := nemesis.Lists()[spec]; short {
+		for family := range strings.SplitSeq(list, ",") {
 			with("nemesis", family)
 		}
 	} else {
 		for _, joint := range []string{"+", ","} {
-			if parts := strings.Split(nemesis, joint); len(parts) > 1 {
+			if parts := strings.Split(spec, joint); len(parts) > 1 {
 				for i := range parts {
 					with("nemesis", strings.Join(slices.Delete(slices.Clone(parts), i, i+1), joint))
 				}

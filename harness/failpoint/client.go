@@ -1,23 +1,25 @@
 // Package failpoint stops servers at failpoints: places in their code where a process that pauses or ends is most
-// likely to leave a state that others do not expect. The servers are built with failpoints; see package programs.
-// Their processes make them available over HTTP, as etcd-io/gofail does.
+// likely to leave a state that others do not expect. Package programs compiles a [Process] into a server, and a
+// [Client] sets traps in it.
 package failpoint
 
 import (
+	"bytes"
 	"context"
+	_ "embed" // for Source
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"slices"
-	"strconv"
-	"strings"
-	"time"
 )
 
-// Env is the environment variable that says where a process serves its failpoints.
-const Env = "GOFAIL_HTTP"
+//go:embed process.go
+var source string
+
+// Source returns the Go file that servers are built with: package failpoint, without its client.
+func Source() string { return source }
 
 // Client asks one process.
 type Client struct{ http *http.Client }
@@ -30,105 +32,66 @@ func New(dial func(ctx context.Context) (net.Conn, error)) *Client {
 	}}}
 }
 
-// most is how much an answer may weigh.
-const most = 1 << 20
-
-func (c *Client) do(ctx context.Context, method, path, body string) (string, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "http://failpoints/"+path, strings.NewReader(body))
+// Points returns all failpoints of the process, sorted by name.
+func (c *Client) Points(ctx context.Context) (points []Point, err error) {
+	answer, err := c.ask(ctx, http.MethodGet, nil)
+	if err == nil {
+		err = read(answer, &points)
+	}
 	if err != nil {
-		return "", err
+		return nil, fmt.Errorf("list failpoints: %w", err)
+	}
+	return points, nil
+}
+
+// ErrNotReached says that a trap has caught nothing.
+var ErrNotReached = errors.New("the process did not reach the failpoint in time")
+
+// Set sets a trap until ctx ends. The caller must call wait, which returns the name of the failpoint as soon as a
+// goroutine is caught there, or [ErrNotReached] when ctx ends.
+func (c *Client) Set(ctx context.Context, trap Trap) (wait func() (string, error), err error) {
+	body, err := json.Marshal(trap)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := c.ask(ctx, http.MethodPost, body)
+	if err != nil {
+		return nil, fmt.Errorf("set failpoints: %w", err)
+	}
+	return func() (name string, err error) {
+		switch err := read(answer, &name); {
+		case err == nil:
+			return name, nil
+		case ctx.Err() != nil:
+			return "", ErrNotReached
+		default:
+			return "", fmt.Errorf("wait for a failpoint: %w", err)
+		}
+	}, nil
+}
+
+// ask returns the body of an answer once its header has come.
+func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://failpoints/", bytes.NewReader(body))
+	if err != nil {
+		return nil, err
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, most))
-	if err == nil && resp.StatusCode >= http.StatusMultipleChoices {
-		err = errors.New(strings.TrimSpace(string(text)))
+	if resp.StatusCode != http.StatusOK {
+		resp.Body.Close()
+		return nil, fmt.Errorf("the answer has status %d", resp.StatusCode)
 	}
-	return string(text), err
+	return resp.Body, nil
 }
 
-// Names returns the names of all failpoints that the process has, sorted.
-func (c *Client) Names(ctx context.Context) (names []string, err error) {
-	text, err := c.do(ctx, http.MethodGet, "", "")
-	if err != nil {
-		return nil, fmt.Errorf("which failpoints there are: %w", err)
-	}
-	for line := range strings.Lines(text) {
-		if name, _, ok := strings.Cut(line, "="); ok {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names, nil
-}
+// mostBytes bounds an answer.
+const mostBytes = 1 << 20
 
-// patience is how long the client waits before it sets more failpoints, each time twice as many as before.
-const patience = 20 * time.Millisecond
-
-// look is how often the process is asked whether it has come to one.
-const look = time.Millisecond
-
-// ErrNotReached says that the process did not come to a failpoint.
-var ErrNotReached = errors.New("the process did not come there")
-
-// Stop lets the first part of the process that comes to one of some failpoints stand still there for so long, and
-// returns once it does, and where. Those that are named first are preferred. When ctx ends before that, none is left
-// set, and the error is [ErrNotReached].
-func (c *Client) Stop(ctx context.Context, names []string, still time.Duration) (reached string, err error) {
-	var set []string
-	defer func() { err = errors.Join(err, c.clear(context.WithoutCancel(ctx), set)) }()
-	for more := 1; ; more *= 2 {
-		if next := names[len(set):min(len(names), len(set)+more)]; len(next) > 0 {
-			terms := make([]string, len(next))
-			for i, name := range next {
-				terms[i] = fmt.Sprintf("%s=1*sleep(%d)", name, still.Milliseconds())
-			}
-			set = append(set, next...)
-			if _, err := c.do(ctx, http.MethodPut, "failpoints", strings.Join(terms, ";")); err != nil {
-				return "", notReached(ctx, fmt.Errorf("set %d failpoints: %w", len(next), err))
-			}
-		}
-		for since := time.Now(); time.Since(since) < patience; {
-			for _, name := range set {
-				count, err := c.do(ctx, http.MethodGet, name+"/count", "")
-				if err != nil {
-					return "", notReached(ctx, fmt.Errorf("failpoint %s: %w", name, err))
-				}
-				if n, err := strconv.Atoi(count); err == nil && n > 0 {
-					return name, nil
-				}
-			}
-			select {
-			case <-ctx.Done():
-				return "", ErrNotReached
-			case <-time.After(look):
-			}
-		}
-	}
-}
-
-// notReached is an error that came of ctx being over.
-func notReached(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ErrNotReached
-	}
-	return err
-}
-
-// clearTimeout is how long it may take to take back what was set: a process that does not answer has other troubles.
-const clearTimeout = time.Second
-
-// clear removes the settings of failpoints. A thread that is stopped at one continues when its time is over.
-func (c *Client) clear(ctx context.Context, names []string) error {
-	ctx, cancel := context.WithTimeout(ctx, clearTimeout)
-	defer cancel()
-	for _, name := range names {
-		if _, err := c.do(ctx, http.MethodDelete, name, ""); err != nil {
-			return fmt.Errorf("take back failpoint %s: %w", name, err)
-		}
-	}
-	return nil
+// read decodes an answer, and closes it.
+func read[T any](answer io.ReadCloser, into *T) error {
+	defer answer.Close()
+	return json.NewDecoder(io.LimitReader(answer, mostBytes)).Decode(into)
 }

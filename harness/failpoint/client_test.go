@@ -2,14 +2,10 @@ package failpoint
 
 import (
 	"context"
-	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"slices"
-	"strings"
-	"sync"
+	"strconv"
 	"testing"
 	"time"
 
@@ -19,87 +15,68 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// process is one that comes to some of its failpoints again and again, and serves them as gofail does.
-type process struct {
-	mu    sync.Mutex
-	names []string
-	busy  []string // where it comes
-	terms map[string]string
-}
-
-func (p *process) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	name := strings.TrimPrefix(r.URL.Path, "/")
-	switch r.Method {
-	case http.MethodPut:
-		body, _ := io.ReadAll(r.Body)
-		for term := range strings.SplitSeq(string(body), ";") {
-			name, what, _ := strings.Cut(term, "=")
-			if !slices.Contains(p.names, name) {
-				http.Error(w, "fail to set failpoint: failpoint does not exist", http.StatusBadRequest)
-				return
-			}
-			p.terms[name] = what
-		}
-		w.WriteHeader(http.StatusNoContent)
-	case http.MethodDelete:
-		if p.terms[name] == "" {
-			http.Error(w, "failpoint is disabled", http.StatusBadRequest)
-		}
-		delete(p.terms, name)
-	case http.MethodGet:
-		if of, ok := strings.CutSuffix(name, "/count"); ok {
-			count := 0
-			if slices.Contains(p.busy, of) && p.terms[of] != "" {
-				count = 1
-			}
-			fmt.Fprint(w, count)
-			return
-		}
-		for _, name := range p.names {
-			fmt.Fprintf(w, "%s=%s\n", name, p.terms[name])
-		}
-	}
-}
-
-// serve returns a client of the process.
-func serve(t *testing.T, p *process) *Client {
-	p.terms = map[string]string{}
-	s := httptest.NewServer(p)
+// serve returns a client of a process, and the server between them.
+func serve(t *testing.T, process http.Handler) (*Client, *httptest.Server) {
+	s := httptest.NewServer(process)
 	t.Cleanup(s.Close)
 	return New(func(ctx context.Context) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", s.Listener.Addr().String())
-	})
+	}), s
 }
 
-func TestStop(t *testing.T) {
-	p := &process{names: []string{"d", "b", "c", "a", "e"}, busy: []string{"c", "e"}}
-	c := serve(t, p)
-	names, err := c.Names(t.Context())
+func TestTrapsOfTwoFaults(t *testing.T) {
+	p := Serve()
+	b, a := p.Add(Point{Name: "b", CanFail: true}), p.Add(Point{Name: "a"})
+	c, _ := serve(t, p)
+	points, err := c.Points(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, []string{"a", "b", "c", "d", "e"}, names)
+	require.Equal(t, []Point{{Name: "a"}, {Name: "b", CanFail: true}}, points)
 
-	reached, err := c.Stop(t.Context(), []string{"e", "c"}, time.Second)
+	atA, err := c.Set(t.Context(), Trap{After: map[string]time.Duration{"a": 0}})
 	require.NoError(t, err)
-	require.Equal(t, "e", reached, "the first is preferred")
-	reached, err = c.Stop(t.Context(), names, time.Second)
+	atB, err := c.Set(t.Context(), Trap{After: map[string]time.Duration{"b": 0}, Fail: true})
 	require.NoError(t, err)
-	require.Equal(t, "c", reached, "others are waited for where it never comes to the first")
-	require.Empty(t, p.terms, "nothing is left set")
+	require.True(t, b.Reach())
+	require.False(t, a.Reach())
+	for want, wait := range map[string]func() (string, error){"a": atA, "b": atB} {
+		name, err := wait()
+		require.NoError(t, err)
+		require.Equal(t, want, name)
+	}
+}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	_, err = c.Stop(ctx, []string{"a", "b"}, time.Second)
+func TestNoTrapIsLeftBehind(t *testing.T) {
+	p := Serve()
+	site := p.Add(Point{Name: "7", CanFail: true})
+	c, server := serve(t, p)
+	trap := Trap{After: map[string]time.Duration{}, Fail: true}
+	for i := range 5000 { // more than one read brings
+		trap.After[strconv.Itoa(i)] = 0
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	wait, err := c.Set(ctx, trap)
+	require.NoError(t, err)
+	cancel()
+	_, err = wait()
 	require.ErrorIs(t, err, ErrNotReached)
-	require.Empty(t, p.terms)
+	server.Close() // which waits for the handler
+	require.False(t, site.Reach())
+}
 
-	_, err = c.Stop(t.Context(), []string{"unknown"}, time.Second)
-	require.ErrorContains(t, err, "failpoint does not exist")
+func TestProcessEndsMeanwhile(t *testing.T) {
+	c, server := serve(t, Serve())
+	wait, err := c.Set(t.Context(), Trap{})
+	require.NoError(t, err)
+	server.CloseClientConnections()
+	_, err = wait()
+	require.ErrorContains(t, err, "wait for a failpoint")
 }
 
 func TestNobodyIsThere(t *testing.T) {
 	c := New(func(context.Context) (net.Conn, error) { return nil, net.ErrClosed })
-	_, err := c.Names(t.Context())
+	_, err := c.Points(t.Context())
 	require.ErrorIs(t, err, net.ErrClosed)
+	c, _ = serve(t, http.NotFoundHandler())
+	_, err = c.Set(t.Context(), Trap{})
+	require.ErrorContains(t, err, "status 404")
 }

@@ -245,7 +245,7 @@ func (f *Fake) Slow() []string {
 	defer f.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(f.names), func(name string) bool {
 		n := f.nodes[name]
-		return !n.slow && !n.failing && !n.damaged
+		return !n.slow && !n.failing && !n.erred && !n.damaged
 	})
 }
 

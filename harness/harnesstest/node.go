@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -24,6 +27,7 @@ type node struct {
 	wiped          bool // since it was killed
 	damaged, finds bool // its files are, and it ends upon that
 	slow, failing  bool // its disk is
+	erred          bool // its process got an error of storage at a failpoint
 	bent           bool // its clock is
 	exited         chan struct{}
 	next, version  []string // what tells the version: of the next start, and now
@@ -62,7 +66,7 @@ func (n *node) Start(context.Context) error {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.killed {
-		n.killed, n.wiped, n.version = false, false, n.next
+		n.killed, n.wiped, n.erred, n.version = false, false, false, n.next
 		n.exited = make(chan struct{})
 		if !n.fake.Mistakes.SilentAgain {
 			n.announce()
@@ -219,18 +223,19 @@ func (n *node) SetClock(s clock.Setting) (seen func() bool, err error) {
 }
 
 // Failpoints implements [harness.Failpointed].
-func (n *node) Failpoints(context.Context) ([]string, error) {
-	return []string{"beforeSave", "store.Write.1"}, nil
+func (n *node) Failpoints(context.Context) ([]failpoint.Point, error) {
+	return []failpoint.Point{{Name: "beforeSave", CanFail: true}, {Name: "store.Write.1"}}, nil
 }
 
-// StopAt implements [harness.Failpointed]: a node that runs comes to all places at once.
-func (n *node) StopAt(_ context.Context, places []string, _ time.Duration) (reached string, err error) {
+// SetTrap implements [harness.Failpointed]: a node that runs reaches all failpoints at once.
+func (n *node) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() (string, error), err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.fake.Mistakes.Inert || n.killed || n.paused {
-		return "", errInert
+		return nil, errInert
 	}
-	return places[0], nil
+	n.erred = n.erred || trap.Fail
+	return func() (string, error) { return slices.Sorted(maps.Keys(trap.After))[0], nil }, nil
 }
 
 // Plug implements [harness.Unplugger].

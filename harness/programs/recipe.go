@@ -21,6 +21,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
 // Recipe says how a server is built from its Go module.
@@ -58,7 +59,11 @@ func (r Recipe) Ref() string {
 
 // how is short for everything that the recipe does to the source of the version.
 func (r Recipe) how() string {
-	sum := sha256.Sum256(fmt.Append(nil, edition, r.Clock, r.Points, r.Edits))
+	all := fmt.Append(nil, edition, r.Clock, r.Points, r.Edits)
+	if len(r.Points) > 0 {
+		all = append(all, failpoint.Source()...)
+	}
+	sum := sha256.Sum256(all)
 	return hex.EncodeToString(sum[:4])
 }
 

@@ -80,7 +80,7 @@ func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error
 	if len(r.Points) == 0 {
 		return nil
 	}
-	return mod.AddRequire(gofail, gofailVersion)
+	return addPointsModule(dir, mod)
 }
 
 // moduleDir downloads the version of a module that the server in dir is built with, and returns where it is.

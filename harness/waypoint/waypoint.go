@@ -158,7 +158,9 @@ func (f *fault) does(deed string) bool { return slices.Contains(f.deeds, deed) }
 
 // kills reports whether processes end by it and are started again with what is on their disks.
 func (f *fault) kills() bool {
-	ends := []string{"kill", "lose-power", "lose-names", "crash-at", "fail-disk", "damage-files"}
+	ends := []string{
+		"kill", "lose-power", "lose-names", "crash-at", "fail-at", "lose-power-at", "fail-disk", "damage-files",
+	}
 	return slices.ContainsFunc(ends, f.does)
 }
 

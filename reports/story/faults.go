@@ -38,8 +38,8 @@ func ending(f history.Fault) string {
 	switch family, _, _ := strings.Cut(f.F, ":"); family {
 	case "kill":
 		return nodes(f.Took.Down) + " killed"
-	case "power":
-		return names(f.Took.Down) + " lost power"
+	case "power", "failpoint-power":
+		return names(f.Took.Down) + " lost power" + failpoint(f)
 	case "lost-names":
 		return names(f.Took.Down) + " lost power, and names of files"
 	case "disk-error":
@@ -50,6 +50,9 @@ func ending(f history.Fault) string {
 	case "bitrot":
 		return nodes(f.Took.Down) + " killed and had a file damaged"
 	case "failpoint":
+		if len(f.Took.Disk) > 0 && failpoint(f) != "" {
+			return nodes(f.Took.Down) + " killed after an error" + failpoint(f)
+		}
 		return nodes(f.Took.Down) + " killed" + failpoint(f)
 	}
 	return ""

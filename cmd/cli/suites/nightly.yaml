@@ -104,7 +104,11 @@ runs:
     nemesis: watch
   - target: [raft, etcd, consul]
     fleet: netns
-    nemesis: power
+    nemesis: [power, mix+deep]
+  - target: etcd
+    fleet: netns
+    workload: kv
+    nemesis: [failpoint, failpoint-power, "failpoint:error"]
   - target: etcd
     fleet: netns
     nemesis: power@all=300ms/3s

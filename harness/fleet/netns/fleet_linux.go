@@ -358,9 +358,11 @@ func (n *node) failpoints() *failpoint.Client {
 }
 
 // Failpoints implements [harness.Failpointed].
-func (n *node) Failpoints(ctx context.Context) ([]string, error) { return n.failpoints().Names(ctx) }
+func (n *node) Failpoints(ctx context.Context) ([]failpoint.Point, error) {
+	return n.failpoints().Points(ctx)
+}
 
-// StopAt implements [harness.Failpointed].
-func (n *node) StopAt(ctx context.Context, places []string, still time.Duration) (reached string, err error) {
-	return n.failpoints().Stop(ctx, places, still)
+// SetTrap implements [harness.Failpointed].
+func (n *node) SetTrap(ctx context.Context, trap failpoint.Trap) (wait func() (string, error), err error) {
+	return n.failpoints().Set(ctx, trap)
 }

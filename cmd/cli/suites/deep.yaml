@@ -1,0 +1,14 @@
+about: ten minutes of etcd and Consul under each family of faults of disks, clocks and failpoints; --seed gives others
+flags: {time-limit: 60s, profile: fixed, nodes: 3, rate: 200, hold: 3s}
+runs:
+  - target: etcd
+    fleet: netns
+    workload: kv
+    nemesis: [power, slow-disk, disk-error, failpoint, failpoint-power]
+  # Not kv: its leases end too soon by a fast clock.
+  - target: etcd
+    fleet: netns
+    nemesis: clock
+  - target: consul
+    fleet: netns
+    nemesis: [power, slow-disk, disk-error, clock]

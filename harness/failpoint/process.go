@@ -1,0 +1,163 @@
+package failpoint
+
+// This file is compiled into servers under test, by whichever Go they ask for. It stands alone, and imports only the
+// standard library.
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Env is the environment variable that has the address at which a process serves its failpoints.
+const Env = "SUNDER_FAILPOINTS"
+
+// Point describes a failpoint of a process.
+type Point struct {
+	Name string `json:"name"`
+	// Rate is how often a second the process has passed it, on average since it started.
+	Rate float64 `json:"rate,omitempty"`
+	// CanFail says that the code at this place can be made to return an error.
+	CanFail bool `json:"can_fail,omitempty"`
+}
+
+// Trap catches the first goroutine that reaches any of some failpoints, and no other.
+type Trap struct {
+	// After has the failpoints by name, each with the time after which it begins to catch.
+	After map[string]time.Duration `json:"after_ns"`
+	// Stall is how long the goroutine is held. The rest of the process continues.
+	Stall time.Duration `json:"stall_ns,omitempty"`
+	// Fail makes the code return an error, if it can.
+	Fail bool `json:"fail,omitempty"`
+}
+
+// Process has the failpoints of a process, and serves them to a [Client].
+type Process struct {
+	started time.Time
+	armed   atomic.Bool // there are traps; without any, a failpoint takes no lock
+
+	mu    sync.Mutex
+	sites []*Site
+	traps []*setTrap
+}
+
+// setTrap is a trap that has caught nothing yet.
+type setTrap struct {
+	Trap
+	since  time.Time
+	caught chan string   // has room for the name of the failpoint
+	told   chan struct{} // closed once the client knows that name, or is gone
+}
+
+// Serve returns a process without failpoints. If [Env] is set, it is served there for as long as the program runs.
+func Serve() *Process {
+	p := &Process{started: time.Now()}
+	if addr := os.Getenv(Env); addr != "" {
+		go func() { fmt.Fprintln(os.Stderr, "sunder: serve failpoints:", http.ListenAndServe(addr, p)) }()
+	}
+	return p
+}
+
+// Site is a failpoint in the code.
+type Site struct {
+	process *Process
+	point   Point
+	passed  atomic.Uint64
+}
+
+// Add adds a failpoint.
+func (p *Process) Add(point Point) *Site {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := &Site{process: p, point: point}
+	p.sites = append(p.sites, s)
+	return s
+}
+
+// Reach is what the code calls at the failpoint. It reports whether the code is to return an error.
+func (s *Site) Reach() (fail bool) {
+	s.passed.Add(1)
+	if !s.process.armed.Load() {
+		return false
+	}
+	t := s.process.take(func(t *setTrap) bool {
+		after, ok := t.After[s.point.Name]
+		return ok && time.Since(t.since) >= after
+	})
+	if t == nil {
+		return false
+	}
+	t.caught <- s.point.Name
+	<-t.told // an error may end the process at once
+	time.Sleep(t.Stall)
+	return t.Fail
+}
+
+// set sets a trap.
+func (p *Process) set(trap Trap) *setTrap {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := &setTrap{Trap: trap, since: time.Now(), caught: make(chan string, 1), told: make(chan struct{})}
+	p.traps = append(p.traps, t)
+	p.armed.Store(true)
+	return t
+}
+
+// take removes the first trap that matches, and returns it; nil if none does.
+func (p *Process) take(matches func(*setTrap) bool) *setTrap {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := slices.IndexFunc(p.traps, matches)
+	if i < 0 {
+		return nil
+	}
+	t := p.traps[i]
+	p.traps = slices.Delete(p.traps, i, i+1)
+	p.armed.Store(len(p.traps) > 0)
+	return t
+}
+
+// points returns all failpoints, sorted by name.
+func (p *Process) points() []Point {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	age := max(time.Since(p.started), time.Second).Seconds()
+	points := make([]Point, len(p.sites))
+	for i, s := range p.sites {
+		points[i] = s.point
+		points[i].Rate = float64(s.passed.Load()) / age
+	}
+	slices.SortFunc(points, func(a, b Point) int { return strings.Compare(a.Name, b.Name) })
+	return points
+}
+
+// ServeHTTP answers a GET with the failpoints. A POST sets a [Trap]: the header of the answer says that it is set, and
+// the body where it has caught something. A trap lasts as long as its connection, so none is ever left behind.
+func (p *Process) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodGet {
+		_ = json.NewEncoder(w).Encode(p.points()) // the client notices
+		return
+	}
+	var trap Trap
+	if err := json.NewDecoder(r.Body).Decode(&trap); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	t := p.set(trap)
+	defer close(t.told)
+	answer := http.NewResponseController(w)
+	_ = answer.Flush() // if the client is gone, the context says so
+	select {
+	case name := <-t.caught:
+		_ = json.NewEncoder(w).Encode(name) // the client notices
+		_ = answer.Flush()
+	case <-r.Context().Done():
+		p.take(func(other *setTrap) bool { return other == t })
+	}
+}

@@ -1,0 +1,205 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/failpoint"
+)
+
+const (
+	// pointWait is how long a process has to reach any failpoint, and namedWait how long it has to reach a certain one.
+	pointWait, namedWait = time.Second, 5 * time.Second
+	// widenEvery is how often a trap doubles the number of failpoints at which it catches.
+	widenEvery = 20 * time.Millisecond
+	// rareWait is how long a trap that prefers rare failpoints catches at no others.
+	rareWait = 700 * time.Millisecond
+	// handicap is how much later such a trap catches at a failpoint, for each time a second that it is passed.
+	handicap = 50 * time.Millisecond
+)
+
+// trapper catches the nodes of one deed at failpoints, and collects the evidence.
+type trapper struct {
+	in    *harness.Injection
+	nodes []string
+	pointSettings
+	effect failpoint.Trap // without failpoints: they are chosen for each node
+
+	mu             sync.Mutex
+	caught, missed map[string]string // by node: where, and why not
+	errs           []error
+}
+
+func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
+	return &trapper{
+		in: in, nodes: nodes, pointSettings: s, effect: effect, caught: map[string]string{}, missed: map[string]string{},
+	}
+}
+
+// catchAll returns once all nodes are caught, or their time is over. It fails if none is caught: a node that has just
+// been started, or waits for another fault to end, may reach no failpoint in time.
+func (t *trapper) catchAll(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var wait sync.WaitGroup
+	for _, name := range t.nodes {
+		wait.Go(func() {
+			if t.catch(ctx, t.in.Node(name)) {
+				time.AfterFunc(pointWait, cancel) // the others may never come there, as only leaders do
+			}
+		})
+	}
+	wait.Wait()
+	return t.record()
+}
+
+// catch reports whether a node was caught in time.
+func (t *trapper) catch(ctx context.Context, n harness.Node) bool {
+	at, err := t.await(ctx, n)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err != nil {
+		t.missed[n.Name()], t.errs = err.Error(), append(t.errs, fmt.Errorf("%s: %w", n.Name(), err))
+		return false
+	}
+	t.caught[n.Name()] = at
+	return true
+}
+
+// record adds to the evidence where nodes were caught. It fails if none was.
+func (t *trapper) record() error {
+	if len(t.missed) > 0 {
+		t.in.DidNot("did_not_stand", t.missed)
+	}
+	if len(t.caught) == 0 {
+		return errors.Join(t.errs...)
+	}
+	t.in.Saw("stood_at", t.caught)
+	return nil
+}
+
+// await sets a trap in a node, and returns the failpoint at which it catches.
+func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
+	node, ok := n.(harness.Failpointed)
+	if !ok {
+		return "", fmt.Errorf("nodes of this fleet cannot be stopped at a failpoint: %w", harness.ErrUnsupported)
+	}
+	limit, unasked := pointWait, time.Duration(0)
+	if t.Point != "" {
+		limit, unasked = namedWait, pointWait
+	}
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	points, err := node.Failpoints(ctx)
+	if err != nil {
+		return "", err
+	}
+	trap := t.effect
+	r := rand.New(rand.NewPCG(t.Draw, uint64(slices.Index(t.nodes, n.Name()))))
+	if trap.After, err = t.choose(r, points); err != nil {
+		return "", err
+	}
+	wait, err := node.SetTrap(ctx, trap)
+	if err != nil {
+		return "", err
+	}
+	asking.Go(func() {
+		linger(ctx, unasked)
+		t.ask(ctx, n)
+	})
+	return wait()
+}
+
+// ask has a node do the operations of the deed, which lead it to code that the load does not reach.
+func (t *trapper) ask(ctx context.Context, n harness.Node) {
+	target, ok := t.in.Target().(harness.Operated)
+	for _, operation := range t.During {
+		if ok && ctx.Err() == nil {
+			_ = target.Operate(ctx, n, operation) // one that is caught has no answer; the trap is the evidence
+		}
+	}
+}
+
+// choose returns the failpoints of a trap, each with the time after which it catches.
+func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]time.Duration, error) {
+	kind := "failpoint"
+	if t.effect.Fail {
+		kind = "failpoint with an error"
+		points = slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool { return !p.CanFail })
+	}
+	switch {
+	case len(points) == 0:
+		return nil, fmt.Errorf("the server has no %s", kind)
+	case t.Point == "" && t.Rare:
+		return rareFirst(r, points), nil
+	case t.Point == "":
+		return widening(r, points), nil
+	case slices.ContainsFunc(points, func(p failpoint.Point) bool { return p.Name == t.Point }):
+		return map[string]time.Duration{t.Point: 0}, nil
+	}
+	var known []string
+	for _, p := range points {
+		if byAuthors(p) {
+			known = append(known, p.Name)
+		}
+	}
+	return nil, fmt.Errorf("%q is no %s of the server; its authors marked %s", t.Point, kind, strings.Join(known, ", "))
+}
+
+// byAuthors reports whether the server's authors have marked a failpoint. They know which places matter. The names of
+// all others begin with their package.
+func byAuthors(p failpoint.Point) bool { return !strings.Contains(p.Name, ".") }
+
+// widening begins with one failpoint and adds more and more, in random order. If all caught at once, the busiest would
+// always win. In half of the cases, those of the authors come first.
+func widening(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
+	var first, others []string
+	prefer := r.IntN(2) == 0
+	for _, p := range points {
+		if prefer && byAuthors(p) {
+			first = append(first, p.Name)
+		} else {
+			others = append(others, p.Name)
+		}
+	}
+	after := make(map[string]time.Duration, len(points))
+	for i, name := range slices.Concat(shuffled(r, first), shuffled(r, others)) {
+		after[name] = time.Duration(bits.Len(uint(i+1))-1) * widenEvery
+	}
+	return after
+}
+
+// rareFirst gives failpoints a head start that the process seldom passes: those of elections, snapshots and
+// maintenance. Only some of them get it, or the first failpoint of a procedure would hide all later ones.
+func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
+	after := widening(r, points)
+	for _, p := range points {
+		oneIn := 16
+		if byAuthors(p) {
+			oneIn = 3
+		}
+		after[p.Name] += rareWait
+		if start := p.Rate * float64(handicap); r.IntN(oneIn) == 0 && start < float64(rareWait) {
+			after[p.Name] = time.Duration(start).Truncate(handicap)
+		}
+	}
+	return after
+}
+
+// linger waits for some time, or until ctx ends.
+func linger(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

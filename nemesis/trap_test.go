@@ -1,0 +1,61 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/failpoint"
+)
+
+var somePoints = []failpoint.Point{
+	{Name: "beforeRename", CanFail: true}, {Name: "beforeSave", Rate: 900}, {Name: "store.Commit.1", Rate: 10},
+	{Name: "store.Read.1", Rate: 5000}, {Name: "store.Restore.1", Rate: 0.1}, {Name: "wal.Sync.1", Rate: 900},
+}
+
+// atOnce counts, over 1000 seeds, how often each failpoint catches from the start. All must catch in the end.
+func atOnce(t *testing.T, s pointSettings) map[string]int {
+	counts := make(map[string]int)
+	for seed := range uint64(1000) {
+		after, err := (&trapper{pointSettings: s}).choose(rand.New(rand.NewPCG(seed, 0)), somePoints)
+		require.NoError(t, err)
+		require.Len(t, after, len(somePoints))
+		for name, d := range after {
+			require.Less(t, d, pointWait)
+			if d == 0 {
+				counts[name]++
+			}
+		}
+	}
+	return counts
+}
+
+func TestEveryFailpointComesFirstAtTimes(t *testing.T) {
+	first := atOnce(t, pointSettings{})
+	require.Len(t, first, len(somePoints))
+	require.InDelta(t, 1000*(0.5/2+0.5/6), first["beforeSave"], 60, "those of the authors do so more often")
+}
+
+func TestRareFailpointsHaveAHeadStart(t *testing.T) {
+	first := atOnce(t, pointSettings{Rare: true})
+	require.Len(t, first, 2)
+	require.InDelta(t, 1000/3, first["beforeRename"], 60)
+	require.InDelta(t, 1000/16, first["store.Restore.1"], 30)
+}
+
+func TestNamedFailpointsMustExist(t *testing.T) {
+	choose := func(name string, effect failpoint.Trap, points []failpoint.Point) (map[string]time.Duration, error) {
+		return newTrapper(nil, nil, pointSettings{Point: name}, effect).choose(nil, points)
+	}
+	after, err := choose("wal.Sync.1", failpoint.Trap{}, somePoints)
+	require.NoError(t, err)
+	require.Equal(t, map[string]time.Duration{"wal.Sync.1": 0}, after)
+	_, err = choose("beforeLunch", failpoint.Trap{}, somePoints)
+	require.EqualError(t, err, `"beforeLunch" is no failpoint of the server; its authors marked beforeRename, beforeSave`)
+	_, err = choose("beforeSave", failpoint.Trap{Fail: true}, somePoints)
+	require.EqualError(t, err, `"beforeSave" is no failpoint with an error of the server; its authors marked beforeRename`)
+	_, err = choose("", failpoint.Trap{Fail: true}, somePoints[1:])
+	require.EqualError(t, err, "the server has no failpoint with an error")
+}
