@@ -107,12 +107,14 @@ func vetoFaults(notes *history.Notes) string {
 	return ""
 }
 
-// vetoLesser demands that, of each family of faults that was asked for by name, one was what it promises.
+// vetoLesser demands that, of each family of faults that was asked for by name, one was what it promises. Lanes
+// that draw their faults from all families promise none of them.
 func vetoLesser(notes *history.Notes) string {
 	lesser, real := make(map[string]string), make(map[string]bool)
 	for _, f := range notes.Faults {
 		family, _, _ := strings.Cut(f.F, ":")
 		switch {
+		case f.Lesser != "" && (strings.HasPrefix(f.Lane, "watch") || f.Lane == "swarm"):
 		case f.Lesser != "":
 			lesser[family] = f.Lesser
 		case f.Confirmed:
@@ -120,7 +122,7 @@ func vetoLesser(notes *history.Notes) string {
 		}
 	}
 	for _, family := range slices.Sorted(maps.Keys(lesser)) {
-		if !real[family] && notes.Test != nil && strings.Contains(notes.Test.Nemesis, family) {
+		if !real[family] {
 			return fmt.Sprintf("no %s fault did more than end nodes: %s; more load (--rate) helps", quoted(family),
 				quoted(lesser[family]))
 		}

@@ -172,7 +172,7 @@ func TestProgress(t *testing.T) {
 		"no fault was injected":    func(r *run) { r.faults = nil },
 		"1 of 3 faults were not confirmed to act: kill at 1.000 s (it would not die)": func(r *run) { r.faults[0].confirmed, r.faults[0].err = false, "it would not die" },
 		"no disk-error fault did more than end nodes: no disk failed": func(r *run) {
-			r.test.Nemesis = "disk-error@leader+kill"
+			r.test.Nemesis = "deep+kill"
 			r.faults[0].f, r.faults[0].lesser, r.faults[1].f, r.faults[1].lesser = "disk-error:sync", "no disk failed", "disk-error", "no disk failed"
 		},
 		"a fault was never healed":            func(r *run) { r.faults[2].unhealed = true },

@@ -48,6 +48,7 @@ func (d *directed) act(ctx, whole context.Context) (err error) {
 	if !sleep(ctx, firstCalm) {
 		return nil
 	}
+	d.warmUp(ctx)
 	for ctx.Err() == nil {
 		seen := d.events.until()
 		move := d.director.Next(d.rand, d.view(ctx))

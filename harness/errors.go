@@ -27,6 +27,9 @@ func (r Refusal) Unwrap() error { return ErrNotApplied }
 // undo, and nothing that a fault may have broken half-way.
 var ErrDidNothing = errors.New("nothing was done")
 
+// ErrDownAlready is the error of [Injection.Hold] if other faults had taken all of the nodes down before.
+var ErrDownAlready = errors.New("down already")
+
 // ErrHopeless marks an error that says why the cluster does not serve, if waiting longer will not help.
 var ErrHopeless = errors.New("waiting does not help")
 

@@ -154,7 +154,7 @@ func (in *Injection) Hold(ctx context.Context, s State, nodes ...string) error {
 		if s.Serves {
 			return fmt.Errorf("%v were all in that state already: %s", nodes, s.Name)
 		}
-		return fmt.Errorf("%v were all down already", nodes)
+		return fmt.Errorf("%v were all %w", nodes, ErrDownAlready)
 	}
 	return err
 }

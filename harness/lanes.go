@@ -93,6 +93,19 @@ func (r *run) lanes(loading, whole context.Context) error {
 	return errors.Join(append(errs, byHand)...)
 }
 
+// warmUp holds back the first fault of a run until enough calls have succeeded, at the minimum rate. Otherwise, a
+// cluster that is slow in its first second would make the whole run unknown. It waits for a small part of the run only.
+func (r *run) warmUp(ctx context.Context) {
+	ctx, cancel := context.WithDeadline(ctx, r.loadBegan.Add(min(longestCalm, r.TimeLimit/4)))
+	defer cancel()
+	const margin = 1.2 // the fault has yet to be aimed
+	cold := func() bool {
+		return float64(r.ok.Load()) < max(enoughCalm, margin*r.MinRate*time.Since(r.loadBegan).Seconds())
+	}
+	for r.faults.next.Load() == 0 && cold() && sleep(ctx, pollInterval) {
+	}
+}
+
 // lane is a lane of the nemesis at work.
 type lane struct {
 	*run
@@ -112,7 +125,11 @@ func (l *lane) act(ctx, whole context.Context) (err error) {
 		return nil
 	}
 	for l.Rest == 0 || l.rest(ctx) {
+		l.warmUp(ctx)
 		if l.When != nil && !l.events.await(ctx, *l.When, l.seen) {
+			if l.since.IsZero() { // beside the faults of other lanes, nobody would notice
+				l.neverBegun(l.Name, Fault{Family: l.Name}, fmt.Sprintf("%s never fired", l.When))
+			}
 			return nil
 		}
 		view := l.view(ctx)
@@ -219,20 +236,25 @@ func (p *planned) act(ctx, whole context.Context) error {
 	return p.heal(a)
 }
 
-// missed records that a fault of the schedule was never begun, and why: such a fault proves nothing.
+// missed records that the fault was never begun.
 func (p *planned) missed(why string) error {
-	id := p.faults.nextID()
 	f := p.Fault
 	if f == nil {
 		f = &Fault{Family: p.Pick.Name}
 	}
-	detail, _ := json.Marshal(f) // it was read as JSON
-	v := history.FaultEvent{ID: id, Lane: p.Lane, Fault: detail, Takes: &history.Takes{}}
-	p.faultEvent(history.Invoke, f.Name(), v, nil)
-	p.faultEvent(history.Info, f.Name(), history.FaultEvent{ID: id}, fmt.Errorf("it was never begun: %s", why))
-	p.faultEvent(history.Invoke, history.FHeal, history.FaultEvent{ID: id}, nil)
-	p.faultEvent(history.OK, history.FHeal, history.FaultEvent{ID: id}, nil)
+	p.neverBegun(p.Lane, *f, why)
 	return nil
+}
+
+// neverBegun records that a fault which was asked for was never begun, and why: the run proves nothing about it.
+func (r *run) neverBegun(lane string, f Fault, why string) {
+	id := r.faults.nextID()
+	detail, _ := json.Marshal(f) // it was read as JSON
+	r.faultEvent(history.Invoke, f.Name(), history.FaultEvent{ID: id, Lane: lane, Fault: detail, Takes: &history.Takes{}},
+		nil)
+	r.faultEvent(history.Info, f.Name(), history.FaultEvent{ID: id}, fmt.Errorf("it was never begun: %s", why))
+	r.faultEvent(history.Invoke, history.FHeal, history.FaultEvent{ID: id}, nil)
+	r.faultEvent(history.OK, history.FHeal, history.FaultEvent{ID: id}, nil)
 }
 
 // activeFault is a fault that is in force, or was tried, and is to be healed.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -104,4 +105,35 @@ func TestMajoritiesChange(t *testing.T) {
 			require.Positive(t, won)
 		}
 	})
+}
+
+// A lane that never acts proves nothing, whatever other lanes do.
+func TestATriggerThatNeverFiresIsNoPass(t *testing.T) {
+	for operation, want := range map[string]checkers.Verdict{"write": checkers.Valid, "wirte": checkers.Unknown} {
+		synctest.Test(t, func(t *testing.T) {
+			spec := "kill@n1+pause@n2=1s/1s/write-acknowledged:" + operation
+			_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec))
+			require.NoError(t, err)
+			require.Equal(t, want, results["progress"].Verdict, results["progress"].Why)
+		})
+	}
+}
+
+func TestTheFirstFaultWaitsForALoad(t *testing.T) {
+	for _, spec := range []string{"kill@one=1s/500ms", "swarm"} {
+		synctest.Test(t, func(t *testing.T) {
+			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
+			test.TimeLimit, test.MinRate = 20*time.Second, 20
+			test.Tide = func(elapsed time.Duration) harness.Load {
+				if elapsed < 3*time.Second {
+					return harness.Load{Rate: 2, Clients: 1}
+				}
+				return harness.Load{Rate: 200, Clients: test.Clients}
+			}
+			h, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.NotContains(t, results["progress"].Why, "before the first fault")
+			require.InDelta(t, 3.6, h.Notes().Faults[0].Began.Seconds(), 0.6)
+		})
+	}
 }

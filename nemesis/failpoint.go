@@ -194,15 +194,18 @@ func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings
 // crashAt kills nodes while they are held at failpoints.
 func crashAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
 	const untilKilled = pointWait + time.Second // other nodes are waited for
-	switch err := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled}).catchAll(ctx); {
-	case err == nil:
-		linger(ctx, time.Duration(s.For))
-	case s.Point != "" || errors.Is(err, harness.ErrUnsupported):
-		return err // who asked for that place is not given another one
-	default:
-		in.CameTo("they were killed before they had reached a failpoint")
+	t := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled})
+	if missed := t.catchAll(ctx); missed != nil {
+		if err := t.settleForKill(missed); err != nil {
+			return err
+		}
+		return in.Hold(ctx, killed, nodes...)
 	}
-	return in.Hold(ctx, killed, nodes...)
+	linger(ctx, time.Duration(s.For))
+	if err := in.Hold(ctx, killed, nodes...); !errors.Is(err, harness.ErrDownAlready) {
+		return err
+	}
+	return nil // another fault has killed them at the failpoint
 }
 
 // stallAt holds nodes at failpoints, and returns when they resume.
@@ -217,8 +220,10 @@ func stallAt(ctx context.Context, in *harness.Injection, nodes []string, s point
 // failAt lets failpoints return an error. The nodes count as killed from the start, because they may exit at it.
 func failAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
 	t, failed := newTrapper(in, nodes, s, failpoint.Trap{Fail: true}), killed
+	waiting, giveUp := context.WithCancel(ctx)
+	defer giveUp()
 	failed.Enter = func(ctx context.Context, n harness.Node) error {
-		if t.catch(ctx, n) {
+		if t.catch(waiting, n, giveUp) {
 			linger(ctx, time.Duration(s.For))
 		}
 		return killed.Enter(ctx, n)
@@ -226,8 +231,5 @@ func failAt(ctx context.Context, in *harness.Injection, nodes []string, s pointS
 	if err := in.Hold(ctx, failed, nodes...); err != nil {
 		return err
 	}
-	if err := t.record(); err != nil {
-		in.CameTo(err.Error())
-	}
-	return nil
+	return t.settleForKill(t.record())
 }

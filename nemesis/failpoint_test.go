@@ -1,13 +1,16 @@
 package nemesis
 
 import (
+	"io"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
 // A fault at failpoints is for nodes that run, each time at other places.
@@ -53,4 +56,37 @@ func TestFailpointsByName(t *testing.T) {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, say, spec)
 	}
+}
+
+// inCluster runs a test with three nodes in memory.
+func inCluster(t *testing.T, test func(*testing.T, *harness.Cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		fleet := harnesstest.New(harnesstest.Mistakes{})
+		c := harness.NewCluster(fleet, fleet, harness.NodeNames(3), func(string) {})
+		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+		test(t, c)
+		require.NoError(t, c.Close())
+	})
+}
+
+func TestAMisspeltFailpointIsNeverConfirmed(t *testing.T) {
+	for _, kind := range []string{"crash-at", "stall-at", "fail-at", "lose-power-at"} {
+		inCluster(t, func(t *testing.T, c *harness.Cluster) {
+			deed := harness.Deed{Kind: kind, Nodes: []string{"n2"}, With: []byte(`{"point":"typo","for":"1s"}`)}
+			require.ErrorContains(t, Default().Deeds()[kind].Do(t.Context(), c.NewInjection(), deed), `named "typo"`, kind)
+		})
+	}
+}
+
+// A node that is held at a failpoint has crashed there, whichever fault kills it.
+func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *harness.Cluster) {
+		done := make(chan error)
+		go func() {
+			done <- crashAt(t.Context(), c.NewInjection(), []string{"n2"}, pointSettings{For: harness.Time(time.Second)})
+		}()
+		synctest.Wait()
+		require.NoError(t, c.NewInjection().Hold(t.Context(), killed, "n2"))
+		require.NoError(t, <-done)
+	})
 }

@@ -145,11 +145,10 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 func (all Families) Pick(what, aim string) (harness.Lane, error) {
 	name, shape, shaped := strings.Cut(what, ":")
 	if _, ok := all[name]; !ok && !shaped {
-		for _, family := range all.Names() {
-			if slices.Contains(all[family].Shapes, name) {
-				name, shape = family, name
-				break
-			}
+		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Shapes, name) })
+		if len(having) > 0 { // "torn" is a plain power failure, not one at a failpoint
+			plain := slices.IndexFunc(having, func(f string) bool { return all[f].Detail == nil })
+			name, shape = having[max(plain, 0)], name
 		}
 	}
 	spec := name

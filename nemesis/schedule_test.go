@@ -62,3 +62,11 @@ func TestBadSchedules(t *testing.T) {
 	_, err = Default().ReadSchedule(t.TempDir())
 	require.ErrorIs(t, err, os.ErrNotExist, "a directory without a run")
 }
+
+func TestAShapeAloneNamesItsFamily(t *testing.T) {
+	for shape, want := range map[string]string{"torn": "power:torn", "crash": "failpoint:crash", "halves": "partition:halves"} {
+		lane, err := Default().Pick(shape, "")
+		require.NoError(t, err)
+		require.Equal(t, want, lane.Name)
+	}
+}

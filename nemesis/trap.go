@@ -51,18 +51,15 @@ func (t *trapper) catchAll(ctx context.Context) error {
 	defer cancel()
 	var wait sync.WaitGroup
 	for _, name := range t.nodes {
-		wait.Go(func() {
-			if t.catch(ctx, t.in.Node(name)) {
-				time.AfterFunc(pointWait, cancel) // the others may never come there, as only leaders do
-			}
-		})
+		wait.Go(func() { t.catch(ctx, t.in.Node(name), cancel) })
 	}
 	wait.Wait()
 	return t.record()
 }
 
-// catch reports whether a node was caught in time.
-func (t *trapper) catch(ctx context.Context, n harness.Node) bool {
+// catch reports whether a node was caught in time. If so, it soon gives up on the others: they may never reach a
+// failpoint that only leaders pass.
+func (t *trapper) catch(ctx context.Context, n harness.Node, giveUp context.CancelFunc) bool {
 	at, err := t.await(ctx, n)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -71,6 +68,7 @@ func (t *trapper) catch(ctx context.Context, n harness.Node) bool {
 		return false
 	}
 	t.caught[n.Name()] = at
+	time.AfterFunc(pointWait, giveUp)
 	return true
 }
 
@@ -83,6 +81,16 @@ func (t *trapper) record() error {
 		return errors.Join(t.errs...)
 	}
 	t.in.Saw("stood_at", t.caught)
+	return nil
+}
+
+// settleForKill turns a fault that has caught no node into a mere kill. It returns the error if that is no substitute:
+// a certain failpoint was asked for, or none can ever be reached.
+func (t *trapper) settleForKill(missed error) error {
+	if missed == nil || t.Point != "" || errors.Is(missed, harness.ErrUnsupported) {
+		return missed
+	}
+	t.in.CameTo("they were killed before they had reached a failpoint")
 	return nil
 }
 
@@ -139,7 +147,7 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 	}
 	switch {
 	case len(points) == 0:
-		return nil, fmt.Errorf("the server has no %s", kind)
+		return nil, fmt.Errorf("the server has no %s: %w", kind, harness.ErrUnsupported)
 	case t.Point == "" && t.Rare:
 		return rareFirst(r, points), nil
 	case t.Point == "":
@@ -153,7 +161,8 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 			known = append(known, p.Name)
 		}
 	}
-	return nil, fmt.Errorf("%q is no %s of the server; its authors marked %s", t.Point, kind, strings.Join(known, ", "))
+	return nil, fmt.Errorf("the server has no %s named %q; its authors marked %s", kind, t.Point,
+		strings.Join(known, ", "))
 }
 
 // byAuthors reports whether the server's authors have marked a failpoint. They know which places matter. The names of

@@ -12,7 +12,7 @@ import (
 // states are what nodes are in that a fault took down, by its family. Others are "killed" if the evidence says so, and
 // else "down".
 var states = map[string]string{
-	"kill": "killed", "power": "without power", "lost-names": "without power",
+	"kill": "killed", "power": "without power", "lost-names": "without power", "failpoint-power": "without power",
 	"bitrot": "killed", "version": "killed", "replace": "replaced",
 	"pause": "paused", "unplug": "unplugged",
 }

@@ -50,6 +50,10 @@ func TestFaultSentence(t *testing.T) {
 	at := history.Fault{F: "failpoint:crash", Took: history.Takes{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
 	at.Evidence = json.RawMessage(`{"stood_at":{"n1":"before\u001bSave"}}`)
 	require.Equal(t, `n1 was killed at the failpoint "before\x1bSave" at 1.000 s and started again by 2.000 s.`, FaultSentence(at))
+	at.F = "failpoint-power:torn"
+	require.Contains(t, FaultSentence(at), `n1 lost power at the failpoint "before`)
+	at.F, at.Took.Disk = "failpoint:error", at.Took.Down
+	require.Contains(t, FaultSentence(at), `n1 was killed after an error at the failpoint "before`)
 	disk := history.Fault{
 		F: "disk-error:sync", Took: history.Takes{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
 	}

@@ -12,3 +12,4 @@ runs:
   - target: consul
     fleet: netns
     nemesis: [power, slow-disk, disk-error, clock]
+    flags: {rest: 5s} # It takes seconds to elect a leader, and must serve between two faults.
