@@ -34,6 +34,10 @@ const longestHold = 2 * time.Second
 // that has not recovered from the last one.
 const comeBack = 10 * time.Second
 
+// nextTurn keeps lanes apart that have waited for the same write. If they aimed at the same moment, none would see the
+// fault of another, and the second fault on a node would do nothing.
+const nextTurn = 100 * time.Millisecond
+
 // aimAgain is how long a lane waits when there is nothing to aim at.
 const aimAgain = 50 * time.Millisecond
 
@@ -55,7 +59,7 @@ func (r *run) lanes(loading, whole context.Context) error {
 		wait.Go(func() {
 			defer r.crashed("the nemesis")
 			source := rand.New(rand.NewPCG(r.Seed, streamLanes+uint64(i)))
-			act := (&lane{run: r, Lane: l, rand: source}).act
+			act := (&lane{run: r, Lane: l, rand: source, turn: time.Duration(i) * nextTurn}).act
 			if l.Direct != nil {
 				now := time.Now()
 				act = (&directed{
@@ -111,6 +115,7 @@ type lane struct {
 	*run
 	Lane
 	rand    *rand.Rand
+	turn    time.Duration // how long after the first lane it acts, if both have waited for the same write
 	inForce *activeFault
 	since   time.Time // of inForce
 	seen    happened  // by the time that the last fault was begun
@@ -183,7 +188,9 @@ func (l *lane) rest(ctx context.Context) bool {
 	}
 	waiting, cancel := context.WithTimeout(ctx, comeBack)
 	defer cancel()
+	began := time.Now()
 	l.events.await(waiting, Trigger{Event: WriteAcknowledged}, healed)
+	sleep(ctx, min(l.turn, time.Since(began)))
 	return ctx.Err() == nil
 }
 

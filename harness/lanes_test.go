@@ -137,3 +137,21 @@ func TestTheFirstFaultWaitsForALoad(t *testing.T) {
 		})
 	}
 }
+
+func TestLanesThatWaitForAWriteTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@n1=1s/500ms+pause@n2=1s/500ms")
+		test.TimeLimit = 20 * time.Second
+		test.Tide = func(elapsed time.Duration) harness.Load {
+			if elapsed < 6*time.Second {
+				return harness.Load{Rate: 0.001, Clients: 1}
+			}
+			return harness.Load{Rate: 200, Clients: test.Clients}
+		}
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		faults := h.Notes().Faults
+		require.Greater(t, faults[0].Began, 6*time.Second)
+		require.Equal(t, 100*time.Millisecond, faults[1].Began-faults[0].Began)
+	})
+}
