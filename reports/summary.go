@@ -118,12 +118,13 @@ func (r Run) Summarize() Summary {
 	t, _ := r.History.Test()
 	s := describe(t)
 	s.Duration, s.Verdict = r.History.End(), checkers.Worst(r.Results)
-	s.Why, s.Found = Sentence(s.Verdict, r.Results), r.firstFinding()
+	s.Why, s.Found = r.Sentence(), r.firstFinding()
 	if s.Story = story.Of(r.History, r.Results); s.Story != nil {
 		s.Why = s.Story.Headline
 	}
 	// A violation is one on any machine.
-	if starved := checkers.Starved(r.History); starved != "" && s.Verdict != checkers.Invalid {
+	starved := checkers.Starved(r.History)
+	if starved != "" && s.Verdict != checkers.Invalid && !strings.Contains(s.Why, starved) {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + starved + "."
 	}
 	for _, result := range r.Results {
@@ -172,9 +173,14 @@ func (r Run) Summarize() Summary {
 }
 
 // Sentence is the reason of the worst result.
-func Sentence(v checkers.Verdict, results []checkers.Result) string {
-	if v == checkers.Unknown { // what never succeeded explains what could not be judged
-		i := slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == "stats" && r.Verdict == v })
+func (r Run) Sentence() string {
+	v, results := checkers.Worst(r.Results), r.Results
+	if v == checkers.Unknown {
+		cause := "stats" // what never succeeded explains what could not be judged
+		if len(r.History.Notes().Exits) > 0 {
+			cause = "progress" // and a node that ended by itself explains both
+		}
+		i := slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == cause && r.Verdict == v })
 		results = results[max(0, i):]
 	}
 	for _, r := range results {

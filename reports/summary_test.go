@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -24,4 +25,16 @@ func TestWhatTheSeedDecidesMakesNoCell(t *testing.T) {
 	require.NotEqual(t, cell(nil, "election=1s", "n1"), cell(nil, "election=2s", "n1"))
 	require.NotEqual(t, cell(nil, "election=1s", "n1"), cell(nil, "election=1s", "n1", "n2"))
 	require.NotEqual(t, cell(drawn, "", "n1"), cell(nil, "", "n1"))
+}
+
+func TestAnUnknownRunIsToldByItsCause(t *testing.T) {
+	b := reportstest.NewBuilder(t)
+	r := reports.Run{History: &b.History, Results: []checkers.Result{
+		{Checker: "state", Why: "nothing to compare"}, {Checker: "progress", Why: "n2 ended"}, {Checker: "stats", Why: "no grant"},
+	}}
+	require.Equal(t, "stats: no grant", r.Sentence())
+	b = reportstest.NewBuilder(t)
+	b.Note(history.Observer, history.FExit, "n2", history.Exit{})
+	r.History = &b.History
+	require.Equal(t, "progress: n2 ended", r.Sentence())
 }

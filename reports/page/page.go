@@ -147,7 +147,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.Asked = strings.TrimSpace(strings.Replace(" "+s.Variant, " bug="+s.Bug, "", 1))
 	p.Sentence = s.Why
 	if r.Trouble != "" { // which the page says by itself
-		p.Sentence = reports.Sentence(p.Verdict, r.Results)
+		p.Sentence = r.Sentence()
 	}
 	p.show(r, renderers, faults)
 	p.Scene, p.Steps = p.drawScene(r.History, s.Story), p.steps(r.History, r.Dir)

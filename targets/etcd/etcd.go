@@ -310,12 +310,14 @@ func (t *Target) Alias(line []byte) (alias string, ok bool) {
 var corruptions = regexp.MustCompile(`(?i)data corruption detected|found hash mismatch|crc mismatch|` +
 	`checkpoint hashes? (differ|mismatch)|compaction hash mismatch|hashes must match|found data inconsistency`)
 
-// Alarm implements [harness.Alarmer]: zap writes panics as lines of their own.
+// Alarm implements [harness.Alarmer]: zap writes panics as lines of their own. A fatal line counts if the store writes
+// it, which then contradicts itself. Elsewhere, its cause may be the machine, such as a port in use or a full disk.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
-	if !bytes.Contains(line, []byte(`"level":"panic"`)) && !corruptions.Match(line) {
+	grave := bytes.Contains(line, []byte(`"level":"panic"`)) || bytes.Contains(line, []byte(`"level":"fatal"`))
+	if !grave && !corruptions.Match(line) {
 		return "", false
 	}
-	var said struct{ Level, Msg string }
+	var said struct{ Level, Caller, Msg string }
 	switch {
 	case json.Unmarshal(line, &said) != nil:
 		return "", false
@@ -323,6 +325,8 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 		return "panic", true
 	case corruptions.MatchString(said.Msg):
 		return "corruption", true
+	case said.Level == "fatal" && strings.HasPrefix(said.Caller, "mvcc/"):
+		return "fatal error", true
 	}
 	return "", false
 }

@@ -232,3 +232,17 @@ func TestTarget(t *testing.T) {
 	defer target.Close()
 	targettest.Test(t, targettest.Config{Target: target})
 }
+
+func TestAlarms(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                  "panic",
+		`{"level":"error","caller":"etcdserver/corrupt.go:1","msg":"found data inconsistency"}`:           "corruption",
+		`{"level":"fatal","caller":"mvcc/kvstore_txn.go:110","msg":"range failed to find revision pair"}`: "fatal error",
+		`{"level":"fatal","caller":"etcdmain/etcd.go:183","msg":"discovery failed"}`:                      "",
+		`{"level":"warn","caller":"mvcc/kvstore.go:1","msg":"slow","request":{"level":"fatal"}}`:          "",
+	} {
+		what, ok := new(Target).Alarm([]byte(line))
+		require.Equal(t, want, what, line)
+		require.Equal(t, want != "", ok, line)
+	}
+}
