@@ -103,3 +103,9 @@ func TestSelf(t *testing.T) {
 	_, _, err = Self(t.Context(), runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "build it with CGO_ENABLED=0 go build")
 }
+
+func TestOriginNamesWhatWasAdded(t *testing.T) {
+	require.Equal(t, "built by sunder from m", Recipe{Module: "m"}.Origin())
+	require.Equal(t, "built by sunder from m, with a clock that faults can bend, with failpoints",
+		Recipe{Module: "m", Clock: true, Points: []string{"m"}}.Origin())
+}

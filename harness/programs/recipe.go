@@ -67,6 +67,18 @@ func (r Recipe) how() string {
 	return hex.EncodeToString(sum[:4])
 }
 
+// Origin says, for reports, where the program comes from and how it differs from its release.
+func (r Recipe) Origin() string {
+	text := "built by sunder from " + r.Module
+	if r.Clock {
+		text += ", with a clock that faults can bend"
+	}
+	if len(r.Points) > 0 {
+		text += ", with failpoints"
+	}
+	return text
+}
+
 // Called is the version as it is named on the command line: "v3.6.16+bugs".
 func (r Recipe) Called() string { return r.edition("+") }
 

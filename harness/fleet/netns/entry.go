@@ -171,12 +171,12 @@ func (o *options) find(
 	recipe := c.Target.Source(version)
 	program, there, err := programs.Cached(recipe, runtime.GOARCH)
 	if err != nil || there {
-		return program, "built from " + recipe.Module, err
+		return program, recipe.Origin(), err
 	}
 	_, noGo := exec.LookPath("go")
 	if build && noGo == nil {
 		program, err = programs.Program(ctx, recipe, runtime.GOARCH, false, c.Say)
-		return program, "built from " + recipe.Module, err
+		return program, recipe.Origin(), err
 	}
 	if program, err = exec.LookPath(filepath.Base(recipe.Path)); err == nil && recipe.Edition == "" {
 		fmt.Fprintf(c.Say, "%s is taken from PATH, whatever its version: there is no Go to build %s with\n", program,
