@@ -46,7 +46,7 @@ func (f *scoreFlags) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score [SCORE...]",
 		Short: "Measure which planted bugs a run finds, how soon, and how often it is wrong",
-		Long: `Plant each bug and run the cluster with each seed, with settings that do not depend on the bug; run the
+		Long: `Plant each bug and run the cluster with several seeds and settings that do not depend on the bug; run the
 cluster without a bug as often. score.json and score.html show the share of runs that found each bug, with
 its confidence interval, the time until then, false alarms, runs with the verdict unknown, and the
 situations that were reached. With the defaults this takes hours; --time-budget limits it.
@@ -72,7 +72,7 @@ Exit codes: 1 if a run ended without a verdict, a cluster without a bug was judg
 		"settings of the runs, with flags after the name; may be repeated")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
 	flags.IntVar(&f.rights, "right", -1, "runs without a bug for each profile; -1 is as many as with one")
-	flags.Uint64Var(&f.seed, "seed", 1, "the first seed")
+	flags.Uint64Var(&f.seed, "seed", 1, "the first seed; each bug adds a number of its own to it")
 	flags.DurationVar(&f.limit, "time-limit", time.Minute, "for how long a run looks for a bug")
 	flags.StringVar(&f.shard, "shard", "1/1", "make only the i-th of n parts, as i/n")
 	flags.DurationVar(&f.budget, "time-budget", 0, "no run is begun that may end later than this (default no limit)")
@@ -107,7 +107,7 @@ func (f *scoreFlags) run(cmd *cobra.Command, parts []string) error {
 			if what == "" {
 				what = "(no bug)"
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "%*d/%d  %-8s %-26s seed %-4d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
+			fmt.Fprintf(cmd.ErrOrStderr(), "%*d/%d  %-8s %-26s seed %-9d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
 				r.Status, what, r.Seed, r.After.Seconds(), r.Checker, r.Profile)
 			if r.Status == score.Alarm || r.Status == score.Broken || r.Status == score.Unsure {
 				fmt.Fprintf(cmd.ErrOrStderr(), "        %s\n", oneLine(r.Why))

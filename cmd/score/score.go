@@ -5,6 +5,7 @@ package score
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"strings"
@@ -42,10 +43,9 @@ func (c Cell) Args(limit time.Duration) []string {
 func Plan(profiles []string, bugs []Cell, rights int, target string, first uint64, seeds int) (cells []Cell) {
 	right := 0
 	for i := range seeds {
-		seed := first + uint64(i)
 		for j, b := range bugs {
 			for _, p := range profiles {
-				b.Profile, b.Seed = p, seed
+				b.Profile, b.Seed = p, seedsOf(b.Bug)+first+uint64(i)
 				cells = append(cells, b)
 			}
 			// Right systems come in between, evenly, each with a seed of its own.
@@ -59,6 +59,11 @@ func Plan(profiles []string, bugs []Cell, rights int, target string, first uint6
 	}
 	return cells
 }
+
+// seedsOf returns the number that the seeds of a bug are counted from. A seed decides the size of the cluster, its
+// timeouts and its load. If all bugs shared their seeds, a score would try only a few settings, and its runs would not
+// be independent, which its intervals and tests assume.
+func seedsOf(bug string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(bug))%100_000) * 10_000 }
 
 func appendRight(cells []Cell, profiles []string, target string, seed uint64) []Cell {
 	for _, p := range profiles {

@@ -20,8 +20,10 @@ func TestPlan(t *testing.T) {
 	cells := Plan([]string{"swarm", "fixed"}, bugs, 4, "raft", 7, 2)
 	var words []string
 	for _, c := range cells {
-		words = append(words, fmt.Sprintf("%s/%s/%d", c.Profile, c.Bug, c.Seed))
+		words = append(words, fmt.Sprintf("%s/%s/%d", c.Profile, c.Bug, c.Seed-seedsOf(c.Bug)))
 	}
+	require.NotEqual(t, cells[0].Seed, cells[4].Seed, "each bug meets other settings")
+	require.Equal(t, cells[4], Plan([]string{"swarm"}, bugs[1:], 0, "raft", 7, 1)[0], "whichever other bugs are scored")
 	require.Equal(t, strings.Fields("swarm/a/7 fixed/a/7 swarm//7 fixed//7 swarm/b/7 fixed/b/7 swarm//8 fixed//8 "+
 		"swarm/a/8 fixed/a/8 swarm//9 fixed//9 swarm/b/8 fixed/b/8 swarm//10 fixed//10"), words)
 	require.Len(t, Plan([]string{"swarm"}, bugs, 0, "raft", 1, 3), 6)
