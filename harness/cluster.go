@@ -325,6 +325,14 @@ func (c *Cluster) statuses(ctx context.Context, names []string) (map[string]hist
 
 // View asks the cluster how it is, for the nemesis to aim.
 func (c *Cluster) View(ctx context.Context) View {
+	return c.view(func(nodes []string) map[string]history.Status {
+		statuses, _ := c.statuses(ctx, nodes) // those that do not answer do not lead, as far as one can see
+		return statuses
+	})
+}
+
+// view is [Cluster.View] with a source for the statuses of the nodes that can be reached.
+func (c *Cluster) view(statusesOf func(nodes []string) map[string]history.Status) View {
 	v := View{Nodes: c.Members(), Up: c.up(), Unplugged: c.unplugged(), OtherVersions: c.OtherVersions}
 	v.Sites = c.Sites.Of(c.names)
 	v.Out = without(c.names, c.settled())
@@ -335,8 +343,7 @@ func (c *Cluster) View(ctx context.Context) View {
 			v.Stranded = append(v.Stranded, n)
 		}
 	}
-	// Those that do not answer do not lead, as far as one can see.
-	statuses, _ := c.statuses(ctx, without(v.Up, v.Stranded))
+	statuses := statusesOf(without(v.Up, v.Stranded))
 	v.Statuses = statuses
 	for name, s := range statuses {
 		if s.Role == "leader" {

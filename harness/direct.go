@@ -51,7 +51,7 @@ func (d *directed) act(ctx, whole context.Context) (err error) {
 	d.warmUp(ctx)
 	for ctx.Err() == nil {
 		seen := d.events.until()
-		move := d.director.Next(d.rand, d.view(ctx))
+		move := d.director.Next(d.rand, d.view(seen))
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -132,7 +132,7 @@ func (d *directed) wait(ctx context.Context, m Move, seen happened) {
 
 // view returns what the director sees. It reads the list of faults before it looks at the nodes, so that the list
 // includes every fault that may have changed a node by then.
-func (d *directed) view(ctx context.Context) View {
+func (d *directed) view(seen happened) View {
 	var standing []Standing
 	d.mu.Lock()
 	for _, f := range d.board {
@@ -143,8 +143,8 @@ func (d *directed) view(ctx context.Context) View {
 	default:
 	}
 	d.mu.Unlock()
-	v := d.run.view(ctx)
-	v.Standing = standing
+	v := d.cluster.view(d.observe.recent)
+	v.Can, v.Standing, v.Events = CanOn(d.Fleet.Can(), d.Target), standing, seen.counts
 	v.Elapsed, v.Left = time.Since(d.began), time.Until(d.until)
 	if needs := d.Workload.Needs(); slices.Contains(needs, Lease) || slices.Contains(needs, Lock) {
 		// Leases and locks are safe only if clocks agree, so faults of clocks must be asked for explicitly.
@@ -157,7 +157,6 @@ func (d *directed) view(ctx context.Context) View {
 	if h, ok := d.Workload.(Holding); ok {
 		v.Lease = h.Lease()
 	}
-	v.Reached = d.waypoints.Reached()
 	return v
 }
 

@@ -115,7 +115,8 @@ func TestWhatADirectorSees(t *testing.T) {
 		waited := p.views[4].Elapsed - p.views[3].Elapsed
 		require.Greater(t, waited, time.Second, "it waits for as long as the trigger says")
 		require.Less(t, waited, 10*time.Second, "... and not for the time that it would otherwise")
-		require.NotEmpty(t, p.views[5].Reached)
+		writes := harness.Trigger{Event: harness.WriteAcknowledged}
+		require.Greater(t, p.views[4].Events[writes], p.views[3].Events[writes])
 	})
 }
 

@@ -58,10 +58,11 @@ type View struct {
 	// know.
 	Companions []string
 	Holders    []string
-	// Statuses are the answers of nodes about themselves, as far as they answered.
+	// Statuses are the answers of nodes about themselves, as far as they answered. A [Director] gets the latest
+	// ones that the run has, so that it never waits for a node.
 	Statuses map[string]history.Status
 	// Elapsed is how long the load has lasted, and Left is how much longer there will be faults. Elapsed, Left, Timing,
-	// LogKept, Lease and Reached are set for a [Director], but not for a [Nemesis].
+	// LogKept, Lease and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
 	// Standing are the faults of its lane that are in force or on their way, the oldest first. Some of them may be healed
 	// as soon as the next one is in force.
@@ -82,8 +83,8 @@ type View struct {
 	LogKept uint64
 	// Lease is how long a holder that nobody hears of keeps what it holds; 0 if nobody holds anything.
 	Lease time.Duration
-	// Reached are the situations that the run has come to so far; see package waypoint.
-	Reached []string
+	// Events says how often each event has happened so far. Of the keys, only Event and What are set.
+	Events map[Trigger]uint64
 }
 
 // Lane is a nemesis with its own rhythm. Lanes act side by side.

@@ -30,6 +30,8 @@ type observer struct {
 	claims map[claimKey]bool
 	latest map[string]history.Status
 	heard  map[string]time.Time // when a node answered last
+	// current is the last answer of each node that still answers, corrected by what the node has claimed since.
+	current map[string]history.Status
 	// alarmed is how often a node logged that something is badly wrong with it.
 	alarmed map[string]int
 	aliases map[string]string // by node: the last one
@@ -51,6 +53,7 @@ func newObserver(t Target, log *history.Log, e *events, crashed func(who string)
 		claims:  map[claimKey]bool{},
 		latest:  map[string]history.Status{},
 		heard:   map[string]time.Time{},
+		current: map[string]history.Status{},
 		alarmed: map[string]int{},
 		aliases: map[string]string{},
 	}
@@ -79,6 +82,10 @@ func (o *observer) claim(node string, c history.Claim) {
 		return
 	}
 	o.claims[claimKey{node, c}] = true
+	if s := o.current[node]; c.Term >= s.Term {
+		s.Role, s.Term = "leader", c.Term
+		o.current[node] = s
+	}
 	if c.Term > o.top.Term {
 		o.events.elected()
 	}
@@ -117,7 +124,7 @@ func (o *observer) status(node string, s history.Status) {
 		o.who = node
 	}
 	last, known := o.latest[node]
-	o.latest[node], o.heard[node] = s, time.Now()
+	o.latest[node], o.current[node], o.heard[node] = s, s, time.Now()
 	if contested := o.contested(node, s); contested && known && last.Role == s.Role && last.Term == s.Term &&
 		last.Leader == s.Leader {
 		o.note(node, history.FStatus, s)
@@ -127,6 +134,27 @@ func (o *observer) status(node string, s history.Status) {
 		o.note(node, history.FStatus, s)
 		o.events.changedRole()
 	}
+}
+
+// silent records that a node does not answer.
+func (o *observer) silent(node string) {
+	o.events.silent(node)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.current, node)
+}
+
+// recent returns what is known of nodes without asking them.
+func (o *observer) recent(nodes []string) map[string]history.Status {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	statuses := make(map[string]history.Status)
+	for _, node := range nodes {
+		if s, ok := o.current[node]; ok {
+			statuses[node] = s
+		}
+	}
+	return statuses
 }
 
 // poll asks every node about itself, again and again, until stop is called.
@@ -147,7 +175,7 @@ func (o *observer) poll(c *Cluster) (stop func()) {
 				if err == nil {
 					o.status(name, s)
 				} else {
-					o.events.silent(name)
+					o.silent(name)
 				}
 				if !sleep(ctx, pollInterval) {
 					return

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/waypoint"
 )
 
 // healTimeout bounds the undoing of all faults.
@@ -41,7 +40,6 @@ type run struct {
 	abort          context.CancelCauseFunc
 	endLoad        context.CancelFunc // before its time
 	loadBegan      time.Time
-	waypoints      *waypoint.Tracker
 	monotonic      int64 // the machine's clock at the start
 }
 
@@ -76,8 +74,6 @@ func Run(ctx context.Context, t *Test) (err error) {
 	if r.Judge != nil {
 		r.log.Tell(r.Judge.See)
 	}
-	r.waypoints = waypoint.NewTracker()
-	r.log.Tell(r.waypoints.See)
 	if err := r.describe(); err != nil {
 		return errors.Join(err, file.Close())
 	}

@@ -94,8 +94,8 @@ func targets(r *rand.Rand, v harness.View, aim string) []string {
 	return hit
 }
 
-func shuffled(r *rand.Rand, names []string) []string {
-	s := slices.Clone(names)
+func shuffled[T any](r *rand.Rand, list []T) []T {
+	s := slices.Clone(list)
 	r.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] })
 	return s
 }

@@ -47,7 +47,7 @@ func TestWhatStandsBesideWhat(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			v := v
 			v.Standing = []harness.Standing{c.there}
-			s := Default().newSwarm(true, true)().(*swarm)
+			s := Default().newSwarm()
 			require.Equal(t, c.inTheWay, inTheWay(v, &c.f))
 			require.Equal(t, c.unseen, !noticeable(v, &c.f))
 			require.Equal(t, c.hopeless, s.pointless(v, &c.f))
@@ -58,7 +58,7 @@ func TestWhatStandsBesideWhat(t *testing.T) {
 // What leaves no quorum, or none that clients reach, is told from what leaves one.
 func TestQuorate(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
-	s := Default().newSwarm(true, true)().(*swarm)
+	s := Default().newSwarm()
 	require.True(t, s.quorate(v, hitNodes("kill", one, []string{"n1"})))
 	require.False(t, s.quorate(v, hitNodes("kill", majority, []string{"n1", "n2"})))
 	stranded := &harness.Fault{Family: "clients", Deeds: []harness.Deed{{

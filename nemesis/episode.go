@@ -31,7 +31,6 @@ type episode struct {
 	brief   float64                  // the share of faults that are healed at once
 	chain   float64                  // ... that are aimed at a node which another fault hits
 	starve  float64                  // ... of those that cut off a follower, that last until it needs a snapshot
-	turn    float64                  // ... that are healed soon after another leader is elected
 }
 
 // logUniform draws from low to high, as likely to be below as above their geometric mean.
@@ -63,7 +62,7 @@ func (s *swarm) drawEpisode(r *rand.Rand, v harness.View) episode {
 	if r.Float64() < 0.8 {
 		e.rest = time.Duration(logUniform(r, min(0.3*unit, shortRest), min(5*unit, max(1.5*unit, longRest))))
 	}
-	if r.Float64() < 0.5 && s.able(v, "delay") {
+	if r.Float64() < 0.5 && s.families.able(v, "delay") {
 		e.slow = max(time.Duration(logUniform(r, min(0.02*unit, shortSlow), min(0.3*unit, longSlow))), leastDelay)
 	}
 	if r.Float64() < 0.3 {
@@ -76,10 +75,7 @@ func (s *swarm) drawEpisode(r *rand.Rand, v harness.View) episode {
 		e.chain = 0.2 + 0.6*r.Float64()
 	}
 	e.starve = []float64{0, 0.3, 0.6}[r.IntN(3)]
-	if s.watch {
-		e.turn = []float64{0, 0.3, 0.7}[r.IntN(3)]
-	}
-	able := slices.DeleteFunc(s.families.Names(), func(name string) bool { return !s.able(v, name) })
+	able := slices.DeleteFunc(s.families.Names(), func(name string) bool { return !s.families.able(v, name) })
 	for _, name := range able {
 		e.holds[name] = time.Duration(logUniform(r, min(0.4*unit, shortHold), min(12*unit, max(3*unit, longHold))))
 	}
@@ -111,8 +107,8 @@ func (s *swarm) drawEpisode(r *rand.Rand, v harness.View) episode {
 }
 
 // able reports whether there is such a family, and whether what its faults need is there.
-func (s *swarm) able(v harness.View, name string) bool {
-	f, ok := s.families[name]
+func (all Families) able(v harness.View, name string) bool {
+	f, ok := all[name]
 	return ok && !f.Unsafe && len(harness.Missing(f.Needs(), v.Can)) == 0
 }
 
@@ -128,7 +124,7 @@ const (
 // load, such as in a restart amid writes, are found when little else disturbs the load.
 func (e *episode) sparse(r *rand.Rand) {
 	e.single, e.most, e.leaders, e.rare = true, 1, 0.3, nil
-	e.turn, e.chain, e.starve, e.slow, e.swap, e.pieces = 0, 0, 0, 0, 0, 0
+	e.chain, e.starve, e.slow, e.swap, e.pieces = 0, 0, 0, 0, 0
 	e.rest = time.Duration(logUniform(r, float64(100*time.Millisecond), float64(time.Second)))
 	for _, name := range slices.Sorted(maps.Keys(e.holds)) {
 		e.holds[name] = time.Duration(logUniform(r, float64(50*time.Millisecond), float64(500*time.Millisecond)))

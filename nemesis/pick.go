@@ -2,10 +2,8 @@ package nemesis
 
 import (
 	"encoding/json"
-	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
@@ -33,7 +31,7 @@ func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
 		if !s.lose && !s.quorate(staying(v, over), fault) {
 			continue // without a quorum nothing is served, and little is found
 		}
-		if s.learn(v, name+"@"+aim); r.Float64() < s.episode.pieces {
+		if r.Float64() < s.episode.pieces {
 			fault = s.split(r, v, fault)
 		}
 		return fault
@@ -59,60 +57,53 @@ const spice = 10
 func (s *swarm) choose(r *rand.Rand, v harness.View) (family, aim string) {
 	if len(v.Holders) > 0 && r.IntN(holderShare) == 0 {
 		if able := slices.DeleteFunc([]string{"pause", "pause", "partition", "kill"}, func(name string) bool {
-			return !s.able(v, name)
+			return !s.families.able(v, name)
 		}); len(able) > 0 {
 			return able[r.IntN(len(able))], holder
 		}
 	}
-	draw := func() (string, string) {
-		family, aim := s.episode.names[r.IntN(len(s.episode.names))], one
-		if r.IntN(spice) == 0 && len(s.episode.rare) > 0 {
-			family = s.episode.rare[r.IntN(len(s.episode.rare))]
-		}
-		switch {
-		case r.Float64() < s.episode.leaders:
-			aim = leader
-		case s.episode.single:
-		case r.Float64() >= s.episode.one:
-			aim = []string{minority, majority, all}[r.IntN(3)]
-		}
-		roles := s.roles(v)
-		switch {
-		case s.episode.single:
-		case s.lose && r.IntN(2) == 0:
-			aim = []string{majority, all}[r.IntN(2)]
-		case slices.Contains(roles, victim) && r.Float64() < s.episode.chain:
-			aim = victim
-		case s.watch && len(roles) > 0 && r.IntN(3) == 0:
-			aim = roles[r.IntN(len(roles))]
-		}
-		return family, aim
+	family, aim = s.episode.names[r.IntN(len(s.episode.names))], one
+	if r.IntN(spice) == 0 && len(s.episode.rare) > 0 {
+		family = s.episode.rare[r.IntN(len(s.episode.rare))]
 	}
-	family, aim = draw()
-	if !s.watch || !s.learns || r.IntN(2) == 0 {
-		return family, aim
+	switch {
+	case r.Float64() < s.episode.leaders:
+		aim = leader
+	case s.episode.single:
+	case r.Float64() >= s.episode.one:
+		aim = []string{minority, majority, all}[r.IntN(3)]
 	}
-	// Choose the best of a few. One that was never tried counts as much as one that led to a new situation.
-	best := math.Inf(-1)
-	for range 4 {
-		f, a := draw()
-		value, tried := s.values[f+"@"+a]
-		if !tried {
-			value = 1
-		}
-		if value > best {
-			best, family, aim = value, f, a
-		}
+	switch {
+	case s.episode.single:
+	case s.lose && r.IntN(2) == 0:
+		aim = []string{majority, all}[r.IntN(2)]
+	case victimOf(v) != "" && r.Float64() < s.episode.chain:
+		aim = victim
 	}
 	return family, aim
+}
+
+// victim is the aim at a node that another fault hits.
+const victim = "victim"
+
+// victimOf returns the first node that a fault hits; empty if there is none.
+func victimOf(v harness.View) string {
+	for _, n := range v.Nodes {
+		if slices.ContainsFunc(v.Standing, func(f harness.Standing) bool {
+			return f.Fault.Aim != everyLink && slices.Contains(f.Fault.Nodes, n)
+		}) {
+			return n
+		}
+	}
+	return ""
 }
 
 // make makes a fault of a family that hits whom it is aimed at; nil if it cannot.
 func (s *swarm) make(r *rand.Rand, v harness.View, name, aim string) *harness.Fault {
 	family := s.families[name]
 	spec := aim
-	if nodes := s.inRole(v, aim); len(nodes) > 0 && !slices.Equal(family.Aims, []string{leader}) {
-		spec = strings.Join(nodes, nodeSeparator)
+	if aim == victim && !slices.Equal(family.Aims, []string{leader}) {
+		spec = victimOf(v)
 	} else if len(family.Aims) > 0 && !slices.Contains(family.Aims, aim) {
 		spec = one
 	}
@@ -184,11 +175,13 @@ func slowAll(v harness.View, by time.Duration) *harness.Fault {
 	if len(links) == 0 || by <= 0 {
 		return nil
 	}
-	with, err := json.Marshal(delaySettings{By: harness.Time(by.Round(time.Microsecond))})
-	if err != nil {
-		return nil // a time
-	}
-	return &harness.Fault{
-		Family: "delay", Aim: everyLink, Nodes: v.Nodes, Deeds: []harness.Deed{{Kind: "delay", Links: links, With: with}},
-	}
+	f := delayLinks(v.Nodes, links, by)
+	f.Aim = everyLink
+	return f
+}
+
+// delayLinks returns a fault that hits nodes by delaying links.
+func delayLinks(nodes []string, links []harness.Link, by time.Duration) *harness.Fault {
+	with, _ := json.Marshal(delaySettings{By: harness.Time(by.Round(time.Microsecond))}) // a time
+	return &harness.Fault{Family: "delay", Nodes: nodes, Deeds: []harness.Deed{{Kind: "delay", Links: links, With: with}}}
 }

@@ -10,7 +10,7 @@ import (
 
 // Of the faults that make links slow some do so one way only.
 func TestSlowOneWay(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
+	s := Default().newSwarm()
 	s.episode.delay = leastDelay
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n1"}}
 	sizes := map[int]int{}

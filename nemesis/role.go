@@ -1,89 +1,41 @@
 package nemesis
 
 import (
-	"cmp"
+	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Roles that a swarm which watches aims at, beside the leader.
+// Roles that the faults of a scenario are aimed at, beside [leader], which is whoever leads at the moment.
 const (
-	formerLeader = "former-leader"
-	laggard      = "laggard"     // the node that has applied least
-	successor    = "successor"   // the node that is furthest, beside the leader
-	candidate    = "candidate"   // a node that stands for election
-	victim       = "victim"      // a node that another fault hits
-	bystanders   = "bystanders"  // all nodes that no fault hits, but the leader
-	followersOf  = "not-leaders" // all nodes but the leader
+	oldLeader = "old-leader" // the node that led when the scenario began
+	follower  = "follower"   // one that did not
+	voters    = "voters"     // all nodes but the old leader and the one that was elected after it
+
+	// These three divide the cluster. The pivot makes a majority with either of the other two.
+	laggards    = "laggards"
+	pivot       = "pivot"
+	leadersSide = "leaders-side"
 )
 
-// roles returns the roles that some node has now.
-func (s *swarm) roles(v harness.View) (roles []string) {
-	for _, role := range []string{formerLeader, laggard, successor, candidate, victim, bystanders, followersOf} {
-		if len(s.inRole(v, role)) > 0 {
-			roles = append(roles, role)
-		}
+// roles are the nodes that have each role in a scenario.
+type roles map[string][]string
+
+// dealRoles deals the roles in a cluster of three or more nodes that has a leader.
+func dealRoles(r *rand.Rand, v harness.View) roles {
+	lead := v.Leaders[:1]
+	others := shuffled(r, without(v.Nodes, lead))
+	quorum := len(v.Nodes)/2 + 1
+	spare := len(v.Nodes) - quorum
+	return roles{
+		leader: lead, oldLeader: lead, follower: others[:1],
+		laggards: others[:spare], pivot: others[spare:quorum], leadersSide: slices.Concat(lead, others[quorum:]),
 	}
-	return roles
 }
 
-// inRole returns the nodes in a role, in order.
-func (s *swarm) inRole(v harness.View, role string) (nodes []string) {
-	leads := func(n string) bool { return len(v.Leaders) > 0 && v.Leaders[0] == n }
-	hit := make(map[string]bool)
-	for _, f := range v.Standing {
-		if f.Fault.Aim != everyLink {
-			for _, n := range f.Fault.Nodes {
-				hit[n] = true
-			}
-		}
-	}
-	switch role {
-	case formerLeader:
-		if slices.Contains(v.Nodes, s.former) {
-			return []string{s.former}
-		}
-	case laggard, successor:
-		var names []string
-		for n := range v.Statuses {
-			if !leads(n) {
-				names = append(names, n)
-			}
-		}
-		slices.SortFunc(names, func(a, b string) int {
-			return cmp.Or(cmp.Compare(v.Statuses[a].Applied, v.Statuses[b].Applied), cmp.Compare(a, b))
-		})
-		switch {
-		case len(names) < 2:
-		case role == laggard:
-			return names[:1]
-		default:
-			return names[len(names)-1:]
-		}
-	case candidate:
-		for _, n := range v.Nodes {
-			if strings.Contains(v.Statuses[n].Role, "candidate") {
-				return []string{n}
-			}
-		}
-	case victim:
-		for _, n := range v.Nodes {
-			if hit[n] {
-				nodes = append(nodes, n)
-			}
-		}
-		return nodes[:min(1, len(nodes))]
-	case bystanders, followersOf:
-		for _, n := range v.Nodes {
-			if !leads(n) && (role == followersOf || !hit[n]) {
-				nodes = append(nodes, n)
-			}
-		}
-		if len(nodes) == len(v.Nodes) {
-			return nil // nobody leads
-		}
-	}
-	return nodes
+// elect records that another node leads.
+func (of roles) elect(v harness.View) {
+	of[leader] = v.Leaders[:1]
+	of[voters] = without(v.Nodes, slices.Concat(of[leader], of[oldLeader]))
 }

@@ -2,54 +2,31 @@ package nemesis
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
-	"github.com/sunder-dev/sunder/harness/history"
 )
 
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
+// The pivot is all that two smallest majorities have in common, whatever the size of the cluster.
 func TestRoles(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
-	v := harness.View{
-		Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n1"},
-		Statuses: map[string]history.Status{
-			"n1": {Role: "leader", Applied: 90}, "n2": {Role: "follower", Applied: 80}, "n3": {Role: "pre-candidate", Applied: 10},
-			"n4": {Role: "follower", Applied: 85},
-		},
-		Standing: []harness.Standing{{ID: 3, Fault: harness.Fault{Family: "kill", Nodes: []string{"n5"}}}},
-	}
-	s.noteLeader(aRand(), v)
-	for role, want := range map[string][]string{
-		formerLeader: nil, laggard: {"n3"}, successor: {"n4"}, candidate: {"n3"}, victim: {"n5"},
-		bystanders: {"n2", "n3", "n4"}, followersOf: {"n2", "n3", "n4", "n5"},
-	} {
-		require.Equal(t, want, s.inRole(v, role), role)
-	}
-	v.Leaders = []string{"n4"}
-	s.noteLeader(aRand(), v)
-	require.Equal(t, []string{"n1"}, s.inRole(v, formerLeader))
-	require.Equal(t, []string{"n1"}, s.inRole(v, successor))
-	v.Leaders, v.Statuses, v.Standing = nil, nil, nil
-	for _, role := range []string{laggard, successor, candidate, victim, bystanders, followersOf} {
-		require.Empty(t, s.inRole(v, role), role)
-	}
-}
+	for n := leastNodes; n <= 8; n++ {
+		v := harness.View{Nodes: harness.NodeNames(n), Leaders: []string{"n2"}}
+		of := dealRoles(aRand(), v)
+		require.ElementsMatch(t, v.Nodes, slices.Concat(of[laggards], of[pivot], of[leadersSide]))
+		require.Len(t, slices.Concat(of[pivot], of[laggards]), n/2+1)
+		require.Len(t, slices.Concat(of[pivot], of[leadersSide]), n/2+1)
+		require.Contains(t, of[leadersSide], "n2")
+		require.NotContains(t, of[follower], "n2")
 
-// An action is worth the situations that were new after it, and nothing wears that off but later ones.
-func TestLearning(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
-	reached := func(n int) harness.View { return harness.View{Reached: make([]string, n)} }
-	s.learn(reached(0), "kill@leader")
-	s.learn(reached(4), "pause@one") // four were new after the kill
-	require.InDelta(t, 1.2, s.values["kill@leader"], 1e-9)
-	for range 10 {
-		s.noteLeader(aRand(), reached(4))
+		v.Leaders = []string{"n1", "n2"}
+		of.elect(v)
+		require.Equal(t, []string{"n1"}, of[leader])
+		require.Equal(t, []string{"n2"}, of[oldLeader])
+		require.Equal(t, v.Nodes[2:], of[voters])
 	}
-	s.learn(reached(4), "kill@leader")
-	require.InDelta(t, 1.2, s.values["kill@leader"], 1e-9)
-	require.Zero(t, s.values["pause@one"])
 }

@@ -16,45 +16,36 @@ const (
 	// many faults there are at a time, how long they last, and how slow all links are (swarm testing: Groce and
 	// others, ISSTA 2012). Times depend on the election timeout. Unlike watchSpec, it does not wait for events.
 	swarmSpec = "swarm"
-	// watchSpec is like swarmSpec, but also watches the cluster: it begins faults when events happen, aims at nodes
-	// in certain roles, such as the former leader, and prefers faults that have led to new situations.
+	// watchSpec takes turns between that and scenarios, whose faults wait for events and are aimed at roles.
 	watchSpec = "watch"
-	// watchUniform is watchSpec without preference, to be compared with.
-	watchUniform = "watch:uniform"
 )
 
 // swarm is a director. What it has drawn is its own; a run has one.
 type swarm struct {
-	families      Families
-	watch, learns bool
+	families Families
 
 	episode episode
 	ends    map[int]time.Duration // of standing faults, by id
-	turns   map[int]string        // of those that are healed when another leader than this one is elected
 	starved map[int]string        // of those that are healed when the node which they cut off needs a snapshot
 	next    time.Duration         // when the next fault may begin
 	pending []*harness.Fault      // the rest of a partition that comes in two parts
 	known   map[int]bool          // ids that were seen in force
 
-	led        time.Duration      // since when the same leader leads
-	quiet      time.Duration      // since when there has been no fault
-	calm       time.Duration      // since when there has been neither a fault nor another leader
-	patient    bool               // the next fault waits until somebody leads
-	last       string             // who led last
-	former     string             // who led before
-	values     map[string]float64 // of actions: how many situations were new after each, on average of late
-	chosen     string             // the action that was taken last
-	reachedYet int                // situations, by then
-	lose       bool               // the next fault may leave no quorum
+	led     time.Duration // since when the same leader leads
+	quiet   time.Duration // since when there has been no fault
+	calm    time.Duration // since when there has been neither a fault nor another leader
+	patient bool          // the next fault waits until somebody leads
+	last    string        // who led last
+	lose    bool          // the next fault may leave no quorum
 }
 
-func (all Families) newSwarm(watch, learns bool) func() harness.Director {
-	return func() harness.Director {
-		return &swarm{
-			families: all, watch: watch, learns: learns, ends: map[int]time.Duration{}, turns: map[int]string{},
-			starved: map[int]string{}, known: map[int]bool{}, values: map[string]float64{},
-		}
-	}
+func (all Families) newSwarm() *swarm {
+	return &swarm{families: all, ends: map[int]time.Duration{}, starved: map[int]string{}, known: map[int]bool{}}
+}
+
+// betweenEpisodes reports whether an episode has ended, and no node is still being cut off until it needs a snapshot.
+func (s *swarm) betweenEpisodes(v harness.View) bool {
+	return s.episode.until > 0 && v.Elapsed >= s.episode.until && len(s.starved) == 0
 }
 
 // Next implements [harness.Director].
@@ -65,7 +56,9 @@ func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 	if len(v.Standing) > 0 {
 		s.quiet, s.calm = v.Elapsed, v.Elapsed
 	}
-	s.noteLeader(r, v)
+	if len(v.Leaders) > 0 {
+		s.last = v.Leaders[0]
+	}
 	s.endStarving(v)
 	s.planEnds(r, v)
 	leaving, standing := 0, 0
@@ -87,7 +80,7 @@ func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 		s.pending = nil
 		if slow := slowAll(v, s.episode.slow); slow != nil && noticeable(v, slow) && !inTheWay(v, slow) {
 			m.Start = slow
-			return s.nextLook(r, v, m)
+			return s.nextLook(v, m)
 		}
 	}
 	room := standing < s.episode.most && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
@@ -104,7 +97,7 @@ func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 	case tried: // the view may be another one a little later
 		s.next = v.Elapsed + electionOf(v)/4
 	}
-	return s.nextLook(r, v, m)
+	return s.nextLook(v, m)
 }
 
 // due returns when the next fault may begin. A fault shows little in a cluster that does nothing. Where elections are
@@ -122,25 +115,11 @@ func (s *swarm) due(v harness.View) time.Duration {
 	return s.next
 }
 
-// noteLeader sees who leads, and lets faults end that were to last until somebody else does.
-func (s *swarm) noteLeader(r *rand.Rand, v harness.View) {
-	if len(v.Leaders) == 0 || v.Leaders[0] == s.last {
-		return
-	}
-	s.former, s.last = s.last, v.Leaders[0]
-	for _, f := range v.Standing {
-		if led, waits := s.turns[f.ID]; waits && led != s.last {
-			delete(s.turns, f.ID)
-			s.ends[f.ID] = min(s.ends[f.ID], v.Elapsed+time.Duration(r.Float64()*float64(electionOf(v))/2))
-		}
-	}
-}
-
 // endStarving ends the faults that cut off a node until it needs a snapshot. It needs one as soon as it lacks more
 // log entries than the others keep.
 func (s *swarm) endStarving(v harness.View) {
 	for id, node := range s.starved {
-		if behind(v, node) > v.LogKept {
+		if behind(v, node) > v.LogKept || v.Elapsed >= s.ends[id] {
 			delete(s.starved, id)
 			s.ends[id] = min(s.ends[id], v.Elapsed)
 		}
@@ -172,15 +151,6 @@ func cutOff(v harness.View, f *harness.Fault) string {
 // mostStarved is how long a node is cut off at the most until it needs a snapshot.
 const mostStarved = 8 * time.Second
 
-// learn notes what the last action led to, and which comes next.
-func (s *swarm) learn(v harness.View, action string) {
-	if s.chosen != "" {
-		gained := float64(len(v.Reached) - s.reachedYet)
-		s.values[s.chosen] += 0.3 * (gained - s.values[s.chosen])
-	}
-	s.chosen, s.reachedYet = action, len(v.Reached)
-}
-
 // planEnds decides how long the faults last that have begun since.
 func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
 	for _, f := range v.Standing {
@@ -203,9 +173,6 @@ func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
 		case v.LogKept > 0 && cutOff(v, &f.Fault) != "" && r.Float64() < s.episode.starve:
 			s.starved[f.ID] = cutOff(v, &f.Fault)
 			hold = mostStarved
-		case r.Float64() < s.episode.turn && s.last != "":
-			s.turns[f.ID] = s.last
-			hold = max(hold, 4*electionOf(v)) // unless a leader is elected before that
 		}
 		if !s.quorate(v, &f.Fault) {
 			hold = min(hold, 4*electionOf(v))
@@ -214,9 +181,8 @@ func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
 	}
 }
 
-// nextLook decides when to look again: when something ends or may begin, or, if it watches, on an event.
-func (s *swarm) nextLook(r *rand.Rand, v harness.View, m harness.Move) harness.Move {
-	unit := electionOf(v)
+// nextLook decides when to look again: when something ends or may begin.
+func (s *swarm) nextLook(v harness.View, m harness.Move) harness.Move {
 	until := min(s.episode.until, v.Elapsed+2*time.Second)
 	end, standing := until, 0 // of the first fault to end
 	for _, f := range v.Standing {
@@ -237,25 +203,13 @@ func (s *swarm) nextLook(r *rand.Rand, v harness.View, m harness.Move) harness.M
 		until = min(until, max(s.due(v), v.Elapsed+shortest))
 	}
 	m.Wait = max(until-v.Elapsed, shortest)
-	turning := slices.ContainsFunc(v.Standing, func(f harness.Standing) bool { return s.turns[f.ID] != "" })
-	if s.watch && (turning || r.IntN(2) == 0) {
-		// Not at the next time that comes, but when something happens, and a little later.
-		after := time.Duration(r.Float64() * float64(unit))
-		if r.IntN(2) == 0 {
-			after = 0
-		}
-		m.Until = []harness.Trigger{
-			{Event: harness.LeaderElected, After: after}, {Event: harness.RoleChanged, After: after},
-		}
-		m.Wait = max(min(2*unit, end-v.Elapsed), m.Wait)
-	}
 	if len(s.starved) > 0 {
 		m.Wait = min(m.Wait, lookAgain)
 	}
 	return m
 }
 
-// lookAgain is how soon a swarm looks at a node that is being starved.
+// lookAgain is how soon a director looks again at something that it waits for.
 const lookAgain = 300 * time.Millisecond
 
 // shortest is how soon a swarm looks again.
@@ -264,9 +218,8 @@ const shortest = 5 * time.Millisecond
 // Directors are the specs of lanes that decide for themselves, and what each does.
 func Directors() map[string]string {
 	return map[string]string{
-		swarmSpec:    "draws every few seconds which faults to inject, how many at once, how long, and on which nodes",
-		watchSpec:    "like swarm, but observes the cluster: reacts to elections, and prefers what leads to new situations",
-		watchUniform: "like watch, but does not prefer what leads to new situations",
+		swarmSpec: "draws every few seconds which faults to inject, how many at once, how long, and on which nodes",
+		watchSpec: "takes turns between swarm and scenarios, which wait for elections and writes, and aim at roles",
 	}
 }
 
@@ -274,11 +227,9 @@ func Directors() map[string]string {
 func (all Families) director(spec string) (func() harness.Director, error) {
 	switch spec {
 	case swarmSpec:
-		return all.newSwarm(false, false), nil
+		return func() harness.Director { return all.newSwarm() }, nil
 	case watchSpec:
-		return all.newSwarm(true, true), nil
-	case watchUniform:
-		return all.newSwarm(true, false), nil
+		return func() harness.Director { return &watch{swarm: all.newSwarm()} }, nil
 	}
 	if name, shape, _ := strings.Cut(spec, ":"); name == watchSpec || name == swarmSpec {
 		return nil, fmt.Errorf("%s has no shape %q", name, shape)

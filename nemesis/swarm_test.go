@@ -80,13 +80,13 @@ func everything() (can []harness.Capability) {
 	for _, f := range Default() {
 		can = append(can, f.Needs()...)
 	}
-	return can
+	return append(can, harness.Leader)
 }
 
 // A director makes the moves that a seed says, all of them possible ones, and not too many at a time.
 func TestDirectors(t *testing.T) {
 	deeds, nodes := Default().Deeds(), harness.NodeNames(5)
-	for _, spec := range []string{swarmSpec, watchSpec, watchUniform} {
+	for _, spec := range []string{swarmSpec, watchSpec} {
 		t.Run(spec, func(t *testing.T) {
 			families, most, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
 			for seed := range uint64(20) {
@@ -126,14 +126,15 @@ func TestDirectors(t *testing.T) {
 			require.Positive(t, beside, "some begin while others come into force")
 			require.Positive(t, held[false], "some faults are over before an election is")
 			require.Positive(t, held[true], "some outlast it")
-			require.Equal(t, spec != swarmSpec, aims[laggard] > 0 && aims[formerLeader] > 0 && aims[victim] > 0, "%v", aims)
+			require.Equal(t, spec != swarmSpec, aims[oldLeader] > 0 && aims[voters] > 0, "%v", aims)
+			require.Positive(t, aims[victim])
 		})
 	}
 }
 
 // What fleet and target cannot do is left out.
 func TestDirectorsMakeDo(t *testing.T) {
-	act(t, watchSpec, 1, Default()["kill"].Needs(), func(_ harness.View, m harness.Move) {
+	act(t, watchSpec, 1, append(Default()["kill"].Needs(), harness.Leader), func(_ harness.View, m harness.Move) {
 		if m.Start != nil {
 			require.Equal(t, "kill", m.Start.Family)
 		}
@@ -154,26 +155,6 @@ func TestDirectorSpecs(t *testing.T) {
 	require.Len(t, lanes, 2)
 }
 
-// A fault that is to last until another leader is elected ends soon after that, and not before.
-func TestFaultsThatTurn(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
-	s.episode.turn, s.episode.holds = 1, map[string]time.Duration{"kill": time.Hour}
-	v := harness.View{
-		Elapsed: time.Second, Nodes: harness.NodeNames(3), Leaders: []string{"n1"},
-		Timing:   &history.Timing{Election: 200 * time.Millisecond},
-		Standing: []harness.Standing{{ID: 7, Fault: *hitNodes("kill", leader, []string{"n1"}), Since: time.Second}},
-	}
-	s.noteLeader(aRand(), v)
-	s.planEnds(aRand(), v)
-	require.Greater(t, s.ends[7], 1700*time.Millisecond)
-	v.Elapsed, v.Leaders = 1100*time.Millisecond, nil
-	s.noteLeader(aRand(), v)
-	require.Greater(t, s.ends[7], 1700*time.Millisecond, "nobody leads")
-	v.Leaders = []string{"n3"}
-	s.noteLeader(aRand(), v)
-	require.LessOrEqual(t, s.ends[7], 1200*time.Millisecond)
-}
-
 // A follower that is cut off to be starved stays so until it lacks more than the others keep, and no longer.
 func TestStarved(t *testing.T) {
 	isolated := partition.New("isolate", "n2")
@@ -185,7 +166,7 @@ func TestStarved(t *testing.T) {
 	fault := isolated.Next(r, v)
 	require.Equal(t, "n2", cutOff(v, fault))
 	v.Standing = []harness.Standing{{ID: 7, Fault: *fault, Since: time.Second}}
-	s := Default().newSwarm(true, true)().(*swarm)
+	s := Default().newSwarm()
 	s.episode = episode{starve: 1, until: time.Minute, most: 1}
 	s.planEnds(r, v)
 	require.Equal(t, map[int]string{7: "n2"}, s.starved)
@@ -210,10 +191,10 @@ func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
 
 // In an episode of single faults, the next one waits until somebody leads again, and the load has gone on for a while.
 func TestSingleFaultsHitALoad(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
+	s := Default().newSwarm()
 	s.episode = episode{single: true, most: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: append(everything(), harness.Leader)}
+	v := harness.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: everything()}
 	v.Elapsed, s.quiet = 10*time.Second, 10*time.Second
 	require.Nil(t, s.Next(r, v).Start, "nobody leads")
 	v.Elapsed, v.Leaders = 12*time.Second, []string{"n1"}
@@ -226,7 +207,7 @@ func TestSingleFaultsHitALoad(t *testing.T) {
 
 // Where elections are slow, a fault may wait until there is a leader; others come when they come.
 func TestPatientFaults(t *testing.T) {
-	s := Default().newSwarm(true, true)().(*swarm)
+	s := Default().newSwarm()
 	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
 	s.next, s.led = 9*time.Second, 9900*time.Millisecond
 	require.Equal(t, s.next, s.due(v))

@@ -16,7 +16,7 @@ func TestArrows(t *testing.T) {
 	may := map[string][]string{
 		"harness/history":        {},
 		"harness/history/jepsen": {"harness/history"},
-		"harness":                {"harness/clock", "harness/failpoint", "harness/history", "harness/programs", "harness/waypoint"},
+		"harness":                {"harness/clock", "harness/failpoint", "harness/history", "harness/programs"},
 		"harness/waypoint":       {"harness/history"},
 		"harness/fleet/local":    {"harness", "harness/history", "harness/fleet/process"},
 		"harness/fleet/netns": {

@@ -96,6 +96,7 @@ func drawSwarm(r *rand.Rand, target harness.TargetEntry) map[string]string {
 			drawn["target-flag"] = strings.Join(flags, ",")
 		}
 	}
+	drawn["ops-per-key"] = strconv.Itoa(int(between(200, 2000)))
 	return drawn
 }
 

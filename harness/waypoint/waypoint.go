@@ -1,6 +1,5 @@
 // Package waypoint defines situations that a run should have reached before a passing verdict means much, such as a
-// leader that is killed while writes are in flight. It detects them in a history, either while the run goes on or
-// afterwards, and needs no access to the cluster.
+// leader that is killed while writes are in flight. It detects them in a history, and needs no access to the cluster.
 //
 // These are situations in which field studies and papers on consensus have found bugs: competing elections, deposed
 // leaders, nodes that come back. Each situation is a name and a predicate in one table.
@@ -9,7 +8,6 @@ package waypoint
 import (
 	"encoding/json"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -40,26 +38,23 @@ func Names() (names []string) {
 	return names
 }
 
-// Tracker sees a history grow. It is safe for concurrent use.
-type Tracker struct {
-	mu    sync.Mutex
+// tracker sees a history grow.
+type tracker struct {
 	state state
 	reach []Reach
 }
 
-// NewTracker returns a tracker that has seen nothing.
-func NewTracker() *Tracker {
-	t := &Tracker{state: newState(), reach: make([]Reach, len(all))}
+// newTracker returns a tracker that has seen nothing.
+func newTracker() *tracker {
+	t := &tracker{state: newState(), reach: make([]Reach, len(all))}
 	for i, w := range all {
 		t.reach[i].Name = w.Name
 	}
 	return t
 }
 
-// See takes the next event in.
-func (t *Tracker) See(e history.Event) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// see takes the next event in.
+func (t *tracker) see(e history.Event) {
 	now, telling := t.state.take(e)
 	if !telling {
 		return
@@ -75,18 +70,6 @@ func (t *Tracker) See(e history.Event) {
 	t.state.after(now)
 }
 
-// Reached returns the names of the situations that were come to.
-func (t *Tracker) Reached() (names []string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, r := range t.reach {
-		if r.Times > 0 {
-			names = append(names, r.Name)
-		}
-	}
-	return names
-}
-
 // TellsLeaders reports whether it was known in a run who led, so that situations of leaders could be come to.
 func TellsLeaders(of []Reach) bool {
 	return slices.ContainsFunc(of, func(r Reach) bool {
@@ -94,10 +77,8 @@ func TellsLeaders(of []Reach) bool {
 	})
 }
 
-// Result returns all situations, and how often each was come to.
-func (t *Tracker) Result() []Reach {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// result returns all situations, and how often each was come to.
+func (t *tracker) result() []Reach {
 	result := slices.Clone(t.reach)
 	for i, w := range all {
 		result[i].Unseen = w.Needs != "" && !t.state.told[w.Needs]
@@ -110,11 +91,11 @@ func Of(h *history.History) []Reach {
 	if len(h.Notes().Faults) == 0 {
 		return nil
 	}
-	t := NewTracker()
+	t := newTracker()
 	for e := range h.Events() {
-		t.See(e)
+		t.see(e)
 	}
-	return t.Result()
+	return t.result()
 }
 
 // moment is what an event is to the situations.

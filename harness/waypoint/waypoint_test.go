@@ -14,12 +14,12 @@ import (
 
 // play shows a tracker a run in short words, one a line: "100 n1 leads 3" at 100 ms. Faults are "kill", "pause" and
 // "cut", with a number that the words "acts" and "heals" refer to.
-func play(t *testing.T, script string) *Tracker {
-	tracker := NewTracker()
+func play(t *testing.T, script string) *tracker {
+	tracker := newTracker()
 	add := func(at, process int, kind history.Kind, f, node string, value any) {
 		b, err := json.Marshal(value)
 		require.NoError(t, err)
-		tracker.See(history.Event{At: time.Duration(at) * time.Millisecond, Process: process, Kind: kind, F: f, Node: node, Value: b})
+		tracker.see(history.Event{At: time.Duration(at) * time.Millisecond, Process: process, Kind: kind, F: f, Node: node, Value: b})
 	}
 	add(0, history.Controller, history.Note, history.FTest, "", history.Test{
 		Nodes: []string{"n1", "n2", "n3"}, Tells: []string{history.ToldVote}, Timing: &history.Timing{Election: 150 * time.Millisecond},
@@ -83,10 +83,10 @@ func play(t *testing.T, script string) *Tracker {
 // Of a system that claims no terms, it is known who leads by what members say, and of one that says nothing it is not.
 func TestSituationsWithoutTerms(t *testing.T) {
 	reached := play(t, "1 n1 says leads\n2 n1 writes 7\n3 n2 says leads\n4 0 kill n1\n5 0 acts")
-	require.ElementsMatch(t, []string{"a leader killed with writes in flight", "two nodes that believe they lead"}, reached.Reached())
-	require.True(t, TellsLeaders(reached.Result()))
+	require.ElementsMatch(t, []string{"a leader killed with writes in flight", "two nodes that believe they lead"}, reached.reached())
+	require.True(t, TellsLeaders(reached.result()))
 	silent := play(t, "2 n1 writes 7\n4 0 kill n1\n5 0 acts")
-	require.False(t, TellsLeaders(silent.Result()))
+	require.False(t, TellsLeaders(silent.result()))
 }
 
 // Each situation is come to by a run that comes to it, and not by one that almost does.
@@ -176,8 +176,8 @@ func TestSituations(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			require.Contains(t, play(t, c.reaches).Reached(), name)
-			require.NotContains(t, play(t, c.misses).Reached(), name)
+			require.Contains(t, play(t, c.reaches).reached(), name)
+			require.NotContains(t, play(t, c.misses).reached(), name)
 		})
 		tested = append(tested, name)
 	}
@@ -187,7 +187,7 @@ func TestSituations(t *testing.T) {
 func TestResult(t *testing.T) {
 	tracker := play(t, "1 n1 leads 1\n2 n2 leads 2\n3 n1 leads 3\n4 n1 vote 3")
 	var unseen []string
-	for _, r := range tracker.Result() {
+	for _, r := range tracker.result() {
 		if r.Name == "two nodes that believe they lead" {
 			require.Equal(t, 2, r.Times)
 			require.Equal(t, 2*time.Millisecond, r.First)
@@ -199,4 +199,14 @@ func TestResult(t *testing.T) {
 	require.Contains(t, unseen, "two candidates in one term")
 	require.NotContains(t, unseen, "a voter killed in the term of its vote", "the nodes do tell of votes")
 	require.Nil(t, Of(&history.History{}))
+}
+
+// reached returns the names of the situations that were reached.
+func (t *tracker) reached() (names []string) {
+	for _, r := range t.reach {
+		if r.Times > 0 {
+			names = append(names, r.Name)
+		}
+	}
+	return names
 }

@@ -1,0 +1,57 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// action is what a scenario does to nodes.
+type action int
+
+const (
+	crash    action = iota // kill them, or cut their power
+	freeze                 // pause them
+	cutAway                // cut the links between them and the others
+	mute                   // ... from them to the others
+	deafen                 // ... from the others to them
+	lag                    // delay the links to them by several election timeouts
+	slowDown               // delay all links by a part of one, which leaves time to act between two messages
+)
+
+// fault returns a fault that does the action to nodes; nil if there is none to do it to.
+func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []string) *harness.Fault {
+	timeouts := func(low, high float64) time.Duration {
+		return min(max(time.Duration(logUniform(r, low, high)*float64(electionOf(v))), leastDelay), mostDelay)
+	}
+	if a == slowDown {
+		return slowAll(v, timeouts(0.1, 0.3))
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	links := slices.DeleteFunc(between(nodes, without(v.Nodes, nodes)), func(l harness.Link) bool {
+		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute)
+	})
+	switch a {
+	case crash:
+		if r.IntN(2) == 0 && families.able(v, "power") {
+			return power.New("", strings.Join(nodes, nodeSeparator)).Next(r, v)
+		}
+		return hitNodes("kill", "", up(v, nodes))
+	case freeze:
+		return hitNodes("pause", "", up(v, nodes))
+	case lag:
+		return delayLinks(nodes, links, timeouts(1.5, 4))
+	}
+	shape := oneWay
+	if a == cutAway {
+		shape = halves
+	}
+	return &harness.Fault{
+		Family: "partition", Shape: shape, Nodes: nodes, Deeds: []harness.Deed{{Kind: "cut", Links: links}},
+	}
+}

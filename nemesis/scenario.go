@@ -1,0 +1,92 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// A scenario leads a cluster into a situation that takes several faults in the right order, which chance rarely
+// provides. It begins in a cluster that has a leader and accepts writes, and draws one of its variants. Times are in
+// election timeouts. What it does not heal is healed when it ends.
+//
+// Scenarios follow the cases that the safety of any protocol with leaders and majorities depends on. They know nothing
+// about a target.
+type scenario func(r *rand.Rand) []step
+
+func scenarios() []scenario {
+	return []scenario{staleLeader, lostElection, shortTerms, bareMajority, lateFollower, catchingUp}
+}
+
+// staleLeader replaces a leader without its knowledge, and leaves it with its clients. In the end, the others hear it
+// before it hears them (Raft §5.1, §8).
+func staleLeader(r *rand.Rand) []step {
+	return slices.Concat(
+		[]step{begin(mute, oldLeader), begin(deafen, oldLeader)},
+		maybe(r, begin(freeze, oldLeader)),
+		[]step{awaitElection, awaitWrite, wait(r, 0.2, 2), heal(freeze, oldLeader), wait(r, 0.5, 2)},
+		oneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader)}),
+		[]step{heal(mute, oldLeader), wait(r, 0.5, 3)},
+	)
+}
+
+// lostElection crashes the winner of an election and its voters before they hear from it. The voters return together
+// with a node that has missed the election, so that only their disks know of it (Raft §5.2).
+func lostElection(r *rand.Rand) []step {
+	return []step{
+		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
+		awaitElection, begin(crash, voters), begin(crash, leader),
+		heal(crash, oldLeader), wait(r, 0.2, 0.8), heal(crash, voters), awaitElection,
+	}
+}
+
+// shortTerms takes away one leader after the other soon after its election, and lets the one before it return. The
+// logs then end in entries of different terms, none of them committed (Raft §5.4.2, Figure 8).
+func shortTerms(r *rand.Rand) []step {
+	away := oneOf(r, cutAway, cutAway, crash, freeze)
+	steps := append(maybe(r, begin(slowDown, everyLink), wait(r, 0.1, 0.5)), begin(away, leader))
+	for range 2 + r.IntN(3) {
+		steps = slices.Concat(
+			steps, []step{awaitElection}, maybe(r, wait(r, 0.05, 1)), []step{begin(away, leader), heal(away, leader)},
+		)
+	}
+	return append(steps, awaitElection)
+}
+
+// bareMajority lets the smallest majority commit, and then leaves the cluster to a majority that has as few nodes as
+// possible in common with it. All depends on what those remember (Raft §5.4.1).
+func bareMajority(r *rand.Rand) []step {
+	away := oneOf(r, cutAway, crash)
+	return []step{
+		begin(away, laggards), awaitWrite, wait(r, 0.5, 2),
+		begin(crash, pivot), begin(oneOf(r, cutAway, crash), leadersSide),
+		heal(away, laggards), wait(r, 0.1, 1), heal(crash, pivot), awaitElection, awaitWrite, wait(r, 0.2, 1),
+	}
+}
+
+// lateFollower lets a follower hear everything after its timeouts have expired, so that it repeats requests that have
+// succeeded (Raft §8).
+func lateFollower(r *rand.Rand) []step {
+	return slices.Concat(
+		[]step{begin(lag, follower), wait(r, 3, 6)},
+		maybe(r, begin(crash, pivot), heal(crash, pivot), wait(r, 2, 4)),
+	)
+}
+
+// catchingUp lets a follower fall behind and serve while it catches up, which a crash may interrupt (Raft §7).
+func catchingUp(r *rand.Rand) []step {
+	away, hit := oneOf(r, cutAway, crash, freeze), oneOf(r, follower, leader)
+	return slices.Concat(
+		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
+		maybe(r, begin(slowDown, everyLink)),
+		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot)},
+		maybe(r, begin(crash, hit), heal(crash, hit)),
+		[]step{wait(r, 1, 3)},
+	)
+}
+
+func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+// maybe returns the steps in one of two cases.
+func maybe(r *rand.Rand, steps ...step) []step { return oneOf(r, steps, nil) }

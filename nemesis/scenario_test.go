@@ -1,0 +1,27 @@
+package nemesis
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
+// plays along.
+func TestScenarios(t *testing.T) {
+	for _, s := range scenarios() {
+		for n := leastNodes; n <= 7; n++ {
+			for seed := range uint64(20) {
+				require.NotEmpty(t, perform(t, s, seed, ledByN1(n), seed%4 > 0))
+			}
+		}
+	}
+}
+
+func TestLostElection(t *testing.T) {
+	var crashed [][]string
+	for _, f := range perform(t, lostElection, 1, ledByN1(5), true)[1:] {
+		crashed = append(crashed, f.Deeds[0].Nodes)
+	}
+	require.Equal(t, [][]string{{"n1"}, {"n3", "n4", "n5"}, {"n2"}}, crashed, "the old leader, the voters, the winner")
+}

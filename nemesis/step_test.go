@@ -1,0 +1,78 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// ledByN1 returns a view of a healthy cluster with an election timeout of 100 ms.
+func ledByN1(n int) harness.View {
+	return harness.View{
+		Nodes: harness.NodeNames(n), Up: harness.NodeNames(n), Leaders: []string{"n1"}, Can: everything(),
+		Timing: &history.Timing{Election: 100 * time.Millisecond},
+	}
+}
+
+// perform plays a scenario to its end, and returns the faults that it began. Faults take effect at once. If elects is
+// set, a node that no fault hits is elected whenever the play waits for that.
+func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool) (begun []harness.Fault) {
+	r := rand.New(rand.NewPCG(seed, 1))
+	for p := newPlay(Default(), r, s); ; {
+		m, over := p.next(r, v)
+		if over {
+			require.Empty(t, v.Standing, "all is healed")
+			return begun
+		}
+		require.Less(t, v.Elapsed, 10*time.Second, "it ends")
+		v.Standing = staying(v, m.Heal).Standing
+		if m.Start != nil {
+			require.NoError(t, Default().Deeds().Check(*m.Start, v.Nodes))
+			v.Standing = append(v.Standing, harness.Standing{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
+			begun = append(begun, *m.Start)
+		}
+		whole := without(v.Nodes, v.Leaders)
+		v.Up = v.Nodes
+		for _, f := range v.Standing {
+			if v.Up = without(v.Up, f.Fault.Deeds[0].Nodes); f.Fault.Aim != everyLink {
+				whole = without(whole, f.Fault.Nodes)
+			}
+		}
+		if elects && slices.Contains(m.Until, harness.Trigger{Event: harness.LeaderElected}) {
+			v.Leaders = whole[:1]
+		}
+		v.Elapsed += m.Wait
+	}
+}
+
+func TestAPlayWithoutItsElectionIsDropped(t *testing.T) {
+	begun := perform(t, lostElection, 1, ledByN1(3), false)
+	require.Equal(t, oldLeader, begun[len(begun)-1].Aim)
+}
+
+func TestAFormerLeaderThatReturnsIsNoElection(t *testing.T) {
+	v := ledByN1(3)
+	p := &play{roles: roles{leader: {"n2"}}, term: 5, began: &v}
+	for _, term := range []uint64{4, 6} {
+		v.Statuses = map[string]history.Status{"n1": {Term: term}}
+		_, done := awaitElection(p, nil, v)
+		require.Equal(t, term > 5, done)
+	}
+}
+
+func TestOnlyANewWriteEndsTheWaitForOne(t *testing.T) {
+	after := func(writes uint64) harness.View {
+		return harness.View{Events: map[harness.Trigger]uint64{{Event: harness.WriteAcknowledged}: writes}}
+	}
+	p := &play{steps: []step{awaitWrite}}
+	_, over := p.next(nil, after(7))
+	require.False(t, over)
+	_, over = p.next(nil, after(8))
+	require.True(t, over)
+}

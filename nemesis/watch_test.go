@@ -1,0 +1,26 @@
+package nemesis
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+func TestWhenAScenarioIsDue(t *testing.T) {
+	for name, prevent := range map[string]func(*watch, *harness.View){
+		"no leaders":           func(_ *watch, v *harness.View) { v.Can = nil },
+		"two nodes":            func(_ *watch, v *harness.View) { v.Nodes = v.Nodes[:2] },
+		"amid an episode":      func(w *watch, _ *harness.View) { w.swarm.episode.until = time.Minute },
+		"a follower starves":   func(w *watch, _ *harness.View) { w.swarm.starved[1] = "n2" },
+		"the share is used up": func(w *watch, _ *harness.View) { w.played = 9 * time.Second },
+	} {
+		w, v := &watch{swarm: Default().newSwarm()}, ledByN1(3)
+		w.swarm.episode.until, v.Elapsed = 5*time.Second, 10*time.Second
+		require.True(t, w.scenarioIsDue(v))
+		prevent(w, &v)
+		require.False(t, w.scenarioIsDue(v), name)
+	}
+}
