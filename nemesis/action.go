@@ -14,7 +14,7 @@ type action int
 
 const (
 	crash    action = iota // kill them, or cut their power
-	freeze                 // pause them
+	suspend                // pause them
 	cutAway                // cut the links between them and the others
 	mute                   // ... from them to the others
 	deafen                 // ... from the others to them
@@ -42,7 +42,7 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 			return power.New("", strings.Join(nodes, nodeSeparator)).Next(r, v)
 		}
 		return hitNodes("kill", "", up(v, nodes))
-	case freeze:
+	case suspend:
 		return hitNodes("pause", "", up(v, nodes))
 	case lag:
 		return delayLinks(nodes, links, timeouts(1.5, 4))

@@ -24,8 +24,8 @@ func scenarios() []scenario {
 func staleLeader(r *rand.Rand) []step {
 	return slices.Concat(
 		[]step{begin(mute, oldLeader), begin(deafen, oldLeader)},
-		maybe(r, begin(freeze, oldLeader)),
-		[]step{awaitElection, awaitWrite, wait(r, 0.2, 2), heal(freeze, oldLeader), wait(r, 0.5, 2)},
+		maybe(r, begin(suspend, oldLeader)),
+		[]step{awaitElection, awaitWrite, wait(r, 0.2, 2), heal(suspend, oldLeader), wait(r, 0.5, 2)},
 		oneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader)}),
 		[]step{heal(mute, oldLeader), wait(r, 0.5, 3)},
 	)
@@ -44,7 +44,7 @@ func lostElection(r *rand.Rand) []step {
 // shortTerms takes away one leader after the other soon after its election, and lets the one before it return. The
 // logs then end in entries of different terms, none of them committed (Raft §5.4.2, Figure 8).
 func shortTerms(r *rand.Rand) []step {
-	away := oneOf(r, cutAway, cutAway, crash, freeze)
+	away := oneOf(r, cutAway, cutAway, crash, suspend)
 	steps := append(maybe(r, begin(slowDown, everyLink), wait(r, 0.1, 0.5)), begin(away, leader))
 	for range 2 + r.IntN(3) {
 		steps = slices.Concat(
@@ -76,7 +76,7 @@ func lateFollower(r *rand.Rand) []step {
 
 // catchingUp lets a follower fall behind and serve while it catches up, which a crash may interrupt (Raft §7).
 func catchingUp(r *rand.Rand) []step {
-	away, hit := oneOf(r, cutAway, crash, freeze), oneOf(r, follower, leader)
+	away, hit := oneOf(r, cutAway, crash, suspend), oneOf(r, follower, leader)
 	return slices.Concat(
 		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
 		maybe(r, begin(slowDown, everyLink)),
