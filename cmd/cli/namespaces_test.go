@@ -178,13 +178,16 @@ func TestRedisInNamespaces(t *testing.T) {
 // recovery). Neither happens if they sync always.
 func TestNATSInNamespaces(t *testing.T) {
 	needNamespaces(t, "nats")
+	// There is time for one failure only. An election takes 4 to 9 s, or more after a split vote: nothing might be served
+	// between two failures, whereas the run waits for the cluster after the last one.
 	power := []string{
 		"--target", "nats", "--nodes", "3", "--fleet", "netns", "--nemesis", "power@all", "--hold", "300ms", "--rest", "12s",
+		"--time-limit", "14s",
 	}
-	code, stdout, stderr := contained(t, append(power, "--time-limit", "14s", "--expect", "invalid")...)
+	code, stdout, stderr := contained(t, append(power, "--expect", "invalid")...)
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
 	require.Regexp(t, `(?m)^(linear|recovery) +invalid`, stdout+stderr)
-	code, stdout, stderr = contained(t, append(power, "--time-limit", "26s", "--sync", "always")...)
+	code, stdout, stderr = contained(t, append(power, "--sync", "always")...)
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
 }
 
