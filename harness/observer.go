@@ -111,8 +111,8 @@ func (o *observer) contested(node string, s history.Status) bool {
 	return false
 }
 
-// status records a node's answer if its role, term or leader has changed. While two nodes say that they lead, it
-// records each of their answers, to show that both still do.
+// status records a node's answer if its role, term, leader or state hash has changed. While two nodes say that they
+// lead, it records each of their answers, to show that both still do.
 func (o *observer) status(node string, s history.Status) {
 	if s.Role == "leader" && !s.Vague {
 		o.claim(node, history.Claim{Term: s.Term, Source: "status"})
@@ -125,14 +125,12 @@ func (o *observer) status(node string, s history.Status) {
 	}
 	last, known := o.latest[node]
 	o.latest[node], o.current[node], o.heard[node] = s, s, time.Now()
-	if contested := o.contested(node, s); contested && known && last.Role == s.Role && last.Term == s.Term &&
-		last.Leader == s.Leader {
-		o.note(node, history.FStatus, s)
-		return
-	}
-	if !known || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader {
+	switch {
+	case !known || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader:
 		o.note(node, history.FStatus, s)
 		o.events.changedRole()
+	case last.Hash != s.Hash || o.contested(node, s): // a snapshot may repair a diverged node before the run ends
+		o.note(node, history.FStatus, s)
 	}
 }
 

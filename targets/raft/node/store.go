@@ -64,8 +64,8 @@ type store struct {
 	Values   map[string]string   `json:"values"`
 	Sessions map[uint64]*session `json:"sessions"`
 	Applied  uint64              `json:"applied"`
-	// Hash is the exclusive or of the hashes of all pairs: independent of order, and changed
-	// by a change of one pair in constant time.
+	// Hash is the sum of the hashes of all changes so far, each with its log index. A hash of the present values would
+	// forget that two nodes have diverged as soon as the key is overwritten.
 	Hash uint64 `json:"hash"`
 
 	bugs core.Bugs
@@ -129,7 +129,7 @@ func (s *store) change(c command, unchecked bool) outcome {
 		out.Value = &done
 	case opDelete:
 		if out.Done = before != nil; out.Done {
-			s.Hash ^= pairHash(c.Key, *before)
+			s.Hash -= s.hashOf(c.Key, *before)
 			delete(s.Values, c.Key)
 		}
 	}
@@ -150,10 +150,7 @@ func (s *store) guess(c command) outcome {
 }
 
 func (s *store) set(key, value string) {
-	if before, ok := s.Values[key]; ok {
-		s.Hash ^= pairHash(key, before)
-	}
-	s.Hash ^= pairHash(key, value)
+	s.Hash += s.hashOf(key, value)
 	s.Values[key] = value
 }
 
@@ -165,10 +162,11 @@ func (s *store) forgetSessions(index uint64) {
 	}
 }
 
-// pairHash separates key and value by the key's length, so that no two pairs look the same.
-func pairHash(key, value string) uint64 {
+// hashOf hashes a pair that the current entry changes. The key's length separates it from the value, so that no two
+// pairs look the same.
+func (s *store) hashOf(key, value string) uint64 {
 	h := fnv.New64a()
-	h.Write([]byte(strconv.Itoa(len(key)) + ":" + key + value))
+	h.Write([]byte(strconv.FormatUint(s.Applied, 10) + ":" + strconv.Itoa(len(key)) + ":" + key + value))
 	return h.Sum64()
 }
 

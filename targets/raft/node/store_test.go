@@ -28,7 +28,7 @@ func TestStoreApplies(t *testing.T) {
 	require.Equal(t, outcome{}, do(command{Op: opCAS, Key: "absent", Old: "", Value: "3"}))
 	require.Equal(t, outcome{Done: true, Value: text("3")}, do(command{Op: opDelete, Key: "k"}))
 	require.Equal(t, outcome{}, do(command{Op: opDelete, Key: "k"}))
-	require.Zero(t, s.Hash, "an empty store")
+	require.Empty(t, s.Values)
 }
 
 // A command that comes twice is applied once and answered twice the same (thesis §6.3).
@@ -56,8 +56,21 @@ func TestStoreForgetsOldSessions(t *testing.T) {
 	require.Contains(t, s.Sessions, uint64(2))
 }
 
-// The hash says what the state is, whatever the way to it, and a snapshot keeps all of it.
-func TestStoreHashAndSnapshot(t *testing.T) {
+func TestHashRemembersWhatWasOverwritten(t *testing.T) {
+	after := func(values ...string) uint64 {
+		s := newStore()
+		for i, value := range values {
+			s.apply(uint64(i+1), command{Op: opPut, Key: "k", Value: value, Session: 1, Serial: uint64(i + 1)}, false)
+		}
+		return s.Hash
+	}
+	want := after("a", "b", "z")
+	require.Equal(t, want, after("a", "b", "z"))
+	require.NotEqual(t, want, after("a", "c", "z"))
+	require.NotEqual(t, want, after("b", "a", "z"))
+}
+
+func TestSnapshotKeepsTheWholeStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore()
 		for i := range rapid.IntRange(0, 40).Draw(t, "commands") {
@@ -69,12 +82,6 @@ func TestStoreHashAndSnapshot(t *testing.T) {
 				Session: uint64(rapid.IntRange(1, 3).Draw(t, "session")), Serial: uint64(i),
 			}, false)
 		}
-		fresh := newStore()
-		for k, v := range s.Values {
-			fresh.set(k, v)
-		}
-		require.Equal(t, fresh.Hash, s.Hash)
-
 		data, err := s.snapshot()
 		require.NoError(t, err)
 		restored := newStore()
