@@ -13,13 +13,15 @@ import (
 type action int
 
 const (
-	crash    action = iota // kill them, or cut their power
-	suspend                // pause them
-	cutAway                // cut the links between them and the others
-	mute                   // ... from them to the others
-	deafen                 // ... from the others to them
-	lag                    // delay the links to them by several election timeouts
-	slowDown               // delay all links by a part of one, which leaves time to act between two messages
+	crash       action = iota // kill them, or cut their power
+	crashInside               // crash them at failpoints, if they have any; that may take a second
+	suspend                   // pause them
+	cutAway                   // cut the links between them and the others
+	mute                      // ... from them to the others
+	deafen                    // ... from the others to them
+	lagIn                     // delay the links to them by several election timeouts
+	lagOut                    // ... from them
+	slowDown                  // delay all links by a part of one, which leaves time to act between two messages
 )
 
 // fault returns a fault that does the action to nodes; nil if there is none to do it to.
@@ -34,9 +36,14 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 		return nil
 	}
 	links := slices.DeleteFunc(between(nodes, without(v.Nodes, nodes)), func(l harness.Link) bool {
-		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute)
+		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute || a == lagOut)
 	})
 	switch a {
+	case crashInside:
+		if families.able(v, "failpoint") {
+			return failpoints.New(crashShape, strings.Join(nodes, nodeSeparator)).Next(r, v)
+		}
+		fallthrough
 	case crash:
 		if r.IntN(2) == 0 && families.able(v, "power") {
 			return power.New("", strings.Join(nodes, nodeSeparator)).Next(r, v)
@@ -44,8 +51,8 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 		return hitNodes("kill", "", up(v, nodes))
 	case suspend:
 		return hitNodes("pause", "", up(v, nodes))
-	case lag:
-		return delayLinks(nodes, links, timeouts(1.5, 4))
+	case lagIn, lagOut:
+		return delayLinks(nodes, links, timeouts(2, 6))
 	}
 	shape := oneWay
 	if a == cutAway {

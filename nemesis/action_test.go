@@ -11,7 +11,7 @@ import (
 func TestDirectionsOfActions(t *testing.T) {
 	out, in := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n2", To: "n1"}
 	for a, want := range map[action][]harness.Link{
-		mute: {out}, deafen: {in}, lag: {in}, cutAway: {out, in}, slowDown: {out, in},
+		mute: {out}, deafen: {in}, lagIn: {in}, lagOut: {out}, cutAway: {out, in}, slowDown: {out, in},
 	} {
 		require.ElementsMatch(t, want, a.fault(Default(), aRand(), ledByN1(2), []string{"n1"}).Deeds[0].Links, a)
 	}

@@ -16,18 +16,37 @@ import (
 type scenario func(r *rand.Rand) []step
 
 func scenarios() []scenario {
-	return []scenario{staleLeader, lostElection, shortTerms, bareMajority, lateFollower, catchingUp}
+	return []scenario{
+		staleLeader, pausedLeader, lateLeader, lostElection, shortTerms, bareMajority, lateFollower, catchingUp, restarts,
+	}
 }
 
 // staleLeader replaces a leader without its knowledge, and leaves it with its clients. In the end, the others hear it
 // before it hears them (Raft §5.1, §8).
 func staleLeader(r *rand.Rand) []step {
 	return slices.Concat(
-		[]step{begin(mute, oldLeader), begin(deafen, oldLeader)},
-		maybe(r, begin(suspend, oldLeader)),
-		[]step{awaitElection, awaitWrite, wait(r, 0.2, 2), heal(suspend, oldLeader), wait(r, 0.5, 2)},
+		[]step{begin(mute, oldLeader), begin(deafen, oldLeader), awaitElection, awaitWrite, wait(r, 0.5, 3)},
 		oneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader)}),
 		[]step{heal(mute, oldLeader), wait(r, 0.5, 3)},
+	)
+}
+
+// pausedLeader replaces a leader while it is paused. When it resumes, it hears from its clients before it hears of its
+// successor (Ongaro's thesis 6.4.1).
+func pausedLeader(r *rand.Rand) []step {
+	return []step{
+		begin(deafen, oldLeader), begin(suspend, oldLeader), awaitElection, awaitWrite, wait(r, 1, 2),
+		heal(suspend, oldLeader), wait(r, 0.5, 2),
+	}
+}
+
+// lateLeader delays what a leader sends or hears, so that it repeats messages, and some arrive in the term of its
+// successor (Raft §5.1, §5.5).
+func lateLeader(r *rand.Rand) []step {
+	return slices.Concat(
+		[]step{begin(oneOf(r, lagOut, lagIn), oldLeader), wait(r, 2, 6)},
+		maybe(r, begin(cutAway, oldLeader)),
+		[]step{awaitElection, wait(r, 1, 3)},
 	)
 }
 
@@ -37,7 +56,7 @@ func lostElection(r *rand.Rand) []step {
 	return []step{
 		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
 		awaitElection, begin(crash, voters), begin(crash, leader),
-		heal(crash, oldLeader), wait(r, 0.2, 0.8), heal(crash, voters), awaitElection,
+		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitElection,
 	}
 }
 
@@ -65,11 +84,11 @@ func bareMajority(r *rand.Rand) []step {
 	}
 }
 
-// lateFollower lets a follower hear everything after its timeouts have expired, so that it repeats requests that have
-// succeeded (Raft §8).
+// lateFollower delays what a follower sends or hears until its timeouts have expired, so that it repeats requests that
+// succeed (Raft §8).
 func lateFollower(r *rand.Rand) []step {
 	return slices.Concat(
-		[]step{begin(lag, follower), wait(r, 3, 6)},
+		[]step{begin(oneOf(r, lagIn, lagOut), follower), wait(r, 3, 6)},
 		maybe(r, begin(crash, pivot), heal(crash, pivot), wait(r, 2, 4)),
 	)
 }
@@ -84,6 +103,16 @@ func catchingUp(r *rand.Rand) []step {
 		maybe(r, begin(crash, hit), heal(crash, hit)),
 		[]step{wait(r, 1, 3)},
 	)
+}
+
+// restarts crashes minorities again and again while the others serve, so that every crash interrupts work. The start
+// of a node is the event that most failures in the field need (Yuan and others, OSDI 2014).
+func restarts(r *rand.Rand) (steps []step) {
+	for range 4 + r.IntN(5) {
+		steps = append(steps,
+			begin(crashInside, laggards), heal(crashInside, laggards), wait(r, 0.2, 0.5), awaitAll, awaitLeader)
+	}
+	return steps
 }
 
 func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

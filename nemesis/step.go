@@ -142,6 +142,11 @@ func awaitLogged(what string) step {
 	}
 }
 
+// awaitAll waits until all nodes answer, or patience runs out.
+func awaitAll(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return harness.Move{Wait: electionOf(v) / 4}, len(v.Statuses) >= len(v.Nodes) || p.left(v, patience) <= 0
+}
+
 // awaitLeader waits until a node leads, and deals the roles.
 func awaitLeader(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
 	if len(v.Leaders) == 0 || len(v.Nodes) < leastNodes {

@@ -170,10 +170,11 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 func byAuthors(p failpoint.Point) bool { return !strings.Contains(p.Name, ".") }
 
 // widening begins with one failpoint and adds more and more, in random order. If all caught at once, the busiest would
-// always win. In half of the cases, those of the authors come first.
+// always win. In one of four cases, those of the authors come first. A load passes only a handful of them, so a
+// larger share would repeat them while hundreds of others stay untried.
 func widening(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
 	var first, others []string
-	prefer := r.IntN(2) == 0
+	prefer := r.IntN(4) == 0
 	for _, p := range points {
 		if prefer && byAuthors(p) {
 			first = append(first, p.Name)

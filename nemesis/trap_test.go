@@ -35,7 +35,7 @@ func atOnce(t *testing.T, s pointSettings) map[string]int {
 func TestEveryFailpointComesFirstAtTimes(t *testing.T) {
 	first := atOnce(t, pointSettings{})
 	require.Len(t, first, len(somePoints))
-	require.InDelta(t, 1000*(0.5/2+0.5/6), first["beforeSave"], 60, "those of the authors do so more often")
+	require.InDelta(t, 1000*(0.25/2+0.75/6), first["beforeSave"], 60, "those of the authors do so more often")
 }
 
 func TestRareFailpointsHaveAHeadStart(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // known to be hard; the swarm reaches those that nobody has thought of.
 type watch struct {
 	swarm   *swarm
-	deck    []scenario // each is played once before any is played again
+	deck    []scenario // those that are left of a round in which all are played
 	playing *play      // nil during an episode
 	since   time.Duration
 	played  time.Duration // how long all finished scenarios took
@@ -28,7 +28,7 @@ const leastNodes = 3
 func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
-			w.playing, w.since = newPlay(w.swarm.families, r, w.deal(r)), v.Elapsed
+			w.playing, w.since = newPlay(w.swarm.families, r, w.deal(r, v)), v.Elapsed
 		}
 		if m, over := w.playing.next(r, v); !over {
 			return m
@@ -44,9 +44,13 @@ func (w *watch) scenarioIsDue(v harness.View) bool {
 		w.swarm.betweenEpisodes(v) && w.played.Seconds() < scenarioShare*v.Elapsed.Seconds()
 }
 
-func (w *watch) deal(r *rand.Rand) (next scenario) {
+func (w *watch) deal(r *rand.Rand, v harness.View) (next scenario) {
 	if len(w.deck) == 0 {
-		w.deck = shuffled(r, scenarios())
+		all := scenarios()
+		if w.swarm.families.able(v, "failpoint") { // each failpoint is a variant of its own
+			all = append(all, restarts)
+		}
+		w.deck = shuffled(r, all)
 	}
 	next, w.deck = w.deck[0], w.deck[1:]
 	return next
