@@ -290,16 +290,18 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 		for _, held := range []bool{false, true} {
 			if t := s.Totals(p, held); t.Bugs > 0 {
 				name := map[bool]string{false: "bugs", true: "held-out bugs"}[held]
-				fmt.Fprintf(w, "%s: %s of %d %s found (%d of %d runs: %s to %s), %d of them in 9 of 10 runs; "+
-					"median time %s, 90th percentile %s\n",
+				fmt.Fprintf(w, "%s: %s of %d %s found (%d of %d runs: %s to %s), %d of them by at least 90 %% of "+
+					"their runs; median time %s, 90th percentile %s\n",
 					p, score.Percent(t.Recall), t.Bugs, name, t.Found, t.Runs, score.Percent(t.Low), score.Percent(t.High), t.Sure,
 					score.Seconds(t.Median), score.Seconds(t.P90))
 			}
 		}
 		right := s.Right(p)
-		fmt.Fprintf(w, "%s: without a bug: %d runs, %d false alarms (95 %% confidence: at most %s), %d unknown, %d errors; "+
-			"%.0f operations a second\n", p, right.Runs,
-			right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
+		if right.Runs > 0 {
+			fmt.Fprintf(w, "%s: without a bug: %d runs, %d false alarms (95 %% confidence: at most %s), %d unknown, "+
+				"%d errors; %.0f operations a second\n",
+				p, right.Runs, right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
+		}
 		red = red || right.Alarms > 0
 		if former != nil {
 			for _, bug := range s.Lost(*former, p) {
