@@ -64,7 +64,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 			t.Clients = min(t.Clients, c.MostClients())
 		}
 		if t.Tide == nil && t.Rate == 0 {
-			t.Tide, t.Roam = workloads.Tides(t.Seed, t.Clients), true
+			t.Tide, t.Roam, t.Canaries = workloads.Tides(t.Seed, t.Clients), true, true
 			set(&t.MinRate, TidesMinRate)
 		}
 	}

@@ -220,6 +220,7 @@ func (r *run) describe() error {
 		}
 	}
 	about.Seed, about.Nodes, about.Clients = r.Seed, NodeNames(r.Nodes), r.Clients
+	about.Canaries = r.canaryProcesses()
 	about.Companions = companionNames(r.companions())
 	if about.Sites = r.Sites.Of(about.Nodes); about.Sites != nil {
 		about.SitesApart = r.Sites.Apart
@@ -291,6 +292,12 @@ func (r *run) load(ctx context.Context, workers []*worker) (stop func()) {
 		wait.Go(func() {
 			defer r.crashed("a worker")
 			w.work(loading, ctx)
+		})
+	}
+	for _, c := range newCanaries(r) {
+		wait.Go(func() {
+			defer r.crashed("a canary")
+			c.work(loading, ctx)
 		})
 	}
 	return func() { end(); wait.Wait() }

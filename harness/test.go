@@ -41,6 +41,9 @@ type Test struct {
 	// Roam lets clients behave as clients do: most stay with one node, some follow the leader, and some go from node to
 	// node. Otherwise each stays with one.
 	Roam bool
+	// Canaries adds a client at each node that keeps reading while the others wait for answers, if the workload is a
+	// [CanaryReader]. Rate and Tide do not apply to these clients.
+	Canaries bool
 	// MinRate is how many calls a second must succeed, while a quorum can be reached, for a pass to mean something; 0
 	// leaves it to the checkers.
 	MinRate float64

@@ -79,11 +79,7 @@ func (w *worker) work(loading, running context.Context) {
 			w.hangUp()
 			w.node = node
 		}
-		call := w.Workload.Next(w.rand, Turn{
-			Worker: w.index, Rank: w.rank, Seq: w.seq, Calls: int(w.calls.Load()), Elapsed: time.Since(w.loadBegan),
-			Last: w.last, Seen: w.lastSeen,
-		})
-		w.seq++
+		call := w.Workload.Next(w.rand, w.turn())
 		during := running
 		if call.Lasting {
 			during = loading
@@ -97,6 +93,15 @@ func (w *worker) work(loading, running context.Context) {
 			return
 		}
 		w.failures++
+	}
+}
+
+// turn begins the worker's next turn.
+func (w *worker) turn() Turn {
+	w.seq++
+	return Turn{
+		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.calls.Load()), Elapsed: time.Since(w.loadBegan),
+		Last: w.last, Seen: w.lastSeen,
 	}
 }
 
@@ -129,14 +134,38 @@ func (w *worker) lastSeen(key string) (json.RawMessage, bool) {
 	return v.(json.RawMessage), true
 }
 
-// call makes one call and records it. It reports false if the call did not succeed.
+// call makes one call, and counts it toward the progress of the run. It reports false if the call did not succeed.
 func (w *worker) call(ctx context.Context, call Call) bool {
+	outcome := w.attempt(ctx, call)
+	if outcome == nil {
+		return false
+	}
+	refused := errors.As(outcome.Err, new(Refusal))
+	if outcome.Kind != history.Fail || refused {
+		w.calls.Add(1) // failed calls do not count, so that they do not retire keys
+	}
+	switch outcome.Kind {
+	case history.OK:
+		w.ok.Add(1)
+		if !call.ReadOnly {
+			w.events.wrote(call.F)
+		}
+	case history.Fail:
+		w.fail.Add(1)
+	default:
+		w.info.Add(1)
+	}
+	return outcome.Err == nil || refused
+}
+
+// attempt makes one call and records it. It returns nil if there was no connection, so that nothing was called.
+func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout, w.OpTimeout))
 	defer cancel()
 	if w.client == nil {
 		client, err := w.dial(ctx)
 		if err != nil {
-			return false // nothing was called
+			return nil
 		}
 		w.client = client
 	}
@@ -160,25 +189,13 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 	w.log.Append(e)
 	w.last = &Outcome{Call: call, Kind: e.Kind, Answer: answer, Err: err}
 	w.held(w.index, w.node, *w.last)
-	if e.Kind != history.Fail || refused {
-		w.calls.Add(1) // failed calls do not count, so that they do not retire keys
-	}
-	switch e.Kind {
-	case history.OK:
-		w.ok.Add(1)
-		if !call.ReadOnly {
-			w.events.wrote(call.F)
-		}
-	case history.Fail:
-		w.fail.Add(1)
-	default:
-		w.info.Add(1)
+	if e.Kind == history.Info {
 		w.process += w.stride()
 	}
 	if err != nil && !refused {
 		w.hangUp() // whatever is wrong with the connection, the next call has a new one
 	}
-	return err == nil || refused
+	return w.last
 }
 
 // dial returns a new client, of the member or by the companion that the worker calls.

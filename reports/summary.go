@@ -137,11 +137,15 @@ func (r Run) Summarize() Summary {
 	}
 	var took []time.Duration
 	notes := r.History.Notes()
+	canaryReads := 0 // which are no part of the rate
 	for op := range r.History.Calls() {
 		switch op.Kind() {
 		case history.OK:
 			if s.OK++; !notes.Lasts(op.F()) {
 				took = append(took, op.End()-op.Begin())
+			}
+			if notes.ByCanary(op) {
+				canaryReads++
 			}
 		case history.Fail:
 			s.Fail++
@@ -154,7 +158,7 @@ func (r Run) Summarize() Summary {
 		s.P99 = took[len(took)*99/100]
 	}
 	if span, ok := notes.Phase(history.PhaseLoad); ok && span.To > span.From {
-		s.Rate = float64(s.OK) / (span.To - span.From).Seconds()
+		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()
 	}
 	s.Faults, s.Coverage = len(notes.Faults), CoverageOf(r.History)
 	s.Starved, s.Missed = checkers.Starved(r.History), checkers.Missed(r.Results)

@@ -183,6 +183,11 @@ func (w *storeMix) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return asks()[slices.IndexFunc(d.sums, func(sum int) bool { return n < sum })].call(d)
 }
 
+// CanaryRead implements [harness.CanaryReader].
+func (w *storeMix) CanaryRead(*rand.Rand, harness.Turn) harness.Call {
+	return callOf(list, mvcc.Op{Range: &mvcc.Range{Span: w.all()}})
+}
+
 // failed reports whether this client's last call was such an operation, and was not answered.
 func (d draw) failed(f string) bool {
 	return d.Last != nil && d.Last.Call.F == f && d.Last.Kind != history.OK

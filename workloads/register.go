@@ -194,6 +194,11 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return harness.Call{F: read, Key: key, ReadOnly: true}
 }
 
+// CanaryRead implements [harness.CanaryReader].
+func (w *register) CanaryRead(r *rand.Rand, t harness.Turn) harness.Call {
+	return harness.Call{F: read, Key: w.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
+}
+
 const (
 	maxWorkers = harness.MaxClients
 	null       = "null"

@@ -154,7 +154,7 @@ func (f *runFlags) around(
 	if f.clients == 0 {
 		test.Clients = 2 * f.nodes
 	}
-	test.Roam = f.roam
+	test.Roam, test.Canaries = f.roam, f.canaries
 	if len(f.sites) > 0 {
 		test.Sites.Apart = f.sitesApart
 	}

@@ -77,6 +77,7 @@ func drawSwarm(r *rand.Rand, target harness.TargetEntry) map[string]string {
 		"nodes":      []string{"3", "3", "3", "3", "5", "5", "5", "5", "5", "4"}[r.IntN(10)],
 		"clients":    strconv.Itoa(clients),
 		"load":       loadTides,
+		"canaries":   "true",
 		"roam":       "true",
 		"op-timeout": time.Duration(between(0.25, 2) * float64(time.Second)).Round(10 * time.Millisecond).String(),
 		"nemesis":    "watch",
@@ -109,8 +110,9 @@ func (f *runFlags) draw(flags *pflag.FlagSet, target harness.TargetEntry) (map[s
 	drawn := p.draw(rand.New(rand.NewPCG(f.seed, streamProfile)), target)
 	pinned := map[string]bool{
 		"nemesis": f.schedule != "", "load": flags.Changed("rate"),
-		"nodes":       f.schedule != "",                                   // it is of so many
-		"target-flag": flags.Changed("latency") || flags.Changed("sites"), // which not all timeouts bear
+		"canaries":    flags.Changed("rate") || flags.Changed("clients") || flags.Changed("mix"), // it adds to all three
+		"nodes":       f.schedule != "",                                                          // it is of so many
+		"target-flag": flags.Changed("latency") || flags.Changed("sites"),                        // which not all timeouts bear
 	}
 	_, checkers, _ := strings.Cut(string(f.expect), ":")
 	few := flags.Changed("clients") && f.clients < 3       // some of which do nothing but wait or watch

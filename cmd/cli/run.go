@@ -36,7 +36,7 @@ type runFlags struct {
 	launchTimeout, recoverTimeout    time.Duration
 	seed                             uint64
 	profile, load                    string
-	roam                             bool
+	roam, canaries                   bool
 	bugs                             []string
 	schedule                         string
 	targetFlags                      map[string]string
@@ -125,6 +125,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 		" changes every few seconds how many clients call, and how fast, with idle periods")
 	flags.BoolVar(&f.roam, "roam", false,
 		"let some clients follow the leader and some go from node to node; otherwise each stays with one")
+	flags.BoolVar(&f.canaries, "canaries", false,
+		"add a client at each node that keeps reading while the others wait for answers, if the workload has such reads")
 	flags.Float64Var(
 		&f.minRate,
 		"min-rate",

@@ -1,0 +1,51 @@
+package harness_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// The clients of a node that is cut off soon all wait for answers. Only its canary begins new reads there.
+func TestCanariesReadWhileOthersWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := aTest(t, fake, "partition:isolate@n5")
+		test.Target, test.OpTimeout, test.Canaries = quickToElect{fake}, 5*time.Second, true
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		notes, late := h.Notes(), 0
+		cut := notes.Faults[0]
+		for c := range h.Calls() {
+			if c.Node() == "n5" && c.Begin() > cut.InForce+200*time.Millisecond && c.Begin() < cut.Healing {
+				require.True(t, notes.ByCanary(c))
+				require.Equal(t, "read", c.F())
+				late++
+			}
+		}
+		require.Greater(t, late, 5)
+	})
+}
+
+type quickToElect struct{ *harnesstest.Fake }
+
+func (quickToElect) Timing() history.Timing { return history.Timing{Election: 100 * time.Millisecond} }
+
+func TestCanariesAreNoProgress(t *testing.T) {
+	for rate, want := range map[float64]checkers.Verdict{200: checkers.Valid, 5: checkers.Unknown} {
+		synctest.Test(t, func(t *testing.T) {
+			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@one")
+			test.Rate, test.OpTimeout, test.Canaries = rate, 100*time.Millisecond, true // canaries make 200 calls a second
+			_, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Equal(t, checkers.Valid, results["linear"].Verdict, results["linear"].Why)
+			require.Equal(t, want, results["progress"].Verdict, results["progress"].Why)
+		})
+	}
+}
