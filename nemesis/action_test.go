@@ -16,3 +16,11 @@ func TestDirectionsOfActions(t *testing.T) {
 		require.ElementsMatch(t, want, a.fault(Default(), aRand(), ledByN1(2), []string{"n1"}).Deeds[0].Links, a)
 	}
 }
+
+func TestCrashInsideUsesFailpointsIfThereAreAny(t *testing.T) {
+	v := ledByN1(3)
+	v.Can = failpoints.Needs()
+	require.Equal(t, "crash-at", crashInside.fault(Default(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
+	v.Can = []harness.Capability{harness.NodeKill}
+	require.Equal(t, "kill", crashInside.fault(Default(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
+}
