@@ -24,8 +24,8 @@ type canary struct {
 	patience time.Duration
 }
 
-// canaryProcesses returns the process of each node's canary, or none if the test has no canaries. They are those that make
-// the last calls, when the canaries have ended.
+// canaryProcesses returns the process of each node's canary, or none if the test has no canaries. The same processes
+// make the last calls, when the canaries have ended.
 func (r *run) canaryProcesses() (processes []int) {
 	if _, ok := r.Workload.(CanaryReader); !ok || !r.Canaries {
 		return nil
@@ -42,7 +42,8 @@ func newCanaries(r *run) (canaries []canary) {
 		patience = min(patience, timing.Election*2/3)
 	}
 	for node, process := range r.canaryProcesses() {
-		canaries = append(canaries, canary{worker: newWorker(r, process, node), reads: r.Workload.(CanaryReader), patience: patience})
+		w := newWorker(r, process, node)
+		canaries = append(canaries, canary{worker: w, reads: r.Workload.(CanaryReader), patience: patience})
 	}
 	return canaries
 }

@@ -296,7 +296,7 @@ func (o *observer) alias(node, alias string) {
 func (o *observer) tap(node string, w io.Writer) io.Writer {
 	witness, claims := o.target.(Witness)
 	teller, tells := o.target.(Teller)
-	return &tap{Writer: w, see: func(line []byte) {
+	return &tap{Writer: w, ended: func() { o.silent(node) }, see: func(line []byte) {
 		defer o.crashed("the reading of the log of " + node)
 		o.alarm(node, line)
 		if a, ok := o.target.(Aliased); ok {
@@ -321,7 +321,8 @@ func (o *observer) tap(node string, w io.Writer) io.Writer {
 // tap cuts a stream into lines.
 type tap struct {
 	io.Writer
-	see func(line []byte)
+	see   func(line []byte)
+	ended func() // called when the process that wrote has ended; may be nil
 
 	mu   sync.Mutex
 	line []byte
@@ -332,6 +333,9 @@ func (t *tap) breakOff() {
 	t.mu.Lock()
 	t.line = t.line[:0]
 	t.mu.Unlock()
+	if t.ended != nil {
+		t.ended()
+	}
 	if inner, ok := t.Writer.(*tap); ok {
 		inner.breakOff()
 	}

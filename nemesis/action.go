@@ -52,7 +52,7 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 	case suspend:
 		return hitNodes("pause", "", up(v, nodes))
 	case lagIn, lagOut:
-		return delayLinks(nodes, links, timeouts(2, 6))
+		return delayLinks(nodes, links, timeouts(3, 8))
 	}
 	shape := oneWay
 	if a == cutAway {

@@ -26,7 +26,7 @@ func scenarios() []scenario {
 func staleLeader(r *rand.Rand) []step {
 	return slices.Concat(
 		[]step{begin(mute, oldLeader), begin(deafen, oldLeader), awaitElection, awaitWrite, wait(r, 0.5, 3)},
-		oneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader)}),
+		oneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader), awaitUp(oldLeader)}),
 		[]step{heal(mute, oldLeader), wait(r, 0.5, 3)},
 	)
 }
@@ -56,7 +56,7 @@ func lostElection(r *rand.Rand) []step {
 	return []step{
 		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
 		awaitElection, begin(crash, voters), begin(crash, leader),
-		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitElection,
+		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitUp(voters), awaitElection,
 	}
 }
 
@@ -80,7 +80,8 @@ func bareMajority(r *rand.Rand) []step {
 	return []step{
 		begin(away, laggards), awaitWrite, wait(r, 0.5, 2),
 		begin(crash, pivot), begin(oneOf(r, cutAway, crash), leadersSide),
-		heal(away, laggards), wait(r, 0.1, 1), heal(crash, pivot), awaitElection, awaitWrite, wait(r, 0.2, 1),
+		heal(away, laggards), wait(r, 0.1, 1), heal(crash, pivot), awaitUp(pivot),
+		awaitElection, awaitWrite, wait(r, 0.2, 1),
 	}
 }
 
@@ -89,7 +90,7 @@ func bareMajority(r *rand.Rand) []step {
 func lateFollower(r *rand.Rand) []step {
 	return slices.Concat(
 		[]step{begin(oneOf(r, lagIn, lagOut), follower), wait(r, 3, 6)},
-		maybe(r, begin(crash, pivot), heal(crash, pivot), wait(r, 2, 4)),
+		maybe(r, begin(crash, pivot), heal(crash, pivot), awaitUp(pivot), wait(r, 2, 4)),
 	)
 }
 
@@ -99,7 +100,7 @@ func catchingUp(r *rand.Rand) []step {
 	return slices.Concat(
 		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
 		maybe(r, begin(slowDown, everyLink)),
-		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot)},
+		[]step{heal(away, follower), awaitUp(follower), awaitLogged(history.ToldSendsSnapshot)},
 		maybe(r, begin(crash, hit), heal(crash, hit)),
 		[]step{wait(r, 1, 3)},
 	)
@@ -109,8 +110,7 @@ func catchingUp(r *rand.Rand) []step {
 // of a node is the event that most failures in the field need (Yuan and others, OSDI 2014).
 func restarts(r *rand.Rand) (steps []step) {
 	for range 4 + r.IntN(5) {
-		steps = append(steps,
-			begin(crashInside, laggards), heal(crashInside, laggards), wait(r, 0.2, 0.5), awaitAll, awaitLeader)
+		steps = append(steps, begin(crashInside, laggards), heal(crashInside, laggards), awaitUp(laggards), awaitLeader)
 	}
 	return steps
 }

@@ -32,7 +32,7 @@ type blow struct {
 func newPlay(families Families, r *rand.Rand, s scenario) *play {
 	return &play{
 		families: families, faults: map[blow][]int{},
-		steps: slices.Concat([]step{healAll, awaitWrite, wait(r, 1, 2), awaitLeader}, s(r), []step{healAll}),
+		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 1, 2), awaitLeader}, s(r), []step{healAll}),
 	}
 }
 
@@ -142,9 +142,20 @@ func awaitLogged(what string) step {
 	}
 }
 
-// awaitAll waits until all nodes answer, or patience runs out.
-func awaitAll(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return harness.Move{Wait: electionOf(v) / 4}, len(v.Statuses) >= len(v.Nodes) || p.left(v, patience) <= 0
+// longestStart is how long a step waits for nodes to start. Some servers do not answer until they reach a majority.
+const longestStart = 2 * time.Second
+
+// awaitUp waits until the nodes of a role answer. A crash counts as healed once the process exists, but its start may
+// take several election timeouts.
+func awaitUp(role string) step {
+	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+		nodes := p.roles[role]
+		if role == all {
+			nodes = v.Nodes
+		}
+		silent := slices.ContainsFunc(nodes, func(n string) bool { _, ok := v.Statuses[n]; return !ok })
+		return harness.Move{Wait: leastHold}, !changing(v) && (!silent || v.Elapsed >= p.began.Elapsed+longestStart)
+	}
 }
 
 // awaitLeader waits until a node leads, and deals the roles.

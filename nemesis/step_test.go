@@ -44,6 +44,10 @@ func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool)
 				whole = without(whole, f.Fault.Nodes)
 			}
 		}
+		v.Statuses = map[string]history.Status{}
+		for _, node := range v.Up {
+			v.Statuses[node] = history.Status{}
+		}
 		if elects && slices.Contains(m.Until, harness.Trigger{Event: harness.LeaderElected}) {
 			v.Leaders = whole[:1]
 		}
@@ -75,4 +79,15 @@ func TestOnlyANewWriteEndsTheWaitForOne(t *testing.T) {
 	require.False(t, over)
 	_, over = p.next(nil, after(8))
 	require.True(t, over)
+}
+
+func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
+	p := &play{roles: roles{pivot: {"n2"}}, began: &harness.View{}}
+	done := func(after time.Duration, answers string) bool {
+		_, done := awaitUp(pivot)(p, nil, harness.View{Elapsed: after, Statuses: map[string]history.Status{answers: {}}})
+		return done
+	}
+	require.False(t, done(time.Second, "n1"))
+	require.True(t, done(time.Second, "n2"))
+	require.True(t, done(longestStart, "n1"), "it may never answer")
 }
