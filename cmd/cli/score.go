@@ -172,12 +172,8 @@ func (f *scoreFlags) plan() (cells []scoring.Cell, former *score.Score, err erro
 	if rights < 0 {
 		rights = len(bugs) * f.seeds
 	}
-	for k, c := range scoring.Plan(f.profiles, bugs, rights, f.target, f.seed, f.seeds) {
-		if (k/len(f.profiles))%n == i-1 { // what is compared is of one shard
-			cells = append(cells, c)
-		}
-	}
-	return cells, former, nil
+	cells = scoring.Plan(f.profiles, bugs, rights, f.target, f.seed, f.seeds)
+	return scoring.Shard(cells, len(f.profiles), i, n), former, nil
 }
 
 // choose returns the bugs that are asked for.

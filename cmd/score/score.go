@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -58,6 +59,18 @@ func Plan(profiles []string, bugs []Cell, rights int, target string, first uint6
 		cells = appendRight(cells, profiles, target, first+uint64(right))
 	}
 	return cells
+}
+
+// Shard returns the i-th of n parts, from 1, of a plan for a number of profiles. Runs that are compared stay together.
+// The parts are dealt in a shuffled order: a plan repeats itself, so taking turns would give one part all runs of the
+// same bugs, and some parts would take much longer than others.
+func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
+	for k, place := range rand.New(rand.NewPCG(0, 0)).Perm(len(cells) / profiles) {
+		if place%n == i-1 {
+			part = append(part, cells[k*profiles:(k+1)*profiles]...)
+		}
+	}
+	return part
 }
 
 // seedsOf returns the number that the seeds of a bug are counted from. A seed decides the size of the cluster, its

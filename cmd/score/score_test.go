@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,19 @@ func TestPlan(t *testing.T) {
 	require.Len(t, Plan([]string{"swarm"}, bugs, 0, "raft", 1, 3), 6)
 	require.Equal(t, "--fail-fast --target raft --time-limit 1m0s --seed 7 --profile swarm --latency 0s --bug a",
 		strings.Join(Cell{Profile: "swarm --latency 0s", Target: "raft", Bug: "a", Seed: 7}.Args(time.Minute), " "))
+}
+
+func TestShard(t *testing.T) {
+	cells := Plan([]string{"swarm", "fixed"}, []Cell{{Bug: "a"}}, 20, "raft", 1, 20) // a bug and none take turns
+	first, second := Shard(cells, 2, 1, 2), Shard(cells, 2, 2, 2)
+	require.ElementsMatch(t, cells, slices.Concat(first, second))
+	require.Len(t, first, len(second))
+	bugs := map[string]bool{}
+	for pair := range slices.Chunk(first, 2) {
+		require.Equal(t, pair[0].Seed, pair[1].Seed)
+		bugs[pair[0].Bug] = true
+	}
+	require.Len(t, bugs, 2, "a part has runs of both kinds")
 }
 
 // pretend is a `sunder run` that leaves results as the bug's name says, and exits as it should.
