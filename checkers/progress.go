@@ -243,7 +243,8 @@ type tally struct {
 func tallyOf(h *history.History, span stretch, quorate []stretch, e edges) tally {
 	n, notes := tally{again: history.Never}, h.Notes()
 	for c := range h.Calls() {
-		if c.Kind() != history.OK || c.Begin() >= span.to || c.Begin() < span.from || notes.Lasts(c.F()) || notes.ByCanary(c) {
+		if c.Kind() != history.OK || c.Begin() >= span.to || c.Begin() < span.from ||
+			notes.Lasts(c.F()) || notes.ByCanary(c) {
 			continue
 		}
 		if within(quorate, c.End()) {

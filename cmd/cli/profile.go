@@ -110,10 +110,11 @@ func (f *runFlags) draw(flags *pflag.FlagSet, target harness.TargetEntry) (map[s
 	drawn := p.draw(rand.New(rand.NewPCG(f.seed, streamProfile)), target)
 	pinned := map[string]bool{
 		"nemesis": f.schedule != "", "load": flags.Changed("rate"),
-		"canaries":    flags.Changed("rate") || flags.Changed("clients") || flags.Changed("mix"), // it adds to all three
-		"nodes":       f.schedule != "",                                                          // it is of so many
-		"target-flag": flags.Changed("latency") || flags.Changed("sites"),                        // which not all timeouts bear
+		"nodes":       f.schedule != "",                                   // it is of so many
+		"target-flag": flags.Changed("latency") || flags.Changed("sites"), // which not all timeouts bear
 	}
+	// Canaries add to the rate, to the clients and to the share of reads.
+	pinned["canaries"] = flags.Changed("rate") || flags.Changed("clients") || flags.Changed("mix")
 	_, checkers, _ := strings.Cut(string(f.expect), ":")
 	few := flags.Changed("clients") && f.clients < 3       // some of which do nothing but wait or watch
 	pinned["workload"] = f.byHand || few || checkers != "" // which names what is to be found

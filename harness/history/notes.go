@@ -105,8 +105,8 @@ func (n *Notes) ReadOnly(f string) bool {
 // whether the cluster serves, nor how soon.
 func (n *Notes) Lasts(f string) bool { return n.Test != nil && slices.Contains(n.Test.Lasting, f) }
 
-// ByCanary reports whether a call was made by the process of a canary. Such reads are checked like all others, but are no
-// sign of progress: they continue while every write hangs.
+// ByCanary reports whether a call was made by the process of a canary. Such reads are checked like all others, but
+// are no sign of progress: they continue while every write hangs.
 func (n *Notes) ByCanary(c Call) bool {
 	return n.Test != nil && slices.Contains(n.Test.Canaries, int(c.call.process))
 }
