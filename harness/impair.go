@@ -338,6 +338,7 @@ func (in *Injection) usual(ctx context.Context, timer Timer, links []Link) (map[
 			return nil, ctx.Err()
 		}
 		dark.look(links)
+		cut := in.dark(links)
 		took, err := timer.Delays(ctx, links)
 		if err != nil {
 			return nil, fmt.Errorf("probe: %w", err)
@@ -347,6 +348,9 @@ func (in *Injection) usual(ctx context.Context, timer Timer, links []Link) (map[
 			if before, known := least[l]; !known || d < before {
 				least[l] = d
 			}
+		}
+		if slices.ContainsFunc(unknown(), func(l Link) bool { return slices.Contains(cut, l) }) {
+			began = time.Now() // a link that was healed during this probe has had no chance yet
 		}
 	}
 	if never := unknown(); len(never) > 0 {

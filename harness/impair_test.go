@@ -120,6 +120,22 @@ func TestADelayAfterAStall(t *testing.T) {
 	}
 }
 
+// A link whose cut is healed while it is measured gets time of its own, however long the lost probes took.
+func TestADelayOfALinkThatIsHealedMeanwhile(t *testing.T) {
+	for healAt := 500 * time.Millisecond; healAt < 5*time.Second; healAt += time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			c, _ := launched(t, harnesstest.Mistakes{SlowProbes: time.Second})
+			defer c.Close()
+			l := harness.Link{From: "n1", To: "n2"}
+			cut, healed := c.NewInjection(), make(chan error, 1)
+			require.NoError(t, doCut(t.Context(), cut, l))
+			time.AfterFunc(healAt, func() { healed <- cut.Heal(t.Context()) })
+			require.NoError(t, c.NewInjection().Impair(t.Context(), harness.Impairment{Delay: time.Second}, l), healAt)
+			require.NoError(t, <-healed)
+		})
+	}
+}
+
 // A cut that never began mends nothing when it is healed, least of all another's.
 func TestACutThatNeverBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

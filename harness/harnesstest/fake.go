@@ -47,6 +47,8 @@ type Mistakes struct {
 	DivergedAt, HealedAt uint64
 	// Stalls is for how many probes of a link's delay the machine stands still for a second each, from the first on.
 	Stalls int
+	// SlowProbes is how long it takes to learn what came of a probe of delays.
+	SlowProbes time.Duration
 	// SlowToElect is for how long nobody leads after a link was mended.
 	SlowToElect time.Duration
 }
@@ -200,6 +202,7 @@ func (f *Fake) Leave(nodes ...string) {
 
 // Delays implements [harness.Timer]: a message takes no longer than its link is late.
 func (f *Fake) Delays(_ context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
+	defer time.Sleep(f.Mistakes.SlowProbes)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	took := make(map[harness.Link]time.Duration, len(links))
