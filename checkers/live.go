@@ -35,6 +35,7 @@ type Live struct {
 	retired map[string]bool
 	open    map[int]string // by process: the key of its open call
 	now     time.Duration
+	index   int // of the last event
 }
 
 // liveSoFar is a part of the history that is judged from its beginning each time.
@@ -79,8 +80,10 @@ const (
 	liveMemory = 256 << 20
 	// liveKeyEvents is how many events of one key are kept, and of the whole; what has more is left to the end.
 	liveKeyEvents = 1 << 20
-	// retireAfter is for how long nobody may call a key before it is forgotten.
-	retireAfter = 10 * time.Second
+	// A key is forgotten once nobody has called it for retireAfter, and for retireEvents of the history. Time alone
+	// would not do: workloads retire keys by the number of calls, and return to the same ones after an outage.
+	retireAfter  = 10 * time.Second
+	retireEvents = 1 << 16
 )
 
 // Watch returns a judge of a growing history. It uses those of the named checkers that can find a violation before
@@ -173,7 +176,8 @@ func (l *Live) pass() {
 		k.judged = len(k.events)
 	}
 	for name, k := range l.keys {
-		if k.open == 0 && k.judged == len(k.events) && l.now-k.last > retireAfter || len(k.events) > liveKeyEvents {
+		idle := l.now-k.last > retireAfter && l.index-k.events[len(k.events)-1].Index > retireEvents
+		if k.open == 0 && k.judged == len(k.events) && idle || len(k.events) > liveKeyEvents {
 			l.retired[name] = true
 			delete(l.keys, name)
 		}
@@ -182,7 +186,7 @@ func (l *Live) pass() {
 
 // take sorts an event.
 func (l *Live) take(e history.Event) {
-	l.now = e.At
+	l.now, l.index = e.At, e.Index
 	switch {
 	case e.Process == history.Controller && e.F == history.FTest:
 		l.test = &e

@@ -118,16 +118,27 @@ func TestLiveFindsWhatIsThere(t *testing.T) {
 	require.Greater(t, invalid, 15)
 }
 
-// A key that nobody calls any more is forgotten, and what is read of it later is left to the end.
-func TestLiveForgetsKeys(t *testing.T) {
-	h := historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3), wrote("other", 2, 30_000, 30_001), read("k", "1", 31_000, 31_001),
-		read("k", "7", 32_000, 32_001))
+func TestLiveRemembersKeysThroughAnOutage(t *testing.T) {
+	h := historyOf(t, wrote("k", 1, 0, 1), wrote("other", 2, 30_000, 30_001), read("k", "7", 32_000, 32_001))
 	found, _ := watch(h, []string{"linear"}, 1)
-	require.Empty(t, found, "of a key that was forgotten, nothing is known")
-	h = historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3), read("k", "7", 4, 5))
-	found, _ = watch(h, []string{"linear"}, 1)
 	require.Len(t, found, 1)
-	require.Equal(t, ms(5), found[0].At)
+	require.Equal(t, ms(32_001), found[0].At)
+}
+
+// A key that the load has left behind is forgotten, and what is read of it later is left to the end.
+func TestLiveForgetsKeys(t *testing.T) {
+	l := Default().Watch(nil, Options{})
+	l.Stop()
+	h := historyOf(t, wrote("k", 1, 0, 1), wrote("other", 2, 30_000, 30_001), read("k", "1", 31_000, 31_001))
+	for e := range h.Events() {
+		if e.At > retireAfter {
+			e.Index += retireEvents
+		}
+		l.See(e)
+		l.pass()
+	}
+	require.Contains(t, l.keys, "other")
+	require.NotContains(t, l.keys, "k")
 }
 
 func TestLiveOfNotes(t *testing.T) {
