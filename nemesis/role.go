@@ -7,7 +7,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Roles that the faults of a scenario are aimed at, beside [leader], which is whoever leads at the moment.
+// Roles that the faults of a scenario are aimed at, beside [all] and [leader], which is whoever leads at the moment.
 const (
 	oldLeader = "old-leader" // the node that led when the scenario began
 	follower  = "follower"   // one that did not
@@ -29,7 +29,7 @@ func dealRoles(r *rand.Rand, v harness.View) roles {
 	quorum := len(v.Nodes)/2 + 1
 	spare := len(v.Nodes) - quorum
 	return roles{
-		leader: lead, oldLeader: lead, follower: others[:1],
+		all: v.Nodes, leader: lead, oldLeader: lead, follower: others[:1],
 		laggards: others[:spare], pivot: others[spare:quorum], leadersSide: slices.Concat(lead, others[quorum:]),
 	}
 }

@@ -18,6 +18,7 @@ type scenario func(r *rand.Rand) []step
 func scenarios() []scenario {
 	return []scenario{
 		staleLeader, pausedLeader, lateLeader, lostElection, shortTerms, bareMajority, lateFollower, catchingUp, restarts,
+		blackouts,
 	}
 }
 
@@ -100,7 +101,7 @@ func catchingUp(r *rand.Rand) []step {
 	return slices.Concat(
 		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
 		maybe(r, begin(slowDown, everyLink)),
-		[]step{heal(away, follower), awaitUp(follower), awaitLogged(history.ToldSendsSnapshot)},
+		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot, follower)},
 		maybe(r, begin(crash, hit), heal(crash, hit)),
 		[]step{wait(r, 1, 3)},
 	)
@@ -111,6 +112,15 @@ func catchingUp(r *rand.Rand) []step {
 func restarts(r *rand.Rand) (steps []step) {
 	for range 4 + r.IntN(5) {
 		steps = append(steps, begin(crashInside, laggards), heal(crashInside, laggards), awaitUp(laggards), awaitLeader)
+	}
+	return steps
+}
+
+// blackouts crashes all nodes together under load, a few times. No survivor can then make up for what a node has
+// failed to store (Alagappan and others, "Correlated Crash Vulnerabilities", OSDI 2016).
+func blackouts(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(3) {
+		steps = append(steps, begin(crashInside, all), heal(crashInside, all), awaitUp(all), awaitWrite, wait(r, 0.2, 1))
 	}
 	return steps
 }

@@ -25,3 +25,12 @@ func TestLostElection(t *testing.T) {
 	}
 	require.Equal(t, [][]string{{"n1"}, {"n3", "n4", "n5"}, {"n2"}}, crashed, "the old leader, the voters, the winner")
 }
+
+func TestBlackoutsLeaveNoSurvivor(t *testing.T) {
+	v := ledByN1(5)
+	faults := perform(t, blackouts, 1, v, true)
+	require.Greater(t, len(faults), 1)
+	for _, f := range faults {
+		require.Equal(t, v.Nodes, f.Deeds[0].Nodes)
+	}
+}

@@ -135,10 +135,21 @@ func awaitWrite(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 	return p.awaitCount(v, harness.Trigger{Event: harness.WriteAcknowledged}, patience)
 }
 
-// awaitLogged waits briefly for a step of the protocol, which the cluster may neither need nor log.
-func awaitLogged(what string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-		return p.awaitCount(v, harness.Trigger{Event: harness.Logged, What: what}, 2)
+// awaitLogged waits briefly for a step of the protocol, which the cluster may neither need nor log. The time counts
+// from when the nodes of a role answer, but the step may come before that.
+func awaitLogged(what, role string) step {
+	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
+		event := harness.Trigger{Event: harness.Logged, What: what}
+		if v.Events[event] > p.began.Events[event] {
+			return harness.Move{}, true
+		}
+		m, up := awaitUp(role)(p, r, v)
+		if up {
+			rest := func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) { return p.awaitCount(v, event, 2) }
+			p.steps = slices.Insert(p.steps, 1, rest)
+		}
+		m.Until = []harness.Trigger{event}
+		return m, up
 	}
 }
 

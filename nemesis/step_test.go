@@ -91,3 +91,19 @@ func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
 	require.True(t, done(time.Second, "n2"))
 	require.True(t, done(longestStart, "n1"), "it may never answer")
 }
+
+func TestALoggedStepMayComeBeforeOrAfterTheNodeAnswers(t *testing.T) {
+	sent := map[harness.Trigger]uint64{{Event: harness.Logged, What: history.ToldSendsSnapshot}: 1}
+	up := map[string]history.Status{"n2": {}}
+	for name, views := range map[string][]harness.View{
+		"before": {{}, {Events: sent}},
+		"after":  {{}, {Elapsed: 3 * unknownElection, Statuses: up}, {Elapsed: 4 * unknownElection, Events: sent}},
+		"never":  {{Statuses: up}, {Elapsed: 2 * unknownElection}},
+	} {
+		p := &play{roles: roles{follower: {"n2"}}, steps: []step{awaitLogged(history.ToldSendsSnapshot, follower)}}
+		for i, v := range views {
+			_, over := p.next(nil, v)
+			require.Equal(t, i == len(views)-1, over, name)
+		}
+	}
+}

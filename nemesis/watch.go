@@ -48,7 +48,7 @@ func (w *watch) deal(r *rand.Rand, v harness.View) (next scenario) {
 	if len(w.deck) == 0 {
 		all := scenarios()
 		if w.swarm.families.able(v, "failpoint") { // each failpoint is a variant of its own
-			all = append(all, restarts)
+			all = append(all, restarts, blackouts)
 		}
 		w.deck = shuffled(r, all)
 	}
