@@ -110,6 +110,8 @@ type pointSettings struct {
 	Point string `json:"point,omitempty"`
 	Draw  uint64 `json:"draw,omitempty"`
 	Rare  bool   `json:"rare,omitempty"`
+	// Applying prefers the goroutine that applies a committed entry.
+	Applying bool `json:"applying,omitempty"`
 	// During are operations that a node is asked for until it has reached the failpoint.
 	During []harness.Capability `json:"during,omitempty"`
 	// For is how long the rest of the process runs on, until the goroutine resumes or the process is killed.
@@ -180,6 +182,7 @@ func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings
 		s.During = able
 	} else {
 		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(3) == 0
+		s.Applying = !s.Rare && r.IntN(2) == 0
 		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
 			s.During = []harness.Capability{able[r.IntN(len(able))]}
 		}

@@ -20,9 +20,9 @@ const (
 	pointWait, namedWait = time.Second, 5 * time.Second
 	// widenEvery is how often a trap doubles the number of failpoints at which it catches.
 	widenEvery = 20 * time.Millisecond
-	// rareWait is how long a trap that prefers rare failpoints catches at no others.
-	rareWait = 700 * time.Millisecond
-	// handicap is how much later such a trap catches at a failpoint, for each time a second that it is passed.
+	// preferFor is how long a trap that prefers some failpoints or goroutines catches no others.
+	preferFor = 700 * time.Millisecond
+	// handicap is how much later a trap for rare failpoints catches at one, for each time a second that it is passed.
 	handicap = 50 * time.Millisecond
 )
 
@@ -39,6 +39,11 @@ type trapper struct {
 }
 
 func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
+	if s.Applying {
+		// A state machine on disk must store an entry's effects and its index atomically (Ongaro's thesis 3.8). That
+		// is the work of one goroutine among dozens, and implementations name its functions as the paper does.
+		effect.Inside, effect.InsideFor = "apply", preferFor
+	}
 	return &trapper{
 		in: in, nodes: nodes, pointSettings: s, effect: effect, caught: map[string]string{}, missed: map[string]string{},
 	}
@@ -198,8 +203,8 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 		if byAuthors(p) {
 			oneIn = 3
 		}
-		after[p.Name] += rareWait
-		if start := p.Rate * float64(handicap); r.IntN(oneIn) == 0 && start < float64(rareWait) {
+		after[p.Name] += preferFor
+		if start := p.Rate * float64(handicap); r.IntN(oneIn) == 0 && start < float64(preferFor) {
 			after[p.Name] = time.Duration(start).Truncate(handicap)
 		}
 	}

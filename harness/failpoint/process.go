@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +32,10 @@ type Point struct {
 type Trap struct {
 	// After has the failpoints by name, each with the time after which it begins to catch.
 	After map[string]time.Duration `json:"after_ns"`
+	// Inside is a word in lower case. For the first InsideFor, the trap catches only a goroutine that has a function
+	// with this word in its name on its stack. Many callers share a failpoint, so its name cannot select them.
+	Inside    string        `json:"inside,omitempty"`
+	InsideFor time.Duration `json:"inside_for_ns,omitempty"`
 	// Stall is how long the goroutine is held. The rest of the process continues.
 	Stall time.Duration `json:"stall_ns,omitempty"`
 	// Fail makes the code return an error, if it can.
@@ -88,7 +93,8 @@ func (s *Site) Reach() (fail bool) {
 	}
 	t := s.process.take(func(t *setTrap) bool {
 		after, ok := t.After[s.point.Name]
-		return ok && time.Since(t.since) >= after
+		age := time.Since(t.since)
+		return ok && age >= after && (age >= t.InsideFor || inside(t.Inside))
 	})
 	if t == nil {
 		return false
@@ -97,6 +103,18 @@ func (s *Site) Reach() (fail bool) {
 	<-t.told // an error may end the process at once
 	time.Sleep(t.Stall)
 	return t.Fail
+}
+
+// inside reports whether the name of one of its nearest 64 callers, in lower case, contains a word.
+func inside(word string) bool {
+	var callers [64]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
+	for {
+		frame, more := frames.Next()
+		if found := strings.Contains(strings.ToLower(frame.Function), word); found || !more {
+			return found
+		}
+	}
 }
 
 // set sets a trap.

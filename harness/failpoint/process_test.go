@@ -30,6 +30,23 @@ func TestTrapCatchesOnce(t *testing.T) {
 	})
 }
 
+func reachInApplyEntry(s *Site) bool { return s.Reach() }
+
+func TestTrapPrefersACaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := Serve()
+		shared := p.Add(Point{Name: "shared"})
+		trap := Trap{After: map[string]time.Duration{"shared": 0}, Inside: "apply", InsideFor: time.Second, Fail: true}
+		close(p.set(trap).told)
+		require.False(t, shared.Reach())
+		require.True(t, reachInApplyEntry(shared))
+
+		close(p.set(trap).told)
+		<-time.After(time.Second)
+		require.True(t, shared.Reach(), "that caller may never come")
+	})
+}
+
 func TestPassesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := Serve()
