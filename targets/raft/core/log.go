@@ -125,11 +125,10 @@ func (l *raftLog) replace(entries []Entry) {
 		if l.matches(e.Index, e.Term) || e.Index <= l.base {
 			continue
 		}
-		l.bytes += weight(entries[i:]) - weight(l.slice(e.Index, max(e.Index, l.lastIndex()+1)))
-		l.entries = append(l.slice(l.firstIndex(), e.Index), entries[i:]...)
-		l.handed = min(l.handed, e.Index-1)
-		l.forget(e.Index - 1)
-		l.note(entries[i:])
+		l.truncate(e.Index - 1)
+		for _, e := range entries[i:] {
+			l.add(e)
+		}
 		return
 	}
 }
@@ -142,7 +141,7 @@ func (l *raftLog) drop(s Snapshot) {
 	}
 }
 
-// truncate drops what comes after index i.
+// truncate drops what comes after index i. The next entry that is added copies the log, so slices of it stay intact.
 func (l *raftLog) truncate(i uint64) {
 	if i < l.base || i >= l.lastIndex() {
 		return
