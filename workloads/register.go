@@ -29,20 +29,19 @@ type KV interface {
 
 // register is Jepsen's workload of the same name: every key is a register. Written values are
 // unique in the whole run, so that a value says which write a read saw. A few keys are in use at
-// a time, by all clients; each is retired after a number of calls that differs from key to key,
-// so that keys do not change in step with anything else.
+// a time, by all clients.
 type register struct {
 	RegisterOptions
 	mix weights
 	// shifts are what the mix, and how many of the slots are in use, are in turn; empty if they do not change.
 	shifts []shift
-	// lives[slot] lists for how many of the slot's calls each of its keys is in use, in order. After the last one, the
-	// list begins again.
-	lives [][]int
+	// hot are the keys that clients contend for. There are cold ones only if the load varies.
+	hot, cold slots
 }
 
-// livesPerSlot is after how many keys the lengths of a slot's lives repeat.
-const livesPerSlot = 64
+// Contention exposes races, but hides other bugs: a lost write is overwritten before anybody reads it, and hardly any
+// compare-and-set succeeds. A load that varies therefore spreads one call in coldEvery over many cold keys.
+const coldKeys, coldEvery, coldLife = 32, 4, 200
 
 // Operations of a register.
 const (
@@ -59,7 +58,8 @@ type RegisterOptions struct {
 	OpsPerKey int
 	// Mix is how often read, write and cas come.
 	Mix Mix
-	// Vary changes the number of keys in use every few seconds, and the mix if it is the default one.
+	// Vary changes the number of keys in use every few seconds, and the mix if it is the default one. It also
+	// sends a quarter of the calls to cold keys, which come on top of Keys.
 	Vary bool
 	Seed uint64
 }
@@ -86,7 +86,7 @@ func registerEntry() harness.WorkloadEntry {
 			flags.IntVar(&o.Keys, "keys", o.Keys, "keys in use at a time")
 			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey, "calls after which a key is retired, on average")
 			flags.BoolVar(&o.Vary, "vary", o.Vary,
-				"draw anew every few seconds how many of the keys are in use, and, unless it is given, the mix")
+				"every few seconds, draw how many keys are in use and, unless it is given, the mix; add cold keys")
 			flags.Var(&o.Mix, "mix", "`shares` of the operations read, write and cas")
 			return func(seed uint64) (harness.Workload, error) {
 				o.Seed = seed
@@ -111,16 +111,9 @@ func NewRegister(o RegisterOptions) (harness.Workload, error) {
 	if !mix.has(write) && !mix.has(cas) {
 		return nil, errors.New("mix: nothing is ever written, so that reads prove nothing: give write or cas a share")
 	}
-	w := &register{RegisterOptions: o, mix: mix}
-	for slot := range o.Keys {
-		jitter := rand.New(rand.NewPCG(o.Seed, uint64(slot)))
-		lives := make([]int, livesPerSlot)
-		for i := range lives { // between three and five quarters of OpsPerKey
-			lives[i] = max(1, o.OpsPerKey*3/4+jitter.IntN(o.OpsPerKey/2+1))
-		}
-		w.lives = append(w.lives, lives)
-	}
+	w := &register{RegisterOptions: o, mix: mix, hot: newSlots("r", o.Keys, o.Keys, o.OpsPerKey, o.Seed)}
 	if o.Vary {
+		w.cold = newSlots("c", coldKeys, coldKeys*coldEvery, coldLife, o.Seed)
 		w.drawShifts()
 	}
 	return w, nil
@@ -177,7 +170,10 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	now := w.now(t.Elapsed)
 	slot := r.IntN(now.keys)
 	f := now.mix.pick(r.IntN(now.mix.total()))
-	key := w.key(slot, t.Calls)
+	key := w.hot.key(slot, t.Calls)
+	if w.Vary && r.IntN(coldEvery) == 0 {
+		key = w.cold.key(r.IntN(coldKeys), t.Calls)
+	}
 	// Unique: no other worker has this remainder, and this one no other multiple.
 	value := strconv.Itoa(t.Seq*maxWorkers + t.Worker + 1)
 	switch f {
@@ -196,7 +192,7 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 
 // CanaryRead implements [harness.CanaryReader].
 func (w *register) CanaryRead(r *rand.Rand, t harness.Turn) harness.Call {
-	return harness.Call{F: read, Key: w.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
+	return harness.Call{F: read, Key: w.hot.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
 }
 
 const (
@@ -204,42 +200,14 @@ const (
 	null       = "null"
 )
 
-// key returns the name of the key that is in use in a slot after so many calls of all workers.
-func (w *register) key(slot, calls int) string { return name(slot, w.generation(slot, calls)) }
-
-func name(slot, generation int) string { return fmt.Sprintf("r%d.%d", slot, generation) }
-
-// generation counts the keys that a slot has retired.
-func (w *register) generation(slot, calls int) int {
-	// The slot's share of the calls, shifted so that no two slots change keys together.
-	share := calls/w.Keys + slot*w.OpsPerKey/w.Keys
-	lives := w.lives[slot]
-	all := 0
-	for _, n := range lives {
-		all += n
-	}
-	generation := share / all * len(lives)
-	share %= all
-	for _, n := range lives {
-		if share < n {
-			break
-		}
-		share -= n
-		generation++
-	}
-	return generation
-}
-
-// finalKeys is how many keys are read at the end, at the most. A run of a minute has about so many.
-const finalKeys = 600
+// finalKeys and finalColdKeys are how many keys are read at the end, at the most. A run of a minute has about so many.
+const finalKeys, finalColdKeys = 600, 200
 
 // Final implements [harness.Finalizer]: the keys in use, and those that were, are read once more.
 func (w *register) Final(calls int) []harness.Call {
 	var reads []harness.Call
-	for slot := range w.Keys {
-		for _, g := range lastLook(w.generation(slot, calls), max(1, finalKeys/w.Keys)) {
-			reads = append(reads, harness.Call{F: read, Key: name(slot, g), ReadOnly: true})
-		}
+	for _, key := range slices.Concat(w.hot.lastKeys(calls, finalKeys), w.cold.lastKeys(calls, finalColdKeys)) {
+		reads = append(reads, harness.Call{F: read, Key: key, ReadOnly: true})
 	}
 	return reads
 }

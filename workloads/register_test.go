@@ -83,7 +83,7 @@ func TestKeysAreRetired(t *testing.T) {
 	const calls = 200_000
 	for n := range calls {
 		for slot := range options.Keys {
-			key := w.key(slot, n)
+			key := w.hot.key(slot, n)
 			if life[key] == 0 {
 				changes[n]++
 			} else {
@@ -117,6 +117,31 @@ func TestKeysAreRetired(t *testing.T) {
 		}
 	}
 	require.Greater(t, early, finalKeys/6, "what was lost long ago is found, too")
+}
+
+// A load that varies has keys that few clients contend for, and reads them at the end like all others.
+func TestColdKeys(t *testing.T) {
+	const calls = 10_000
+	for vary, want := range map[bool]float64{false: 0, true: calls / coldEvery} {
+		o := options
+		o.Vary = vary
+		w, err := NewRegister(o)
+		require.NoError(t, err)
+		final := map[string]bool{}
+		for _, call := range w.(harness.Finalizer).Final(calls) {
+			final[call.Key] = true
+		}
+		r, cold, keys := rand.New(rand.NewPCG(1, 1)), 0, map[string]bool{}
+		for n := range calls {
+			key := w.Next(r, harness.Turn{Calls: n, Seen: unseen}).Key
+			require.True(t, final[key], "%s is not read at the end", key)
+			if strings.HasPrefix(key, "c") {
+				cold, keys[key] = cold+1, true
+			}
+		}
+		require.InDelta(t, want, cold, want/10)
+		require.Equal(t, vary, len(keys) > coldKeys, "cold keys are retired too")
+	}
 }
 
 func TestCASNeedsAValueToCompare(t *testing.T) {

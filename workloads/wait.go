@@ -78,7 +78,7 @@ func (w *waits) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	case last != nil && last.Kind == history.OK && last.Call.F == await:
 		return harness.Call{F: read, Key: last.Call.Key, ReadOnly: true}
 	case last == nil || last.Kind != history.OK || last.Answer.Stamp.Version == 0 || r.IntN(8) == 0:
-		return harness.Call{F: read, Key: w.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
+		return harness.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
 	}
 	patience := time.Duration(between(r, float64(shortWait), float64(longWait)))
 	value, err := json.Marshal(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})

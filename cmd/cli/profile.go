@@ -81,7 +81,7 @@ func drawSwarm(r *rand.Rand, target harness.TargetEntry) map[string]string {
 		"roam":       "true",
 		"op-timeout": time.Duration(between(0.25, 2) * float64(time.Second)).Round(10 * time.Millisecond).String(),
 		"nemesis":    "watch",
-		"keys":       strconv.Itoa(int(between(1, 11))),
+		"keys":       strconv.Itoa(int(between(4, 13))),
 		"vary":       "true",
 	}
 	if len(target.Workloads) > 0 {
