@@ -15,6 +15,15 @@ import (
 // pollInterval is how often every node is asked who it thinks leads.
 const pollInterval = 100 * time.Millisecond
 
+// silentInterval returns how often a node is asked that does not answer. Once it is back, a scenario may have less than
+// an election timeout to act.
+func silentInterval(timing *history.Timing) time.Duration {
+	if timing == nil || timing.Election <= 0 {
+		return pollInterval
+	}
+	return min(pollInterval, timing.Election/4)
+}
+
 // maxLogLine bounds the part of a node's log line that is looked at.
 const maxLogLine = 64 << 10
 
@@ -170,12 +179,14 @@ func (o *observer) poll(c *Cluster) (stop func()) {
 				asking, done := context.WithTimeout(ctx, statusTimeout)
 				s, err := reporter.Status(asking, c.Node(name))
 				done()
+				interval := pollInterval
 				if err == nil {
 					o.status(name, s)
 				} else {
 					o.silent(name)
+					interval = silentInterval(timingOf(o.target))
 				}
-				if !sleep(ctx, pollInterval) {
+				if !sleep(ctx, interval) {
 					return
 				}
 			}

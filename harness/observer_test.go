@@ -2,8 +2,11 @@ package harness_test
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -33,5 +36,36 @@ func TestStatusesShowADivergenceThatPasses(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Contains(t, results["state"].Why, "the odd one is n5")
+	})
+}
+
+// hushes is a cluster with quick elections whose last node tells no status for a while.
+type hushes struct {
+	*harnesstest.Fake
+	mu      sync.Mutex
+	refused []time.Time
+}
+
+func (*hushes) Timing() history.Timing { return history.Timing{Election: 80 * time.Millisecond} }
+
+func (f *hushes) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+	s, err := f.Fake.Status(ctx, n)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if n.Name() == "n5" && s.Applied > 500 && len(f.refused) < 2 {
+		f.refused = append(f.refused, time.Now())
+		return history.Status{}, errors.New("refused")
+	}
+	return s, err
+}
+
+func TestASilentNodeIsAskedAgainSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		target := &hushes{Fake: harnesstest.New(harnesstest.Mistakes{})}
+		test := aTest(t, target.Fake, "none")
+		test.Target = target
+		_, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.Less(t, target.refused[1].Sub(target.refused[0]), target.Timing().Election/2)
 	})
 }

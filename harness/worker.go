@@ -89,7 +89,7 @@ func (w *worker) work(loading, running context.Context) {
 			w.failures = 0
 			continue
 		}
-		if !sleep(loading, backOff(w.failures)) {
+		if !sleep(loading, backOff(w.failures, timingOf(w.Target))) {
 			return
 		}
 		w.failures++
@@ -106,9 +106,13 @@ func (w *worker) turn() Turn {
 }
 
 // backOff returns how long a client waits after a failed call, given how many calls in a row had failed before it. A
-// node that is down refuses at once, and would otherwise be called a thousand times a second.
-func backOff(before int) time.Duration {
-	const shortest, longest = 20 * time.Millisecond, 320 * time.Millisecond
+// node that is down refuses at once, and would otherwise be called a thousand times a second. The wait ends within an
+// election timeout, if that is known, so that a new leader does not begin without a load.
+func backOff(before int, timing *history.Timing) time.Duration {
+	shortest, longest := 20*time.Millisecond, 320*time.Millisecond
+	if timing != nil && timing.Election > 0 {
+		longest = max(shortest, min(longest, timing.Election))
+	}
 	return min(shortest<<min(before, 10), longest)
 }
 

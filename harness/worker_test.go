@@ -40,11 +40,14 @@ func TestOutcomes(t *testing.T) {
 func TestClientsBackOff(t *testing.T) {
 	var all []time.Duration
 	for n := range 7 {
-		all = append(all, backOff(n))
+		all = append(all, backOff(n, nil))
 	}
 	const ms = time.Millisecond
 	require.Equal(t, []time.Duration{20 * ms, 40 * ms, 80 * ms, 160 * ms, 320 * ms, 320 * ms, 320 * ms}, all)
-	require.Equal(t, 320*ms, backOff(1<<40))
+	require.Equal(t, 320*ms, backOff(1<<40, nil))
+	for election, want := range map[time.Duration]time.Duration{0: 320 * ms, ms: 20 * ms, 70 * ms: 70 * ms, time.Second: 320 * ms} {
+		require.Equal(t, want, backOff(9, &history.Timing{Election: election}), "elections after %v", election)
+	}
 }
 
 func TestTapCutsLines(t *testing.T) {
