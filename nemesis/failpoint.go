@@ -181,15 +181,15 @@ func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings
 	if s.Point != "" {
 		s.During = able
 	} else {
-		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(3) == 0
-		s.Applying = !s.Rare && r.IntN(2) == 0
+		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(4) == 0
+		s.Applying = !s.Rare && r.IntN(3) > 0
 		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
 			s.During = []harness.Capability{able[r.IntN(len(able))]}
 		}
 	}
 	// Most crashes come a little late, so that other goroutines can store or send what is half done.
-	if s.For == 0 && (shape != crashShape || r.IntN(3) > 0) {
-		s.For = harness.Time(time.Duration(logUniform(r, 20, 600)) * time.Millisecond)
+	if s.For == 0 && (shape != crashShape || r.IntN(5) > 0) {
+		s.For = harness.Time(time.Duration(logUniform(r, 50, 600)) * time.Millisecond)
 	}
 	return s
 }

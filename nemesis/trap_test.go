@@ -60,12 +60,12 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 	require.EqualError(t, err, "the server has no failpoint with an error: unsupported")
 }
 
-func TestAThirdOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
+func TestHalfOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
 	r, inside := aRand(), map[string]int{}
 	for range 900 {
 		trap := newTrapper(nil, nil, drawPoint(r, ledByN1(3), crashShape, ""), failpoint.Trap{}).effect
 		require.Less(t, trap.InsideFor, pointWait, "an idle node is caught elsewhere")
 		inside[trap.Inside]++
 	}
-	require.InDelta(t, 300, inside["apply"], 50)
+	require.InDelta(t, 450, inside["apply"], 50)
 }
