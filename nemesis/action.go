@@ -15,13 +15,15 @@ type action int
 const (
 	crash       action = iota // kill them, or cut their power
 	crashInside               // crash them at failpoints, if they have any; that may take a second
+	checkpoint                // ask them for a snapshot, so that they next start from one
 	suspend                   // pause them
 	cutAway                   // cut the links between them and the others
 	mute                      // ... from them to the others
 	deafen                    // ... from the others to them
 	lagIn                     // delay the links to them by several election timeouts
 	lagOut                    // ... from them
-	slowDown                  // delay all links by a part of one, which leaves time to act between two messages
+	slowIn                    // delay the links to them by most of one, which is longer than between two heartbeats
+	slowDown                  // delay all links by a small part of one, which leaves time to act between messages
 )
 
 // fault returns a fault that does the action to nodes; nil if there is none to do it to.
@@ -49,10 +51,14 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 			return power.New("", strings.Join(nodes, nodeSeparator)).Next(r, v)
 		}
 		return hitNodes("kill", "", up(v, nodes))
+	case checkpoint:
+		return hitNodes("snapshot", "", up(v, nodes))
 	case suspend:
 		return hitNodes("pause", "", up(v, nodes))
 	case lagIn, lagOut:
-		return delayLinks(nodes, links, timeouts(3, 8))
+		return delayLinks(nodes, links, timeouts(2.5, 5))
+	case slowIn:
+		return delayLinks(nodes, links, timeouts(0.6, 0.9))
 	}
 	shape := oneWay
 	if a == cutAway {

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -15,10 +16,34 @@ import (
 // about a target.
 type scenario func(r *rand.Rand) []step
 
-func scenarios() []scenario {
-	return []scenario{
-		staleLeader, pausedLeader, lateLeader, lostElection, shortTerms, bareMajority, lateFollower, catchingUp, restarts,
-		blackouts,
+// part is a scenario in the repertoire of a run.
+type part struct {
+	scenario scenario
+	// weight is how much time it gets, relative to the others.
+	weight float64
+	// had is how much time it has had. It begins at a random handicap, which shuffles the first plays.
+	had time.Duration
+}
+
+// repertoire returns all scenarios. Those that must win a race get twice the time. Each failpoint makes another case of
+// a crash, and a server has hundreds, so crashes get half of all time where there are failpoints.
+func repertoire(failpoints bool) []part {
+	restartsWeight, blackoutsWeight := 1.0, 1.0
+	if failpoints {
+		restartsWeight, blackoutsWeight = 3, 8
+	}
+	return []part{
+		{scenario: staleLeader, weight: 1},
+		{scenario: pausedLeader, weight: 1},
+		{scenario: lateLeader, weight: 1},
+		{scenario: lateAnswers, weight: 1},
+		{scenario: lostElection, weight: 2},
+		{scenario: shortTerms, weight: 1},
+		{scenario: bareMajority, weight: 1},
+		{scenario: lateFollowers, weight: 2},
+		{scenario: catchingUp, weight: 1},
+		{scenario: restarts, weight: restartsWeight},
+		{scenario: blackouts, weight: blackoutsWeight},
 	}
 }
 
@@ -41,14 +66,28 @@ func pausedLeader(r *rand.Rand) []step {
 	}
 }
 
-// lateLeader delays what a leader sends or hears, so that it repeats messages, and some arrive in the term of its
-// successor (Raft §5.1, §5.5).
+// lateLeader delays what a leader sends, so that it arrives in the term of its successor. The successor is then taken
+// away, so that all depends on what the followers have made of those messages (Raft §5.1).
 func lateLeader(r *rand.Rand) []step {
-	return slices.Concat(
-		[]step{begin(oneOf(r, lagOut, lagIn), oldLeader), wait(r, 2, 6)},
-		maybe(r, begin(cutAway, oldLeader)),
-		[]step{awaitElection, wait(r, 1, 3)},
-	)
+	away := oneOf(r, cutAway, crash)
+	return []step{
+		begin(lagOut, oldLeader), awaitElection, begin(deafen, oldLeader), wait(r, 0.1, 1),
+		heal(lagOut, oldLeader), wait(r, 0.3, 1),
+		begin(away, leader), heal(deafen, oldLeader), awaitElection, awaitWrite,
+	}
+}
+
+// lateAnswers delays what a leader hears, so that it repeats its requests. Then nothing more of it gets through, and it
+// acts on old answers while it is replaced. The same happens to its successors (Raft §5.3, §5.5).
+func lateAnswers(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(2) {
+		lag := oneOf(r, slowIn, slowIn, lagIn)
+		steps = append(steps,
+			begin(lag, leader), wait(r, 0.1, 1), begin(mute, leader), awaitElection, awaitWrite,
+			heal(lag, leader), heal(mute, leader), wait(r, 0.5, 1),
+		)
+	}
+	return steps
 }
 
 // lostElection crashes the winner of an election and its voters before they hear from it. The voters return together
@@ -86,12 +125,13 @@ func bareMajority(r *rand.Rand) []step {
 	}
 }
 
-// lateFollower delays what a follower sends or hears until its timeouts have expired, so that it repeats requests that
-// succeed (Raft §8).
-func lateFollower(r *rand.Rand) []step {
+// lateFollowers delays what a minority sends or hears until its timeouts have expired, so that it repeats requests that
+// succeed. Meanwhile, another node may have to recall from a snapshot which requests it has seen (Raft §8).
+func lateFollowers(r *rand.Rand) []step {
 	return slices.Concat(
-		[]step{begin(oneOf(r, lagIn, lagOut), follower), wait(r, 3, 6)},
-		maybe(r, begin(crash, pivot), heal(crash, pivot), awaitUp(pivot), wait(r, 2, 4)),
+		[]step{begin(oneOf(r, lagIn, lagOut), laggards), awaitEffect},
+		maybe(r, begin(checkpoint, pivot), heal(checkpoint, pivot), begin(crash, pivot), heal(crash, pivot), awaitUp(pivot)),
+		[]step{wait(r, 3, 5)},
 	)
 }
 
@@ -110,7 +150,7 @@ func catchingUp(r *rand.Rand) []step {
 // restarts crashes minorities again and again while the others serve, so that every crash interrupts work. The start
 // of a node is the event that most failures in the field need (Yuan and others, OSDI 2014).
 func restarts(r *rand.Rand) (steps []step) {
-	for range 4 + r.IntN(5) {
+	for range 2 + r.IntN(3) {
 		steps = append(steps, begin(crashInside, laggards), heal(crashInside, laggards), awaitUp(laggards), awaitLeader)
 	}
 	return steps
@@ -119,7 +159,7 @@ func restarts(r *rand.Rand) (steps []step) {
 // blackouts crashes all nodes together under load, a few times. No survivor can then make up for what a node has
 // failed to store (Alagappan and others, "Correlated Crash Vulnerabilities", OSDI 2016).
 func blackouts(r *rand.Rand) (steps []step) {
-	for range 2 + r.IntN(3) {
+	for range 2 + r.IntN(2) {
 		steps = append(steps, begin(crashInside, all), heal(crashInside, all), awaitUp(all), awaitWrite, wait(r, 0.2, 1))
 	}
 	return steps

@@ -4,15 +4,17 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
 )
 
 // Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
 // plays along.
 func TestScenarios(t *testing.T) {
-	for _, s := range scenarios() {
+	for _, p := range repertoire(false) {
 		for n := leastNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
-				require.NotEmpty(t, perform(t, s, seed, ledByN1(n), seed%4 > 0))
+				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
 			}
 		}
 	}
@@ -33,4 +35,13 @@ func TestBlackoutsLeaveNoSurvivor(t *testing.T) {
 	for _, f := range faults {
 		require.Equal(t, v.Nodes, f.Deeds[0].Nodes)
 	}
+}
+
+func TestLateAnswersOutliveTheLeadersVoice(t *testing.T) {
+	faults := perform(t, lateAnswers, 1, ledByN1(3), true)
+	require.Equal(t, "delay", faults[0].Family)
+	require.ElementsMatch(t, []harness.Link{{From: "n2", To: "n1"}, {From: "n3", To: "n1"}}, faults[0].Deeds[0].Links)
+	require.Equal(t, "partition", faults[1].Family)
+	require.ElementsMatch(t, []harness.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[1].Deeds[0].Links)
+	require.Equal(t, []string{"n2"}, faults[2].Nodes, "its successor is next")
 }

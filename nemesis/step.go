@@ -32,7 +32,7 @@ type blow struct {
 func newPlay(families Families, r *rand.Rand, s scenario) *play {
 	return &play{
 		families: families, faults: map[blow][]int{},
-		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 1, 2), awaitLeader}, s(r), []step{healAll}),
+		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
 	}
 }
 
@@ -113,12 +113,17 @@ func healable(v harness.View) (ids []int) {
 // wait waits for low to high election timeouts, and until all that was begun or healed has taken effect.
 func wait(r *rand.Rand, low, high float64) step {
 	timeouts := logUniform(r, low, high)
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
 		if left := p.left(v, timeouts); left > 0 {
 			return harness.Move{Wait: left}, false
 		}
-		return harness.Move{Wait: lookAgain}, !changing(v)
+		return awaitEffect(p, r, v)
 	}
+}
+
+// awaitEffect waits until all that was begun or healed has taken effect. A delay has when its first message arrives.
+func awaitEffect(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return harness.Move{Wait: lookAgain}, !changing(v)
 }
 
 // patience is how many election timeouts a step waits for the cluster: enough for a split vote and a second try.

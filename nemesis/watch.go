@@ -12,8 +12,9 @@ import (
 // known to be hard; the swarm reaches those that nobody has thought of.
 type watch struct {
 	swarm   *swarm
-	deck    []scenario // those that are left of a round in which all are played
-	playing *play      // nil during an episode
+	parts   []part
+	part    *part // that was dealt last
+	playing *play // nil during an episode
 	since   time.Duration
 	played  time.Duration // how long all finished scenarios took
 }
@@ -28,12 +29,14 @@ const leastNodes = 3
 func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
-			w.playing, w.since = newPlay(w.swarm.families, r, w.deal(r, v)), v.Elapsed
+			w.part, w.since = w.deal(r, v), v.Elapsed
+			w.playing = newPlay(w.swarm.families, r, w.part.scenario)
 		}
 		if m, over := w.playing.next(r, v); !over {
 			return m
 		}
-		w.playing, w.played = nil, w.played+v.Elapsed-w.since
+		took := v.Elapsed - w.since
+		w.playing, w.played, w.part.had = nil, w.played+took, w.part.had+took
 	}
 	return w.swarm.Next(r, v)
 }
@@ -44,14 +47,20 @@ func (w *watch) scenarioIsDue(v harness.View) bool {
 		w.swarm.betweenEpisodes(v) && w.played.Seconds() < scenarioShare*v.Elapsed.Seconds()
 }
 
-func (w *watch) deal(r *rand.Rand, v harness.View) (next scenario) {
-	if len(w.deck) == 0 {
-		all := scenarios()
-		if w.swarm.families.able(v, "failpoint") { // each failpoint is a variant of its own
-			all = append(all, restarts, blackouts)
+// deal returns the scenario that has had the least time for its weight. Short scenarios are thus played more often
+// than long ones, and none is left out by chance.
+func (w *watch) deal(r *rand.Rand, v harness.View) *part {
+	if w.parts == nil {
+		w.parts = repertoire(w.swarm.families.able(v, "failpoint"))
+		for i := range w.parts {
+			w.parts[i].had = time.Duration(r.Float64() * patience * float64(electionOf(v)))
 		}
-		w.deck = shuffled(r, all)
 	}
-	next, w.deck = w.deck[0], w.deck[1:]
+	next := &w.parts[0]
+	for i, p := range w.parts {
+		if p.had.Seconds()/p.weight < next.had.Seconds()/next.weight {
+			next = &w.parts[i]
+		}
+	}
 	return next
 }

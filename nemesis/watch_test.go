@@ -24,3 +24,30 @@ func TestWhenAScenarioIsDue(t *testing.T) {
 		require.False(t, w.scenarioIsDue(v), name)
 	}
 }
+
+func TestScenariosGetTimeByTheirWeights(t *testing.T) {
+	w, r, v := &watch{swarm: Default().newSwarm()}, aRand(), ledByN1(3)
+	for range 2000 {
+		p := w.deal(r, v)
+		if p.had += time.Second; p == &w.parts[0] { // a long one
+			p.had += 4 * time.Second
+		}
+	}
+	for _, p := range w.parts {
+		require.InEpsilon(t, w.parts[0].had.Seconds(), p.had.Seconds()/p.weight, 0.1)
+	}
+}
+
+func TestAnyScenarioMayComeFirst(t *testing.T) {
+	r, first := aRand(), map[int]bool{}
+	for range 500 {
+		w := &watch{swarm: Default().newSwarm()}
+		dealt := w.deal(r, ledByN1(3))
+		for i := range w.parts {
+			if dealt == &w.parts[i] {
+				first[i] = true
+			}
+		}
+	}
+	require.Len(t, first, len(repertoire(true)))
+}

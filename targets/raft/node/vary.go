@@ -37,7 +37,7 @@ func (c *Config) vary() error {
 	c.Heartbeat -= c.Heartbeat % (ticksPerHeartbeat * time.Millisecond)
 	c.SnapshotEvery = []uint64{50, 200, 1000, 5000}[r.IntN(4)]
 	c.SnapshotKeep = []uint64{5, 50, 500}[r.IntN(3)]
-	c.MaxEntries = []int{4, 64, 256}[r.IntN(3)]
+	c.MaxEntries = []int{1, 4, 16, 256}[r.IntN(4)]
 	return nil
 }
 
