@@ -133,10 +133,10 @@ func (r *Raft) Change(c Change) error {
 	return nil
 }
 
-// caughtUp says whether a learner has something, and lacks no more than one message can bring.
+// caughtUp says whether a learner has something, and lacks no more than one round of messages can bring.
 func (r *Raft) caughtUp(id ID) bool {
 	match := r.progress[id].match
-	return match > 0 && match+uint64(r.cfg.MaxEntries) >= r.log.lastIndex()
+	return match > 0 && match+uint64(r.cfg.MaxEntries*maxInflight) >= r.log.lastIndex()
 }
 
 // reconfigure follows a change that this leader has put into its log: it holds from there on, committed or not (§4.1).

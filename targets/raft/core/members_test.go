@@ -98,3 +98,12 @@ func TestTheMistakeOf2015(t *testing.T) {
 		})
 	}
 }
+
+// Under load, a learner always lacks the entries that are on their way, however small the messages are.
+func TestALearnerMayLackARoundOfMessages(t *testing.T) {
+	r := &Raft{cfg: Config{MaxEntries: 1}, log: raftLog{base: 1000}}
+	for match, want := range map[uint64]bool{1000 - maxInflight: true, 999 - maxInflight: false} {
+		r.progress = map[ID]*progress{2: {match: match}}
+		require.Equal(t, want, r.caughtUp(2))
+	}
+}
