@@ -9,20 +9,20 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// action is what a scenario does to nodes.
+// action is what a scenario does to nodes. No delay exceeds [mostDelay].
 type action int
 
 const (
 	crash       action = iota // kill them, or cut their power
 	crashInside               // crash them at failpoints, if they have any; that may take a second
-	checkpoint                // ask them for a snapshot, so that they next start from one
+	checkpoint                // ask them for a snapshot, which some servers then restart from
 	suspend                   // pause them
 	cutAway                   // cut the links between them and the others
 	mute                      // ... from them to the others
 	deafen                    // ... from the others to them
 	lagIn                     // delay the links to them by several election timeouts
 	lagOut                    // ... from them
-	slowIn                    // delay the links to them by most of one, which is longer than between two heartbeats
+	slowIn                    // delay the links to them by most of one, which is longer than a heartbeat interval
 	slowDown                  // delay all links by a small part of one, which leaves time to act between messages
 )
 
@@ -42,6 +42,9 @@ func (a action) fault(families Families, r *rand.Rand, v harness.View, nodes []s
 	})
 	switch a {
 	case crashInside:
+		if families.able(v, "failpoint-power") && r.IntN(2) == 0 {
+			return failpointPower.New("", strings.Join(nodes, nodeSeparator)).Next(r, v)
+		}
 		if families.able(v, "failpoint") {
 			return failpoints.New(crashShape, strings.Join(nodes, nodeSeparator)).Next(r, v)
 		}

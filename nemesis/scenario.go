@@ -26,16 +26,15 @@ type part struct {
 }
 
 // repertoire returns all scenarios. Those that must win a race get twice the time. Each failpoint makes another case of
-// a crash, and a server has hundreds, so crashes get half of all time where there are failpoints.
-func repertoire(failpoints bool) []part {
+// a crash, and a server has hundreds, so crashes get as much time as all others together where there are failpoints.
+func repertoire(election time.Duration, failpoints bool) []part {
 	restartsWeight, blackoutsWeight := 1.0, 1.0
 	if failpoints {
 		restartsWeight, blackoutsWeight = 3, 8
 	}
-	return []part{
+	parts := []part{
 		{scenario: staleLeader, weight: 1},
 		{scenario: pausedLeader, weight: 1},
-		{scenario: lateLeader, weight: 1},
 		{scenario: lateAnswers, weight: 1},
 		{scenario: lostElection, weight: 2},
 		{scenario: shortTerms, weight: 1},
@@ -45,6 +44,10 @@ func repertoire(failpoints bool) []part {
 		{scenario: restarts, weight: restartsWeight},
 		{scenario: blackouts, weight: blackoutsWeight},
 	}
+	if election < mostDelay { // or no delay would make anybody miss a leader
+		parts = append(parts, part{scenario: lateLeader, weight: 1})
+	}
+	return parts
 }
 
 // staleLeader replaces a leader without its knowledge, and leaves it with its clients. In the end, the others hear it

@@ -11,7 +11,7 @@ import (
 // Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
 // plays along.
 func TestScenarios(t *testing.T) {
-	for _, p := range repertoire(false) {
+	for _, p := range repertoire(0, false) {
 		for n := leastNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
@@ -44,4 +44,16 @@ func TestLateAnswersOutliveTheLeadersVoice(t *testing.T) {
 	require.Equal(t, "partition", faults[1].Family)
 	require.ElementsMatch(t, []harness.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[1].Deeds[0].Links)
 	require.Equal(t, []string{"n2"}, faults[2].Nodes, "its successor is next")
+}
+
+func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
+	require.Len(t, repertoire(mostDelay, false), len(repertoire(mostDelay/2, false))-1)
+}
+
+func TestBlackoutsAlsoCutThePower(t *testing.T) {
+	families := map[string]bool{}
+	for seed := range uint64(10) {
+		families[perform(t, blackouts, seed, ledByN1(3), true)[0].Family] = true
+	}
+	require.Equal(t, map[string]bool{"failpoint": true, "failpoint-power": true}, families)
 }

@@ -121,7 +121,7 @@ func wait(r *rand.Rand, low, high float64) step {
 	}
 }
 
-// awaitEffect waits until all that was begun or healed has taken effect. A delay has when its first message arrives.
+// awaitEffect waits until all that was begun or healed has taken effect. For a delay, that takes the delay.
 func awaitEffect(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 	return harness.Move{Wait: lookAgain}, !changing(v)
 }

@@ -41,7 +41,7 @@ type trapper struct {
 func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
 	if s.Applying {
 		// A state machine on disk must store an entry's effects and its index atomically (Ongaro's thesis 3.8). That
-		// is the work of one goroutine among dozens, and implementations name its functions as the paper does.
+		// is the work of one goroutine among dozens, and implementations name its functions with Raft's word.
 		effect.Inside, effect.InsideFor = "apply", preferFor
 	}
 	return &trapper{

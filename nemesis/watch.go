@@ -48,10 +48,10 @@ func (w *watch) scenarioIsDue(v harness.View) bool {
 }
 
 // deal returns the scenario that has had the least time for its weight. Short scenarios are thus played more often
-// than long ones, and none is left out by chance.
+// than long ones.
 func (w *watch) deal(r *rand.Rand, v harness.View) *part {
 	if w.parts == nil {
-		w.parts = repertoire(w.swarm.families.able(v, "failpoint"))
+		w.parts = repertoire(electionOf(v), w.swarm.families.able(v, "failpoint"))
 		for i := range w.parts {
 			w.parts[i].had = time.Duration(r.Float64() * patience * float64(electionOf(v)))
 		}

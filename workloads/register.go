@@ -84,7 +84,7 @@ func registerEntry() harness.WorkloadEntry {
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			o := DefaultRegister()
 			flags.IntVar(&o.Keys, "keys", o.Keys, "keys in use at a time")
-			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey, "calls after which a key is retired, on average")
+			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey, "calls after which one of these keys is retired, on average")
 			flags.BoolVar(&o.Vary, "vary", o.Vary,
 				"every few seconds, draw how many keys are in use and, unless it is given, the mix; add cold keys")
 			flags.Var(&o.Mix, "mix", "`shares` of the operations read, write and cas")

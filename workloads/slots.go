@@ -9,8 +9,7 @@ import (
 // differs from key to key, so that keys do not change in step with anything else.
 type slots struct {
 	prefix string
-	// every is how many calls of the whole run come on one call of a slot, and life is for how many of the latter a key
-	// is in use, on average.
+	// A slot gets one in every so many calls of the run. On average, it keeps a key for life of its own calls.
 	every, life int
 	// lives[slot] lists for how many of the slot's calls each of its keys is in use, in order. After the last one, the
 	// list begins again.
@@ -61,7 +60,7 @@ func (s slots) generation(slot, calls int) int {
 	return generation
 }
 
-// lastKeys returns the keys that are in use after so many calls, and retired ones up to about most in all.
+// lastKeys returns the keys that are in use after so many calls, and retired ones as long as the total is below most.
 func (s slots) lastKeys(calls, most int) (keys []string) {
 	for slot := range s.lives {
 		for _, g := range lastLook(s.generation(slot, calls), max(1, most/len(s.lives))) {
