@@ -64,6 +64,10 @@ func shortContained(t *testing.T, more ...string) []string {
 	return append([]string{"run", "--profile", "fixed", "-o", t.TempDir(), "--time-limit", "10s", "--rate", "400", "--hold", "800ms", "--rest", "800ms", "--seed", "1"}, more...)
 }
 
+// notLinearizable is what is said of a stale read at a server with versions. Whether the values alone prove it, or only
+// together with their versions, depends on the calls that happened to overlap.
+const notLinearizable = `linear +invalid +key \S+ (is not linearizable|contradicts its versions)`
+
 // contained makes a run in containers. If the test fails, it shows the last of what the nodes wrote, as all else is
 // gone by then.
 func contained(t *testing.T, args ...string) (code int, stdout, stderr string) {
@@ -119,7 +123,7 @@ func TestStaleReadsAreFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			code, stdout, stderr := contained(t, slices.Concat(staleReads, args, []string{"--fleet", "docker"})...)
 			require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
-			require.Contains(t, stdout, "is not linearizable")
+			require.Regexp(t, notLinearizable, stdout)
 			require.Regexp(t, `leader +valid`, stdout)
 			page, err := os.ReadFile(lastLine(stdout))
 			require.NoError(t, err)

@@ -201,7 +201,7 @@ func TestStaleReadsInNamespaces(t *testing.T) {
 	} {
 		code, stdout, stderr := contained(t, append(args, "--fleet", "netns")...)
 		require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
-		require.Contains(t, stdout, "is not linearizable")
+		require.Regexp(t, notLinearizable, stdout)
 	}
 }
 
@@ -211,7 +211,7 @@ func TestABugOfARealServer(t *testing.T) {
 	code, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--fleet", "netns", "--target", "etcd", "--bug", "etcd-read-local",
 		"--workload", "register", "--time-limit", "30s", "--seed", "1")
 	require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "is not linearizable")
+	require.Regexp(t, notLinearizable, stdout)
 }
 
 // Real servers run in namespaces by themselves, engine or not, and the second line says why.
