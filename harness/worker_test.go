@@ -45,7 +45,8 @@ func TestClientsBackOff(t *testing.T) {
 	const ms = time.Millisecond
 	require.Equal(t, []time.Duration{20 * ms, 40 * ms, 80 * ms, 160 * ms, 320 * ms, 320 * ms, 320 * ms}, all)
 	require.Equal(t, 320*ms, backOff(1<<40, nil))
-	for election, want := range map[time.Duration]time.Duration{0: 320 * ms, ms: 20 * ms, 70 * ms: 70 * ms, time.Second: 320 * ms} {
+	longest := map[time.Duration]time.Duration{0: 320 * ms, ms: 20 * ms, 70 * ms: 70 * ms, time.Second: 320 * ms}
+	for election, want := range longest {
 		require.Equal(t, want, backOff(9, &history.Timing{Election: election}), "elections after %v", election)
 	}
 }
