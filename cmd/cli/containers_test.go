@@ -90,10 +90,8 @@ func TestRunsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul", "nats")
 	for name, args := range map[string][]string{
 		"etcd": {"--target", "etcd"},
-		// Its elections, and Consul's, take seconds: shorter faults end before anything was served under them.
-		"nats": {
-			"--target", "nats", "--nodes", "3", "--nemesis", "partition,kill@one", "--hold", "4s", "--rest", "4s", "--time-limit", "20s",
-		},
+		"nats": {"--target", "nats", "--nodes", "3", "--schedule", "testdata/slow-elections.yaml", "--time-limit", "38s"},
+		// Its elections take seconds: shorter faults end before anything was served under them.
 		"consul":                {"--target", "consul", "--nodes", "3", "--hold", "3s", "--rest", "1s", "--time-limit", "20s"},
 		"raft":                  {"--target", "raft"},
 		"faults of the network": {"--target", "raft", "--nodes", "3", "--nemesis", "unplug,loss:some"},
