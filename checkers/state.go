@@ -96,7 +96,7 @@ func (state) Check(_ context.Context, h *history.History) Result {
 			return Result{
 				Verdict: Unknown,
 				Why: fmt.Sprintf("after the last heal, %s was not seen at the same place of its log as "+
-					"others: its state was compared with none", node),
+					"others: its state was compared with none; if it is slow to catch up, raise --recover-timeout", node),
 			}
 		}
 	}

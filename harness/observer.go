@@ -195,16 +195,13 @@ func (o *observer) poll(c *Cluster) (stop func()) {
 	return func() { cancel(); wait.Wait() }
 }
 
-// settleTimeout is how long nodes may take, once all calls have ended, to apply the same index.
-const settleTimeout = 10 * time.Second
-
 // last records the statuses of all nodes at the end, when nothing goes on any more: nodes that
-// have applied the same index must be in the same state. It waits a little for them to get there.
-func (o *observer) last(ctx context.Context, c *Cluster) {
+// have applied the same index must be in the same state. It waits up to patience for them to get there.
+func (o *observer) last(ctx context.Context, c *Cluster, patience time.Duration) {
 	if _, ok := o.target.(Reporter); !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for {
 		statuses, err := c.statuses(ctx, c.Members())
@@ -220,13 +217,13 @@ func (o *observer) last(ctx context.Context, c *Cluster) {
 }
 
 // hashes records the hashes of all nodes' states, if the target is a [Hasher]: at the end, as of one
-// revision that all of them have reached. It waits a little for them to get there.
-func (o *observer) hashes(ctx context.Context, c *Cluster) {
+// revision that all of them have reached. It waits up to patience for them to get there.
+func (o *observer) hashes(ctx context.Context, c *Cluster, patience time.Duration) {
 	hasher, ok := o.target.(Hasher)
 	if !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var said map[string]history.Hash
 	for revision := uint64(0); ; {

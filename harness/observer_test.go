@@ -39,6 +39,43 @@ func TestStatusesShowADivergenceThatPasses(t *testing.T) {
 	})
 }
 
+// lags is a cluster whose last node serves, but has applied nothing until some time.
+type lags struct {
+	*harnesstest.Fake
+	until time.Time
+}
+
+func (f lags) behind(n harness.Node) bool { return n.Name() == "n5" && time.Now().Before(f.until) }
+
+func (f lags) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+	s, err := f.Fake.Status(ctx, n)
+	if f.behind(n) {
+		s.Applied, s.Hash = 0, "0"
+	}
+	return s, err
+}
+
+func (f lags) Hash(ctx context.Context, n harness.Node, revision uint64) (history.Hash, error) {
+	if f.behind(n) {
+		return history.Hash{}, errors.New("it has no state yet")
+	}
+	return f.Fake.Hash(ctx, n, revision)
+}
+
+// NATS has taken 20 s to catch up after a partition, while its clients were served.
+func TestALaggardHasTheRecoverTimeoutToCatchUp(t *testing.T) {
+	for lag, want := range map[time.Duration]checkers.Verdict{50 * time.Second: checkers.Valid, time.Hour: checkers.Unknown} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := aTest(t, fake, "none")
+			test.Target, test.RecoverTimeout = lags{fake, time.Now().Add(test.TimeLimit + lag)}, time.Minute
+			_, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Equal(t, want, results["state"].Verdict, "%v: %s", lag, results["state"].Why)
+		})
+	}
+}
+
 // hushes is a cluster with quick elections whose last node tells no status for a while.
 type hushes struct {
 	*harnesstest.Fake

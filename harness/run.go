@@ -182,11 +182,18 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) error {
 	}
 	stopComparing()
 	stopObserving()
-	r.observe.last(ctx, r.cluster)
-	r.observe.hashes(ctx, r.cluster)
+	settle := settleTimeout
+	if served == nil { // a member that passes calls on can serve long before it has caught up
+		settle = max(settle, r.patience())
+	}
+	r.observe.last(ctx, r.cluster, settle)
+	r.observe.hashes(ctx, r.cluster, settle)
 	r.enter(history.PhaseEnd)
 	return context.Cause(ctx)
 }
+
+// settleTimeout is the least time that nodes get, once all calls have ended, to apply the same index.
+const settleTimeout = 10 * time.Second
 
 // inspectTimeout bounds the look for what others did.
 const inspectTimeout = 5 * time.Second
