@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,5 +104,24 @@ func TestPage(t *testing.T) {
 		"<code>hard</code>", "held out", "8 of 10", "p = 0.00781", "a read of &lt;1&gt; is stale", "two candidates in one term", "100 %",
 	} {
 		require.Contains(t, b.String(), want)
+	}
+}
+
+// No runs are no evidence: the page must not say "0 false alarms" or "0 % found" of them.
+func TestPageSaysWhatWasNotMeasured(t *testing.T) {
+	for name, c := range map[string]struct {
+		without func(Run) bool
+		want    int
+	}{
+		"all measured":     {func(Run) bool { return false }, 0},
+		"no right systems": {func(r Run) bool { return r.Bug == "" }, 2},
+		"no held-out bugs": {func(r Run) bool { return r.HeldOut }, 2},
+		"no tuned bugs":    {func(r Run) bool { return r.Bug != "" && !r.HeldOut }, 2},
+	} {
+		s := aScore()
+		s.Runs = slices.DeleteFunc(s.Runs, c.without)
+		var b strings.Builder
+		require.NoError(t, s.WritePage(&b), name)
+		require.Equal(t, c.want, strings.Count(b.String(), "not measured"), name)
 	}
 }
