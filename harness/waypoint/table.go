@@ -125,6 +125,11 @@ var all = []Waypoint{
 	{Name: "all nodes killed at once", met: func(s *state, m moment) bool {
 		return m.kind == struck && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.takes.Down) == len(s.nodes)
 	}},
+	// Only this shows a missing fsync: the kernel keeps what a killed process has written.
+	{Name: "a power failure of a majority", met: func(s *state, m moment) bool {
+		return m.kind == struck && slices.ContainsFunc([]string{"lose-power", "lose-power-at", "lose-names"}, m.fault.does) &&
+			len(s.nodes) > 0 && len(m.fault.takes.Down) > len(s.nodes)/2
+	}},
 	{Name: "a quorum lost for two election timeouts, and back", met: func(s *state, m moment) bool {
 		return m.kind == healed && s.lostAt >= 0 && m.at-s.lostAt > 2*s.election && s.taken().Quorate(s.nodes)
 	}},

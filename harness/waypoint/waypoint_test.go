@@ -50,7 +50,7 @@ func play(t *testing.T, script string) *tracker {
 			add(at, n, history.Invoke, strings.TrimSuffix(words[2], "s"), words[1], nil)
 		case "doubts":
 			add(at, n, history.Info, "write", words[1], nil)
-		case "kill", "pause", "cut", "slow", "move-leader": // id word
+		case "kill", "pause", "cut", "slow", "move-leader", "lose-power": // id word
 			_, _ = fmt.Sscan(words[1], &n)
 			v := history.FaultEvent{ID: n, Takes: &history.Takes{}, Fault: json.RawMessage(`{"deeds":[{"deed":"` + words[2] + `"}]}`)}
 			for _, who := range words[3:] {
@@ -158,6 +158,9 @@ func TestSituations(t *testing.T) {
 		},
 		"a majority killed at once": {"1 0 kill n1 n2\n2 0 acts", "1 0 kill n1\n2 0 acts\n3 1 kill n2\n4 1 acts"},
 		"all nodes killed at once":  {"1 0 kill n1 n2 n3\n2 0 acts", "1 0 kill n1 n2\n2 0 acts"},
+		"a power failure of a majority": {
+			"1 0 lose-power n1 n2\n2 0 acts", "1 0 kill n1 n2\n2 0 acts\n3 0 heals\n4 1 lose-power n1\n5 1 acts",
+		},
 		"a quorum lost for two election timeouts, and back": {
 			"1 0 kill n1 n2\n2 0 acts\n400 0 heals", "1 0 kill n1 n2\n2 0 acts\n200 0 heals",
 		},
