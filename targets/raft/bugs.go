@@ -34,6 +34,12 @@ func Bugs() []harness.Bug {
 			Hunt:     "--nemesis kill@all=300ms/2s --time-limit 15s",
 		},
 		{
+			Name: "ack-not-appended", Layer: "core", Source: "Raft §5.3, Figure 2 (AppendEntries 3)",
+			About:    "a follower acknowledges entries, and keeps its own at their indexes",
+			Property: "linear or state", HeldOut: true,
+			Breaks: []string{logMatching, stateMachineSafety, leaderCompleteness},
+		},
+		{
 			Name: "ack-on-forward", Layer: "api", Source: "Raft §8",
 			About:    "answers once a command was forwarded to the leader",
 			Property: "linear", HeldOut: true,
@@ -131,6 +137,12 @@ func Bugs() []harness.Bug {
 			Breaks:   []string{readFreshness},
 		},
 		{
+			Name: "election-commits-all", Layer: "core", Source: "Raft §5.4.2, Figure 8",
+			About:    "an election resets the winner's commit index to the end of its log",
+			Property: "linear or state", HeldOut: true,
+			Breaks: []string{leaderCompleteness},
+		},
+		{
 			Name: "flush-late", Layer: "log", Source: "Redis, appendfsync everysec; Raft §5",
 			About:    "writes the log to disk twenty times a second",
 			Property: "linear or leader", HeldOut: true,
@@ -154,6 +166,12 @@ func Bugs() []harness.Bug {
 			About:    "a heartbeat commits entries that are not the leader's",
 			Property: "linear or state",
 			Breaks:   []string{stateMachineSafety},
+		},
+		{
+			Name: "heartbeat-resets-vote", Layer: "core", Source: "Raft §5.2, Figure 2 (votedFor)",
+			About:    "a heartbeat lets a follower vote again in the same term",
+			Property: "leader", HeldOut: true,
+			Breaks: []string{electionSafety},
 		},
 		{
 			Name: "last-term-off", Layer: "core", Source: "Raft §5.4.1",
@@ -188,6 +206,12 @@ func Bugs() []harness.Bug {
 			Property:     "linear or leader or state",
 			Hunt:         "--target-flag snapshot-every=200 --nemesis lost-names@all=300ms/2s --time-limit 25s",
 			NotByDefault: true,
+		},
+		{
+			Name: "next-skips-entry", Layer: "core", Source: "Raft §5.3, Figure 2 (nextIndex, matchIndex)",
+			About:    "each acknowledgement advances a follower by one entry too many",
+			Property: "linear or state", HeldOut: true,
+			Breaks: []string{leaderCompleteness},
 		},
 		{
 			Name: "no-on-step-down", Layer: "api", Source: "hashicorp/consul#2893, hashicorp/raft#561",
@@ -246,6 +270,11 @@ func Bugs() []harness.Bug {
 			Name: "replay-drops-last", Layer: "log", Source: "Raft §5, Figure 2 (persistent state)",
 			About:    "the last entry of the log is lost on restart",
 			Property: "linear or state",
+		},
+		{
+			Name: "resend-after-reconnect", Layer: "transport", Source: "Raft §8; Ongaro's thesis 6.3",
+			About:    "a new connection repeats the last forwarded command as another one",
+			Property: "linear", HeldOut: true,
 		},
 		{
 			Name: "restart-commits-all", Layer: "core", Source: "Raft Figure 2 (volatile state)",
@@ -307,6 +336,14 @@ func Bugs() []harness.Bug {
 			Name: "term-and-vote-apart", Layer: "log", Source: "hashicorp/raft#661",
 			About:    "the vote is stored with the next record, the term at once",
 			Property: "leader",
+		},
+		{
+			Name: "torn-record-accepted", Layer: "log", Source: "Pillai and others, OSDI 2014",
+			About:    "replays a record that a power failure has torn",
+			Property: "linear or state",
+			Hunt: "--mix read=20,write=80 --target-flag snapshot-every=1000000 --nemesis " +
+				"slow-disk:slow@n1:n2=60s/0s+power:torn@n1:n2=300ms/500ms --time-limit 60s",
+			NotByDefault: true,
 		},
 		{
 			Name: "two-votes", Layer: "core", Source: "Raft §5.2",

@@ -65,6 +65,14 @@ const (
 	OldLeaderObeyed Bug = "old-leader-obeyed"
 	// RestartCommitsAll takes all that is in the log at the start for committed.
 	RestartCommitsAll Bug = "restart-commits-all"
+	// ElectionCommitsAll resets a new leader's commit index to the end of its log.
+	ElectionCommitsAll Bug = "election-commits-all"
+	// HeartbeatResetsVote frees a follower's vote with each heartbeat.
+	HeartbeatResetsVote Bug = "heartbeat-resets-vote"
+	// AckNotAppended acknowledges entries that the follower has not appended, as it has others at their indexes.
+	AckNotAppended Bug = "ack-not-appended"
+	// NextSkipsEntry advances a follower's next index, and the match index with it, by one entry too many.
+	NextSkipsEntry Bug = "next-skips-entry"
 	// ChangesOverlap begins a change of members before the one before it is committed.
 	ChangesOverlap Bug = "changes-overlap"
 	// ChangeBeforeNoop begins a change of members before the leader has committed an entry of its own term.

@@ -327,6 +327,9 @@ func (r *Raft) handleFromLeader(m Message) {
 	case Install:
 		r.handleInstall(m)
 	case Heartbeat:
+		if r.cfg.Bugs[HeartbeatResetsVote] {
+			r.Vote = None
+		}
 		r.commitTo(m.Commit)
 		r.send(Message{Type: HeartbeatReply, To: m.From, Read: m.Read})
 	}

@@ -49,8 +49,11 @@ func (r *Raft) handleVote(m Message) {
 	// One vote a term, first come first served (§5.2). A pre-vote promises nothing and may be
 	// given to many, but not against a leader that is there.
 	free := r.Vote == m.From || (r.Vote == None && r.leader == None) || (m.Type == PreVote && m.Term > r.Term)
-	if r.cfg.Bugs[TwoVotes] {
+	switch {
+	case r.cfg.Bugs[TwoVotes]:
 		free = r.role != Leader
+	case r.cfg.Bugs[HeartbeatResetsVote]:
+		free = free || r.Vote == None // as in Figure 2, which does not ask whether a leader is known
 	}
 	grant := free && r.upToDate(m.Index, m.LogTerm)
 	reply := Message{Type: m.Type.reply(), To: m.From, Reject: !grant}
@@ -128,6 +131,9 @@ func (r *Raft) tally() {
 // lead begins the leadership of this term.
 func (r *Raft) lead() {
 	r.become(Leader, r.cfg.ID)
+	if r.cfg.Bugs[ElectionCommitsAll] {
+		r.commitTo(r.log.lastIndex())
+	}
 	r.progress = map[ID]*progress{r.cfg.ID: r.stranger()}
 	r.reconfigure()
 	r.progress[r.cfg.ID].match = r.log.lastIndex()

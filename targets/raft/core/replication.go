@@ -141,8 +141,11 @@ func (r *Raft) handleAppend(m Message) {
 	if r.cfg.Bugs[StaleAppendTruncates] {
 		r.log.truncate(max(m.Index, r.log.committed))
 	}
-	r.log.replace(m.Entries)
 	last := m.Index + uint64(len(m.Entries))
+	if r.cfg.Bugs[AckNotAppended] {
+		m.Entries = m.Entries[min(last, r.log.lastIndex())-m.Index:]
+	}
+	r.log.replace(m.Entries)
 	r.commitTo(min(m.Commit, last))
 	r.send(Message{Type: AppendReply, To: m.From, Index: last})
 }
@@ -171,8 +174,12 @@ func (r *Raft) handleAppendReply(m Message) {
 	}
 	p.heard, p.advanced = r.clock, r.clock
 	p.answered()
-	if m.Reject && (r.cfg.Bugs[MatchOnSend] || r.cfg.Bugs[StaleAppendTruncates]) {
+	bugs := r.cfg.Bugs
+	if m.Reject && (bugs[MatchOnSend] || bugs[StaleAppendTruncates] || bugs[AckNotAppended] || bugs[NextSkipsEntry]) {
 		p.match = 0 // or it would never find out where the follower stands
+	}
+	if !m.Reject && bugs[NextSkipsEntry] {
+		m.Index++
 	}
 	switch {
 	case m.Reject && (m.Index <= p.match || (p.probing && m.Index != p.next-1)):

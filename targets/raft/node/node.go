@@ -38,6 +38,10 @@ const (
 	FlushLate core.Bug = "flush-late"
 	// ReplayDropsLast loses the last entry of the log at the start.
 	ReplayDropsLast core.Bug = "replay-drops-last"
+	// TornRecordAccepted replays records of the log without verifying their checksums.
+	TornRecordAccepted core.Bug = "torn-record-accepted"
+	// ResendAfterReconnect begins each connection with the last command that was forwarded to the peer, as a new one.
+	ResendAfterReconnect core.Bug = "resend-after-reconnect"
 	// CompactForgetsVote starts a new log file without term and vote.
 	CompactForgetsVote core.Bug = "compact-forgets-vote"
 	// SnapshotBehind stores, as the state at an index, one of some time before.
@@ -194,6 +198,7 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger) (err error) {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
 	n.transport = newTransport(cfg.ID, cfg.Peers, n.receive, n.log)
+	n.transport.resends = cfg.Bugs[ResendAfterReconnect]
 	api := &http.Server{Handler: n.handler(), ReadHeaderTimeout: 5 * time.Second}
 	var running sync.WaitGroup
 	running.Go(func() { n.transport.run(ctx, peers) })

@@ -129,6 +129,15 @@ func (q *requests) renew(p *change) {
 	q.changes[p.Session] = p
 }
 
+// renewed returns an encoded command in a session of its own, which only a planted bug asks for.
+func renewed(data []byte) []byte {
+	var c command
+	_ = json.Unmarshal(data, &c) // this node encoded it
+	c.Session, c.Serial = rand.Uint64(), 1
+	data, _ = json.Marshal(c)
+	return data
+}
+
 // drop forgets a change that nobody waits for any more, and its session with it.
 func (q *requests) drop(p *change) {
 	if q.changes[p.Session] == p { // not if it was answered and its session serves another

@@ -31,6 +31,8 @@ type transport struct {
 	accept func(kind byte, content []byte) // called from many goroutines
 	log    *slog.Logger
 	wait   sync.WaitGroup
+
+	resends bool // planted bug resend-after-reconnect
 }
 
 type frame struct {
@@ -42,6 +44,8 @@ type peer struct {
 	addr   string
 	queue  chan frame
 	queued atomic.Int64 // bytes
+
+	forwarded []byte // the last command, which only a planted bug keeps
 }
 
 // took notes that a frame has left the queue.
@@ -143,6 +147,11 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 	if err := writeFrame(w, frameHello, hello); err != nil {
 		return err
 	}
+	if p.forwarded != nil {
+		if err := writeFrame(w, frameForward, renewed(p.forwarded)); err != nil {
+			return err
+		}
+	}
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
 	for {
@@ -161,6 +170,9 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 			}
 			if err := writeFrame(w, next.kind, next.content); err != nil {
 				return err
+			}
+			if t.resends && next.kind == frameForward {
+				p.forwarded = next.content
 			}
 			select {
 			case next = <-p.queue:

@@ -96,7 +96,7 @@ func (w *wal) newBuffer() *bufio.Writer {
 func (w *wal) replay(stored *core.Stored) (end int64, err error) {
 	r := bufio.NewReader(w.file)
 	for {
-		kind, content, err := readRecord(r)
+		kind, content, err := w.readRecord(r)
 		if errors.Is(err, errTorn) || errors.Is(err, io.EOF) {
 			return end, nil
 		}
@@ -113,7 +113,7 @@ func (w *wal) replay(stored *core.Stored) (end int64, err error) {
 
 var errTorn = errors.New("torn record")
 
-func readRecord(r io.Reader) (kind byte, content []byte, err error) {
+func (w *wal) readRecord(r io.Reader) (kind byte, content []byte, err error) {
 	var header [recordHeader]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
@@ -129,7 +129,7 @@ func readRecord(r io.Reader) (kind byte, content []byte, err error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return 0, nil, errTorn
 	}
-	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(header[4:]) {
+	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(header[4:]) && !w.bugs[TornRecordAccepted] {
 		return 0, nil, errTorn
 	}
 	return body[0], body[1:], nil

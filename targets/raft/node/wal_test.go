@@ -148,6 +148,24 @@ func TestWALRefusesDamage(t *testing.T) {
 	})
 }
 
+// The planted bug replays a record whose end never reached the disk.
+func TestTornRecordAcceptedReplaysZeros(t *testing.T) {
+	dir := t.TempDir()
+	w, _, err := openWAL(dir, nil)
+	require.NoError(t, err)
+	require.NoError(t, w.save(nil, []core.Entry{entry(1, 1, "ab")}))
+	require.NoError(t, w.close())
+	data, err := os.ReadFile(filepath.Join(dir, walName))
+	require.NoError(t, err)
+	data[len(data)-1] = 0
+	require.NoError(t, os.WriteFile(filepath.Join(dir, walName), data, 0o644))
+	w, stored, err := openWAL(dir, core.Bugs{TornRecordAccepted: true})
+	require.NoError(t, err)
+	require.NoError(t, w.close())
+	require.Equal(t, []core.Entry{entry(1, 1, "a\x00")}, stored.Entries)
+	require.Empty(t, reopen(t, dir).Entries)
+}
+
 // The planted bug keeps everything in the process: a crash loses it.
 func TestAckBeforeFsyncLosesWhatItSaved(t *testing.T) {
 	dir := t.TempDir()
