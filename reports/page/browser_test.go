@@ -111,9 +111,13 @@ func TestZoomInABrowser(t *testing.T) {
 
 	// Logs are filtered by words and by node.
 	shown := `[...document.querySelector('.logs').querySelectorAll('li')].filter(l => !l.hidden).length`
-	require.NoError(t, chromedp.Do(p.Context, chromedp.Click(chromedp.CSS(".logs summary")), chromedp.SendKeys(chromedp.CSS(".logs input[type=search]"), "line 7 ")))
+	// The link above has scrolled the page, so a click at coordinates can miss its element.
+	require.True(t, reportstest.Eval[bool](t, p,
+		`(s => { s.click(); return s.parentElement.open; })(document.querySelector('.logs summary'))`))
+	require.NoError(t, chromedp.Do(p.Context, chromedp.SendKeys(chromedp.CSS(".logs input[type=search]"), "line 7 ")))
 	require.Equal(t, 2, reportstest.Eval[int](t, p, shown))
-	require.NoError(t, chromedp.Do(p.Context, chromedp.Click(chromedp.CSS(`.logs input[value=n1]`))))
+	require.False(t, reportstest.Eval[bool](t, p,
+		`(box => { box.click(); return box.checked; })(document.querySelector('.logs input[value=n1]'))`))
 	require.Equal(t, 1, reportstest.Eval[int](t, p, shown))
 	require.Empty(t, p.Wrong(url))
 }
