@@ -64,7 +64,8 @@ func (f lags) Hash(ctx context.Context, n harness.Node, revision uint64) (histor
 
 // NATS has taken 20 s to catch up after a partition, while its clients were served.
 func TestALaggardHasTheRecoverTimeoutToCatchUp(t *testing.T) {
-	for lag, want := range map[time.Duration]checkers.Verdict{50 * time.Second: checkers.Valid, time.Hour: checkers.Unknown} {
+	verdicts := map[time.Duration]checkers.Verdict{50 * time.Second: checkers.Valid, time.Hour: checkers.Unknown}
+	for lag, want := range verdicts {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
 			test := aTest(t, fake, "none")
