@@ -1,3 +1,5 @@
+//go:build integration
+
 package index
 
 import (
@@ -6,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"

@@ -1,13 +1,17 @@
+//go:build integration
+
 package server
 
 import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
@@ -42,4 +46,42 @@ func TestServedInABrowser(t *testing.T) {
 		return reportstest.Eval[bool](t, p, `document.querySelector('iframe').contentDocument?.querySelectorAll('a.square').length === 1`)
 	}, 10*time.Second, 10*time.Millisecond, "the index is shown below what is under way")
 	require.Equal(t, "no run is under way", reportstest.Eval[string](t, p, `document.getElementById('live').textContent`))
+}
+
+// The page shows who leads, and who only believes it; what is clicked is asked for; and nothing that a node says is
+// markup.
+func TestThePageOfHands(t *testing.T) {
+	hands, url := handled(t)
+	p := reportstest.Open(t, url+"/hands/run#token=secret")
+	text := func(script string) string { return reportstest.Eval[string](t, p, script) }
+	eventually := func(want, script string) {
+		t.Helper()
+		require.Eventually(t, func() bool { return text(script) == want }, 10*time.Second, 10*time.Millisecond, "%s", script)
+	}
+	eventually("n1stale leaderterm 3", `document.querySelector('.node.stale')?.textContent || ''`)
+	eventually("n2leaderterm 4", `document.querySelector('.node.leader')?.textContent || ''`)
+	require.Equal(t, "link cut|link half|link", text(`[...document.querySelectorAll('.link')].map(l => l.getAttribute('class')).join('|')`))
+	require.Contains(t, text(`document.body.textContent`), reportstest.Hostile)
+
+	click := func(selector string) {
+		t.Helper()
+		reportstest.Eval[bool](t, p, `document.querySelector(`+"`"+selector+"`"+`).dispatchEvent(new MouseEvent('click', {bubbles: true}))`)
+	}
+	click(`[aria-label="the link between n2 and n3"]`)
+	click(`[aria-label="the link between n1 and n2"]`)
+	click(`.node.stale`)
+	click(`[data-do=pause]`)
+	click(`.node.stale`)
+	click(`#split`)
+	click(`[data-all=heal]`)
+	reportstest.Eval[bool](t, p, `document.getElementById('line').value = 'wrong line'; document.getElementById('form').requestSubmit(); true`)
+	require.Eventually(t, func() bool { return strings.Count(hands.did(), "\n") == 5 }, 10*time.Second, 10*time.Millisecond)
+	for _, line := range []string{"cut n2 n3", "heal 7", "pause n1", "partition:halves n1", "heal", "wrong line"} {
+		require.Contains(t, strings.Split(hands.did(), "\n"), line)
+	}
+	eventually("wrong line\n"+reportstest.Hostile, `document.querySelector('li.wrong')?.textContent || ''`)
+	require.Equal(t, "undefined", text(`typeof window.pwned`))
+	for _, wrong := range p.Wrong(url) {
+		require.Contains(t, wrong, "422", "but for the refusal of the wrong line")
+	}
 }

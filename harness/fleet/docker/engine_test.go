@@ -15,3 +15,14 @@ func TestAPanicIsAnError(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 7, n)
 }
+
+// An engine that is not on this machine is refused by what was asked for, before anything is sent to it.
+func TestEnginesOnOtherMachines(t *testing.T) {
+	for _, host := range []string{"tcp://10.0.0.7:2376", "ssh://somebody@elsewhere", "tcp://127.0.0.1:1"} {
+		t.Setenv("DOCKER_HOST", host)
+		_, err := Connect(t.Context())
+		require.ErrorContains(t, err, "DOCKER_HOST is "+host)
+	}
+	require.NoError(t, allowed(""))
+	require.NoError(t, allowed("unix:///var/run/docker.sock"))
+}

@@ -24,3 +24,10 @@ func TestImagesOfBugsAreOurs(t *testing.T) {
 	require.Empty(t, official)
 	require.Regexp(t, "^sunder/store:v1.0.0-bugs-", built)
 }
+
+// What is made from an image goes first.
+func TestTheOrderOfRemoval(t *testing.T) {
+	require.Less(t, rank("sunder/sunder:abc-def"), rank("sunder/files:abc"))
+	require.Less(t, rank("sunder/files:abc"), rank("sunder/etcd:v3.6.16"))
+	require.Equal(t, notOwn, rank("redis:7.2"))
+}

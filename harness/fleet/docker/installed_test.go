@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && integration
 
 package docker
 
@@ -43,11 +43,4 @@ func TestAProgramOfThisMachine(t *testing.T) {
 	require.ErrorContains(t, err, "/nowhere/program")
 	_, err = e.withSelf(t.Context(), "sunder/nowhere:v1", &said)
 	require.ErrorContains(t, err, "image sunder/nowhere:v1 is not there")
-}
-
-// What is made from an image goes first.
-func TestTheOrderOfRemoval(t *testing.T) {
-	require.Less(t, rank("sunder/sunder:abc-def"), rank("sunder/files:abc"))
-	require.Less(t, rank("sunder/files:abc"), rank("sunder/etcd:v3.6.16"))
-	require.Equal(t, notOwn, rank("redis:7.2"))
 }

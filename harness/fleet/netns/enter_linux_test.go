@@ -1,3 +1,5 @@
+//go:build integration
+
 package netns
 
 import (
@@ -127,4 +129,11 @@ func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	for _, outside := range []string{"         0          0 4294967295\n", "0 1000 1\n1 100000 65536\n", ""} {
 		require.ErrorContains(t, mappedAlone(outside), "unset it")
 	}
+}
+
+// A run goes on in the process namespace of others where /proc cannot be mounted.
+func TestWithoutAProcessNamespace(t *testing.T) {
+	require.Nil(t, attempt(t.Context(), roleTryNoPID))
+	require.Nil(t, attempt(t.Context(), roleTry))
+	require.NotNil(t, attempt(t.Context(), "no such role"))
 }

@@ -19,13 +19,6 @@ func TestAdvice(t *testing.T) {
 	require.Empty(t, advice(*failed(stepPacket, context.DeadlineExceeded)))
 }
 
-// A run goes on in the process namespace of others where /proc cannot be mounted.
-func TestWithoutAProcessNamespace(t *testing.T) {
-	require.Nil(t, attempt(t.Context(), roleTryNoPID))
-	require.Nil(t, attempt(t.Context(), roleTry))
-	require.NotNil(t, attempt(t.Context(), "no such role"))
-}
-
 // What a machine may answer.
 const (
 	unsupported = syscall.EOPNOTSUPP
