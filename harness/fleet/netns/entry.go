@@ -119,7 +119,7 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 	if err != nil {
 		return nil, nil, err
 	}
-	f, facts := New(dir, program), map[string]string{"program": program, "program_from": from}
+	facts := map[string]string{"program": program, "program_from": from}
 	others := make(map[string]string)
 	for _, version := range c.OtherVersions {
 		if others[version], from, err = o.find(ctx, c, version, false); err != nil {
@@ -127,9 +127,7 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 		}
 		facts["program_"+version], facts["program_from_"+version] = others[version], from
 	}
-	f.Stock(others)
-	f.Offer(wanted(c, facts)...)
-	return f, facts, nil
+	return newStocked(dir, program, others, wanted(c, facts)), facts, nil
 }
 
 // Where programs come from that somebody else has built.

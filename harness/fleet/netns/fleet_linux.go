@@ -87,6 +87,14 @@ var costly = []harness.Capability{harness.NodeDisk, harness.NodeFileNames, harne
 // power early would not know that it was ever launched.
 const settled = 5 * time.Second
 
+// newStocked is [New] followed by [Fleet.Stock] and [Fleet.Offer], for code that is also compiled where [Fleet] is not.
+func newStocked(dir, program string, others map[string]string, wanted []harness.Capability) harness.Fleet {
+	f := New(dir, program)
+	f.Stock(others)
+	f.Offer(wanted...)
+	return f
+}
+
 // Offer gives nodes what they have only if a run wants it, as far as this machine allows it: disks that can fail,
 // clocks of their own, failpoints. Of other things it takes no notice. It is called before all else.
 func (f *Fleet) Offer(wanted ...harness.Capability) { f.offered = wanted }

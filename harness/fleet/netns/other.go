@@ -27,8 +27,12 @@ func Enter(context.Context, []string, *os.File, io.Writer, io.Writer) (code int,
 // Door is nowhere here.
 func Door() string { return "" }
 
-// New returns nothing here: nobody is inside.
+// New returns nil: no process is ever inside namespaces on this system.
 func New(string, string) harness.Fleet { return nil }
+
+func newStocked(dir, program string, _ map[string]string, _ []harness.Capability) harness.Fleet {
+	return New(dir, program)
+}
 
 func works(context.Context) (role string, err error) { return "", errNotLinux }
 
