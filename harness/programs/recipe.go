@@ -11,10 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
@@ -123,49 +120,38 @@ func Build(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) 
 	return program, nil
 }
 
-// compile builds the program in dir, by the Go that is installed or, if toolchain names another one, by that.
-func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress io.Writer, toolchain string) error {
-	if !r.Clock {
-		return goBuild(ctx, dir, arch, program, progress, toolchain, "-mod=mod", r.Package)
-	}
-	overlay, err := bendable(ctx, dir, toolchain)
+// compile builds the program in dir. A version of Go that is not empty overrides the user's choice of toolchain.
+func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress io.Writer, version string) error {
+	t, err := findToolchain(ctx, dir, version)
 	if err != nil {
 		return err
 	}
-	err = goBuild(ctx, dir, arch, program, progress, toolchain, "-overlay="+overlay, "-mod=mod", r.Package)
+	if !r.Clock {
+		return t.build(ctx, arch, program, progress, "-mod=mod", r.Package)
+	}
+	// The overlay is for one toolchain, and the server's modules may require a newer one. Loading them records that in
+	// go.mod, from which the go command then selects the toolchain.
+	if _, err := t.forNodes(arch).run(ctx, progress, "list", "-mod=mod", "-deps", r.Package); err != nil {
+		return err
+	}
+	if t, err = findToolchain(ctx, dir, version); err != nil {
+		return err
+	}
+	if t, err = t.allowingOverlays(); err != nil {
+		return fmt.Errorf("link the downloaded toolchain: %w", err)
+	}
+	overlay, err := clock.Overlay(t.root, dir)
 	if err != nil {
+		return err
+	}
+	if err := t.build(ctx, arch, program, progress, "-overlay="+overlay, "-mod=mod", r.Package); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(program)
-	if err == nil && !bytes.Contains(text, []byte(clock.Env)) {
-		// The source requires a newer Go than the one whose library was changed. That newer one built the program, without
-		// the changes of the overlay.
-		err = fmt.Errorf("%w: the one that %s %s wants", clock.ErrOtherGo, r.Name, r.Called())
+	if err == nil && !bytes.Contains(text, []byte(clock.Env)) { // an overlay of paths that are not used is no error to go
+		err = fmt.Errorf("%w: %s %s was built without the overlay", clock.ErrOtherGo, r.Name, r.Called())
 	}
 	return err
-}
-
-// bendable writes what the go command that builds in dir needs to give a program a clock that can be bent.
-func bendable(ctx context.Context, dir, toolchain string) (overlay string, err error) {
-	cmd := exec.CommandContext(ctx, "go", "env", "GOROOT")
-	cmd.Dir = dir // whose go.mod may ask for a newer Go than the one that is installed
-	cmd.Env = goEnv(toolchain)
-	var said bytes.Buffer
-	cmd.Stderr = &said
-	root, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("where is Go: %w\n%s%s", err, tail(said.String()), advice(said.String()))
-	}
-	return clock.Overlay(strings.TrimSpace(string(root)), dir)
-}
-
-// goEnv is the environment of go commands. If toolchain is not empty, they are of that version of Go.
-func goEnv(toolchain string) []string {
-	env := append(os.Environ(), "GOWORK=off")
-	if toolchain != "" {
-		env = append(env, "GOTOOLCHAIN="+toolchain)
-	}
-	return env
 }
 
 // Check says whether the version can be one of the module.
@@ -195,58 +181,4 @@ func (r Recipe) goMod() (*modfile.File, error) {
 		err = errors.Join(err, f.AddReplace(path, "", path, version))
 	}
 	return f, err
-}
-
-// errNoGo says what to do where there is no Go.
-var errNoGo = errors.New("the go command is needed to build it, and is not there: install Go from https://go.dev/dl")
-
-// goBuild runs go build in dir. Flags come before the package. A toolchain that is named is taken in place of the one
-// that is installed.
-func goBuild(ctx context.Context, dir, arch, out string, progress io.Writer, toolchain string, args ...string) error {
-	if _, err := exec.LookPath("go"); err != nil {
-		return errNoGo
-	}
-	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-v", "-trimpath", "-ldflags=-s -w", "-o",
-		out}, args...)...)
-	cmd.Dir = dir
-	cmd.Env = append(goEnv(toolchain), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOFLAGS=-buildvcs=false")
-	var said bytes.Buffer
-	cmd.Stderr = io.MultiWriter(&said, progress)
-	if err := cmd.Run(); err != nil {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return fmt.Errorf("go build: %w\n%s%s", err, tail(said.String()), advice(said.String()))
-	}
-	return nil
-}
-
-// advice says what helps against what goes wrong most often; docs/containers.md says more.
-func advice(said string) string {
-	for what, helps := range map[string]string{
-		"no space left on device": "the module cache and the build cache need some gigabytes: make room where 'go env " +
-			"GOMODCACHE GOCACHE TMPDIR' says, or set them to where there is some",
-		"signal: killed": "the compiler was killed, most likely for want of memory: Consul needs about 4 GB; " +
-			"GOFLAGS=-p=1 takes less",
-		"toolchain not available": "the server wants another Go than the one that is here: install that one, or let Go " +
-			"fetch it (GOTOOLCHAIN=auto)",
-		"unknown revision": "the module proxy does not have this version: see the server's releases for those " +
-			"that there are",
-		"404 Not Found": "the module proxy does not have this version: see the server's releases for those " +
-			"that there are",
-		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' says which is asked",
-	} {
-		if strings.Contains(said, what) {
-			return "\n" + helps
-		}
-	}
-	return ""
-}
-
-// tail returns the last lines of what a command said, but for the names of packages that it had compiled.
-func tail(said string) string {
-	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
-		return !strings.ContainsAny(line, " :#")
-	})
-	return strings.Join(lines[max(0, len(lines)-10):], "\n")
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
@@ -60,9 +59,14 @@ const command = "github.com/sunder-dev/sunder/cmd/sunder"
 
 func buildSelf(ctx context.Context, arch, dir string, progress io.Writer) (program string, err error) {
 	program = filepath.Join(dir, "sunder")
-	here, findErr := exec.CommandContext(ctx, "go", "list", "-f", "{{.Module.Path}}", command).Output()
-	if findErr == nil && strings.HasPrefix(command, strings.TrimSpace(string(here))) {
-		return program, goBuild(ctx, ".", arch, program, progress, "", command)
+	if t, err := findToolchain(ctx, ".", ""); err == nil {
+		here, err := t.run(ctx, io.Discard, "list", "-f", "{{.Module.Path}}", command)
+		if err == nil && strings.HasPrefix(command, strings.TrimSpace(string(here))) {
+			return program, t.build(ctx, arch, program, progress, command)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return "", err
 	}
 	if info, ok := debug.ReadBuildInfo(); ok && strings.HasPrefix(info.Main.Version, "v") &&
 		!strings.Contains(info.Main.Version, "+dirty") {

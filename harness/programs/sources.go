@@ -2,14 +2,15 @@ package programs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"go/build"
+	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -85,26 +86,19 @@ func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error
 
 // moduleDir downloads the version of a module that the server in dir is built with, and returns where it is.
 func moduleDir(ctx context.Context, dir, module string) (string, error) {
-	if _, err := exec.LookPath("go"); err != nil {
-		return "", errNoGo
+	t, err := findToolchain(ctx, dir, "")
+	if err != nil {
+		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "go", "mod", "download", "-json", module)
-	cmd.Dir = dir
-	cmd.Env = append(goEnv(""), "GOFLAGS=-mod=mod")
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
-	runErr := cmd.Run()
-	if ctx.Err() != nil {
-		return "", ctx.Err()
-	}
+	out, runErr := t.run(ctx, io.Discard, "mod", "download", "-json", module)
 	var got struct{ Dir, Error string }
-	switch err := json.Unmarshal(out.Bytes(), &got); {
+	switch err := json.Unmarshal(out, &got); {
 	case err == nil && got.Dir != "":
 		return got.Dir, nil
 	case got.Error != "":
 		return "", errors.New(got.Error + advice(got.Error))
 	}
-	return "", fmt.Errorf("go mod download: %w\n%s%s", runErr, tail(said.String()), advice(said.String()))
+	return "", cmp.Or(runErr, fmt.Errorf("go mod download did not name a directory: %.200q", out))
 }
 
 // edit makes the edits of one module, which is in dir.

@@ -1,0 +1,162 @@
+package programs
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// errNoGo says what to do where there is no Go.
+var errNoGo = errors.New("the go command is needed to build it, and is not there: install Go from https://go.dev/dl")
+
+// toolchain is a go command and the environment in which it builds one module.
+type toolchain struct {
+	program string
+	dir     string // of the module
+	env     []string
+
+	root, moduleCache string // GOROOT and GOMODCACHE
+}
+
+// findToolchain returns the toolchain that the go command on PATH selects for the module in dir. A version that is not
+// empty overrides GOTOOLCHAIN. The go command downloads the toolchain if it is not installed.
+func findToolchain(ctx context.Context, dir, version string) (toolchain, error) {
+	program, err := exec.LookPath("go")
+	if err != nil {
+		return toolchain{}, errNoGo
+	}
+	t := toolchain{program: program, dir: dir, env: append(os.Environ(), "GOWORK=off")}
+	if version != "" {
+		t = t.with("GOTOOLCHAIN=" + version)
+	}
+	// Only the go command knows the effective GOFLAGS: they may have been set by "go env -w".
+	out, err := t.run(ctx, io.Discard, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS")
+	if err != nil {
+		return toolchain{}, err
+	}
+	var settings struct{ GOROOT, GOMODCACHE, GOFLAGS string }
+	if err := json.Unmarshal(out, &settings); err != nil {
+		return toolchain{}, fmt.Errorf("go env: %w", err)
+	}
+	t.root, t.moduleCache = settings.GOROOT, settings.GOMODCACHE
+	return t.with("GOFLAGS=" + buildFlags(settings.GOFLAGS)), nil
+}
+
+// with returns the toolchain with more environment variables, which override earlier ones.
+func (t toolchain) with(env ...string) toolchain {
+	t.env = slices.Concat(t.env, env)
+	return t
+}
+
+// forNodes returns the toolchain set up for static Linux programs.
+func (t toolchain) forNodes(arch string) toolchain {
+	return t.with("CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
+}
+
+// conflictingFlags are dropped from the user's GOFLAGS.
+var conflictingFlags = []string{
+	"mod", "modfile", "overlay", // they describe the user's own module
+	"race", "msan", "asan", "buildmode", "linkshared", // the program would need cgo or shared libraries
+	"n", "json", // nothing would be built, or errors would not be printed as text
+	"buildvcs", // sunder turns it off
+}
+
+// goFlag matches one word of GOFLAGS. The go command allows quotes around a whole word, and no escapes.
+var goFlag = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+
+// buildFlags returns the GOFLAGS of a build, given the user's. The result is never empty, because the go command would
+// then fall back to the value set by "go env -w".
+func buildFlags(users string) string {
+	kept := slices.DeleteFunc(goFlag.FindAllString(users, -1), func(word string) bool {
+		name, _, _ := strings.Cut(strings.Trim(word, `'"`), "=")
+		return slices.Contains(conflictingFlags, strings.TrimLeft(name, "-"))
+	})
+	return strings.Join(append(kept, "-buildvcs=false"), " ")
+}
+
+// allowingOverlays returns the toolchain in a form whose standard library can be overlaid. The go command refuses
+// overlays of paths in the module cache, which is where it keeps downloaded toolchains. Such a toolchain is therefore
+// run through a symbolic link in the module's directory. Unlike a copy, the link costs nothing, and builds share no
+// state that an interrupted one could damage.
+func (t toolchain) allowingOverlays() (toolchain, error) {
+	if rel, err := filepath.Rel(t.moduleCache, t.root); err != nil || !filepath.IsLocal(rel) {
+		return t, nil //nolint:nilerr // paths without a common root do not contain each other
+	}
+	dir, err := os.MkdirTemp(t.dir, "toolchain-*")
+	if err != nil {
+		return toolchain{}, err
+	}
+	link, err := filepath.Abs(filepath.Join(dir, "go"))
+	if err != nil {
+		return toolchain{}, err
+	}
+	if err := os.Symlink(t.root, link); err != nil {
+		return toolchain{}, err
+	}
+	t.root, t.program = link, filepath.Join(link, "bin", "go")
+	return t.with("GOROOT="+link, "GOTOOLCHAIN=local"), nil
+}
+
+// build runs go build. Flags in args come before the package.
+func (t toolchain) build(ctx context.Context, arch, out string, progress io.Writer, args ...string) error {
+	args = append([]string{"build", "-v", "-trimpath", "-ldflags=-s -w", "-o", out}, args...)
+	_, err := t.forNodes(arch).run(ctx, progress, args...)
+	return err
+}
+
+// run runs a go command and returns its standard output, even if it fails. Its standard error is copied to progress.
+func (t toolchain) run(ctx context.Context, progress io.Writer, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, t.program, args...)
+	cmd.Dir, cmd.Env = t.dir, t.env
+	var stderr bytes.Buffer
+	cmd.Stderr = io.MultiWriter(&stderr, progress)
+	out, err := cmd.Output()
+	switch {
+	case err == nil:
+		return out, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	}
+	return out, fmt.Errorf("go %s: %w\n%s%s", args[0], err, tail(stderr.String()), advice(stderr.String()))
+}
+
+// advice says what helps against what goes wrong most often; docs/containers.md says more.
+func advice(said string) string {
+	for what, helps := range map[string]string{
+		"no space left on device": "the module cache and the build cache need some gigabytes: make room where 'go env " +
+			"GOMODCACHE GOCACHE TMPDIR' says, or set them to where there is some",
+		"signal: killed": "the compiler was killed, most likely for want of memory: Consul needs about 4 GB; " +
+			"GOFLAGS=-p=1 takes less",
+		"toolchain not available": "the server wants another Go than the one that is here: install that one, or let Go " +
+			"fetch it (GOTOOLCHAIN=auto)",
+		"unknown revision": "the module proxy does not have this version: see the server's releases for those " +
+			"that there are",
+		"404 Not Found": "the module proxy does not have this version: see the server's releases for those " +
+			"that there are",
+		"GOPROXY=off": "a module is not in the module cache, and GOPROXY=off forbids downloading it: allow a proxy " +
+			"for the first build",
+		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' says which is asked",
+	} {
+		if strings.Contains(said, what) {
+			return "\n" + helps
+		}
+	}
+	return ""
+}
+
+// tail returns the last lines of what a command said, but for the names of packages that it had compiled.
+func tail(said string) string {
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
+		return !strings.ContainsAny(line, " :#")
+	})
+	return strings.Join(lines[max(0, len(lines)-10):], "\n")
+}
