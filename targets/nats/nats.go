@@ -132,31 +132,38 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 			self = m
 			continue
 		}
-		routes = append(routes, "nats://"+m.Addr[portCluster])
+		routes = append(routes, quote("nats://"+m.Addr[portCluster]))
 	}
 	sync := ""
 	if t.Sync != "" {
-		sync = "\n  sync_interval: " + t.Sync
+		sync = "\n  sync_interval: " + quote(t.Sync)
 	}
 	addr := self.Addr
 	config := fmt.Sprintf(`server_name: %s
-listen: "%s"
-http: "%s"
+listen: %s
+http: %s
 jetstream {
-  store_dir: "%s/jetstream"
+  store_dir: %s
   max_file_store: 4G%s
 }
 cluster {
   name: sunder
-  listen: "%s"
+  listen: %s
   no_advertise: true
   routes: [%s]
 }
-`, p.Node, addr[portClient], addr[portMonitor], p.DataDir, sync, addr[portCluster], strings.Join(routes, ", "))
+`, quote(p.Node), quote(addr[portClient]), quote(addr[portMonitor]), quote(p.DataDir+"/jetstream"), sync,
+		quote(addr[portCluster]), strings.Join(routes, ", "))
 	return harness.NodeSpec{
 		Name: p.Node, Command: []string{cmp.Or(p.Program, program), "--config", p.DataDir + "/" + configFile},
 		DataDir: p.DataDir, Files: map[string]string{configFile: config},
 	}
+}
+
+// quote writes a string for the configuration file. Without quotes the server would guess its type, and read the
+// duration 2m as the number two million.
+func quote(value string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(value) + `"`
 }
 
 // Can implements [harness.Target].

@@ -50,9 +50,13 @@ func TestConfig(t *testing.T) {
 	}
 	spec := (&Target{}).Spec(place)
 	require.Equal(t, []string{program, "--config", "/data/n2/nats.conf"}, spec.Command)
-	require.Contains(t, spec.Files[configFile], "routes: [nats://n1:1, nats://n3:1]")
+	require.Contains(t, spec.Files[configFile], `routes: ["nats://n1:1", "nats://n3:1"]`)
 	require.NotContains(t, spec.Files[configFile], "sync_interval")
-	require.Contains(t, (&Target{Sync: "always"}).Spec(place).Files[configFile], "\n  sync_interval: always\n")
+	for _, sync := range []string{"always", "2m", "500ms"} { // 2m without quotes is 2,000,000 seconds
+		require.Contains(t, (&Target{Sync: sync}).Spec(place).Files[configFile], `  sync_interval: "`+sync+"\"\n")
+	}
+	place.DataDir = `/jörg's "data"\new`
+	require.Contains(t, (&Target{}).Spec(place).Files[configFile], `store_dir: "/jörg's \"data\"\\new/jetstream"`)
 }
 
 // monitored is a server of which there is but the monitor.

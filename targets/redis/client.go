@@ -26,11 +26,11 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 }
 
 // failover returns a client of the primary that sentinels name. It makes one attempt at each call.
-func (*Target) failover(sentinels []string) *redis.Client {
+func (t *Target) failover(sentinels []string) *redis.Client {
 	o := options("")
 	return redis.NewFailoverClient(&redis.FailoverOptions{
 		MasterName: primaryName, SentinelAddrs: sentinels, MaxRetries: o.MaxRetries, PoolSize: o.PoolSize,
-		DialTimeout: o.DialTimeout, DialerRetries: o.DialerRetries,
+		DialTimeout: o.DialTimeout, DialerRetries: o.DialerRetries, Dialer: t.addresses.dial,
 		ContextTimeoutEnabled: true, DisableIdentity: true, Protocol: o.Protocol,
 	})
 }

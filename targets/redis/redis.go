@@ -4,7 +4,6 @@
 package redis
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -14,7 +13,6 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -106,8 +104,7 @@ type Target struct {
 	// Flags are passed to redis-server, beside what the placement says.
 	Flags []string
 
-	mu    sync.Mutex
-	names map[string]string // of members by the addresses of their servers, as far as they were asked
+	addresses addressBook
 }
 
 // Caveat implements [harness.Caveater].
@@ -176,7 +173,7 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	if err != nil {
 		return err
 	}
-	info, err := askServer(ctx, n)
+	server, err := info(ctx, n.Addr(portServer), "replication")
 	switch {
 	case err != nil:
 		return err
@@ -188,64 +185,47 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 			known["num-slaves"],
 			known["num-other-sentinels"],
 		)
-	case info["role"] == "slave" && info["master_link_status"] != "up":
+	case server["role"] == "slave" && server["master_link_status"] != "up":
 		return errors.New("it is not connected to the primary")
 	}
-	return nil
+	return t.addresses.learn(ctx, n)
 }
 
 // Status implements [harness.Reporter]: the role is the server's own word, and who leads in which term is the word of
 // the sentinel beside it.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	info, err := askServer(ctx, n)
+	server, err := info(ctx, n.Addr(portServer), "replication")
 	if err != nil {
 		return history.Status{}, err
 	}
 	s := history.Status{Role: "follower", Vague: true}
-	t.learn(n)
-	if info["role"] == "master" {
+	t.addresses.add(n.Addr(portServer), address{n.Name(), n.Addr(portServer)}) // even if it never was ready
+	if server["role"] == "master" {
 		s.Role = "leader"
 	}
 	if known, err := askSentinel(ctx, n); err == nil { // without it, the server says enough
 		s.Term, _ = strconv.ParseUint(known["config-epoch"], 10, 64) // what is no number is not known
 		s.Term++                                                     // the first is 0
-		s.Leader = t.nameOf(net.JoinHostPort(known["ip"], known["port"]))
+		s.Leader = t.addresses.find(net.JoinHostPort(known["ip"], known["port"])).node
 	}
 	return s, nil
 }
 
-// learn takes note of where a member is, which sentinels know by address alone.
-func (t *Target) learn(n harness.Node) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.names == nil {
-		t.names = map[string]string{}
-	}
-	t.names[n.Addr(portServer)] = n.Name()
-}
-
-// nameOf returns the name of the member whose server is at an address: the address until it was asked itself.
-func (t *Target) nameOf(addr string) string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return cmp.Or(t.names[addr], addr)
-}
-
-// askServer asks a member's server about itself.
-func askServer(ctx context.Context, n harness.Node) (map[string]string, error) {
-	c := single(n.Addr(portServer))
+// info returns one section of the INFO of a server or a sentinel.
+func info(ctx context.Context, addr, section string) (map[string]string, error) {
+	c := single(addr)
 	defer c.Close()
-	text, err := c.Info(ctx, "replication").Result()
+	text, err := c.Info(ctx, section).Result()
 	if err != nil {
 		return nil, err
 	}
-	info := make(map[string]string)
+	fields := make(map[string]string)
 	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
-			info[name] = value
+			fields[name] = value
 		}
 	}
-	return info, nil
+	return fields, nil
 }
 
 // askSentinel asks a member's sentinel about the primary.
@@ -255,10 +235,12 @@ func askSentinel(ctx context.Context, n harness.Node) (map[string]string, error)
 	return c.Master(ctx, primaryName).Result()
 }
 
+const dialTimeout = time.Second
+
 // options are those of a client of one address that never tries again: what is sent again may happen twice.
 func options(addr string) *redis.Options {
 	return &redis.Options{
-		Addr: addr, MaxRetries: -1, PoolSize: 1, DialTimeout: time.Second, ContextTimeoutEnabled: true,
+		Addr: addr, MaxRetries: -1, PoolSize: 1, DialTimeout: dialTimeout, ContextTimeoutEnabled: true,
 		DisableIdentity: true, Protocol: 2, DialerRetries: 1,
 	}
 }

@@ -81,3 +81,19 @@ func TestConfigure(t *testing.T) {
 		require.ErrorContains(t, bad.Serve(t.Context(), nil, os.Stderr), "missing port")
 	}
 }
+
+func TestValuesSurviveTheConfiguration(t *testing.T) {
+	m := &Member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.1:7001"}
+	parent := t.TempDir()
+	m.dir = filepath.Join(parent, `jörg's "data"\n`)
+	require.NoError(t, os.Mkdir(m.dir, 0o700))
+	require.NoError(t, m.configure())
+	for _, of := range []string{"server", "sentinel"} {
+		text, err := os.ReadFile(m.file(of))
+		require.NoError(t, err)
+		require.Contains(t, string(text), `dir "`+parent+`/j\xc3\xb6rg's \x22data\x22\x5cn"`+"\n")
+	}
+	require.Equal(t,
+		[]string{"--appendfsync", "always", "--save", "60 1", "--requirepass", "a=b", "--dbfilename", "c=d"},
+		serverArguments([]string{"--appendfsync=always", "--save=60 1", "--requirepass=a=b", "--dbfilename", "c=d"}))
+}

@@ -45,7 +45,7 @@ func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error 
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, command := range [][]string{
-		append([]string{serverProgram, m.file("server")}, more...), {sentinelProgram, m.file("sentinel")},
+		append([]string{serverProgram, m.file("server")}, serverArguments(more)...), {sentinelProgram, m.file("sentinel")},
 	} {
 		group.Go(func() error {
 			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
@@ -58,6 +58,31 @@ func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error 
 		})
 	}
 	return group.Wait()
+}
+
+// serverArguments splits flags of the form --name=value in two, because redis-server knows only --name value.
+func serverArguments(flags []string) (args []string) {
+	for _, f := range flags {
+		if name, value, ok := strings.Cut(f, "="); ok && strings.HasPrefix(name, "--") {
+			args = append(args, name, value)
+		} else {
+			args = append(args, f)
+		}
+	}
+	return args
+}
+
+// quote writes a value for a configuration file, in which Redis splits lines at spaces.
+func quote(value string) string {
+	var b strings.Builder
+	for _, c := range []byte(value) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			fmt.Fprintf(&b, `\x%02x`, c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return `"` + b.String() + `"`
 }
 
 func (m *Member) file(of string) string { return filepath.Join(m.dir, of+".conf") }
@@ -82,7 +107,7 @@ save ""
 appendonly yes
 repl-diskless-sync yes
 repl-diskless-sync-delay 0
-`, host, port, m.dir)
+`, host, port, quote(m.dir))
 	if m.server != servers[0] {
 		server += fmt.Sprintf("replicaof %s %s\n", primaryHost, primaryPort)
 	}
@@ -98,7 +123,7 @@ sentinel monitor %s %s %s %d
 sentinel down-after-milliseconds %[4]s %[8]d
 sentinel failover-timeout %[4]s %[9]d
 sentinel parallel-syncs %[4]s 1
-`, host, port, m.dir, primaryName, primaryHost, primaryPort, len(servers)/2+1,
+`, host, port, quote(m.dir), primaryName, primaryHost, primaryPort, len(servers)/2+1,
 		downAfter.Milliseconds(), failoverTimeout.Milliseconds())
 	return errors.Join(once(m.file("server"), server), once(m.file("sentinel"), sentinel))
 }

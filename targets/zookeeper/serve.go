@@ -1,8 +1,6 @@
 package zookeeper
 
 import (
-	"archive/zip"
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -14,6 +12,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/sunder-dev/sunder/harness"
 )
@@ -42,6 +42,9 @@ func (s *Server) check(more []string) error {
 	if s.dir == "" {
 		return errors.New("--dir: it needs a data directory")
 	}
+	if !utf8.ValidString(s.dir) {
+		return fmt.Errorf("--dir: Java cannot open %q, which is not UTF-8", s.dir)
+	}
 	known := false
 	for one := range strings.SplitSeq(s.servers, ",") {
 		id, _, ok := strings.Cut(one, "=")
@@ -59,114 +62,6 @@ func (s *Server) check(more []string) error {
 		}
 	}
 	return nil
-}
-
-// program is how servers are started on this machine.
-type program struct {
-	java, classPath string
-}
-
-// debian is where Debian's package has what servers need; the first one names the others but for the log.
-var debian = []string{"/usr/share/java/zookeeper.jar", "/usr/share/java/slf4j-simple.jar"}
-
-// homeEnv names where ZooKeeper's own archive was unpacked.
-const homeEnv = "ZOOKEEPER_HOME"
-
-// isHome reports whether ZooKeeper's own archive was unpacked there.
-func isHome(dir string) bool {
-	jars, _ := filepath.Glob(filepath.Join(dir, "lib", "zookeeper-*.jar")) // the pattern is right
-	return len(jars) > 0
-}
-
-func inHome(java, home string) program {
-	config := cmp.Or(os.Getenv("ZOOCFGDIR"), filepath.Join(home, "conf")) // how it logs
-	return program{java, config + ":" + filepath.Join(home, "lib", "*")}
-}
-
-// find looks for what servers need. Its error says how to install it.
-func find() (program, error) {
-	java, err := exec.LookPath("java")
-	if err != nil {
-		return program{}, errors.New("java is not on PATH; on Debian and Ubuntu: apt-get install zookeeper")
-	}
-	if home := os.Getenv(homeEnv); home != "" {
-		if !isHome(home) {
-			return program{}, fmt.Errorf("%s=%s: there is no lib/zookeeper-*.jar", homeEnv, home)
-		}
-		return inHome(java, home), nil
-	}
-	if script, err := exec.LookPath("zkServer.sh"); err == nil { // as in the official image
-		if home := filepath.Dir(filepath.Dir(script)); isHome(home) {
-			return inHome(java, home), nil
-		}
-	}
-	for _, jar := range debian {
-		if _, err := os.Stat(jar); err != nil {
-			return program{}, errors.New("ZooKeeper is not installed; on Debian and Ubuntu: apt-get install zookeeper; " +
-				"elsewhere, unpack its archive, and set ZOOKEEPER_HOME to where that is")
-		}
-	}
-	return program{java, strings.Join(debian, ":")}, nil
-}
-
-// files are what a server is made of: the class path, what its archives name in turn, and all that java comes with.
-func (p program) files() ([]string, error) {
-	java, err := filepath.EvalSymlinks(p.java)
-	if err != nil {
-		return nil, err
-	}
-	home := filepath.Dir(filepath.Dir(java)) // …/bin/java
-	if _, err := os.Stat(filepath.Join(home, "lib", "modules")); err != nil {
-		return nil, fmt.Errorf("%s is no program of Java itself, so that it is not known what it needs: %w", java, err)
-	}
-	files := []string{p.java, home}
-	for entry := range strings.SplitSeq(p.classPath, ":") {
-		if strings.HasSuffix(entry, "*") || !strings.HasSuffix(entry, ".jar") {
-			files = append(files, strings.TrimSuffix(entry, "/*"))
-			continue
-		}
-		more, err := named(entry)
-		if err != nil {
-			return nil, err
-		}
-		files = append(append(files, entry), more...)
-	}
-	return files, nil
-}
-
-// named returns the archives that an archive names in its manifest (Class-Path) and that are there, as it names more
-// than servers need.
-func named(jar string) (files []string, err error) {
-	z, err := zip.OpenReader(jar)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", jar, err)
-	}
-	defer z.Close()
-	f, err := z.Open("META-INF/MANIFEST.MF")
-	if err != nil {
-		return nil, nil //nolint:nilerr // it names none
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxAnswer))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", jar, err)
-	}
-	whole := strings.NewReplacer("\r\n ", "", "\n ", "").Replace(string(text)) // lines are folded
-	for line := range strings.Lines(whole) {
-		list, ok := strings.CutPrefix(strings.TrimSpace(line), "Class-Path:")
-		if !ok {
-			continue
-		}
-		for _, name := range strings.Fields(list) {
-			if !filepath.IsAbs(name) {
-				name = filepath.Join(filepath.Dir(jar), name)
-			}
-			if _, err := os.Stat(name); err == nil {
-				files = append(files, name)
-			}
-		}
-	}
-	return files, nil
 }
 
 // Serve runs a server until ctx ends, or the controller that started it, or the server does. More are lines for
@@ -194,6 +89,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.logFile=System.out",
 		"-cp", p.classPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config)
 	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8") // Java encodes file names by the locale
 	defer harness.DieTogether(cmd)()
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("java: %w", err)
@@ -205,7 +101,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 func (s *Server) config(more []string) string {
 	host, port, _ := net.SplitHostPort(s.client) // it was checked
 	lines := []string{
-		"dataDir=" + s.dir,
+		"dataDir=" + strings.ReplaceAll(s.dir, `\`, `\\`),
 		"clientPortAddress=" + host,
 		"clientPort=" + port,
 		fmt.Sprintf("tickTime=%d", tick.Milliseconds()),
@@ -224,5 +120,22 @@ func (s *Server) config(more []string) string {
 	for one := range strings.SplitSeq(s.servers, ",") {
 		lines = append(lines, "server."+one)
 	}
-	return strings.Join(lines, "\n") + "\n"
+	var text strings.Builder
+	for _, line := range lines {
+		text.WriteString(asASCII(line) + "\n")
+	}
+	return text.String()
+}
+
+// asASCII escapes a line of a Java properties file, which the server reads as Latin-1.
+func asASCII(line string) string {
+	var b strings.Builder
+	for _, unit := range utf16.Encode([]rune(line)) {
+		if unit < ' ' || unit > '~' {
+			fmt.Fprintf(&b, `\u%04x`, unit)
+		} else {
+			b.WriteByte(byte(unit))
+		}
+	}
+	return b.String()
 }

@@ -117,3 +117,31 @@ func TestAServerThatEnds(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "1", string(id))
 }
+
+func TestConfigIsASCII(t *testing.T) {
+	s := &Server{id: 1, servers: "1=h:1:2", client: "h:3", dir: "/jörg's data\\n\n🙂"}
+	config := s.config([]string{`name=é\t`})
+	require.Contains(t, config, `dataDir=/j\u00f6rg's data\\n\u000a\ud83d\ude42`+"\n")
+	require.Contains(t, config, `name=\u00e9\t`+"\n", "a line of the user's keeps its own escapes")
+	s.dir = "/j\xf6rg"
+	require.ErrorContains(t, s.check(nil), "not UTF-8")
+}
+
+func TestHomebrewsZooKeeperIsFound(t *testing.T) {
+	prefix, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	keg := filepath.Join(prefix, "Cellar [1]", "zookeeper", "3.9.2")
+	for _, file := range []string{prefix + "/bin/java", keg + "/bin/zkServer", keg + "/libexec/lib/zookeeper-3.9.2.jar"} {
+		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
+		require.NoError(t, os.WriteFile(file, nil, 0o700))
+	}
+	require.NoError(t, os.Symlink(keg+"/bin/zkServer", prefix+"/bin/zkServer"))
+	t.Setenv("PATH", prefix+"/bin")
+	t.Setenv("ZOOCFGDIR", "")
+	for _, home := range []string{"", keg, keg + "/libexec"} {
+		t.Setenv("ZOOKEEPER_HOME", home)
+		found, err := find()
+		require.NoError(t, err, home)
+		require.Equal(t, keg+"/share/zookeeper/examples:"+keg+"/libexec/lib/*", found.classPath, home)
+	}
+}

@@ -72,7 +72,7 @@ func Entry() harness.TargetEntry {
 			Name: Command, About: "Run a ZooKeeper server, as one of an ensemble",
 			Help: `'sunder run --target zookeeper'
 starts such servers itself; by hand it is useful to look at one. It needs java on PATH, and ZooKeeper
-where Debian's package libzookeeper-java has it, or where ZOOKEEPER_HOME says.`,
+from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME says.`,
 			Example: `  sunder zookeeperd --id 1 --servers 1=127.0.0.1:2888:3888 --client 127.0.0.1:2181 --dir /tmp/zk
   echo srvr | nc 127.0.0.1 2181`,
 			Arguments: "-- [NAME=VALUE OF ZOO.CFG]",
