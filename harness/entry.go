@@ -97,7 +97,8 @@ type FleetEntry struct {
 	Weight int
 	// New declares the fleet's options.
 	New func(options *flag.FlagSet) FleetOptions
-	// Examine tries what the machine can do for the fleet; nil if the fleet needs nothing of it.
+	// Examine checks what the machine can do for the fleet; nil if the fleet needs nothing of it. It builds nothing,
+	// and returns soon after ctx ends, with the checks that it could not finish marked [Finding].Unknown.
 	Examine func(ctx context.Context, e Examination) []Finding
 	// Clean removes what runs left whose controller is dead, and returns a line for each; nil if they leave nothing.
 	Clean func(ctx context.Context) (removed []string, err error)
@@ -116,6 +117,8 @@ type Finding struct {
 	Has  string `json:"has,omitempty"`  // what there is; empty if it is missing
 	Lack string `json:"lack,omitempty"` // why it is missing
 	Cost string `json:"cost,omitempty"` // what cannot be done without it
+	// Unknown says why the check has no result, such as a time-out. The other texts are empty then.
+	Unknown string `json:"unknown,omitempty"`
 }
 
 // FleetOptions are a fleet's options once they are read.
@@ -123,7 +126,7 @@ type FleetOptions interface {
 	// Check says what is wrong with them for a run, before anything is begun. It looks at nothing else.
 	Check(c FleetConfig) error
 	// Available says why a run cannot be had on this machine, or nil if nothing is known to be in its way. It is asked
-	// where no fleet was named.
+	// where no fleet was named. An error that wraps [context.DeadlineExceeded] does not rule the fleet out.
 	Available(ctx context.Context, c FleetConfig) error
 	// Open returns the fleet, and what is worth recording of it.
 	Open(ctx context.Context, c FleetConfig) (f Fleet, facts map[string]string, err error)

@@ -184,7 +184,7 @@ func (e *Engine) removeThings(ctx context.Context, t things, c *Cleaned) error {
 	}
 	errs := []error{group.Wait()}
 	for _, one := range t.networks {
-		errs = append(errs, did(&c.Networks, e.client.NetworkRemove(ctx, one.ID)))
+		errs = append(errs, e.vacate(ctx, one.ID), did(&c.Networks, e.client.NetworkRemove(ctx, one.ID)))
 	}
 	for _, one := range t.volumes {
 		errs = append(errs, did(&c.Volumes, e.client.VolumeRemove(ctx, one.Name, true)))

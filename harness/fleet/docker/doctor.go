@@ -24,15 +24,12 @@ var costs = map[harness.Capability]string{
 	harness.LinkCorrupt: "no nemesis corrupt",
 }
 
-// examine tries what the engine, and its kernel, can do.
+// examine checks what the engine and its kernel can do. It builds nothing.
 func examine(ctx context.Context, e harness.Examination) []harness.Finding {
-	engine, err := Connect(ctx)
+	engine, err := connect(ctx)
 	if err != nil {
-		return []harness.Finding{{
-			What: "engine",
-			Lack: err.Error(),
-			Cost: "no --fleet docker (etcd and Consul also run on --fleet netns); start Docker, or set DOCKER_HOST",
-		}}
+		return []harness.Finding{failure(ctx, "engine", err,
+			"no --fleet docker (etcd and Consul also run on --fleet netns); start Docker, or set DOCKER_HOST")}
 	}
 	defer engine.Close()
 	f := engine.Facts()
@@ -51,12 +48,20 @@ func examine(ctx context.Context, e harness.Examination) []harness.Finding {
 			harness.Finding{
 				What: "addresses",
 				Lack: "containers cannot be reached directly, so clients go through ports that the engine forwards",
-				Cost: "a call to a dead node is accepted and then lost, so more calls are in doubt",
+				Cost: "a call to a dead node is accepted and then lost, so more calls are indeterminate; no nemesis unplug",
 			},
 		)
 	}
-	all = append(all, kernel(ctx, engine, e)...)
-	return append(all, servers(ctx, engine, e.Targets)...)
+	images := servers(ctx, engine, e.Targets) // first, because running a container may use up the time
+	return slices.Concat(all, kernel(ctx, engine), images)
+}
+
+// failure is the finding of a check that returned an error. If time ran out, the error says nothing about the feature.
+func failure(ctx context.Context, what string, err error, cost string) harness.Finding {
+	if ctx.Err() != nil {
+		return harness.Finding{What: what, Unknown: "the container engine did not answer in time"}
+	}
+	return harness.Finding{What: what, Lack: err.Error(), Cost: cost}
 }
 
 // disk says how much room the engine has.
@@ -77,24 +82,30 @@ func disk(root string) harness.Finding {
 	return harness.Finding{What: "disk", Has: fmt.Sprintf("%.1f GB free in %s", float64(free)/1e9, root)}
 }
 
-// kernel tries what the engine's kernel can do, in a container.
-func kernel(ctx context.Context, engine *Engine, e harness.Examination) []harness.Finding {
-	unknown := func(err error) []harness.Finding {
+// kernel checks what the engine's kernel can do, in a container of the newest image of sunder that exists.
+func kernel(ctx context.Context, engine *Engine) []harness.Finding {
+	failed := func(err error) []harness.Finding {
+		return []harness.Finding{failure(ctx, "containers", err, "no --fleet docker: this is how its pods are made")}
+	}
+	images, err := engine.Images(ctx)
+	if err != nil {
+		return failed(err)
+	}
+	images = slices.DeleteFunc(images, func(i Image) bool { return rank(i.Ref) != ofSelf })
+	if len(images) == 0 {
 		return []harness.Finding{{
-			What: "containers", Lack: err.Error(), Cost: "no --fleet docker: this is how its pods are made",
+			What:    "containers",
+			Unknown: "not checked: it needs an image of sunder, which 'sunder images build raft' or the first run makes",
 		}}
 	}
-	image, err := engine.OwnImage(ctx, e.Sunder, e.Say)
-	if err != nil {
-		return unknown(err)
-	}
+	image := slices.MaxFunc(images, func(a, b Image) int { return a.Made.Compare(b.Made) }).Ref
 	said, err := engine.runInPod(ctx, image, agentProgram, "agent", "probe")
 	if err != nil {
-		return unknown(err)
+		return failed(err)
 	}
 	var probed []packets.Capability
 	if err := json.Unmarshal([]byte(said), &probed); err != nil {
-		return unknown(fmt.Errorf("the probe said %.200q: %w", said, err))
+		return failed(fmt.Errorf("the probe said %.200q: %w", said, err))
 	}
 	all := []harness.Finding{{What: "containers", Has: "one like a pod's was made, run and removed"}}
 	for _, c := range probed {
@@ -121,9 +132,16 @@ func servers(ctx context.Context, engine *Engine, targets map[string]harness.Tar
 		}
 		official, built := Images(t, t.Version)
 		for _, ref := range []string{official, built} {
-			if _, ok, err := engine.HasImage(ctx, ref); ref != "" && err == nil && ok {
+			if ref == "" {
+				continue
+			}
+			_, ok, err := engine.HasImage(ctx, ref)
+			if ok {
 				found = harness.Finding{What: name, Has: ref}
 				break
+			}
+			if err != nil {
+				found = failure(ctx, name, err, found.Cost)
 			}
 		}
 		all = append(all, found)

@@ -23,6 +23,4 @@ func TestEnginesOnOtherMachines(t *testing.T) {
 		_, err := Connect(t.Context())
 		require.ErrorContains(t, err, "DOCKER_HOST is "+host)
 	}
-	require.NoError(t, allowed(""))
-	require.NoError(t, allowed("unix:///var/run/docker.sock"))
 }

@@ -93,7 +93,10 @@ func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
-	if _, err := engine.client.DistributionInspect(ctx, candidates[0], ""); err != nil {
+	switch _, err := engine.client.DistributionInspect(ctx, candidates[0], ""); {
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("the registry of %s has not answered: %w", candidates[0], ctx.Err())
+	case err != nil:
 		return fmt.Errorf("the engine has no image of %s, and the registry of %s cannot be reached",
 			c.Version, cmp.Or(candidates[0], "none"))
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/go-connections/nat"
@@ -99,11 +100,14 @@ func Can() []harness.Capability {
 		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodePause, harness.NodeUnplug)
 }
 
-// Can implements [harness.Fleet]: once pods run, what their kernel can do.
+// Can implements [harness.Fleet]: once pods run, what their kernel can do. Behind forwarded ports a node cannot be
+// unplugged, because it would come back at other ports.
 func (f *Fleet) Can() []harness.Capability {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(Can(), func(c harness.Capability) bool { return slices.Contains(f.lacks, c) })
+	return slices.DeleteFunc(Can(), func(c harness.Capability) bool {
+		return slices.Contains(f.lacks, c) || c == harness.NodeUnplug && !f.engine.direct()
+	})
 }
 
 // Plan implements [harness.Fleet]: it makes the network and starts all pods, side by side. What
@@ -130,6 +134,9 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	for _, name := range nodes {
 		addr = addr.Next()
 		f.pods[name] = &pod{addr: addr}
+	}
+	if err := f.joinNetwork(ctx, addr.Next()); err != nil {
+		return err
 	}
 	var group errgroup.Group
 	for _, name := range nodes {
@@ -158,6 +165,10 @@ func (f *Fleet) labels() map[string]string {
 // makeNetwork makes a network with a subnet of its own, out of a part of 10/8 that few use. The
 // addresses of nodes can be chosen only in a subnet that was chosen.
 func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
+	provider, err := f.engine.provider(ctx)
+	if err != nil {
+		return netip.Prefix{}, err
+	}
 	var refused error
 	for range 20 {
 		subnet := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(200 + randv2.IntN(50)), byte(randv2.IntN(256)), 0}), 24)
@@ -170,7 +181,7 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 			Name: "sunder-" + f.id, Driver: "bridge", Labels: f.labels(),
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{ipam}},
 		}
-		n, err := f.engine.provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
+		n, err := provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
 		cancel()
 		if err == nil {
 			f.network = n.(*testcontainers.DockerNetwork).ID
@@ -265,13 +276,40 @@ func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (
 	if err := ctx.Err(); err != nil {
 		return "", err
 	}
+	provider, err := f.engine.provider(ctx)
+	if err != nil {
+		return "", err
+	}
+	publishOnlyRequested(&r)
 	ctx, cancel := sure(ctx)
 	defer cancel()
-	c, err := f.engine.provider.CreateContainer(ctx, r)
+	c, err := provider.CreateContainer(ctx, r)
 	if err != nil {
 		return "", err
 	}
 	return c.GetContainerID(), nil
+}
+
+// publishOnlyRequested keeps testcontainers from publishing, on all of the machine's addresses, the ports that an image
+// exposes. It does that for every request that names no ports.
+func publishOnlyRequested(r *testcontainers.ContainerRequest) {
+	if len(r.ExposedPorts) > 0 {
+		return
+	}
+	var host *container.HostConfig
+	modify := r.HostConfigModifier
+	r.HostConfigModifier = func(h *container.HostConfig) {
+		modify(h)
+		host = h
+	}
+	r.LifecycleHooks = append(r.LifecycleHooks, testcontainers.ContainerLifecycleHooks{
+		PreCreates: []testcontainers.ContainerRequestHook{ // they run after the library's own
+			func(context.Context, testcontainers.ContainerRequest) error {
+				host.PortBindings = nil
+				return nil
+			},
+		},
+	})
 }
 
 // harden takes everything from a container that it does not need.
@@ -406,9 +444,14 @@ func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (
 	if s.Self {
 		image, command = f.Agent, append([]string{agentProgram}, s.Command...)
 	}
+	// Without NoCopy the volume would get the owner of the image's /data, which in the official images of Redis and
+	// ZooKeeper is the server's user. Root without capabilities cannot write there.
+	data := testcontainers.DockerVolumeMountSource{
+		Name: name, VolumeOptions: &mount.VolumeOptions{NoCopy: true, Labels: f.labels()},
+	}
 	id, err := f.create(ctx, testcontainers.ContainerRequest{
 		Name: name, Image: image, Labels: f.labels(), Entrypoint: command, Env: env,
-		Mounts:         testcontainers.Mounts(testcontainers.VolumeMount(name, containerData)),
+		Mounts:         testcontainers.ContainerMounts{{Source: data, Target: containerData}},
 		ConfigModifier: func(c *container.Config) { c.User = "0:0" }, // of its own volume, and with no capabilities
 		HostConfigModifier: func(h *container.HostConfig) {
 			harden(h)

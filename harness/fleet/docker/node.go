@@ -87,7 +87,7 @@ func (n *dockerNode) Start(ctx context.Context) error {
 	n.logs.started()
 	exited := make(chan struct{})
 	n.exited, n.dying, n.pid, n.paused = exited, false, 0, false
-	if c, err := n.fleet.engine.client.ContainerInspect(ctx, n.id); err == nil && n.fleet.engine.direct() {
+	if c, err := n.fleet.engine.client.ContainerInspect(ctx, n.id); err == nil && n.fleet.engine.native() {
 		n.pid = c.State.Pid
 	}
 	go func() {

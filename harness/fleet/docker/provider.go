@@ -1,0 +1,92 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/testcontainers/testcontainers-go"
+)
+
+// disableReaper must be called before testcontainers reads its settings, which it does once. Its reaper kills
+// everything ten seconds after a controller is gone, and must itself be pulled and given the engine's socket. We label
+// what we make instead; see [Engine.Clean].
+func disableReaper() error { return os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true") }
+
+// configuredEndpoints returns the endpoints in ~/.testcontainers.properties: those that take precedence over the
+// default socket, and those that are tried after it.
+func configuredEndpoints() (first, fallback []endpoint, err error) {
+	if err := disableReaper(); err != nil {
+		return nil, nil, err
+	}
+	config := testcontainers.ReadConfig().Config
+	if config.TestcontainersHost != "" {
+		first = []endpoint{{config.TestcontainersHost, "tc.host in ~/.testcontainers.properties"}}
+	}
+	if config.Host != "" {
+		fallback = []endpoint{{config.Host, "docker.host in ~/.testcontainers.properties"}}
+	}
+	return first, fallback, nil
+}
+
+// provider returns the testcontainers provider that creates containers and networks on the engine. It is made on
+// first use, because the library waits for an engine without a deadline.
+func (e *Engine) provider(ctx context.Context) (*testcontainers.DockerProvider, error) {
+	var provider *testcontainers.DockerProvider
+	made := make(chan error, 1)
+	go func() {
+		var err error
+		provider, err = e.newProvider()
+		made <- err
+	}()
+	select {
+	case err := <-made:
+		return provider, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// hostVariable is held while DOCKER_HOST is changed.
+var hostVariable sync.Mutex
+
+// makeProvider makes a provider that uses the engine's client. The library looks for an engine by itself, knows no
+// Docker contexts, and can be pointed at the right one only by the environment.
+func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
+	hostVariable.Lock()
+	defer hostVariable.Unlock()
+	before, wasSet := os.LookupEnv("DOCKER_HOST")
+	defer func() {
+		if wasSet {
+			err = errors.Join(err, os.Setenv("DOCKER_HOST", before))
+		} else {
+			err = errors.Join(err, os.Unsetenv("DOCKER_HOST"))
+		}
+	}()
+	if err := errors.Join(disableReaper(), os.Setenv("DOCKER_HOST", e.client.DaemonHost())); err != nil {
+		return nil, err
+	}
+	provider, err := caught(func() (*testcontainers.DockerProvider, error) {
+		return testcontainers.NewDockerProvider(testcontainers.WithDefaultBridgeNetwork("bridge"))
+	})
+	if err != nil {
+		return nil, fmt.Errorf("testcontainers: %w", err)
+	}
+	err = provider.Close() // its own client, of the first engine that this process used
+	provider.SetClient(e.client)
+	return provider, err
+}
+
+// caught makes an error of a panic: testcontainers panics if it cannot reach an engine.
+func caught[T any](do func() (T, error)) (made T, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			why, _, _ := strings.Cut(fmt.Sprint(p), "\n")
+			err = errors.New(why)
+		}
+	}()
+	return do()
+}
