@@ -5,61 +5,117 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/harness"
 )
 
+// The defaults leave half a second of five for starting the program.
+const (
+	doctorTimeout = 3500 * time.Millisecond
+	doctorGrace   = time.Second // for a check that timed out to clean up
+)
+
 func (a app) newDoctorCommand() *cobra.Command {
 	var format outputFormat
+	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Say what this machine can do, and what each lack costs",
+		Short: "Check which features work on this machine",
 		Long: `Check what sunder can use on this machine: a container engine, network namespaces, packet rules, and
 programs and images of servers. A line that begins with "no" says what is missing, and what does not work
-without it. The built-in Raft on the local fleet needs none of this.`,
+without it. A line that begins with "?" is a check without a result, for example after a time-out.
+Nothing is built. The built-in Raft on the local fleet needs none of this.`,
 		Example: `  sunder doctor
-  sunder doctor --format json`,
+  sunder doctor --format json
+  sunder doctor --timeout 1m     # on a busy machine`,
 		Args: arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, cancel := context.WithTimeout(cmd.Context(), doctorTimeout)
-			defer cancel()
-			b := sunder.BuildInfo()
-			all := []harness.Finding{}
-			say := func(found harness.Finding) {
-				if all = append(all, found); format == printedText {
-					printFinding(cmd.OutOrStdout(), found)
-				}
+			if timeout <= 0 {
+				return usage(cmd, fmt.Errorf("--timeout must be positive, got %s", timeout))
 			}
-			say(harness.Finding{What: "sunder", Has: b["sunder"] + ", " + b["go"] + ", " + b["os"]})
-			each(a.Fleets, func(_ string, f harness.FleetEntry) {
-				if f.Examine == nil {
-					return
-				}
-				e := harness.Examination{Targets: a.Targets, Sunder: b["sunder"], Say: cmd.ErrOrStderr()}
-				for _, found := range f.Examine(ctx, e) {
-					say(found)
-				}
-			})
+			b := sunder.BuildInfo()
+			found, late, err := a.examine(cmd.Context(), timeout,
+				harness.Examination{Targets: a.Targets, Sunder: b["sunder"], Say: cmd.ErrOrStderr()})
+			if err != nil {
+				return err
+			}
+			all := append([]harness.Finding{{What: "sunder", Has: b["sunder"] + ", " + b["go"] + ", " + b["os"]}}, found...)
 			if format == printedJSON {
 				return errors.Join(writeJSON(cmd.OutOrStdout(), all), cmd.Context().Err())
+			}
+			for _, f := range all {
+				printFinding(cmd.OutOrStdout(), f)
+			}
+			if late {
+				fmt.Fprintf(cmd.OutOrStdout(), "The checks were stopped after %s; --timeout allows more time.\n", timeout)
 			}
 			return cmd.Context().Err()
 		},
 	}
 	format.add(cmd.Flags())
+	cmd.Flags().DurationVar(&timeout, "timeout", doctorTimeout, "how long to wait for the checks")
 	return cmd
 }
 
-const doctorTimeout = 2 * time.Minute
+// examine runs the checks of all fleets concurrently, so that a slow one does not use up the time of the others. It
+// returns the findings in the order of the fleets' names, and whether time ran out.
+func (a app) examine(
+	ctx context.Context, timeout time.Duration, e harness.Examination,
+) (all []harness.Finding, late bool, err error) {
+	waiting, stop := context.WithTimeout(context.WithoutCancel(ctx), timeout+doctorGrace)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	names := sorted(a.Fleets)
+	found := make([][]harness.Finding, len(names))
+	var group errgroup.Group
+	for i, name := range names {
+		if examine := a.Fleets[name].Examine; examine != nil {
+			group.Go(func() (err error) {
+				found[i], err = awaitFindings(waiting, name, func() []harness.Finding { return examine(ctx, e) })
+				return err
+			})
+		}
+	}
+	err = group.Wait()
+	return slices.Concat(found...), errors.Is(ctx.Err(), context.DeadlineExceeded), err
+}
+
+// awaitFindings runs the checks of one fleet, and abandons them when ctx ends.
+func awaitFindings(ctx context.Context, fleet string, examine func() []harness.Finding) ([]harness.Finding, error) {
+	found, crashed := make(chan []harness.Finding, 1), make(chan error, 1)
+	go func() {
+		defer func() {
+			if p := recover(); p != nil { // Go would exit with 2, which means unknown
+				crashed <- fmt.Errorf("the checks of fleet %s crashed: %v\n%s", fleet, p, debug.Stack())
+			}
+		}()
+		found <- examine()
+	}()
+	select {
+	case all := <-found:
+		return all, nil
+	case err := <-crashed:
+		return nil, err
+	case <-ctx.Done():
+		return []harness.Finding{{What: fleet, Unknown: "the checks of this fleet did not finish in time"}}, nil
+	}
+}
 
 func printFinding(w io.Writer, f harness.Finding) {
-	if f.Lack == "" {
+	switch {
+	case f.Unknown != "":
+		fmt.Fprintf(w, "?    %-10s %s\n", f.What, f.Unknown)
+	case f.Lack == "":
 		fmt.Fprintf(w, "ok   %-10s %s\n", f.What, f.Has)
-		return
+	default:
+		fmt.Fprintf(w, "no   %-10s %s\n                without it: %s\n", f.What, f.Lack, f.Cost)
 	}
-	fmt.Fprintf(w, "no   %-10s %s\n                without it: %s\n", f.What, f.Lack, f.Cost)
 }

@@ -211,16 +211,27 @@ func (f *runFlags) around(
 	return p, test.Validate()
 }
 
-// settle settles on a fleet that is available on this machine. Of several that would do, the first is.
-func (p *plan) settle(ctx context.Context, options *entryOptions) error {
+// settleTimeout bounds the checks of all fleets together.
+const settleTimeout = 4 * time.Second
+
+// settle chooses the first fleet that is not known to be unavailable on this machine. A check that times out does not
+// rule its fleet out: a busy machine must not change where a run takes place.
+func (p *plan) settle(ctx context.Context, options *entryOptions, timeout time.Duration) error {
 	if len(p.fleets) == 1 {
 		return nil // what it lacks, it says itself
 	}
+	checking, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	var lacks []string
 	for _, name := range p.fleets {
-		err := options.fleets[name].Available(ctx, p.config)
+		err := options.fleets[name].Available(checking, p.config)
 		if ctx.Err() != nil {
 			return ctx.Err()
+		}
+		if err != nil && (checking.Err() != nil || errors.Is(err, context.DeadlineExceeded)) {
+			p.test.About.Fleet = name
+			p.why = strings.Join(append(lacks, "the check of "+name+" timed out, so it is tried anyway"), "; ")
+			return nil
 		}
 		if err == nil {
 			p.test.About.Fleet = name

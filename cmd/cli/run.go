@@ -187,7 +187,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		return usage(cmd, err)
 	}
 	defer func() { _ = closeTarget(p.test.Target) }() // idle connections
-	if err := p.settle(cmd.Context(), f.options); err != nil {
+	if err := p.settle(cmd.Context(), f.options, settleTimeout); err != nil {
 		return err
 	}
 	test, fleet := p.test, f.options.fleets[p.test.About.Fleet]

@@ -2,6 +2,7 @@ package netns
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -17,9 +18,12 @@ func examine(ctx context.Context, e harness.Examination) []harness.Finding {
 	tried := harness.Finding{
 		What: "namespaces", Cost: "no --fleet netns: real servers without containers, as a plain user",
 	}
-	if role, err := works(ctx); err != nil {
+	switch role, err := works(ctx); {
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		tried = harness.Finding{What: tried.What, Unknown: "the check did not finish in time"}
+	case err != nil:
 		tried.Lack = err.Error()
-	} else {
+	default:
 		tried.Has = "made, with interfaces and packet rules; a packet came through, and was lost where " +
 			"it was to be" + of(role)
 	}

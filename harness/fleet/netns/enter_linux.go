@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -39,9 +40,14 @@ func Door() string {
 	return fmt.Sprintf("nsenter --preserve-credentials -U -n -t $(pgrep -P %s)", os.Getenv(outsideEnv))
 }
 
+// arrived records that this program calls [Arrive]. One that does not would start from the beginning inside, and enter
+// again without end.
+var arrived atomic.Bool
+
 // Arrive is to be called first of all by a program that calls [Enter]: inside, it makes ready what the process needs
 // there. Elsewhere it does nothing.
 func Arrive() {
+	arrived.Store(true)
 	role := os.Getenv(roleEnv)
 	var err error
 	switch role {

@@ -1,6 +1,7 @@
 package netns
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,13 +32,15 @@ type trial struct {
 	Step string        `json:"step,omitempty"` // empty if all went well
 	Why  string        `json:"why,omitempty"`
 	No   syscall.Errno `json:"errno,omitempty"`
+	// Late says that the step ran out of time, which does not show that it cannot work.
+	Late bool `json:"late,omitempty"`
 }
 
 // Error implements [error].
 func (t *trial) Error() string { return fmt.Sprintf("%s: %s", t.Step, t.Why) }
 
 func failed(step string, err error) *trial {
-	t := &trial{Step: step, Why: err.Error()}
+	t := &trial{Step: step, Why: err.Error(), Late: errors.Is(err, context.DeadlineExceeded)}
 	errors.As(err, &t.No)
 	return t
 }
@@ -79,19 +82,25 @@ func try(ownPID bool) *trial {
 
 // works finds out whether a run can go inside, by doing it, and in what role.
 func works(ctx context.Context) (role string, err error) {
+	if !arrived.Load() {
+		return "", errors.New("this program cannot enter namespaces: it must call netns.Arrive first, in main or TestMain")
+	}
 	first := attempt(ctx, roleTry)
 	if first == nil {
 		return roleRun, nil
 	}
+	last := first
 	if first.Step == stepMount { // in containers parts of /proc are hidden, so that no other one can be mounted
-		second := attempt(ctx, roleTryNoPID)
-		if second == nil {
+		if last = attempt(ctx, roleTryNoPID); last == nil {
 			return roleRunNoPID, nil
 		}
-		err = fmt.Errorf("; without a process namespace: %w", second)
+		err = fmt.Errorf("; without a process namespace: %w", last)
 	}
 	if ctx.Err() != nil {
 		return "", ctx.Err()
+	}
+	if last.Late {
+		return "", fmt.Errorf("the check of namespaces did not finish (step %q): %w", last.Step, context.DeadlineExceeded)
 	}
 	return "", errors.New(first.Error() + advice(*first) + said(err))
 }
@@ -109,7 +118,7 @@ func attempt(ctx context.Context, role string) *trial {
 	defer cancel()
 	var said, complained strings.Builder
 	code, err := enter(ctx, role, nil, nil, &said, &complained)
-	if err != nil {
+	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return failed(stepClone, err)
 	}
 	var t *trial

@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/docker"
+)
+
+// hangingEngine points DOCKER_HOST at a socket that accepts connections and never answers.
+func hangingEngine(t *testing.T) {
+	dir, err := os.MkdirTemp("", "engine") // not t.TempDir: the path of a socket must be short
+	require.NoError(t, err)
+	socket := filepath.Join(dir, "docker.sock")
+	l, err := (&net.ListenConfig{}).Listen(t.Context(), "unix", socket)
+	require.NoError(t, err)
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			serving.Go(func() {
+				defer conn.Close()
+				_, _ = io.Copy(io.Discard, conn) // until the client gives up
+			})
+		}
+	})
+	t.Cleanup(func() {
+		require.NoError(t, errors.Join(l.Close(), os.RemoveAll(dir)))
+		serving.Wait()
+	})
+	t.Setenv("DOCKER_HOST", "unix://"+socket)
+}
+
+// examinedBy returns a fleet whose checks are a function.
+func examinedBy(examine func() []harness.Finding) harness.FleetEntry {
+	e := Default().Fleets["local"]
+	e.New = func(*flag.FlagSet) harness.FleetOptions { return availability{} }
+	e.Examine = func(context.Context, harness.Examination) []harness.Finding { return examine() }
+	return e
+}
+
+func doctorOf(t *testing.T, fleets map[string]harness.FleetEntry, args ...string) (code int, stdout, stderr string) {
+	c := Default()
+	c.Fleets = fleets
+	var out, err bytes.Buffer
+	code = Execute(t.Context(), c, append([]string{"doctor"}, args...), &out, &err)
+	return code, out.String(), err.String()
+}
+
+func TestDoctorWithChecksThatHang(t *testing.T) {
+	hangingEngine(t)
+	fleets := map[string]harness.FleetEntry{
+		"docker": docker.Entry(),
+		"quick":  examinedBy(func() []harness.Finding { return []harness.Finding{{What: "quick", Has: "all"}} }),
+	}
+	code, stdout, _ := doctorOf(t, fleets, "--timeout", "50ms")
+	require.Equal(t, child.Valid, code)
+	require.Regexp(t, `(?m)^\?    (engine|docker) .* in time\nok   quick +all\n.*--timeout allows more time`, stdout)
+	require.NotRegexp(t, `(?m)^no `, stdout)
+
+	fleets["stuck"] = examinedBy(func() []harness.Finding { // it ignores its context
+		<-t.Context().Done()
+		return nil
+	})
+	code, stdout, _ = doctorOf(t, fleets, "--timeout", "50ms", "--format", "json")
+	require.Equal(t, child.Valid, code)
+	var found []map[string]string
+	require.NoError(t, json.Unmarshal([]byte(stdout), &found))
+	require.Equal(t, []map[string]string{
+		{"what": "quick", "has": "all"},
+		{"what": "stuck", "unknown": "the checks of this fleet did not finish in time"},
+	}, found[2:])
+}
+
+func TestDoctorsExitCodes(t *testing.T) {
+	code, _, stderr := doctorOf(t, Default().Fleets, "--timeout", "0s")
+	require.Equal(t, child.Usage, code, stderr)
+	code, _, stderr = doctorOf(t, map[string]harness.FleetEntry{
+		"broken": examinedBy(func() []harness.Finding { panic("planted") }),
+	}, "--timeout", "1m")
+	require.Equal(t, child.Error, code)
+	require.Contains(t, stderr, "the checks of fleet broken crashed: planted")
+}
+
+// availability is a fleet that only says whether it is available.
+type availability struct {
+	harness.FleetOptions
+	err error
+}
+
+func (a availability) Available(context.Context, harness.FleetConfig) error { return a.err }
+
+func TestAFleetWhoseCheckTimesOutIsNotRuledOut(t *testing.T) {
+	hangingEngine(t)
+	options := &entryOptions{fleets: map[string]harness.FleetOptions{
+		"missing": availability{err: errors.New("not allowed")},
+		"docker":  docker.Entry().New(flag.NewFlagSet("", flag.ContinueOnError)),
+		"other":   availability{},
+	}}
+	p := &plan{test: &harness.Test{}, fleets: []string{"missing", "docker", "other"}}
+	require.NoError(t, p.settle(t.Context(), options, 50*time.Millisecond))
+	require.Equal(t, "docker", p.test.About.Fleet)
+	require.Equal(t, "not missing: not allowed; the check of docker timed out, so it is tried anyway", p.why)
+}
