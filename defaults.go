@@ -47,6 +47,12 @@ type costly interface {
 	MostClients() int
 }
 
+// selfStarting is a workload whose companions are, on the local fleet, processes of the running program.
+type selfStarting interface {
+	// CheckProgram returns an error if the program would not serve them.
+	CheckProgram(t *harness.Test) error
+}
+
 // NoFaults are the lanes of a test without faults. Lanes that are nil are the default ones.
 func NoFaults() []harness.Lane { return []harness.Lane{} }
 
@@ -107,6 +113,12 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	}
 	if err := t.Validate(); err != nil { // before there is a directory
 		return t, err
+	}
+	_, isLocal := t.Fleet.(*local.Fleet)
+	if w, ok := t.Workload.(selfStarting); ok && (isLocal || t.Fleet == nil) {
+		if err := w.CheckProgram(&t); err != nil {
+			return t, err
+		}
 	}
 	if t.Dir == "" {
 		if t.Dir, err = NewDir(DefaultOut, t); err != nil {

@@ -81,8 +81,12 @@ type Progress struct {
 	Finding *history.Finding
 }
 
-// Validate reports everything that is wrong with the test, but for fleet and directory, which may come later.
+// Validate reports everything that is wrong with the test, but for fleet and directory, which may come later. In a
+// process that was started as a node, no test is valid.
 func (t *Test) Validate() error {
+	if err := refuseInNode(); err != nil {
+		return err
+	}
 	var errs []error
 	demand := func(ok bool, format string, args ...any) {
 		if !ok {

@@ -36,3 +36,16 @@ func Watchdog(ctx context.Context) (context.Context, error) {
 	}()
 	return ctx, nil
 }
+
+// refuseInNode returns an error if this process was started as a node. Some nodes are processes of the controller's own
+// program. If that program ignores the node's command, as a test binary does, it reaches its test again, and every
+// node would start a cluster of its own.
+func refuseInNode() error {
+	if os.Getenv(WatchdogEnv) == "" {
+		return nil
+	}
+	command := os.Args[min(1, len(os.Args)-1)]
+	return fmt.Errorf("this program was started as a node (command %q, %s is set) and tried to run a test instead: "+
+		"serve the command first in TestMain or main, with the ServeIfNode of its package or with cli.Main",
+		command, WatchdogEnv)
+}

@@ -85,10 +85,10 @@ func tenureEntry(words tenureWords, about string) harness.WorkloadEntry {
 	}
 }
 
-// NewLock returns the workload lock.
+// NewLock returns the workload lock. Its clients are processes of the running program: see [ServeIfNode].
 func NewLock(o TenureOptions) (harness.Workload, error) { return newTenures(o, lockWords) }
 
-// NewElection returns the workload election.
+// NewElection returns the workload election. Its clients are processes of the running program: see [ServeIfNode].
 func NewElection(o TenureOptions) (harness.Workload, error) { return newTenures(o, electionWords) }
 
 func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
@@ -223,10 +223,11 @@ func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 	if spec := t.About.Options["target"]; spec != "" {
 		target = spec // which may be a file that describes it
 	}
+	env := companionEnv(t)
 	all := []harness.Companion{{
 		Name: guardName,
 		Spec: func(p harness.Placement) harness.NodeSpec {
-			return companionSpec(p, "guardd", guard.Config{Listen: addressOf(p, guardName, port), Fencing: w.Fencing})
+			return companionSpec(p, env, guardCommand, guard.Config{Listen: addressOf(p, guardName, port), Fencing: w.Fencing})
 		},
 		Ready: func(ctx context.Context, n harness.Node) error { return endpoint.Ready(ctx, n.Addr(port)) },
 	}}
@@ -239,7 +240,7 @@ func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 		all = append(all, harness.Companion{
 			Name: name,
 			Spec: func(p harness.Placement) harness.NodeSpec {
-				return companionSpec(p, "holderd", holder.Config{
+				return companionSpec(p, env, holderCommand, holder.Config{
 					Listen: addressOf(p, name, port), Guard: addressOf(p, guardName, port), Target: target, Options: t.About.Options,
 					Members: rotated(p.Members, i), Locks: names, Recipe: w.Recipe, Prepares: i == 0, TTL: w.TTL,
 				})
@@ -260,9 +261,9 @@ func rotated(members []harness.Member, by int) []harness.Member {
 }
 
 // companionSpec launches a companion by a command of sunder itself, which takes its config as JSON.
-func companionSpec(p harness.Placement, command string, config any) harness.NodeSpec {
+func companionSpec(p harness.Placement, env []string, command string, config any) harness.NodeSpec {
 	text, _ := json.Marshal(config) // names and addresses
-	return harness.NodeSpec{Name: p.Node, Self: true, Command: []string{command, string(text)}, DataDir: p.DataDir}
+	return harness.NodeSpec{Name: p.Node, Self: true, Command: []string{command, string(text)}, Env: env, DataDir: p.DataDir}
 }
 
 func addressOf(p harness.Placement, companion, port string) string {

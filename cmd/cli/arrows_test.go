@@ -39,7 +39,7 @@ func TestArrows(t *testing.T) {
 		"targets/nats":            {"harness", "harness/history", "harness/programs"},
 		"targets/consul":          {"harness", "harness/history", "harness/history/mvcc", "harness/programs"},
 		"targets/described": {
-			"harness", "harness/history", "harness/fleet/process", "targets/described/maelstrom",
+			"harness", "harness/history", "harness/fleet/process", "targets/described/maelstrom", "workloads",
 		},
 		"targets/described/maelstrom": {"harness"},
 		"harness/harnesstest":         {"harness", "harness/clock", "harness/failpoint", "harness/history"},

@@ -14,14 +14,12 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
-	"github.com/sunder-dev/sunder/targets/described/maelstrom"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
 func TestMain(m *testing.M) {
 	raft.ServeIfNode()
-	maelstrom.ServeIfNode()
 	if len(os.Args) == 3 && os.Args[1] == "driver" {
 		play(os.Args[2])
 		return

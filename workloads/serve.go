@@ -1,0 +1,103 @@
+package workloads
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"sync/atomic"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/workloads/guard"
+	"github.com/sunder-dev/sunder/workloads/holder"
+)
+
+// The commands that start the companions of the workloads lock and election.
+const (
+	guardCommand  = "guardd"
+	holderCommand = "holderd"
+)
+
+// servesCompanions records that this program calls [ServeIfNode].
+var servesCompanions atomic.Bool
+
+// ServeIfNode runs a companion of the workloads lock and election, and exits, if the program was started as one.
+// Otherwise it returns at once. On the local fleet these companions are processes of the running program, so a program
+// or a test that uses [NewLock] or [NewElection] calls it first, in main or TestMain. A test of a target from package
+// described need not.
+//
+// The function newTarget creates the target whose locks a companion takes. Its argument is the name of the test's
+// target, About.Target, which defaults to the target's Name method or its type, such as "raft.Target".
+func ServeIfNode(newTarget func(name string) (harness.Target, error)) {
+	servesCompanions.Store(true)
+	if len(os.Args) != 3 || os.Getenv(harness.WatchdogEnv) == "" {
+		return
+	}
+	var err error
+	switch config := []byte(os.Args[2]); os.Args[1] {
+	case guardCommand:
+		err = serveGuard(config)
+	case holderCommand:
+		err = serveHolder(config, newTarget)
+	default:
+		return
+	}
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %v\n", os.Args[1], err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func serveGuard(config []byte) error {
+	var c guard.Config
+	if err := json.Unmarshal(config, &c); err != nil {
+		return fmt.Errorf("config: %w", err)
+	}
+	ctx, err := harness.Watchdog(context.Background())
+	if err != nil {
+		return err
+	}
+	return guard.Serve(ctx, c, os.Stdout)
+}
+
+func serveHolder(config []byte, newTarget func(name string) (harness.Target, error)) error {
+	var c holder.Config
+	if err := json.Unmarshal(config, &c); err != nil {
+		return fmt.Errorf("config: %w", err)
+	}
+	target, err := newTarget(c.Target)
+	if err != nil {
+		return fmt.Errorf("target %s: %w", c.Target, err)
+	}
+	ctx, err := harness.Watchdog(context.Background())
+	if err != nil {
+		return err
+	}
+	return holder.Run(ctx, c, target, os.Stdout)
+}
+
+// selfServing is a target whose package calls [ServeIfNode] in a process with a certain environment.
+type selfServing interface{ CompanionEnv() []string }
+
+// byCommandLine reports whether a test comes from the command line, which serves companions by its own commands.
+func byCommandLine(t *harness.Test) bool { return t.About.Options["target"] != "" }
+
+// companionEnv returns the environment of a test's companions; nil if the target does not serve them itself.
+func companionEnv(t *harness.Test) []string {
+	if s, ok := t.Target.(selfServing); ok && !byCommandLine(t) {
+		return s.CompanionEnv()
+	}
+	return nil
+}
+
+// CheckProgram returns an error if the running program would not serve the companions of a test. Package sunder calls
+// it before a run on the local fleet.
+func (w *tenures) CheckProgram(t *harness.Test) error {
+	if servesCompanions.Load() || byCommandLine(t) || companionEnv(t) != nil {
+		return nil
+	}
+	return errors.New("workload " + w.words.name + " runs its clients as processes of this program, which does not " +
+		"serve them: call workloads.ServeIfNode first in TestMain or main")
+}
