@@ -76,7 +76,7 @@ them may be compressed by gzip or zstd, and "-" is standard input. Nothing is wr
 		"what registers hold before anything is written, as JSON (default null)",
 	)
 	cmd.Flags().Var(&from, "input", "what the file is: "+formatNames())
-	format.add(cmd.Flags())
+	checkFormat{&format, &from}.add(cmd.Flags())
 	check.add(cmd.Flags())
 	return cmd
 }

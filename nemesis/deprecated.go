@@ -1,0 +1,19 @@
+package nemesis
+
+import (
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// All has the families that [Parse] knows.
+//
+// Deprecated: Use [Default].
+var All map[string]Family = Default()
+
+// Parse parses a value of --nemesis with the families of [All].
+//
+// Deprecated: Use [Families.Parse].
+func Parse(spec string, hold, rest time.Duration) ([]harness.Lane, error) {
+	return Families(All).Parse(spec, hold, rest)
+}
