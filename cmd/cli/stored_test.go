@@ -1,0 +1,247 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/score"
+)
+
+// The tests in this file open the files that earlier releases wrote.
+
+// eachStored runs a subtest for each file or directory of each release that matches a pattern. The subtest gets a
+// copy, since commands write into their input.
+func eachStored(t *testing.T, pattern string, test func(t *testing.T, path string)) {
+	t.Setenv("GITHUB_ACTIONS", "")
+	paths, err := gate.Releases(pattern)
+	require.NoError(t, err)
+	for _, path := range paths {
+		_, name, _ := strings.Cut(filepath.ToSlash(path), "/releases/")
+		t.Run(name, func(t *testing.T) {
+			copied := filepath.Join(t.TempDir(), filepath.Base(path))
+			if info, err := os.Stat(path); err == nil && info.IsDir() {
+				require.NoError(t, os.CopyFS(copied, os.DirFS(path)))
+			} else {
+				require.NoError(t, os.WriteFile(copied, storedBytes(t, path), 0o644))
+			}
+			test(t, copied)
+		})
+	}
+}
+
+func storedBytes(t *testing.T, path ...string) []byte {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join(path...))
+	require.NoError(t, err)
+	return b
+}
+
+// requireWhole fails if a value that was read from a stored document does not encode all of it again.
+func requireWhole(t *testing.T, stored []byte, read any) {
+	t.Helper()
+	rewritten, err := json.Marshal(read)
+	require.NoError(t, err)
+	lost, err := compat.Lost(stored, rewritten)
+	require.NoError(t, err)
+	require.Empty(t, lost, "%T drops or changes these fields", read)
+}
+
+// requireExit runs a command line, checks its exit code, and returns what it printed.
+func requireExit(t *testing.T, want int, args ...string) string {
+	t.Helper()
+	code, stdout, stderr := typed(t, args...)
+	require.Equal(t, want, code, "%v: %s%s", args, stdout, stderr)
+	require.NotContains(t, stderr, "warning")
+	return stdout
+}
+
+// storedResults is results.json.
+type storedResults struct {
+	Schema  int               `json:"schema"`
+	Verdict checkers.Verdict  `json:"verdict"`
+	Summary reports.Summary   `json:"summary"`
+	Results []checkers.Result `json:"results"`
+}
+
+func parseResults(t *testing.T, document []byte) (r storedResults, verdicts map[string]checkers.Verdict) {
+	require.NoError(t, json.Unmarshal(document, &r))
+	verdicts = map[string]checkers.Verdict{}
+	for _, result := range r.Results {
+		verdicts[result.Checker] = result.Verdict
+	}
+	return r, verdicts
+}
+
+var exitOfVerdict = map[checkers.Verdict]int{checkers.Valid: child.Valid, checkers.Invalid: child.Invalid, checkers.Unknown: child.Unknown}
+
+func TestStoredRunsOpenWhole(t *testing.T) {
+	eachStored(t, "run/*", func(t *testing.T, dir string) {
+		h, warning, err := history.ReadDir(dir)
+		require.NoError(t, err)
+		require.Empty(t, warning)
+		require.NoError(t, h.Notes().Err())
+		decoder, err := zstd.NewReader(nil)
+		require.NoError(t, err)
+		defer decoder.Close()
+		text, err := decoder.DecodeAll(storedBytes(t, dir, "history.jsonl.zst"), nil)
+		require.NoError(t, err)
+		lines := slices.Collect(bytes.Lines(text))
+		require.Len(t, lines, h.Len())
+		for i, line := range lines {
+			e := h.Event(i)
+			requireWhole(t, line, json.RawMessage(e.Line()))
+		}
+
+		test, ok := h.Test()
+		require.True(t, ok)
+		requireWhole(t, storedBytes(t, dir, "test.json"), test)
+
+		document := storedBytes(t, dir, "results.json")
+		results, _ := parseResults(t, document)
+		results.Summary, err = reports.ReadSummary(dir)
+		require.NoError(t, err)
+		requireWhole(t, document, results)
+
+		if exists(filepath.Join(dir, "schedule.json")) {
+			schedule, err := Default().Nemeses.ReadSchedule(dir)
+			require.NoError(t, err)
+			require.Len(t, schedule.Faults, len(h.Notes().Faults))
+			requireWhole(t, storedBytes(t, dir, "schedule.json"), schedule)
+		}
+	})
+}
+
+func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
+	eachStored(t, "run/*", func(t *testing.T, dir string) {
+		document := storedBytes(t, dir, "results.json")
+		stored, want := parseResults(t, document)
+		exit := exitOfVerdict[stored.Verdict]
+
+		_, checked := parseResults(t, []byte(requireExit(t, exit, "check", dir, "--format", "json")))
+		require.Subset(t, checked, want)
+
+		requireExit(t, child.Valid, "compare", dir, storedPath("run/register-valid"))
+		requireExit(t, child.Valid, "report", filepath.Dir(dir))
+		require.Contains(t, string(storedBytes(t, filepath.Dir(dir), "index.html")), filepath.Base(dir)+"/report.html")
+
+		requireExit(t, exit, "report", dir)
+		require.FileExists(t, filepath.Join(dir, "report.html"))
+		_, reported := parseResults(t, storedBytes(t, dir, "results.json"))
+		require.Subset(t, reported, want)
+
+		if verdict, ok := want["linear"]; ok && stored.Summary.Workload == "register" {
+			exported := filepath.Join(t.TempDir(), "history.edn")
+			requireExit(t, child.Valid, "export", dir, "-o", exported)
+			requireExit(t, exitOfVerdict[verdict], "check", exported)
+		}
+	})
+}
+
+// The command that a run recorded is still accepted, also with the schedule that it left.
+func TestStoredRunsCanBeRepeated(t *testing.T) {
+	eachStored(t, "run/*", func(t *testing.T, dir string) {
+		summary, err := reports.ReadSummary(dir)
+		require.NoError(t, err)
+		args := strings.Fields(strings.ReplaceAll(summary.Command, "'", ""))[2:]
+		if i := slices.Index(args, "store.yaml"); i >= 0 {
+			args[i] = filepath.Join(t.TempDir(), "store.yaml")
+			require.NoError(t, os.WriteFile(args[i], storedBytes(t, storedPath("targets/store.yaml")), 0o644))
+			providePrograms(t, args[i])
+		}
+		if summary.Fleet == "netns" && runtime.GOOS != "linux" {
+			t.Skip("the run needs network namespaces")
+		}
+		a := app{Catalogue: Default()}
+		require.NoError(t, a.try(args))
+		if summary.Faults > 0 && exists(filepath.Join(dir, "schedule.json")) {
+			i := slices.Index(args, "--nemesis")
+			require.NoError(t, a.try(slices.Replace(args, i, i+2, "--schedule", dir)))
+		}
+	})
+}
+
+func TestStoredSuites(t *testing.T) {
+	eachStored(t, "suite", func(t *testing.T, dir string) {
+		listed := requireExit(t, child.Valid, "suite", filepath.Join(dir, "suite.yaml"), "--list")
+		shards, err := filepath.Glob(filepath.Join(dir, "shard-*"))
+		require.NoError(t, err)
+		var outcomes []reports.Outcome
+		for _, shard := range shards {
+			s, err := reports.ReadSuite(shard)
+			require.NoError(t, err)
+			requireWhole(t, storedBytes(t, shard, "suite.json"), s)
+			outcomes = append(outcomes, s.Outcomes...)
+		}
+		require.Len(t, outcomes, strings.Count(listed, "\n"))
+		for _, o := range outcomes {
+			require.Contains(t, listed, o.Expect+" ")
+			require.Contains(t, listed, o.Name+"\n")
+		}
+
+		merged := filepath.Join(t.TempDir(), "merged")
+		requireExit(t, child.Valid, append([]string{"merge", merged}, shards...)...)
+		s, err := reports.ReadSuite(merged)
+		require.NoError(t, err)
+		require.Equal(t, outcomes, s.Outcomes)
+		runs, err := reports.ReadRuns(merged)
+		require.NoError(t, err)
+		require.Empty(t, runs.Unread)
+		require.Len(t, runs.List, len(outcomes))
+		for _, run := range runs.List {
+			require.Equal(t, reports.Passed, run.Status, run.Dir)
+		}
+	})
+}
+
+func TestStoredScores(t *testing.T) {
+	eachStored(t, "scores/*", func(t *testing.T, path string) {
+		s, err := score.Read(path)
+		require.NoError(t, err)
+		requireWhole(t, storedBytes(t, path), s)
+
+		out := t.TempDir()
+		requireExit(t, child.Valid, "score", "--list", "--baseline", path, "-o", out, path)
+		requireWhole(t, storedBytes(t, path), json.RawMessage(storedBytes(t, out, "score.json")))
+	})
+}
+
+// Schedules and target files are parsed strictly, so a field that is no longer known is an error.
+func TestStoredSchedules(t *testing.T) {
+	eachStored(t, "schedules/*", func(t *testing.T, path string) {
+		s, err := Default().Nemeses.ReadSchedule(path)
+		require.NoError(t, err)
+		require.Len(t, s.Faults, bytes.Count(storedBytes(t, path), []byte("\n  - ")))
+		require.NoError(t, app{Catalogue: Default()}.try([]string{"--profile", "fixed", "--schedule", path}))
+	})
+}
+
+func TestStoredTargetFiles(t *testing.T) {
+	eachStored(t, "targets/*", func(t *testing.T, path string) {
+		providePrograms(t, path)
+		require.NoError(t, app{Catalogue: Default()}.try([]string{"--profile", "fixed", "--nemesis", "partition", "--target", path}))
+	})
+}
+
+// providePrograms creates the programs that a target file names. They must exist, but are never started.
+func providePrograms(t *testing.T, path string) {
+	dir := filepath.Dir(path)
+	t.Setenv("PATH", dir)
+	for _, m := range regexp.MustCompile(`(?m)^ *program: (\S+)`).FindAllSubmatch(storedBytes(t, path), -1) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, string(m[1])), nil, 0o755))
+	}
+}

@@ -1,0 +1,37 @@
+package compat
+
+import (
+	"os"
+	"runtime"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var gate = Gate{Root: "../../.."}
+
+func TestAPIListing(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the baselines are those of Linux, which has exports that other systems lack")
+	}
+	m, err := Load(t.Context(), gate.Root)
+	require.NoError(t, err)
+	api, err := m.API()
+	require.NoError(t, err)
+	require.NoError(t, gate.Check(APIFile, api, m.Incompatible))
+}
+
+// notPromised is code whose JSON is either another project's format, or passes only between processes of one build.
+var notPromised = []string{
+	"docs", "harness/fleet", "targets/bully", "targets/consul", "targets/etcd", "targets/nats", "targets/paxos",
+	"targets/redis", "targets/zookeeper",
+}
+
+func TestFormatsListing(t *testing.T) {
+	formats, err := Formats(os.DirFS(gate.Root), func(path string) bool { return slices.Contains(notPromised, path) })
+	require.NoError(t, err)
+	require.NoError(t, gate.Check(FormatsFile, formats, func(released, current string) ([]string, error) {
+		return MissingFormats(released, current), nil
+	}))
+}
