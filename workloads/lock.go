@@ -263,7 +263,9 @@ func rotated(members []harness.Member, by int) []harness.Member {
 // companionSpec launches a companion by a command of sunder itself, which takes its config as JSON.
 func companionSpec(p harness.Placement, env []string, command string, config any) harness.NodeSpec {
 	text, _ := json.Marshal(config) // names and addresses
-	return harness.NodeSpec{Name: p.Node, Self: true, Command: []string{command, string(text)}, Env: env, DataDir: p.DataDir}
+	return harness.NodeSpec{
+		Name: p.Node, Self: true, Command: []string{command, string(text)}, Env: env, DataDir: p.DataDir,
+	}
 }
 
 func addressOf(p harness.Placement, companion, port string) string {

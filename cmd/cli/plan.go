@@ -231,7 +231,7 @@ func (p *plan) settle(ctx context.Context, options *entryOptions, timeout time.D
 		if err != nil && (checking.Err() != nil || errors.Is(err, context.DeadlineExceeded)) {
 			p.test.About.Fleet = name
 			p.why = strings.Join(append(lacks, "the check of "+name+" timed out, so it is tried anyway"), "; ")
-			return nil
+			return nil //nolint:nilerr // if the fleet does not work, opening it says so
 		}
 		if err == nil {
 			p.test.About.Fleet = name

@@ -97,7 +97,8 @@ func contextEndpoint(dir string) (endpoint, error) {
 	var meta struct {
 		Endpoints struct{ Docker struct{ Host string } }
 	}
-	if err := readJSON(filepath.Join(dir, "contexts", "meta", hex.EncodeToString(digest[:]), "meta.json"), &meta); err != nil {
+	file := filepath.Join(dir, "contexts", "meta", hex.EncodeToString(digest[:]), "meta.json")
+	if err := readJSON(file, &meta); err != nil {
 		return endpoint{}, fmt.Errorf("%s: %w", origin, err)
 	}
 	if meta.Endpoints.Docker.Host == "" {
