@@ -74,6 +74,15 @@ func TestMergeLosesNothing(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "nowhere", link)
 
+	// An archiver that follows links turns latest into a copy of a run.
+	followed := leave(t, 0, 0, reports.Passed)
+	require.NoError(t, os.CopyFS(filepath.Join(followed, "latest"), os.DirFS(filepath.Join(followed, "run"))))
+	out = filepath.Join(t.TempDir(), "x")
+	code, _, _ = typed(t, "merge", out, followed)
+	require.Equal(t, child.Valid, code)
+	require.DirExists(t, filepath.Join(out, "run"))
+	require.NoDirExists(t, filepath.Join(out, "latest"))
+
 	spoiled := leave(t, 0, 0, "crashed")
 	code, stdout, _ = typed(t, "merge", filepath.Join(t.TempDir(), "x"), spoiled)
 	require.Equal(t, child.Error, code)

@@ -118,7 +118,8 @@ func copyRuns(out string, p Part) ([]reports.Outcome, error) {
 	outcomes := slices.Clone(p.suite.Outcomes)
 	entries, err := os.ReadDir(p.dir)
 	for _, e := range entries {
-		if !e.IsDir() {
+		// The link to the newest run becomes a second copy of that run if an archiver follows links.
+		if !e.IsDir() || e.Name() == "latest" {
 			continue
 		}
 		dir, makeErr := sunder.MakeDir(filepath.Join(out, e.Name()))
