@@ -28,13 +28,23 @@ func aSuite() reports.Suite {
 	}}
 }
 
+// Jenkins' junit-10.xsd allows only these attributes on the root, and times with at most three decimals.
+func TestJUnitFitsTheSchema(t *testing.T) {
+	s := aSuite()
+	s.Took, s.Outcomes[0].Took = 1234567891, 1
+	var b bytes.Buffer
+	require.NoError(t, JUnit(&b, s))
+	require.Regexp(t, `<testsuites name="\w+" tests="5" failures="1" errors="3" time="1.234">`, b.String())
+	require.NotRegexp(t, `time="[^"]*(e|\.\d{4})`, b.String())
+}
+
 // A reader of JUnit's XML counts what the suite counts; nothing but a pass is one.
 func TestJUnit(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, JUnit(&b, aSuite()))
 	var read junitSuites
 	require.NoError(t, xml.Unmarshal(b.Bytes(), &read))
-	require.Equal(t, []int{5, 1, 2, 1}, []int{read.Tests, read.Failures, read.Errors, read.Skipped})
+	require.Equal(t, []int{5, 1, 3, 0}, []int{read.Tests, read.Failures, read.Errors, read.Suites[0].Skipped})
 	cases := read.Suites[0].Cases
 	require.Len(t, cases, 5)
 	require.Nil(t, cases[0].Failure)
@@ -43,7 +53,7 @@ func TestJUnit(t *testing.T) {
 	require.Contains(t, cases[1].Failure.Text, "run it again: sunder run --bug x")
 	require.Equal(t, "out of its time budget <b>&??[31m]]>", cases[2].Error.Message)
 	require.Equal(t, "error", cases[3].Error.Type)
-	require.NotNil(t, cases[4].Skipped)
+	require.Equal(t, "not run", cases[4].Error.Type)
 	require.Equal(t, reports.Failed, aSuite().Worst())
 	require.Equal(t, reports.Unknown, reports.Suite{}.Worst(), "nothing is no pass")
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/sunder-dev/sunder/reports"
@@ -19,7 +20,6 @@ type (
 		Tests    int          `xml:"tests,attr"`
 		Failures int          `xml:"failures,attr"`
 		Errors   int          `xml:"errors,attr"`
-		Skipped  int          `xml:"skipped,attr"`
 		Time     float64      `xml:"time,attr"`
 		Suites   []junitSuite `xml:"testsuite"`
 	}
@@ -39,7 +39,6 @@ type (
 		Time    float64       `xml:"time,attr"`
 		Failure *junitMessage `xml:"failure,omitempty"`
 		Error   *junitMessage `xml:"error,omitempty"`
-		Skipped *junitMessage `xml:"skipped,omitempty"`
 		Out     string        `xml:"system-out,omitempty"`
 	}
 	junitMessage struct {
@@ -49,22 +48,22 @@ type (
 	}
 )
 
-// JUnit writes the outcomes as JUnit's XML. A verdict of unknown is an error there, never a pass.
+// JUnit writes the outcomes as JUnit's XML. An unknown verdict and a run that was not started are errors there:
+// CI servers would count a skipped test case as a pass.
 func JUnit(w io.Writer, s reports.Suite) error {
 	suite := junitSuite{
 		Name:      s.Name,
 		Tests:     len(s.Outcomes),
 		Failures:  s.Count(reports.Failed),
-		Errors:    s.Count(reports.Broken) + s.Count(reports.Unknown),
-		Skipped:   s.Count(reports.NotRun),
-		Time:      s.Took.Seconds(),
+		Errors:    s.Count(reports.Broken) + s.Count(reports.Unknown) + s.Count(reports.NotRun),
+		Time:      junitTime(s.Took),
 		Timestamp: s.Started.UTC().Format("2006-01-02T15:04:05"),
 	}
 	for _, o := range s.Outcomes {
 		c := junitCase{
 			Name:  printable(o.Name),
 			Class: printable(o.Class),
-			Time:  o.Took.Seconds(),
+			Time:  junitTime(o.Took),
 			Out:   printable("run it again: " + o.Command),
 		}
 		message := &junitMessage{
@@ -77,10 +76,8 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		switch o.Status {
 		case reports.Failed:
 			c.Failure = message
-		case reports.Broken, reports.Unknown:
+		case reports.Broken, reports.Unknown, reports.NotRun:
 			c.Error = message
-		case reports.NotRun:
-			c.Skipped = message
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
@@ -89,7 +86,6 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		Tests:    suite.Tests,
 		Failures: suite.Failures,
 		Errors:   suite.Errors,
-		Skipped:  suite.Skipped,
 		Time:     suite.Time,
 		Suites:   []junitSuite{suite},
 	}
@@ -104,6 +100,9 @@ func JUnit(w io.Writer, s reports.Suite) error {
 	_, err := io.WriteString(w, "\n")
 	return err
 }
+
+// junitTime returns seconds with at most three decimals, which is all that Jenkins' schema allows.
+func junitTime(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
 // printable replaces what XML 1.0 has no place for.
 func printable(text string) string {
