@@ -9,19 +9,25 @@ permissions:
 jobs:
   bugs:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
+      - name: Let plain users make namespaces
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build
       - run: bin/sunder suite bugs -o bugs
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
           name: bugs
-          path: bugs/
+          path: |
+            bugs/
+            !bugs/*/data
+            !bugs/latest
           retention-days: 14

@@ -1,4 +1,4 @@
-# Every change: all tests, the linter, and the smoke suite.
+# Every change: the unit and integration tests, the linter, and the smoke suite.
 name: ci
 on:
   push:
@@ -19,8 +19,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
-      - name: All tests and the linter
+          go-version: 1.26.x
+          check-latest: true
+      - name: Unit and integration tests, and the linter
         run: sudo --preserve-env=PATH,HOME .ci/run
   smoke:
     runs-on: ubuntu-24.04
@@ -31,7 +32,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - name: Let plain users make namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build images
@@ -40,5 +42,8 @@ jobs:
         if: always()
         with:
           name: smoke
-          path: smoke/
+          path: |
+            smoke/
+            !smoke/*/data
+            !smoke/latest
           retention-days: 14

@@ -17,6 +17,19 @@ permissions:
 concurrency:
   group: nightly
 jobs:
+  test-all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - name: All tiers of tests
+        run: sudo --preserve-env=PATH,HOME .ci/run all
   run:
     strategy:
       fail-fast: false
@@ -30,7 +43,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - name: Let plain users make namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: Servers that are not built from the module proxy
@@ -42,12 +56,17 @@ jobs:
         env:
           SUITE: ${{ inputs.suite || 'nightly' }}
           SEED: ${{ inputs.seed || format('{0}00', github.run_number) }} # so that no two nights share a seed
-        run: bin/sunder suite "$SUITE" --seed "$SEED" --shard '${{ matrix.shard }}/4' --time-budget 90m -o 'shard-${{ matrix.shard }}'
+        run: |
+          seed=$(.github/seed "$SEED")
+          bin/sunder suite "$SUITE" --seed "$seed" --shard '${{ matrix.shard }}/4' --time-budget 90m -o 'shard-${{ matrix.shard }}'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
           name: shard-${{ matrix.shard }}
-          path: shard-${{ matrix.shard }}/
+          path: |
+            shard-${{ matrix.shard }}/
+            !shard-${{ matrix.shard }}/*/data
+            !shard-${{ matrix.shard }}/latest
           retention-days: 14
   gallery:
     runs-on: ubuntu-24.04
@@ -58,7 +77,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - name: Let plain users make namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build
@@ -68,7 +88,10 @@ jobs:
         if: always()
         with:
           name: gallery
-          path: gallery/
+          path: |
+            gallery/
+            !gallery/*/data
+            !gallery/latest
           retention-days: 14
   score:
     strategy:
@@ -83,19 +106,24 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: make build
       - name: Score this part, with seeds of the night
         env:
           SEED: ${{ inputs.seed || github.run_number }}
         run: |
-          bin/sunder score --seeds 2 --seed "$((1000 + 2 * SEED))" --right 20 --shard '${{ matrix.shard }}/4' \
+          seed=$(.github/seed "$SEED")
+          bin/sunder score --seeds 2 --seed "$((1000 + 2 * seed))" --right 20 --shard '${{ matrix.shard }}/4' \
             --time-budget 100m -o 'score-${{ matrix.shard }}'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
           name: score-${{ matrix.shard }}
-          path: score-${{ matrix.shard }}/
+          path: |
+            score-${{ matrix.shard }}/
+            !score-${{ matrix.shard }}/*/data
+            !score-${{ matrix.shard }}/latest
           retention-days: 14
   scored:
     needs: score
@@ -108,14 +136,18 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: score-*
           path: scores
       - run: make build
       - name: Join the parts; a bug that is not found any more is red, and so is a false alarm
-        run: bin/sunder score --list --baseline docs/score.json -o scored scores/*
+        run: |
+          parts=(scores/*/score.json)
+          if [ -e scores/score.json ]; then parts=(scores/score.json); fi # a single artifact gets no directory
+          bin/sunder score --list --baseline docs/score.json -o scored "${parts[@]}"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
@@ -141,7 +173,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: shard-*
@@ -151,25 +184,31 @@ jobs:
         with:
           name: gallery
           path: gallery
-      - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with: # the nights before this one, to say since when something is red
           path: nights
-          key: nights-${{ github.run_id }}
+          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: nights-
-      - name: Join the parts, and put the night beside those before it
-        run: |
-          make build
-          .github/night shards nights gallery
-      - name: Say it where it stays said
-        if: always()
+      - run: make build
+      - name: Merge the shards, and add the night to the site
+        id: night
+        run: .github/night shards nights gallery
+      - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        if: always() && steps.night.outputs.dir # whatever happens to the issues and the deployment
+        with:
+          path: nights
+          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
+      - name: Open an issue for each test case that failed
+        if: always() && steps.night.outputs.dir
         env:
+          NIGHT: ${{ steps.night.outputs.dir }}
           GH_TOKEN: ${{ github.token }}
           RUN: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
-        run: .github/issues nights/latest "$RUN"
+        run: .github/issues "$NIGHT" "$RUN"
       - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
-        if: always()
+        if: always() && steps.night.outcome == 'success'
         with:
           path: nights
       - uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
-        if: always()
+        if: always() && steps.night.outcome == 'success'
         id: pages

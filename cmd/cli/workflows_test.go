@@ -1,12 +1,18 @@
+//go:build integration && linux
+
 package cli
 
 import (
+	"cmp"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,6 +22,361 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
+
+// step is a step of a workflow or of a composite action.
+type step struct {
+	ID, Name, If, Uses, Run string
+	Env                     map[string]string
+	With                    map[string]any
+}
+
+// workflow is a workflow file, or a composite action, whose steps are in Runs.
+type workflow struct {
+	Jobs   map[string]struct{ Steps []step }
+	Inputs map[string]struct{ Default string }
+	Runs   struct{ Steps []step }
+}
+
+func readWorkflow(t *testing.T, name string) (w workflow) {
+	require.NoError(t, yaml.Unmarshal(storedBytes(t, root, ".github", name), &w))
+	return w
+}
+
+// findStep returns the first step whose script or action contains a text.
+func findStep(t *testing.T, steps []step, text string) step {
+	i := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run+s.Uses, text) })
+	require.GreaterOrEqual(t, i, 0, "no step has %q", text)
+	return steps[i]
+}
+
+// hostedRunner runs steps as GitHub's runners do, in a directory that has .github and bin/sunder. Programs in bin
+// replace those of the machine.
+type hostedRunner struct {
+	t      *testing.T
+	dir    string
+	values map[string]string // of expressions; steps add their outputs
+	env    []string
+}
+
+func newHostedRunner(t *testing.T) *hostedRunner {
+	r := &hostedRunner{t: t, dir: t.TempDir(), values: map[string]string{}}
+	require.NoError(t, os.CopyFS(r.path(".github"), os.DirFS(filepath.Join(root, ".github"))))
+	require.NoError(t, os.Mkdir(r.path("bin"), 0o755))
+	self, err := os.Executable()
+	require.NoError(t, err)
+	r.program("sunder", "SUNDER_TEST_MAIN=1 GITHUB_ACTIONS= exec '"+self+`' "$@"`)
+	return r
+}
+
+func (r *hostedRunner) path(elem ...string) string {
+	return filepath.Join(r.dir, filepath.Join(elem...))
+}
+
+func (r *hostedRunner) program(name, script string) {
+	require.NoError(r.t, os.WriteFile(r.path("bin", name), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
+}
+
+var workflowExpression = regexp.MustCompile(`\$\{\{ (.*?) \}\}`)
+
+// expand replaces each expression with the value of its first operand.
+func (r *hostedRunner) expand(text string) string {
+	return workflowExpression.ReplaceAllStringFunc(text, func(expression string) string {
+		value, ok := r.values[strings.Fields(expression)[1]]
+		require.True(r.t, ok, "the test has no value for %s", expression)
+		return value
+	})
+}
+
+func (r *hostedRunner) try(s step) (string, error) {
+	outputs := filepath.Join(r.t.TempDir(), "outputs")
+	require.NoError(r.t, os.WriteFile(outputs, nil, 0o644))
+	cmd := exec.CommandContext(r.t.Context(), "bash", "-eo", "pipefail", "-c", r.expand(s.Run))
+	cmd.Dir = r.dir
+	cmd.Env = slices.Concat(os.Environ(), r.env, []string{"PATH=" + r.path("bin") + ":" + os.Getenv("PATH"), "GITHUB_OUTPUT=" + outputs})
+	for name, value := range s.Env {
+		cmd.Env = append(cmd.Env, name+"="+r.expand(value))
+	}
+	out, err := cmd.CombinedOutput()
+	for _, line := range strings.Fields(string(storedBytes(r.t, outputs))) {
+		name, value, _ := strings.Cut(line, "=")
+		r.values["steps."+s.ID+".outputs."+name] = value
+	}
+	return string(out), err
+}
+
+func (r *hostedRunner) run(s step) string {
+	r.t.Helper()
+	out, err := r.try(s)
+	require.NoError(r.t, err, out)
+	return out
+}
+
+// upload copies what an upload step selects to a directory. Like GitHub's actions, it follows links.
+func (r *hostedRunner) upload(s step, to string) {
+	patterns := strings.Fields(r.expand(s.With["path"].(string)))
+	require.NoError(r.t, os.MkdirAll(r.path(filepath.Dir(to)), 0o755))
+	r.run(step{Run: "cp -RL " + patterns[0] + " " + to})
+	for _, pattern := range patterns[1:] {
+		excluded, ok := strings.CutPrefix(pattern, "!"+patterns[0])
+		require.True(r.t, ok, pattern)
+		r.run(step{Run: "rm -rf " + to + "/" + excluded})
+	}
+}
+
+// files returns the paths of the files below a directory, one a line, and their total size.
+func (r *hostedRunner) files(dir string) (paths string, size int64) {
+	require.NoError(r.t, fs.WalkDir(os.DirFS(r.path(dir)), ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		info, err := d.Info()
+		if err == nil {
+			paths, size = paths+path+"\n", size+info.Size()
+		}
+		return err
+	}))
+	return paths, size
+}
+
+// The steps of the nightly workflow, on a real suite, publish each run once and no node data.
+func TestNightlySite(t *testing.T) {
+	jobs := readWorkflow(t, "workflows/nightly.yml").Jobs
+	r := newHostedRunner(t)
+	// No fault begins within the time limit, so no run is valid and each keeps its node data.
+	r.values["inputs.suite"] = writeFile(t, "small.yaml", `about: four short runs
+flags: {profile: fixed, nodes: 1, time-limit: 300ms, rate: 100}
+runs:
+  - {nemesis: kill=1s/1h, seed: [1, 2, 3, 4]}
+`)
+	r.values["inputs.seed"] = "09"
+	for shard := 1; shard <= 4; shard++ {
+		name := fmt.Sprint("shard-", shard)
+		r.values["matrix.shard"] = strconv.Itoa(shard)
+		out, err := r.try(findStep(t, jobs["run"].Steps, "sunder suite"))
+		require.EqualError(t, err, "exit status 2", out)
+		require.Contains(t, out, fmt.Sprint("seed ", 9+shard))
+		require.DirExists(t, r.path(name, "latest", "data"))
+		r.run(step{Run: "truncate -s 8M " + name + "/latest/data/wal"}) // etcd preallocates 128 MB for each node
+
+		r.upload(findStep(t, jobs["run"].Steps, "upload-artifact"), "shards/"+name)
+		uploaded, _ := r.files("shards/" + name)
+		require.NotRegexp(t, `data/|latest/`, uploaded)
+	}
+	r.run(step{Run: "cp -RL shard-1 gallery"}) // the script must not rely on the exclusions
+
+	report := jobs["report"].Steps
+	r.run(findStep(t, report, ".github/night"))
+	r.program("gh", "echo []")
+	maps.Copy(r.values, map[string]string{"github.token": "", "github.server_url": "", "github.repository": "", "github.run_id": ""})
+	r.run(findStep(t, report, ".github/issues"))
+	r.upload(findStep(t, report, "upload-pages-artifact"), "site")
+
+	paths, size := r.files("site")
+	require.Less(t, size, int64(1<<20), paths)
+	require.NotContains(t, paths, "data/")
+	require.Equal(t, 5, strings.Count(paths, "report.html"), "four runs and the gallery:\n%s", paths)
+	require.Equal(t, 5, strings.Count(paths, "history.jsonl.zst"), paths)
+	night := filepath.Base(r.values["steps.night.outputs.dir"])
+	require.Contains(t, string(storedBytes(t, r.path("site/latest/index.html"))), "url=../"+night+"/index.html")
+	require.NotContains(t, string(storedBytes(t, r.path("site/index.html"))), `href="gallery/`)
+	runs, err := reports.ReadRuns(r.path("site", night))
+	require.NoError(t, err)
+	require.Len(t, runs.List, 4)
+
+	save := slices.IndexFunc(report, func(s step) bool { return strings.HasPrefix(s.Uses, "actions/cache/save@") })
+	require.Equal(t, "night", report[save-1].ID, "no step that can fail comes between")
+	require.Contains(t, report[save].If, "always()")
+}
+
+// night runs .github/night at a date, on shards with these statuses.
+func (r *hostedRunner) night(date, limit string, parts ...reports.Status) (string, error) {
+	require.NoError(r.t, os.RemoveAll(r.path("shards")))
+	for i, status := range parts {
+		part := leave(r.t, i+1, 2, status)
+		verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[status]
+		for name, content := range map[string][]byte{
+			"results.json":      fmt.Appendf(nil, `{"summary":{"target":"etcd","nemesis":"part %d","verdict":%q}}`, i+1, verdict),
+			"report.html":       make([]byte, 1<<20),
+			"history.jsonl.zst": make([]byte, (i+1)<<20),
+		} {
+			require.NoError(r.t, os.WriteFile(filepath.Join(part, "run", name), content, 0o644))
+		}
+		to := r.path("shards", fmt.Sprint("shard-", i+1))
+		if len(parts) == 1 { // as download-artifact does
+			to = r.path("shards")
+		}
+		require.NoError(r.t, os.CopyFS(to, os.DirFS(part)))
+	}
+	r.program("date", "echo "+date)
+	return r.try(step{Run: ".github/night shards nights gallery " + limit})
+}
+
+// The index says since when a test case fails. Missing shards are errors.
+func TestNightsTogether(t *testing.T) {
+	r := newHostedRunner(t)
+	night := func(date string, parts ...reports.Status) (out, page string) {
+		out, err := r.night(date, "", parts...)
+		require.NoError(t, err, out)
+		return out, string(storedBytes(t, r.path("nights/index.html")))
+	}
+	night("20200101T000000", reports.Passed, reports.Passed)
+	out, page := night("20200102T000000", reports.Passed, reports.Failed)
+	require.Contains(t, out, "the night ended with 1")
+	require.Contains(t, page, "1 of 2 cells are not green")
+	require.Contains(t, page, `<a href="20200101T000000/run-2/report.html">last green</a>`)
+	require.NoFileExists(t, r.path("nights/20200101T000000/run-2/history.jsonl.zst"), "only the newest night is whole")
+	require.FileExists(t, r.path("nights/20200102T000000/run-2/history.jsonl.zst"))
+
+	out, _ = night("20200103T000000", reports.Passed)
+	require.Contains(t, out, "the night ended with 255")
+	require.Contains(t, out, "part 2 of night")
+	require.Contains(t, out, "1 passed", "the only shard is found")
+
+	out, page = night("20200104T000000")
+	require.Contains(t, out, "the night ended with 255")
+	require.Contains(t, page, "the suite left nothing")
+}
+
+// Each night has 2 MiB of reports, and the newest also histories of 1 and 2 MiB.
+func TestSiteStaysBelowItsLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		limitKiB          int64
+		nights, histories int
+	}{
+		"everything fits":     {7800, 2, 2},
+		"the largest history": {5800, 2, 1},
+		"the oldest night":    {2800, 1, 0},
+		"nothing fits":        {1000, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newHostedRunner(t)
+			out, err := r.night("20200101T000000", "", reports.Passed, reports.Passed)
+			require.NoError(t, err, out)
+			out, err = r.night("20200102T000000", fmt.Sprint(c.limitKiB), reports.Passed, reports.Passed)
+			if c.nights == 0 {
+				require.Error(t, err)
+				require.Contains(t, out, "the reports of this night alone exceed 1000 KiB")
+				return
+			}
+			require.NoError(t, err, out)
+			paths, size := r.files("nights")
+			require.LessOrEqual(t, size, c.limitKiB<<10)
+			require.Equal(t, c.nights, strings.Count(paths, "suite.json"), paths)
+			require.Equal(t, c.histories, strings.Count(paths, "history.jsonl.zst"), paths)
+			require.Contains(t, paths, "20200102T000000/run/report.html")
+			page := string(storedBytes(t, r.path("nights/index.html")))
+			require.Equal(t, c.nights == 2, strings.Contains(page, `href="20200101T000000/`), "the index links to what is there")
+		})
+	}
+}
+
+func TestNightlySeed(t *testing.T) {
+	score := findStep(t, readWorkflow(t, "workflows/nightly.yml").Jobs["score"].Steps, "sunder score")
+	for seed, want := range map[string]string{"7": "--seed 1014 ", "09": "--seed 1018 ", "x[$(touch ran)]": "", "-1": ""} {
+		r := newHostedRunner(t)
+		r.program("sunder", `echo "$@"`)
+		r.values = map[string]string{"inputs.seed": seed, "matrix.shard": "1"}
+		out, err := r.try(score)
+		require.Equal(t, want == "", err != nil, out)
+		require.Contains(t, out, cmp.Or(want, "the seed must be a number"))
+		require.NoFileExists(t, r.path("ran"))
+	}
+}
+
+// download-artifact unpacks a single artifact without a directory of its own.
+func TestNightlyScoreParts(t *testing.T) {
+	join := findStep(t, readWorkflow(t, "workflows/nightly.yml").Jobs["scored"].Steps, "sunder score")
+	for _, dir := range []string{"scores", "scores/score-1"} {
+		r := newHostedRunner(t)
+		for _, to := range []string{dir, "docs"} {
+			require.NoError(t, os.CopyFS(r.path(to), os.DirFS(storedPath("scores"))))
+		}
+		require.NoError(t, os.WriteFile(r.path(dir, "score.html"), nil, 0o644))
+		require.Regexp(t, `stale-read +found in  1 of 1`, r.run(join))
+	}
+}
+
+// Every job uses the newest patch of Go and pinned actions. One that runs a suite allows namespaces first, and uploads
+// no node data.
+func TestWorkflowRules(t *testing.T) {
+	minor := regexp.MustCompile(`(?m)^go (1\.\d+)`).FindSubmatch(storedBytes(t, root, "go.mod"))[1]
+	files, err := fs.Glob(os.DirFS(filepath.Join(root, ".github")), "workflows/*.yml")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		for name, job := range readWorkflow(t, file).Jobs {
+			t.Run(filepath.Base(file)+"/"+name, func(t *testing.T) {
+				require.Equal(t, string(minor)+".x", findStep(t, job.Steps, "setup-go").With["go-version"], "go.mod would pin the first patch")
+				for i, s := range job.Steps {
+					requireSafeStep(t, s)
+					if strings.Contains(s.Run, "sunder suite") {
+						findStep(t, job.Steps[:i], "apparmor_restrict_unprivileged_userns=0")
+						require.Regexp(t, `!.*/\*/data\n!.*/latest`, findStep(t, job.Steps[i:], "upload-artifact").With["path"])
+					}
+				}
+			})
+		}
+	}
+}
+
+func requireSafeStep(t *testing.T, s step) {
+	require.Regexp(t, `^$|^[a-z/-]+@[0-9a-f]{40}$`, s.Uses, "actions are pinned")
+	require.NotContains(t, s.Run, "${{ inputs.", "an input must not become part of a script")
+}
+
+// The action for other repositories runs the suite that docs/installing.md shows.
+func TestSuiteAction(t *testing.T) {
+	action := readWorkflow(t, "actions/suite/action.yml")
+	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs", "installing.md"))
+	require.NotNil(t, suite)
+	r := newHostedRunner(t)
+	require.NoError(t, os.CopyFS(r.path("docs/examples/python"), os.DirFS(filepath.Join(root, "docs/examples/python"))))
+	require.NoError(t, os.Rename(r.path("bin/sunder"), r.path("bin/real")))
+	r.program("sunder", `mkdir "$4"; exec real "$@" --list`)
+	r.program("go", `if [ "$1" = env ]; then pwd; else echo go "$@"; fi`)
+	r.program("sudo", `echo sudo "$@"`)
+	r.program("sysctl", "echo 1")
+	r.env = []string{"HOME=" + r.dir, "GITHUB_ACTION_PATH=/pinned/.github/actions/suite", "RUNNER_OS=Linux", "RUNNER_ARCH=X64"}
+	for name, input := range action.Inputs {
+		r.values["inputs."+name] = input.Default
+	}
+	use := func(values map[string]string) (out, artifact, key string) {
+		maps.Copy(r.values, values)
+		for _, s := range action.Runs.Steps {
+			requireSafeStep(t, s)
+			if s.Run != "" {
+				out += r.run(s)
+			}
+		}
+		artifact = r.expand(findStep(t, action.Runs.Steps, "upload-artifact").With["name"].(string))
+		require.DirExists(t, r.path(artifact))
+		return out, artifact, r.values["steps.built.outputs.key"]
+	}
+	build := func(server string) {
+		r.run(step{Run: "mkdir -p ~/.cache/sunder/programs/" + server + " && touch $_/program"})
+	}
+
+	out, artifact, key := use(map[string]string{
+		"inputs.suite": writeFile(t, "nightly.yaml", string(suite[1])), "inputs.flags": "--seed 2",
+		"strategy.job-index": "0", "strategy.job-total": "1",
+	})
+	require.Equal(t, 9, strings.Count(out, "seed "), out)
+	require.Contains(t, out, "go -C /pinned/.github/actions/suite/../../.. install ./cmd/sunder\n")
+	require.Contains(t, out, "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\n")
+	require.Equal(t, "sunder-runs", artifact)
+	require.Empty(t, key, "there is nothing to save")
+
+	build("etcd")
+	out, artifact, key = use(map[string]string{"inputs.version": "v1.2.3"})
+	require.Contains(t, out, "go install github.com/sunder-dev/sunder/cmd/sunder@v1.2.3\n")
+	require.Equal(t, "sunder-runs-2", artifact)
+	require.True(t, strings.HasPrefix(key, "sunder-programs-Linux-X64-"), key)
+
+	build("consul")
+	_, artifact, newKey := use(map[string]string{"strategy.job-index": "2", "strategy.job-total": "4"})
+	require.Equal(t, "sunder-runs-job2", artifact)
+	require.NotEqual(t, key, newKey, "a cache entry is never saved twice")
+}
 
 // The night opens one issue for each cell that fails, and comments on the one that is open. What a target says
 // reaches it as text, however much it is.
@@ -61,122 +422,4 @@ echo "$@" >>%[1]s; cat "$last" >>%[1]s
 	require.NotContains(t, string(text), "consul/docker")
 	require.NoFileExists(t, filepath.Join(bin, "pwned"))
 	require.Less(t, len(text), 2*65_536)
-}
-
-// A night is put beside the nights before it, so that its index says since when something is red. What is missing makes
-// it red too.
-func TestANightBesideOthers(t *testing.T) {
-	dir := t.TempDir()
-	t.Chdir(dir)
-	program, err := filepath.Abs(os.Args[0])
-	require.NoError(t, err)
-	_, source, _, _ := runtime.Caller(0)
-	script := filepath.Join(filepath.Dir(source), "..", "..", ".github", "night")
-	require.NoError(t, os.Mkdir("bin", 0o755))
-	require.NoError(t, os.WriteFile("bin/sunder", fmt.Appendf(nil, "#!/bin/sh\nSUNDER_TEST_MAIN=1 GITHUB_ACTIONS= exec %s \"$@\"\n", program), 0o755))
-	require.NoError(t, os.Mkdir("gallery", 0o755))
-	require.NoError(t, os.WriteFile("gallery/index.html", nil, 0o644))
-	night := func(parts ...reports.Status) string {
-		require.NoError(t, os.RemoveAll("shards"))
-		for i, status := range parts {
-			part := leave(t, i+1, 2, status)
-			verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[status]
-			require.NoError(t, os.WriteFile(filepath.Join(part, "run", "results.json"), fmt.Appendf(nil, `{"summary":{"target":"etcd","nemesis":"part %d","verdict":%q}}`, i+1, verdict), 0o644))
-			require.NoError(t, os.WriteFile(filepath.Join(part, "run", "history.jsonl.zst"), []byte("x"), 0o644))
-			require.NoError(t, os.CopyFS(filepath.Join("shards", fmt.Sprint("shard-", i+1)), os.DirFS(part)))
-		}
-		out, err := exec.CommandContext(t.Context(), script, "shards", "nights", "gallery").CombinedOutput()
-		require.NoError(t, err, string(out))
-		return string(out)
-	}
-	night(reports.Passed, reports.Passed)
-	made, err := os.Readlink("nights/latest")
-	require.NoError(t, err)
-	require.NoError(t, os.Rename(filepath.Join("nights", made), "nights/20200101T000000"))
-	require.Contains(t, night(reports.Passed, reports.Failed), "the night ended with 1")
-
-	page, err := os.ReadFile("nights/index.html")
-	require.NoError(t, err)
-	require.Contains(t, string(page), "1 of 2 cells are not green", "the header")
-	require.Contains(t, string(page), `<a href="20200101T000000/run-2/report.html">last green</a>`, "since when")
-	require.NoFileExists(t, "nights/20200101T000000/run-2/history.jsonl.zst", "only the newest night is whole")
-	require.FileExists(t, "nights/latest/run-2/history.jsonl.zst")
-	require.FileExists(t, "nights/gallery/index.html", "with the second night, too")
-
-	made, err = os.Readlink("nights/latest")
-	require.NoError(t, err)
-	require.NoError(t, os.Rename(filepath.Join("nights", made), "nights/20200102T000000"))
-	require.Contains(t, night(reports.Passed), "the night ended with 255")
-	page, err = os.ReadFile("nights/index.html")
-	require.NoError(t, err)
-	require.Contains(t, string(page), "part 2 of night", "the part that is missing")
-}
-
-// action is what a composite action of GitHub's has.
-type action struct {
-	Inputs map[string]struct {
-		Default  string `yaml:"default"`
-		Required bool   `yaml:"required"`
-	} `yaml:"inputs"`
-	Runs struct {
-		Steps []struct {
-			Uses string            `yaml:"uses"`
-			Run  string            `yaml:"run"`
-			Env  map[string]string `yaml:"env"`
-		} `yaml:"steps"`
-	} `yaml:"runs"`
-}
-
-// The action for other repositories installs sunder and runs a suite, as its steps say; those of others are pinned as
-// ours are. The suite is the one that the page about it has.
-func TestTheActionForOthers(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, ".github", "actions", "suite", "action.yml"))
-	require.NoError(t, err)
-	var a action
-	require.NoError(t, yaml.Unmarshal(text, &a))
-	require.True(t, a.Inputs["suite"].Required)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "installing.md"))
-	require.NoError(t, err)
-	suites := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(page)
-	require.NotNil(t, suites)
-	bin, said := t.TempDir(), filepath.Join(t.TempDir(), "said")
-	program, err := filepath.Abs(os.Args[0])
-	require.NoError(t, err)
-	t.Chdir(root)
-	suite := filepath.Join(bin, "nightly.yaml")
-	require.NoError(t, os.WriteFile(suite, suites[1], 0o600))
-	write := func(name, script string) {
-		require.NoError(t, os.MkdirAll(filepath.Join(bin, "bin"), 0o755))
-		require.NoError(t, os.WriteFile(filepath.Join(bin, "bin", name), []byte("#!/bin/sh\n"+script), 0o755))
-	}
-	write("go", "echo go \"$@\" >>"+said+"; echo "+bin)
-	write("sudo", "echo sudo \"$@\" >>"+said)
-	write("sysctl", "echo 1")
-	write("sunder", "SUNDER_TEST_MAIN=1 GITHUB_ACTIONS= exec "+program+" \"$@\" --list")
-	inputs := map[string]string{"suite": suite, "flags": "--seed 2", "version": a.Inputs["version"].Default}
-	var out []byte
-	for _, step := range a.Runs.Steps {
-		if step.Uses != "" {
-			require.Regexp(t, `^[a-z-]+/[a-z-]+@[0-9a-f]{40}$`, step.Uses)
-			continue
-		}
-		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", step.Run)
-		cmd.Env = append(os.Environ(), "PATH="+filepath.Join(bin, "bin")+":"+os.Getenv("PATH"))
-		for name, value := range step.Env {
-			for input, given := range inputs {
-				value = strings.ReplaceAll(value, "${{ inputs."+input+" }}", given)
-			}
-			require.NotContains(t, value, "${{")
-			cmd.Env = append(cmd.Env, name+"="+value)
-		}
-		require.NotContains(t, step.Run, "${{", "what is given must not become a script")
-		more, err := cmd.CombinedOutput()
-		require.NoError(t, err, string(more))
-		out = append(out, more...)
-	}
-	require.Equal(t, 9, strings.Count(string(out), "seed "), "%s", out)
-	text, err = os.ReadFile(said)
-	require.NoError(t, err)
-	require.Contains(t, string(text), "go install github.com/sunder-dev/sunder/cmd/sunder@latest\n")
-	require.Contains(t, string(text), "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\n")
 }

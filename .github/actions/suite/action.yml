@@ -13,8 +13,11 @@ inputs:
     description: more flags of `sunder suite`, such as --time-budget 20m
     default: ""
   version:
-    description: of sunder; a tag, a branch or a commit
-    default: latest
+    description: a tag, branch or commit of sunder (default the one that this action is pinned to)
+    default: ""
+  name:
+    description: name of the output directory and the artifact; matrix jobs and repeated uses in a job add a suffix
+    default: sunder-runs
 runs:
   using: composite
   steps:
@@ -26,29 +29,67 @@ runs:
       shell: bash
       env:
         VERSION: ${{ inputs.version }}
-      run: go install "github.com/sunder-dev/sunder/cmd/sunder@$VERSION"
+        CGO_ENABLED: "0" # a static binary runs in containers as it is
+      run: |
+        if [ -n "$VERSION" ]; then
+          go install "github.com/sunder-dev/sunder/cmd/sunder@$VERSION"
+        else # the runner has downloaded the whole repository with this action
+          GOWORK=off go -C "$GITHUB_ACTION_PATH/../../.." install ./cmd/sunder
+        fi
     - name: Let plain users make namespaces
       shell: bash
       run: |
         if [ "$(sysctl -n kernel.apparmor_restrict_unprivileged_userns 2>/dev/null)" = 1 ]; then
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
         fi
-    - name: Keep the servers that are built
-      uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+    - name: Restore the servers that earlier runs built
+      id: restored
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/sunder/programs
-        key: sunder-programs-${{ runner.os }}-${{ runner.arch }}
+        key: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
+        restore-keys: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
     - name: Run the suite
+      id: suite
       shell: bash
       env:
         SUITE: ${{ inputs.suite }}
         FLAGS: ${{ inputs.flags }}
+        NAME: ${{ inputs.name }}
+        JOB: ${{ strategy.job-index }}
+        JOBS: ${{ strategy.job-total }}
       run: |
+        # Artifact names must be unique in a workflow run.
+        if [ "${JOBS:-1}" -gt 1 ]; then NAME+=-job$JOB; fi
+        name=$NAME
+        for ((n = 2; ; n++)); do
+          [ -e "$name" ] || break
+          name=$NAME-$n
+        done
+        echo "name=$name" >>"$GITHUB_OUTPUT"
         read -ra flags <<<"$FLAGS"
-        "$(go env GOPATH)/bin/sunder" suite "$SUITE" -o sunder-runs "${flags[@]}"
-    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        "$(go env GOPATH)/bin/sunder" suite "$SUITE" -o "$name" "${flags[@]}"
+    - name: Derive a cache key from the servers that are built now
+      id: built
       if: always()
+      shell: bash
+      run: |
+        shopt -s nullglob
+        programs=(~/.cache/sunder/programs/*/*)
+        if [ ${#programs[@]} -gt 0 ]; then
+          echo "key=sunder-programs-$RUNNER_OS-$RUNNER_ARCH-$(cksum <<<"${programs[*]}" | tr ' ' -)" >>"$GITHUB_OUTPUT"
+        fi
+    - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      if: always() && steps.built.outputs.key && steps.built.outputs.key != steps.restored.outputs.cache-matched-key
       with:
-        name: sunder-runs
-        path: sunder-runs/
+        path: ~/.cache/sunder/programs
+        key: ${{ steps.built.outputs.key }}
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      if: always() && steps.suite.outputs.name
+      with:
+        name: ${{ steps.suite.outputs.name }}
+        path: |
+          ${{ steps.suite.outputs.name }}/
+          !${{ steps.suite.outputs.name }}/*/data
+          !${{ steps.suite.outputs.name }}/latest
         retention-days: 14
