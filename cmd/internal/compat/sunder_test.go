@@ -1,7 +1,9 @@
 package compat
 
 import (
+	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"testing"
@@ -15,6 +17,13 @@ func TestAPIListing(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the baselines are those of Linux, which has exports that other systems lack")
 	}
+	// go test caches a result until a file changes that the test process has seen, and it does not see what go list reads.
+	require.NoError(t, filepath.WalkDir(gate.Root, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && (d.Name() == ".git" || d.Name() == "runs") {
+			return fs.SkipDir
+		}
+		return err
+	}))
 	m, err := Load(t.Context(), gate.Root)
 	require.NoError(t, err)
 	api, err := m.API()
