@@ -1,6 +1,8 @@
 # What gofmt and vet do not see. Each linter is here for a kind of mistake that would hurt a
 # harness; those about taste are left out.
 version: "2"
+run:
+  build-tags: [integration, nightly]
 linters:
   default: none
   enable:

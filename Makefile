@@ -1,62 +1,90 @@
-# The targets that people and CI use. Each is a plain command that can be run by hand too.
+# docs/testing.md describes the test tiers.
 
 GO ?= go
-# golangci-lint is a tool, not a dependency: it is built by the Go that is here.
+# The linters are tools, not dependencies: the installed Go builds them.
 LINT = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 ACTIONLINT = $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
-.PHONY: build images test race sim lint bench bench-check agree gallery bugs soak clean
+# The seed of property tests. 0 is a random one, which a failure prints.
+export RAPID_SEED ?= 1
+
+# Packages that CI does not run under the race detector, which makes them up to ten times as slow: the command runs real
+# clusters, and the others spend their time in simulations and oracles. race-all has them.
+SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial \
+	targets/raft targets/raft/sim targets/paxos/core
+EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
+PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
+
+.PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree bugs soak \
+	lint api release bench bench-check gallery clean
 
 build: ## the binary, in bin/; static, so that it can go into containers as it is
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
 
-images: ## images of etcd, Consul, NATS and sunder itself, built from source; what is there is not built again
+images: ## programs and images of etcd, Consul, NATS and sunder itself; builds only what is missing
 	$(GO) run ./cmd/sunder images build etcd consul nats raft
-	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs # which tests restart members as, and look for bugs in
 
-# The tests of the command run real clusters, which the race detector makes several times as slow.
-COMMAND = github.com/sunder-dev/sunder/cmd/cli
+servers: images ## also the builds of etcd that test-all needs
+	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs
 
-test: ## everything that CI demands, one package at a time, as clusters of two would starve each other: tests with the race detector but for the command's, and the simulation in full
-	$(GO) vet ./...
-	$(GO) test -race -p 1 -timeout 30m $$($(GO) list ./... | grep -v $(COMMAND))
-	$(GO) test -timeout 30m $(COMMAND)
-	$(GO) test -timeout 20m ./targets/raft/sim
-	$(GO) -C docs/examples/own-store test ./...
-	$(GO) -C docs/examples/hashicorp-raft test ./...
-	$(GO) -C docs/examples/etcd-raft test ./...
-	$(GO) -C docs/examples/own-command test ./...
+test: ## unit, simulation, recorded-history and local-fleet tests
+	$(GO) test -count=1 ./...
 
-race: ## the tests of the command with the race detector
-	$(GO) test -race -timeout 60m $(COMMAND)
+race: ## the packages with concurrent code, under the race detector
+	$(GO) test -count=1 -race $(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
 
-sim: ## the Raft's simulation, over many more seeds than in test
+test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
+	.ci/tier integration -count=1 -p 1 -parallel 2 -timeout 20m
+
+test-all: test test-integration nightly-tests examples race-all sim agree bugs soak ## every test; needs servers
+
+nightly-tests: ## real servers under each kind of fault, and the demos
+	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 60m
+
+examples: ## the tests of the example modules
+	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done
+
+race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
+	RAPID_SEED=0 $(GO) test -count=1 -race -tags integration -p 1 -parallel 2 -timeout 60m ./...
+
+sim: ## the Raft simulation, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m
 
-lint: ## format and lint, and the workflows too
+agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n for others
+	$(GO) test -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m ./checkers/register
+
+bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
+	$(GO) test ./cmd/cli -count=1 -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h
+
+soak: ## the correct Raft must be valid in 20 runs of 20 s; RUNS=n for more
+	$(GO) test ./cmd/cli -count=1 -run TestSoak -soak.runs $(or $(RUNS),20) -v -timeout 3h
+
+lint: ## format, go vet for every supported platform and for the examples, the linter, and the workflows
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo 'these files are not gofmt-ed'; exit 1; }
+	$(GO) vet -tags integration,nightly ./...
+	for platform in $(PLATFORMS); do \
+		GOOS=$${platform%/*} GOARCH=$${platform#*/} $(GO) vet -tags integration,nightly ./... || exit; \
+	done
+	for example in $(EXAMPLES); do $(GO) -C $$example vet ./... || exit; done
 	$(LINT) run
 	$(ACTIONLINT)
 
+api: ## rewrites the listings of the compatibility gate; review the diff
+	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update
+
+release: ## archives and checksums, in dist/
+	.ci/release
+
 bench: ## benchmarks of what must be fast
-	$(GO) test -run '^$$' -bench . -benchmem ./harness/history ./checkers ./reports/page
+	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers ./reports/page
 
 bench-check: ## deciding linearizability, beside porcupine, the least of three rounds each; and from file to verdict
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
 	$(GO) test -run '^$$' -bench 'FileToVerdict|Leader' ./checkers
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
-agree: ## the engines against trying all orders and against porcupine, over millions of histories; SEED=n for others
-	$(GO) test -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m ./checkers/register
-
 gallery: ## runs what docs/gallery.md shows, and takes its pictures anew
 	$(GO) test ./cmd/cli -run TestGallery -gallery -v -timeout 30m
 
-bugs: ## every planted bug that has a run made to find it must be found, within a minute of load each; SEEDS=5 for more runs
-	$(GO) test ./cmd/cli -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h
-
-soak: ## the right Raft must be found right: 20 runs of 20 s with different seeds
-	$(GO) test ./cmd/cli -run TestSoak -soak.runs $(or $(RUNS),20) -v -timeout 3h
-
 clean: ## what builds and runs leave
-	rm -rf bin runs
+	rm -rf bin dist runs

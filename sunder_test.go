@@ -14,7 +14,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -31,7 +30,18 @@ func aRaft(t *testing.T, bugs ...string) *raft.Target {
 
 // Three fields are a test, with faults, a verdict, and a report.
 func TestThreeFieldsAreATest(t *testing.T) {
-	o := sunder.Require(t, harness.Test{Target: aRaft(t), TimeLimit: 8 * time.Second, Dir: t.TempDir()})
+	t.Parallel()
+	attempt := func() (sunder.Outcome, string) {
+		r := &recorder{T: t}
+		o := sunder.Require(r, harness.Test{Target: aRaft(t), TimeLimit: 8 * time.Second, Dir: t.TempDir()})
+		return o, r.failure
+	}
+	o, failure := attempt()
+	if o.Verdict == checkers.Unknown && o.Trouble == nil && o.Summary.Starved != "" {
+		t.Logf("retrying once, because the machine was busy: %s", failure)
+		o, failure = attempt()
+	}
+	require.Empty(t, failure)
 	require.Equal(t, checkers.Valid, o.Verdict)
 	require.FileExists(t, o.Report)
 	require.FileExists(t, filepath.Join(o.Dir, history.ScheduleFile))
@@ -45,22 +55,23 @@ func TestThreeFieldsAreATest(t *testing.T) {
 
 // What is found is told as soon as it is, and reported.
 func TestAViolationIsReported(t *testing.T) {
+	t.Parallel()
 	var judged checkers.Verdict
 	r := sunder.Runner{Judged: func(o sunder.Outcome) { judged = o.Verdict }}
 	o, err := r.Run(t.Context(), harness.Test{
-		Target: aRaft(t, "stale-read"), TimeLimit: 4 * time.Second, Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3,
+		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3,
 	})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Invalid, o.Verdict)
 	require.Equal(t, checkers.Invalid, judged)
-	// Which calls contradict each other is chance, and some have no simpler name than the last.
-	require.Contains(t, []story.Class{story.StaleRead, story.LostWrite, story.NotLinearizable}, o.Summary.Story.Class)
+	require.Equal(t, []string{"linear"}, o.Summary.Violated)
 	require.Contains(t, o.Summary.Why, o.Summary.Story.Headline, "before it may be said that the machine was starved")
 	require.FileExists(t, o.Report)
 }
 
 // What cannot be run is an error before there is anything; what breaks is judged by what it recorded.
 func TestErrors(t *testing.T) {
+	t.Parallel()
 	_, err := sunder.Run(t.Context(), harness.Test{})
 	require.ErrorContains(t, err, "a test needs a target")
 	_, err = sunder.Run(t.Context(), harness.Test{Target: aRaft(t), Dir: t.TempDir(), Nodes: -1})
@@ -79,9 +90,11 @@ func TestErrors(t *testing.T) {
 	require.ErrorContains(t, o.Trouble, "launch n")
 	require.FileExists(t, o.Report, "there is a page all the same")
 
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	o, err = sunder.Run(ctx, harness.Test{Target: aRaft(t), Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3})
-	require.ErrorIs(t, err, context.DeadlineExceeded)
+	o, err = sunder.Run(ctx, harness.Test{
+		Target: aRaft(t), Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3, Progress: func(harness.Progress) { cancel() },
+	})
+	require.ErrorIs(t, err, context.Canceled)
 	require.NotEmpty(t, o.Results, "an interrupted run is judged")
 }

@@ -1,6 +1,7 @@
 package sunder_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -16,30 +17,23 @@ import (
 	"github.com/sunder-dev/sunder/reports/story"
 )
 
-// failing is a test that may fail.
-type failing struct {
+// recorder is a test that keeps its first failure instead of failing.
+type recorder struct {
 	*testing.T
-	said string
+	failure string
 }
 
-// Fatalf ends the goroutine, as that of a test does, by a panic that is caught below.
-func (f *failing) Fatalf(format string, args ...any) {
-	f.said = fmt.Sprintf(format, args...)
-	panic(f)
-}
-
-func (f *failing) fails(t *testing.T, test harness.Test) {
-	t.Helper()
-	defer func() { require.Equal(t, f, recover()) }()
-	sunder.Require(f, test)
+func (r *recorder) Fatalf(format string, args ...any) {
+	r.failure = cmp.Or(r.failure, fmt.Sprintf(format, args...))
 }
 
 // A violation fails the test with its sentence, and with where its report is.
 func TestRequire(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	f := &failing{T: t}
-	f.fails(t, harness.Test{
-		Target: aRaft(t, "stale-read"), TimeLimit: 4 * time.Second, Dir: dir, Lanes: sunder.NoFaults(), Nodes: 3,
+	r := &recorder{T: t}
+	sunder.Require(r, harness.Test{
+		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: dir, Lanes: sunder.NoFaults(), Nodes: 3,
 	})
 	text, err := os.ReadFile(filepath.Join(dir, "results.json"))
 	require.NoError(t, err)
@@ -49,13 +43,14 @@ func TestRequire(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &results))
 	told := results.Summary.Story
 	require.NotEmpty(t, told.Headline)
-	require.Equal(t, "invalid: "+told.Headline, strings.Split(f.said, "\n")[0])
+	require.Equal(t, "invalid: "+told.Headline, strings.Split(r.failure, "\n")[0])
 	require.NotEmpty(t, told.Facts)
 	for _, fact := range told.Facts {
-		require.Contains(t, f.said, "\n    "+fact.Text+"\n")
+		require.Contains(t, r.failure, "\n    "+fact.Text+"\n")
 	}
-	require.Contains(t, f.said, dir)
+	require.Contains(t, r.failure, dir)
 
-	f.fails(t, harness.Test{})
-	require.Contains(t, f.said, "did not come to its end: a test needs a target")
+	r = &recorder{T: t}
+	sunder.Require(r, harness.Test{})
+	require.Contains(t, r.failure, "did not come to its end: a test needs a target")
 }

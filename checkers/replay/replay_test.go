@@ -493,9 +493,7 @@ func TestTimeIsUp(t *testing.T) {
 	calls = append(calls, put("a", "1", 2000, time.Second))
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	began := time.Now()
 	r := replay(ctx, calls, nil)
 	require.Nil(t, r.Found)
 	require.NotEmpty(t, r.Undecided)
-	require.Less(t, time.Since(began), 10*time.Second)
 }

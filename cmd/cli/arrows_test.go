@@ -29,7 +29,7 @@ func TestArrows(t *testing.T) {
 			"harness", "harness/history", "harness/fleet/agent", "harness/fleet/packets", "harness/programs",
 		},
 		"harness/fleet/fleettest": {"harness", "harness/clock", "harness/harnesstest", "harness/history"},
-		"harness/fleet/agent":     {"harness"},
+		"harness/fleet/agent":     {"harness", "harness/fleet/packets"},
 		"harness/fleet/packets":   {"harness"},
 		"checkers/ddmin":          {},
 		"harness/programs":        {"harness/clock", "harness/failpoint"},
@@ -78,6 +78,12 @@ func TestArrows(t *testing.T) {
 		"targets/redis":        {"harness", "harness/history"},
 		"targets/zookeeper":    {"harness", "harness/history"},
 		"targets/kvhttp":       {"harness", "harness/history"},
+
+		// Deprecated packages, which forward to their new locations.
+		"harness/ddmin":  {"checkers/ddmin"},
+		"harness/fleet":  {"harness", "harness/history", "harness/fleet/docker", "harness/fleet/local"},
+		"harness/images": {"harness/programs"},
+		"harness/suite":  {"checkers", "cmd/suite", "reports"},
 	}
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", module+"...").Output()
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ import (
 
 var (
 	bugSeeds = flag.Int("bugs.seeds", 0, "look for every planted bug with this many seeds")
-	soakRuns = flag.Int("soak.runs", 0, "run the right Raft this many times, 20 s each")
+	soakRuns = flag.Int("soak.runs", 0, "run the correct Raft this many times, 20 s each")
 )
 
 // TestEveryBugHasItsHunt holds what is said of bugs against the checkers that there are, and against the flags of a
@@ -47,32 +47,37 @@ func TestEveryBugHasItsHunt(t *testing.T) {
 // finders are the checkers of which at least one must object to a planted bug.
 func finders(b harness.Bug) []string { return strings.Split(b.Property, " or ") }
 
-// TestEveryBugIsFound runs all hunts. It takes a while, so it is asked for (make bugs).
+// leastSeeds is how many seeds a search tries before it gives up. Most bugs need a race, which one run may not win.
+const leastSeeds = 3
+
+// TestEveryBugIsFound runs the reproduction command of each planted bug, and logs how often it found the bug.
 func TestEveryBugIsFound(t *testing.T) {
 	if *bugSeeds == 0 {
-		return
+		t.Skip("needs -bugs.seeds: make bugs")
 	}
 	for _, bug := range (app{Catalogue: Default()}).hunted() {
 		t.Run(bug.Name, func(t *testing.T) {
 			var took []time.Duration
-			for seed := 1; seed <= *bugSeeds; seed++ {
-				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(seed)}, bug.args()...)
-				code, stdout, _ := typed(t, args...)
-				at, by, why := firstFinding(t, lastLine(stdout))
-				t.Logf("seed %d: exit %d at %v by %v: %s", seed, code, at.Round(time.Millisecond), by, why)
-				if code != child.Invalid {
-					t.Errorf("seed %d: not found\n%s", seed, stdout)
+			runs := 0
+			for runs < *bugSeeds || len(took) == 0 && runs < leastSeeds {
+				runs++
+				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(runs)}, bug.args()...)
+				code, stdout, stderr := typed(t, args...)
+				if code == child.Unknown {
+					t.Logf("seed %d: not found\n%s", runs, stdout)
 					continue
 				}
+				require.Equal(t, child.Invalid, code, "seed %d\n%s%s", runs, stdout, stderr)
+				at, by, why := firstFinding(t, lastLine(stdout))
+				t.Logf("seed %d: found at %v by %v: %s", runs, at.Round(time.Millisecond), by, why)
 				took = append(took, at)
 				if !slices.ContainsFunc(by, func(name string) bool { return slices.Contains(finders(bug.Bug), name) }) {
-					t.Errorf("seed %d: found by %v, not by %v", seed, by, finders(bug.Bug))
+					t.Errorf("seed %d: found by %v, not by %v", runs, by, finders(bug.Bug))
 				}
 			}
+			require.NotEmpty(t, took, "not found in %d runs", runs)
 			slices.Sort(took)
-			if len(took) > 0 {
-				t.Logf("%s: found in %d of %d runs, after %v of load (median)", bug.Name, len(took), *bugSeeds, took[len(took)/2].Round(time.Millisecond))
-			}
+			t.Logf("found in %d of %d runs, after %v of load (median)", len(took), runs, took[len(took)/2].Round(time.Millisecond))
 		})
 	}
 }
@@ -133,19 +138,19 @@ func completeAt(h *history.History, r checkers.Result) time.Duration {
 	return last
 }
 
-// TestSoak runs the right Raft again and again: a single alarm is a false one. It takes a while,
-// so it is asked for (make soak).
+// TestSoak runs the correct Raft with many seeds: any alarm is a false one.
 func TestSoak(t *testing.T) {
+	if *soakRuns == 0 {
+		t.Skip("needs -soak.runs: make soak")
+	}
 	for seed := 1; seed <= *soakRuns; seed++ {
-		code, stdout, stderr := typed(t, "run", "-q", "-o", t.TempDir(), "--time-limit", "20s", "--seed", fmt.Sprint(seed))
-		if code != child.Valid {
-			t.Errorf("seed %d: exit %d\n%s%s", seed, code, stdout, stderr)
-			continue
-		}
-		for line := range strings.Lines(stdout) {
-			if strings.HasPrefix(line, "progress") || strings.HasPrefix(line, "linear") {
-				t.Logf("seed %d: %s", seed, strings.TrimSpace(line))
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			stdout, _ := live(t, child.Valid, "run", "-q", "-o", t.TempDir(), "--time-limit", "20s", "--seed", fmt.Sprint(seed))
+			for line := range strings.Lines(stdout) {
+				if strings.HasPrefix(line, "progress") || strings.HasPrefix(line, "linear") {
+					t.Log(strings.TrimSpace(line))
+				}
 			}
-		}
+		})
 	}
 }

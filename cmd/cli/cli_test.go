@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -9,13 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
@@ -23,31 +18,18 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
-	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
-// The test binary is also the node that runs launch, and a controller that can be killed.
+// The test binary is also the sunder command when its first argument is a subcommand: fleets launch nodes that way,
+// suites start runs, and tests start controllers that they can kill.
 func TestMain(m *testing.M) {
 	netns.Arrive()
-	inside := netns.Inside() && !strings.HasPrefix(os.Args[1], "-test.")
-	if len(os.Args) > 1 && (launched(os.Args[1]) || os.Getenv("SUNDER_TEST_MAIN") != "" || inside) {
+	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		Main(Default())
 		return
 	}
 	goleak.VerifyTestMain(m)
-}
-
-// launched reports whether a subcommand is one that fleets launch nodes by.
-func launched(subcommand string) bool {
-	names := []string{"maelstromd", "holderd", "guardd"}
-	for _, entry := range Default().Targets {
-		if entry.Role != nil {
-			names = append(names, entry.Role.Name)
-		}
-	}
-	return slices.Contains(names, subcommand)
 }
 
 // typed runs a command line in this process.
@@ -58,184 +40,9 @@ func typed(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	return code, out.String(), err.String()
 }
 
-// short are the flags of a run that is over soon.
-func short(t *testing.T, more ...string) []string {
-	return append([]string{"run", "--profile", "fixed", "-o", t.TempDir(), "--time-limit", "6s", "--rate", "400", "--hold", "400ms", "--rest", "600ms", "--seed", "1"}, more...)
-}
-
 func lastLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	return lines[len(lines)-1]
-}
-
-func TestARunOfTheRightRaft(t *testing.T) {
-	code, stdout, stderr := typed(t, short(t)...)
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "VALID  raft/register/mix seed 1")
-	require.True(t, strings.HasPrefix(stderr, "sunder run --profile fixed --hold 400ms --nemesis mix --rate 400 --rest 600ms --time-limit 6s --seed 1\n"), stderr)
-
-	report := lastLine(stdout)
-	dir := filepath.Dir(report)
-	for _, name := range []string{"report.html", "results.json", "test.json", "history.jsonl.zst", "logs/n5.log"} {
-		require.FileExists(t, filepath.Join(dir, name))
-	}
-	require.NoDirExists(t, filepath.Join(dir, "data"), "a valid run needs no nodes' data")
-	require.FileExists(t, filepath.Join(filepath.Dir(dir), reports.IndexFile))
-	latest, err := os.Readlink(filepath.Join(filepath.Dir(dir), "latest"))
-	require.NoError(t, err)
-	require.Equal(t, filepath.Base(dir), latest)
-
-	// The same history has the same verdict, offline and again.
-	times := regexp.MustCompile(`\(\d+\.\d\d s\)`)
-	judged, _, _ := strings.Cut(times.ReplaceAllString(stdout, ""), "VALID")
-	code, again, _ := typed(t, "check", dir)
-	require.Equal(t, child.Valid, code)
-	require.Contains(t, times.ReplaceAllString(again, ""), judged)
-	require.NoError(t, os.Remove(report))
-	code, again, _ = typed(t, "report", dir)
-	require.Equal(t, child.Valid, code)
-	require.Equal(t, report, lastLine(again))
-	require.FileExists(t, report)
-}
-
-// The failing path is the product: a violation goes all the way to the picture.
-func TestPlantedBugsAreFound(t *testing.T) {
-	for _, c := range []struct{ bug, nemesis, says string }{
-		{"stale-read", "none", "not linearizable"},
-		{"cas-unchecked", "none", "not linearizable"},
-		{"ack-before-fsync", "kill@all", "not linearizable"},
-	} {
-		t.Run(c.bug, func(t *testing.T) {
-			code, stdout, stderr := typed(t, short(t, "--bug", c.bug, "--nemesis", c.nemesis)...)
-			require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
-			require.Contains(t, stdout, c.says)
-			require.Contains(t, stdout, "INVALID")
-			require.Contains(t, stdout, "\n    ! ", "the text picture")
-			page, err := os.ReadFile(lastLine(stdout))
-			require.NoError(t, err)
-			require.Contains(t, string(page), "✗ INVALID")
-			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
-			code, _, _ = typed(t, "check", filepath.Dir(lastLine(stdout)))
-			require.Equal(t, child.Invalid, code)
-			require.DirExists(t, filepath.Join(filepath.Dir(lastLine(stdout)), "data"), "evidence")
-		})
-	}
-}
-
-// For programs there is one document on standard output, and nothing else.
-func TestRunForPrograms(t *testing.T) {
-	out := t.TempDir()
-	code, stdout, stderr := typed(t, short(t, "--format", "json", "--bug", "stale-read", "--nemesis", "none", "-o", out)...)
-	require.Equal(t, child.Invalid, code, stderr)
-	var got struct {
-		Dir     string
-		Verdict checkers.Verdict
-		Summary reports.Summary
-		Results []checkers.Result
-	}
-	d := json.NewDecoder(strings.NewReader(stdout))
-	require.NoError(t, d.Decode(&got))
-	require.False(t, d.More())
-	require.Equal(t, checkers.Invalid, got.Verdict)
-	require.Equal(t, "stale-read", got.Summary.Bug)
-	require.FileExists(t, filepath.Join(got.Dir, "report.html"))
-	require.NotContains(t, got.Summary.Command, "--format")
-	require.Contains(t, stderr, "INVALID  raft/register/none seed 1")
-
-	// The index over it is renewed with the report, and by itself.
-	index := filepath.Join(out, "index.html")
-	for _, of := range []string{"", got.Dir, out} {
-		if of != "" {
-			require.NoError(t, os.WriteFile(index, []byte(`<meta name="generator" content="sunder">`), 0o644))
-			_, stdout, stderr = typed(t, "report", of)
-			require.FileExists(t, lastLine(stdout), stderr)
-		}
-		page, err := os.ReadFile(index)
-		require.NoError(t, err)
-		require.Contains(t, string(page), "all 1 cells are green", "the bug was planted")
-	}
-}
-
-// One node is a cluster too: it has nobody to differ from.
-func TestOneNode(t *testing.T) {
-	code, stdout, stderr := typed(t, short(t, "--nodes", "1", "--nemesis", "kill,pause")...)
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.NotContains(t, stdout, "state")
-}
-
-// A mix of compare-and-sets alone gives its keys something to compare.
-func TestCompareAndSetsAlone(t *testing.T) {
-	code, stdout, stderr := typed(t, short(t, "--mix", "cas=1", "--nemesis", "none")...)
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Regexp(t, `stats +valid +cas [1-9]\d+ ok`, stdout)
-}
-
-// A planted bug that is not found is said, with the command that finds it: by the exit code, in words, and in the
-// index.
-func TestAMissedBug(t *testing.T) {
-	out := t.TempDir()
-	code, stdout, stderr := typed(t, short(t, "--bug", "forget-vote", "--nemesis", "none", "-o", out)...)
-	require.Equal(t, child.Unknown, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "the planted bug forget-vote was not found: this run is made to find it: "+(app{Catalogue: Default()}).huntOf([]string{"forget-vote"}))
-	require.Contains(t, stdout, "UNKNOWN  raft/register/none seed 1")
-	page, err := os.ReadFile(filepath.Join(out, reports.IndexFile))
-	require.NoError(t, err)
-	require.Contains(t, string(page), "unknown")
-	require.Contains(t, string(page), "the planted bug forget-vote was not found")
-
-	code, stdout, _ = typed(t, "list", "bugs")
-	require.Equal(t, child.Valid, code)
-	for _, bug := range raft.Bugs() {
-		require.Contains(t, stdout, bug.About)
-		require.Regexp(t, `sunder run --target raft --bug `+bug.Name+`\s`, stdout)
-	}
-}
-
-// Results that cannot be written are an error, leave no half of a file, and nothing that is not there is named.
-func TestAFullDisk(t *testing.T) {
-	out := t.TempDir()
-	cmd := exec.Command("sh", "-c", `ulimit -f 24; exec "$0" "$@"`, os.Args[0], "run", "--profile", "fixed", "-q", "-o", out, "--nodes", "3", "--nemesis", "none", "--rate", "10", "--clients", "3", "--keys", "1",
-		"--time-limit", "3s", "--seed", "3")
-	cmd.Env = append(os.Environ(), "SUNDER_TEST_MAIN=1")
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	var exit *exec.ExitError
-	require.ErrorAs(t, cmd.Run(), &exit)
-	require.Equal(t, child.Error, exit.ExitCode(), "%s%s", &stdout, &stderr)
-	require.Contains(t, stderr.String(), "the results cannot be written")
-	require.NotContains(t, stdout.String(), "report.html")
-	files, err := filepath.Glob(filepath.Join(out, "*", "*"))
-	require.NoError(t, err)
-	for _, path := range files {
-		info, err := os.Stat(path)
-		require.NoError(t, err)
-		require.NotZero(t, info.Size(), path)
-		require.NotContains(t, path, ".next-")
-		require.NotContains(t, path, ".tmp")
-	}
-}
-
-// A second signal ends us at once, and says what is left.
-func TestASecondInterrupt(t *testing.T) {
-	c := startController(t)
-	require.NoError(t, c.cmd.Process.Signal(syscall.SIGINT))
-	require.NoError(t, c.cmd.Process.Signal(syscall.SIGTERM))
-	var exit *exec.ExitError
-	require.ErrorAs(t, c.cmd.Wait(), &exit)
-	require.Equal(t, child.Interrupted, exit.ExitCode())
-	require.Contains(t, c.stderr.String(), "'sunder clean' removes them")
-	require.Eventually(t, func() bool { return len(c.nodes(t)) == 0 }, 2*time.Second, 10*time.Millisecond)
-	code, stdout, _ := typed(t, "check", c.dir)
-	require.Equal(t, child.Unknown, code, stdout)
-}
-
-// A cluster that never serves is no violation and no pass.
-func TestAClusterThatDoesNotServe(t *testing.T) {
-	code, stdout, stderr := typed(t, short(t, "--target-flag", "election-timeout=1m", "--launch-timeout", "1s")...)
-	require.Equal(t, child.Error, code)
-	require.Contains(t, stderr, "the cluster does not serve")
-	require.NotContains(t, stdout, "linear", "no checker has anything to say")
-	require.FileExists(t, lastLine(stdout))
 }
 
 func TestBadUsage(t *testing.T) {
@@ -362,78 +169,6 @@ func TestListVersionAndHelp(t *testing.T) {
 	require.NotEmpty(t, stdout)
 }
 
-// controller is a run in a process of its own, under way.
-type controller struct {
-	cmd    *exec.Cmd
-	dir    string
-	stdout *bytes.Buffer
-	stderr *bytes.Buffer
-}
-
-func startController(t *testing.T, more ...string) *controller {
-	out := t.TempDir()
-	c := &controller{stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}}
-	c.cmd = exec.Command(os.Args[0], append([]string{"run", "--profile", "fixed", "-o", out, "--time-limit", "60s", "--seed", "1", "--nemesis", "partition:isolate@one=30s/1s+pause@one=30s/1s"}, more...)...)
-	c.cmd.Env = append(os.Environ(), "SUNDER_TEST_MAIN=1")
-	c.cmd.Stdout, c.cmd.Stderr = c.stdout, c.stderr
-	require.NoError(t, c.cmd.Start())
-	t.Cleanup(func() { _ = c.cmd.Process.Kill() })
-	require.Eventually(t, func() bool {
-		history, err := os.ReadFile(filepath.Join(out, "latest", history.File))
-		c.dir, _ = filepath.EvalSymlinks(filepath.Join(out, "latest"))
-		return err == nil && bytes.Count(history, []byte(`"kind":"ok"`)) > 100 && bytes.Count(history, []byte(`"process":-1,"kind":"ok"`)) == 2
-	}, 60*time.Second, 20*time.Millisecond, "load and both faults are under way")
-	return c
-}
-
-// nodes returns the pids of the run's nodes.
-func (c *controller) nodes(t *testing.T) []int {
-	var pids []int
-	out, err := exec.Command("ps", "-eo", "pid,args").Output()
-	require.NoError(t, err)
-	for s := bufio.NewScanner(bytes.NewReader(out)); s.Scan(); {
-		if strings.Contains(s.Text(), "raftd") && strings.Contains(s.Text(), filepath.Base(c.dir)) {
-			pid, err := strconv.Atoi(strings.Fields(s.Text())[0])
-			require.NoError(t, err)
-			pids = append(pids, pid)
-		}
-	}
-	return pids
-}
-
-// A controller that is killed leaves no node behind, and a history that can be judged.
-func TestAKilledController(t *testing.T) {
-	c := startController(t)
-	require.Len(t, c.nodes(t), 5)
-	require.NoError(t, c.cmd.Process.Kill())
-	_ = c.cmd.Wait()
-	require.Eventually(t, func() bool { return len(c.nodes(t)) == 0 }, 2*time.Second, 10*time.Millisecond)
-	code, stdout, _ := typed(t, "check", c.dir)
-	require.Equal(t, child.Unknown, code, stdout)
-	require.Regexp(t, `linear +valid`, stdout)
-	require.Regexp(t, `progress +unknown`, stdout)
-}
-
-// Ctrl-C heals, writes and judges what there is.
-func TestAnInterruptedController(t *testing.T) {
-	c := startController(t)
-	start := time.Now()
-	require.NoError(t, c.cmd.Process.Signal(syscall.SIGINT))
-	err := c.cmd.Wait()
-	var exit *exec.ExitError
-	require.ErrorAs(t, err, &exit)
-	require.Equal(t, child.Interrupted, exit.ExitCode(), c.stdout)
-	require.Less(t, time.Since(start), 20*time.Second)
-	require.Empty(t, c.nodes(t))
-	require.FileExists(t, lastLine(c.stdout.String()))
-	h, _, err := open(c.dir, formatAuto, os.Stderr)
-	require.NoError(t, err)
-	require.NoError(t, h.Notes().Err())
-	for _, f := range h.Notes().Faults {
-		require.NotEqual(t, int64(1<<63-1), int64(f.Healed), "%s is healed", f.F)
-	}
-}
-
 // An interrupt during the check does not end in a verdict.
 func TestAnInterruptedCheck(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
@@ -443,15 +178,14 @@ func TestAnInterruptedCheck(t *testing.T) {
 	require.Contains(t, out.String(), "UNKNOWN")
 }
 
-// What is meant for programs is one JSON document on standard output.
+// With --format json, standard output is one JSON document.
 func TestDocumentsForPrograms(t *testing.T) {
-	_, stdout, stderr := typed(t, short(t, "--nodes", "3")...)
-	dir := filepath.Dir(lastLine(stdout))
+	dir := recorded(t, "raft-valid")
 	for _, args := range [][]string{{"check", dir}, {"list"}, {"doctor"}} {
 		_, stdout, _ := typed(t, append(args, "--format", "json")...)
 		require.True(t, json.Valid([]byte(stdout)), "%v: %s", args, stdout)
 	}
-	code, stdout, _ := typed(t, "check", dir, "--format", "json", "--checker", "leader")
+	code, stdout, stderr := typed(t, "check", dir, "--format", "json", "--checker", "leader")
 	require.Equal(t, child.Valid, code, stderr)
 	require.Contains(t, stdout, `"verdict": "valid"`)
 	require.Contains(t, stdout, `"checker": "leader"`)
@@ -472,4 +206,27 @@ func TestNoColourInFiles(t *testing.T) {
 	require.NoError(t, err)
 	defer f.Close()
 	require.Equal(t, "VALID", coloured(f, checkers.Valid, "VALID"))
+}
+
+// Without an engine, or an image, one is told what to do. The built-in Raft needs neither.
+func TestWithoutAnEngine(t *testing.T) {
+	without := func(args ...string) (int, string) {
+		cmd := exec.Command(os.Args[0], args...)
+		cmd.Env = append(os.Environ(), "DOCKER_HOST=unix:///nowhere/docker.sock")
+		var said bytes.Buffer
+		cmd.Stdout, cmd.Stderr = &said, &said
+		_ = cmd.Run()
+		return cmd.ProcessState.ExitCode(), said.String()
+	}
+	dir := t.TempDir()
+	code, said := without("run", "-o", dir, "--target", "etcd", "--fleet", "docker")
+	require.Equal(t, child.Error, code)
+	require.Contains(t, said, "no container engine")
+	require.Contains(t, said, "'sunder doctor' says what is missing")
+	code, said = without("doctor")
+	require.Equal(t, child.Valid, code)
+	require.Regexp(t, `(?m)^no   engine `, said)
+	entries, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Empty(t, entries, "nothing was run")
 }

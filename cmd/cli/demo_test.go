@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,11 +26,18 @@ func TestDemos(t *testing.T) {
 	require.Contains(t, stderr, "did you mean split-brain?")
 }
 
-// A demo that went as it should says what there is to be learned.
+// A demo that ends as expected prints its lesson. The nightly tier runs each demo at full length.
 func TestADemo(t *testing.T) {
 	t.Chdir(t.TempDir())
-	code, stdout, stderr := typed(t, "demo", "split-brain")
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "as expected: invalid:leader:single,linear\n")
-	require.Contains(t, stdout, "Without a quorum nothing keeps")
+	c := Default()
+	require.Equal(t, "split-brain", c.Demos[0].Name)
+	c.Demos[0].Args += " --time-limit 7s"
+	code, output := retryStarved(t, func() (int, string) {
+		var output strings.Builder
+		code := Execute(t.Context(), c, []string{"demo", "split-brain"}, &output, io.Discard)
+		return code, output.String()
+	})
+	require.Equal(t, child.Valid, code, output)
+	require.Contains(t, output, "as expected: invalid:leader:single,linear\n")
+	require.Contains(t, output, "Without a quorum nothing keeps")
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -14,52 +15,39 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// locked are the flags of a run of locks in which holders are paused for longer than they keep what they hold.
-func locked(out string, more ...string) []string {
-	return append([]string{
-		"run", "--profile", "fixed", "-o", out, "--time-limit", "10s", "--rate", "400", "--ttl", "1s", "--workload", "lock",
-		"--nemesis", "pause@holder=2500ms/500ms", "--seed", "1", "-q",
-	}, more...)
-}
+// pausedHolders is a timetable whose faults outlast a lock's time to live of one second.
+var pausedHolders = timetable{hold: 2500 * time.Millisecond, tail: 2 * time.Second}
 
-// The lesson: a holder that is paused does not know that another one has the lock. Without fencing that is seen by the
-// clients, with it the data are safe all the same.
+// A holder that is paused does not know that another client has the lock. Without fencing the clients see that; with
+// fencing the data are safe all the same.
 func TestAPausedHolder(t *testing.T) {
-	out := t.TempDir()
-	code, stdout, stderr := typed(t, locked(out, "--fencing=false", "--expect", "invalid:mutex")...)
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "mutex     invalid  ")
-	require.Contains(t, stdout, "as expected: invalid:mutex\n")
-	page, err := os.ReadFile(lastPage(stdout))
-	require.NoError(t, err)
-	require.Contains(t, string(page), `class="tenure overlap"`)
-	schedule := filepath.Dir(lastPage(stdout))
-
-	// The same faults again, and the resource checks tokens.
-	code, stdout, stderr = typed(t, "run", "--profile", "fixed", "-o", out, "--time-limit", "10s", "--rate", "400", "--ttl", "1s",
-		"--workload", "lock", "--schedule", schedule, "--seed", "1", "-q")
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "none with an older token than one before")
-
-	code, _, stderr = typed(t, locked(out, "--expect", "invalid:fencing", "--nemesis", "none", "--time-limit", "3s")...)
-	require.Equal(t, child.Invalid, code)
-	require.Contains(t, stderr, "sunder: not as expected (invalid:fencing): a violation was expected, and none was found")
-}
-
-// lastPage is the page that a run's last lines name.
-func lastPage(stdout string) string {
-	for line := range strings.Lines(stdout) {
-		if strings.HasSuffix(strings.TrimSpace(line), reports.HTMLFile) {
-			return strings.TrimSpace(line)
-		}
-	}
-	return ""
+	t.Parallel()
+	const lock = "--workload lock --ttl 1s -q "
+	t.Run("without fencing", func(t *testing.T) {
+		t.Parallel()
+		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock+"--fencing=false --expect invalid:mutex", "pause holder", "pause holder")...)
+		require.Contains(t, stdout, "mutex     invalid  ")
+		require.Contains(t, stdout, "as expected: invalid:mutex\n")
+		page, err := os.ReadFile(lastPage(stdout))
+		require.NoError(t, err)
+		require.Contains(t, string(page), `class="tenure overlap"`)
+	})
+	t.Run("with fencing", func(t *testing.T) {
+		t.Parallel()
+		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock, "pause holder", "pause holder")...)
+		require.Contains(t, stdout, "none with an older token than one before")
+	})
+	t.Run("an expected violation is missing", func(t *testing.T) {
+		t.Parallel()
+		_, stderr := live(t, child.Invalid, short(t, "--workload", "lock", "--expect", "invalid:fencing", "--nemesis", "none", "--time-limit", "3s")...)
+		require.Contains(t, stderr, "sunder: not as expected (invalid:fencing): a violation was expected, and none was found")
+	})
 }
 
 // An election is the same by other words, and every target that can compare and set has it.
 func TestElections(t *testing.T) {
-	code, stdout, stderr := typed(t, short(t, "--workload", "election", "--nemesis", "kill@leader", "--time-limit", "8s")...)
-	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
+	t.Parallel()
+	stdout, _ := live(t, child.Valid, fastElections.run(t, "--workload election", "kill leader", "kill leader")...)
 	require.Contains(t, stdout, "campaign ")
 	require.Contains(t, stdout, "each time with a higher token")
 	var results struct {

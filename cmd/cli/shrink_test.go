@@ -6,19 +6,21 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
 // A violation that needs next to nothing is found with next to nothing.
 func TestShrink(t *testing.T) {
-	t.Setenv("SUNDER_TEST_MAIN", "1")
-	code, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--bug", "stale-read", "--nemesis", "none", "--time-limit", "4s", "--rate", "800", "--seed", "3", "--keys", "2")
+	t.Parallel()
+	code, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile", "fixed", "--bug", "cas-unchecked", "--nemesis", "none", "--time-limit", "4s",
+		"--rate", "400", "--seed", "3", "--keys", "1", "--clients", "2")
 	require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
 	dir := filepath.Dir(lastLine(stdout))
 	out := filepath.Join(t.TempDir(), "shrunk")
 	code, stdout, stderr = typed(t, "shrink", dir, "-o", out, "--tries", "1")
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stderr, "invalid in 1 of 1 tries: sunder run --bug=stale-read")
+	require.Contains(t, stderr, "invalid in 1 of 1 tries: sunder run --bug=cas-unchecked")
 	command, said, _ := strings.Cut(stdout, "\n")
 	require.Contains(t, command, "--nodes=3")
 	require.Regexp(t, `--time-limit=[123]s`, command, "the violation comes at once, or, on a busy machine, a moment later")

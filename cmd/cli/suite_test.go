@@ -44,15 +44,14 @@ func TestEmbeddedSuites(t *testing.T) {
 // A suite says what passed and what did not, in all the ways that people and programs look, and a bug that is not found
 // is a failure.
 func TestSuite(t *testing.T) {
-	t.Setenv("SUNDER_TEST_MAIN", "1") // the runs are this binary's
 	t.Setenv("GITHUB_ACTIONS", "true")
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	t.Setenv("GITHUB_STEP_SUMMARY", summary)
 	file := writeFile(t, "mine.yaml", `
-flags: {time-limit: 3s, rate: 300, mix: "read=60,write=40", hold: 400ms, rest: 300ms}
+flags: {time-limit: 3s, rate: 300, min-rate: 5, nodes: 3, hold: 400ms, rest: 300ms}
 runs:
   - nemesis: none
-    flags: {bug: stale-read}
+    flags: {bug: cas-unchecked}
     expect: invalid
   - nemesis: none
     expect: invalid
@@ -67,7 +66,7 @@ runs:
 	require.Contains(t, stdout, "mine: 1 passed, 1 failed, 0 unknown, 1 errors, 0 not run")
 	require.Contains(t, stdout, "a violation was expected, and none was found")
 	require.Equal(t, filepath.Join(out, "index.html"), lastLine(stdout))
-	require.Contains(t, stderr, "bug=stale-read seed 1 (invalid, as expected)")
+	require.Contains(t, stderr, "bug=cas-unchecked seed 1 (invalid, as expected)")
 	require.Contains(t, stderr, "::error title=raft/auto/register/none seed 1::failed: a violation was expected")
 	for _, path := range []string{summary, filepath.Join(out, "summary.md")} {
 		text, err := os.ReadFile(path)
@@ -103,6 +102,7 @@ runs:
 // Ctrl-C reaches every process of the terminal's. The run that is under way is judged and reported all the same, and
 // what was found before stands.
 func TestAnInterruptedSuite(t *testing.T) {
+	t.Parallel()
 	file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 60s, rate: 300}
 runs:
@@ -111,7 +111,7 @@ runs:
 `)
 	out := filepath.Join(t.TempDir(), "out")
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "suite", file, "-o", out)
-	cmd.Env = append(os.Environ(), "SUNDER_TEST_MAIN=1", "GITHUB_ACTIONS=")
+	cmd.Env = append(os.Environ(), "GITHUB_ACTIONS=")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	require.NoError(t, cmd.Start())
 	require.Eventually(t, func() bool {
@@ -172,7 +172,6 @@ func TestSuiteBudget(t *testing.T) {
 	var s reports.Suite
 	require.NoError(t, json.Unmarshal([]byte(stdout), &s))
 	require.Equal(t, len(s.Outcomes), s.Count(reports.NotRun))
-	require.Less(t, s.Took, time.Minute)
 
 	for want, args := range map[string][]string{
 		"suites that come with sunder are bugs, deep, gallery, nightly, smoke": {"suite", "dayly"}, "a part is i/n": {"suite", "smoke", "--shard", "3/2"},

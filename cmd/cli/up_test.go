@@ -2,16 +2,13 @@ package cli
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
@@ -20,7 +17,6 @@ import (
 // ran runs a command line in a process of its own, to which something is typed.
 func ran(t *testing.T, typed string, args ...string) (code int, said string) {
 	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append(os.Environ(), "SUNDER_TEST_MAIN=1")
 	var out bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(typed), &out, &out
 	err := cmd.Run()
@@ -32,9 +28,12 @@ func ran(t *testing.T, typed string, args ...string) (code int, said string) {
 
 // What is typed is done, recorded and judged, and can be replayed.
 func TestAClusterBrokenByHand(t *testing.T) {
+	t.Parallel()
 	out := t.TempDir()
-	code, said := ran(t, "wait 1s\nisolate leader for 2s\nwait 3s\nkill n2\nfrobnicate\nstatus\nwait 500ms\nheal\nwait 2s\n",
-		"up", "-o", out, "--nodes", "3", "--rate", "300")
+	code, said := retryStarved(t, func() (int, string) {
+		return ran(t, "wait 1s\nisolate leader for 1s\nwait 2s\nkill n2\nfrobnicate\nstatus\nwait 500ms\nheal\nwait 2s\n",
+			"up", "-o", out, "--nodes", "3", "--rate", "300")
+	})
 	require.Equal(t, child.Valid, code, said)
 	require.Contains(t, said, "its own client, from another terminal:\n  curl http://127.")
 	require.Regexp(t, `fault 0 partition:isolate n\d`, said)
@@ -45,16 +44,17 @@ func TestAClusterBrokenByHand(t *testing.T) {
 	require.Contains(t, said, "sunder up --nodes 3 --rate 300 --seed ")
 	require.NoFileExists(t, filepath.Join(out, "latest", "control.sock"))
 
-	code, said = ran(t, "", "run", "-o", out, "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3", "--time-limit", "10s")
-	require.Equal(t, child.Valid, code, said)
+	said, _ = live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3",
+		"--rate", "300", "--time-limit", "7s")
 	require.Contains(t, said, "2 faults, all confirmed")
 }
 
 // A mistake that is found while somebody breaks the cluster is the verdict.
 func TestAMistakeFoundByHand(t *testing.T) {
+	t.Parallel()
 	out := t.TempDir()
-	code, said := ran(t, "wait 1s\nisolate leader for 3s\nwait 4s\nstatus\n",
-		"up", "-o", out, "--nodes", "3", "--rate", "600", "--bug", "stale-read")
+	code, said := ran(t, "wait 1s\nisolate leader for 2s\nwait 3s\nstatus\n",
+		"up", "-o", out, "--nodes", "3", "--rate", "300", "--bug", "cas-unchecked")
 	require.Equal(t, child.Invalid, code, said)
 	require.Contains(t, said, "a violation: ", "status says so at once")
 	code, said = ran(t, "", "shrink", filepath.Join(out, "latest"))
@@ -64,6 +64,7 @@ func TestAMistakeFoundByHand(t *testing.T) {
 
 // A cluster can be held up in the background, and broken from another terminal.
 func TestAClusterInTheBackground(t *testing.T) {
+	t.Parallel()
 	out := t.TempDir()
 	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--rate", "200")
 	require.Zero(t, code, said)
@@ -96,27 +97,4 @@ func TestAClusterInTheBackground(t *testing.T) {
 func TestWhereGoRunBuilds(t *testing.T) {
 	require.True(t, ofGoRun.MatchString("/tmp/go-build1234/b001/exe/sunder"))
 	require.False(t, ofGoRun.MatchString("/home/me/go/bin/sunder"))
-}
-
-// A cluster in namespaces is reached through the door that is printed.
-func TestAClusterInNamespacesByHand(t *testing.T) {
-	needNamespaces(t)
-	for _, tool := range []string{"nsenter", "pgrep", "python3"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			missing(t, "no %s", tool)
-		}
-	}
-	out := t.TempDir()
-	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--fleet", "netns")
-	require.Zero(t, code, said)
-	dir := filepath.Join(out, "latest")
-	t.Cleanup(func() { _, _ = ran(t, "", "down", "--run", dir) })
-	door := regexp.MustCompile(`(?m)^  (nsenter .*) curl (http:.*)$`).FindStringSubmatch(said)
-	require.NotNil(t, door, said)
-	ask := fmt.Sprintf("%s python3 -c 'import urllib.request; print(urllib.request.urlopen(%q).read())'", door[1], door[2])
-	require.EventuallyWithT(t, func(c *assert.CollectT) { // a busy machine may be in an election
-		answer, err := exec.Command("sh", "-c", ask).CombinedOutput()
-		assert.NoError(c, err, string(answer))
-		assert.Contains(c, string(answer), `"leader":"n`)
-	}, 20*time.Second, 100*time.Millisecond)
 }

@@ -2,6 +2,8 @@ package clock
 
 import (
 	"bufio"
+	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -97,61 +99,87 @@ func start(t *testing.T, path, page string) asked {
 	return asked{t, write, bufio.NewReader(read)}
 }
 
-// What a program sees is what its clock was set to: by the page, not by the machine, and from inside.
+// reading is what a program's clocks said at some moment between two times of the machine.
+type reading struct {
+	mono, wall    time.Duration
+	asked, answer time.Time
+}
+
+func (a asked) read(sleep string) (r reading) {
+	r.asked = time.Now()
+	r.mono, r.wall = a.ask(sleep)
+	r.answer = time.Now()
+	return r
+}
+
+// requireRate requires that both clocks of a program run at a rate. The machine's times bound what the program can have
+// counted, however late either process runs. It reads until these bounds are within a tenth of each other.
+func (a asked) requireRate(rate float64) {
+	const slack = float64(time.Millisecond) // the time of day is slewed, and read apart from the monotonic clock
+	first := a.read("")
+	for {
+		a.ask("20ms")
+		next := a.read("")
+		least, most := rate*float64(next.asked.Sub(first.answer)), rate*float64(next.answer.Sub(first.asked))
+		for _, counted := range []time.Duration{next.mono - first.mono, next.wall - first.wall} {
+			require.GreaterOrEqual(a.t, float64(counted), least-slack)
+			require.LessOrEqual(a.t, float64(counted), most+slack)
+		}
+		if least > 50*slack && most < 1.1*least {
+			return
+		}
+	}
+}
+
+// requireAhead requires that a program's time of day is d ahead, apart from what a rate has added since it was set.
+func (a asked) requireAhead(d time.Duration, since time.Time, rate float64) {
+	r := a.read("")
+	drift := time.Duration(math.Abs(rate-1)*float64(r.answer.Sub(since))) + time.Millisecond
+	require.WithinRange(a.t, time.Unix(0, int64(r.wall)), r.asked.Add(d-drift), r.answer.Add(d+drift))
+}
+
+// A program's clocks and timers follow its page.
 func TestAProgramGoesByItsPage(t *testing.T) {
 	path := build(t, program)
 	page := filepath.Join(t.TempDir(), "page")
 	c, err := Create(page)
 	require.NoError(t, err)
-	p := start(t, path, page)
-	// during returns how much the program's clocks count while the machine's counts d.
-	during := func(d time.Duration) (mono, wall float64) {
-		m0, w0 := p.ask("")
-		began := time.Now()
-		for time.Since(began) < d {
-			runtime.Gosched()
-		}
-		m1, w1 := p.ask("")
-		passed := float64(time.Since(began))
-		return float64(m1-m0) / passed, float64(w1-w0) / passed
+	for _, s := range []Setting{{Rate: 1}, {Rate: 4}, {Rate: 0.25, Ahead: -time.Hour}} {
+		t.Run(fmt.Sprint("started at rate ", s.Rate), func(t *testing.T) {
+			since := time.Now()
+			require.NoError(t, c.Set(s))
+			require.False(t, c.Seen(), "no program is running") // the runtime of one reads the clock at any time
+			started := time.Now()
+			p := start(t, path, page)
+			first := p.read("")
+			require.True(t, c.Seen())
+			require.GreaterOrEqual(t, first.mono, time.Duration(0))
+			require.LessOrEqual(t, float64(first.mono), s.Rate*float64(first.answer.Sub(started)), "it begins at 0")
+			p.requireRate(s.Rate)
+			p.requireAhead(s.Ahead, since, s.Rate)
+		})
 	}
-	mono, wall := during(50 * time.Millisecond)
-	require.InDelta(t, 1, mono, 0.2)
-	require.InDelta(t, 1, wall, 0.2)
-
-	require.NoError(t, c.Set(Setting{Rate: 4}))
-	mono, wall = during(50 * time.Millisecond)
-	require.InDelta(t, 4, mono, 0.8)
-	require.InDelta(t, 4, wall, 0.8)
-	require.True(t, c.Seen())
-	began := time.Now()
-	p.ask("2s")
-	require.Less(t, time.Since(began), 1500*time.Millisecond, "two seconds of a fast clock are half of one")
-	require.GreaterOrEqual(t, time.Since(began), 400*time.Millisecond)
-
-	before, _ := p.ask("")
-	require.NoError(t, c.Set(Setting{Rate: 0.25, Ahead: -time.Hour}))
-	require.False(t, c.Seen(), "nobody has looked")
-	after, wallNow := p.ask("")
-	require.True(t, c.Seen())
-	require.GreaterOrEqual(t, after, before, "a monotonic clock never goes back")
-	require.InDelta(t, -3600, (wallNow - time.Duration(time.Now().UnixNano())).Seconds(), 5)
-	mono, _ = during(50 * time.Millisecond)
-	require.InDelta(t, 0.25, mono, 0.1)
-	began = time.Now()
-	p.ask("20ms")
-	require.GreaterOrEqual(t, time.Since(began), 75*time.Millisecond)
-
-	q := start(t, path, page) // started while the clock is slow: it begins at 0
-	began0, _ := q.ask("")
-	require.GreaterOrEqual(t, began0, time.Duration(0))
-	require.Less(t, began0, time.Minute)
-
-	require.NoError(t, c.Set(Setting{}))
-	mono, _ = during(50 * time.Millisecond)
-	require.InDelta(t, 1, mono, 0.2)
-	_, wallNow = p.ask("")
-	require.InDelta(t, 0, (wallNow - time.Duration(time.Now().UnixNano())).Seconds(), 1, "it was set right")
+	t.Run("changed while it runs", func(t *testing.T) {
+		p := start(t, path, page)
+		for _, s := range []Setting{{Rate: 4}, {Rate: 0.25, Ahead: -time.Hour}, {Rate: 1}} {
+			before := p.read("")
+			require.NoError(t, c.Set(s))
+			require.GreaterOrEqual(t, p.read("").mono, before.mono, "a monotonic clock never goes back")
+			require.True(t, c.Seen())
+			p.requireRate(s.Rate)
+			p.requireAhead(s.Ahead, before.asked, s.Rate)
+		}
+	})
+	t.Run("timers", func(t *testing.T) {
+		p := start(t, path, page)
+		require.NoError(t, c.Set(Setting{Rate: 0.25}))
+		slow := p.read("20ms")
+		require.GreaterOrEqual(t, slow.answer.Sub(slow.asked), 80*time.Millisecond)
+		require.NoError(t, c.Set(Setting{Rate: MostRate}))
+		fast := p.read("10s")
+		require.GreaterOrEqual(t, fast.answer.Sub(fast.asked), time.Second)
+		require.Less(t, fast.answer.Sub(fast.asked), 10*time.Second, "the timer ran by the machine's clock")
+	})
 }
 
 // soaked collects garbage, sleeps in many goroutines, and ends by itself; it panics if a clock goes back.

@@ -88,22 +88,6 @@ func TestBuildNeedsGo(t *testing.T) {
 	require.ErrorIs(t, err, errNoGo)
 }
 
-// A test's program is not sunder, so sunder is built from the source that is here.
-func TestSelf(t *testing.T) {
-	program, digest, err := Self(t.Context(), runtime.GOARCH, t.TempDir(), io.Discard)
-	require.NoError(t, err)
-	require.Regexp(t, "^[0-9a-f]{12}$", digest)
-	require.Equal(t, runtime.GOOS == "linux", runsInScratch(program, runtime.GOARCH))
-	require.False(t, runsInScratch(program, "s390x"))
-	script := filepath.Join(t.TempDir(), "script")
-	require.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o755))
-	require.False(t, runsInScratch(script, runtime.GOARCH))
-
-	t.Chdir(t.TempDir()) // no source is here
-	_, _, err = Self(t.Context(), runtime.GOARCH, t.TempDir(), io.Discard)
-	require.ErrorContains(t, err, "build it with CGO_ENABLED=0 go build")
-}
-
 func TestOriginNamesWhatWasAdded(t *testing.T) {
 	require.Equal(t, "built by sunder from m", Recipe{Module: "m"}.Origin())
 	require.Equal(t, "built by sunder from m, with a clock that faults can bend, with failpoints",

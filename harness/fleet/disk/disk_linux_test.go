@@ -40,11 +40,8 @@ func TestMain(m *testing.M) {
 	}
 	code, err := netns.Enter(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		if os.Getenv("CI") != "" {
-			os.Exit(1)
-		}
-		fmt.Fprintln(os.Stderr, "skipped: this machine lets nobody mount")
+		fmt.Fprintln(os.Stderr, "the integration tests of this package need namespaces:", err)
+		os.Exit(1)
 	}
 	os.Exit(code)
 }

@@ -1,0 +1,138 @@
+//go:build nightly
+
+package cli
+
+import (
+	"context"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/etcd"
+)
+
+// aCluster launches a real etcd cluster and waits until it serves.
+func aCluster(t *testing.T, nodes int) (*harness.Cluster, *etcd.Target) {
+	target, err := etcd.New(etcd.DefaultVersion, false, nil)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, target.Close()) })
+	f, _ := openDocker(t, "etcd")
+	c := harness.NewCluster(target, f, harness.NodeNames(nodes), func(node string) { t.Errorf("%s ended by itself", node) })
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(t, c.Serving(ctx))
+	return c, target
+}
+
+// A real etcd cluster that is cut 3-2: the minority, with the old leader, serves nothing that claims to be
+// linearizable; the majority elects another leader and serves.
+func TestEtcdCutInTwo(t *testing.T) {
+	needContainers(t, "etcd")
+	c, target := aCluster(t, 5)
+	old := c.View(t.Context()).Leaders[0]
+	others := slices.DeleteFunc(slices.Clone(c.Nodes()), func(n string) bool { return n == old })
+	minority, majority := []string{old, others[0]}, others[1:]
+	at := func(node string, serializable bool) *etcd.Client {
+		reader := &etcd.Target{Serializable: serializable}
+		client, err := reader.Dial(t.Context(), c.Node(node))
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, client.Close()) })
+		return client.(*etcd.Client)
+	}
+	within := func(d time.Duration) context.Context {
+		ctx, cancel := context.WithTimeout(t.Context(), d)
+		t.Cleanup(cancel)
+		return ctx
+	}
+	before, err := at(old, false).Write(within(10*time.Second), "k", "before")
+	require.NoError(t, err)
+	require.Equal(t, before.Revision, before.Version)
+	require.NotZero(t, before.Term)
+
+	var links []harness.Link
+	for _, m := range minority {
+		for _, n := range majority {
+			links = append(links, harness.Link{From: m, To: n}.Both()...)
+		}
+	}
+	in := c.NewInjection()
+	require.NoError(t, in.Impair(t.Context(), harness.Impairment{Drop: true}, links...))
+
+	require.Eventually(t, func() bool {
+		_, err := at(majority[0], false).Write(within(time.Second), "k", "during")
+		return err == nil
+	}, 30*time.Second, 50*time.Millisecond, "the majority serves")
+	leaders := c.View(t.Context()).Leaders
+	require.True(t, slices.ContainsFunc(leaders, func(n string) bool { return slices.Contains(majority, n) }), "it has a leader of its own: %v", leaders)
+	for _, n := range minority {
+		_, err := at(n, false).Write(within(2*time.Second), "k", "split")
+		require.Error(t, err, "%s must not serve writes", n)
+		require.NotErrorAs(t, err, new(harness.Refusal))
+		_, _, err = at(n, false).Read(within(2*time.Second), "k")
+		require.Error(t, err, "%s must not serve linearizable reads", n)
+		value, _, err := at(n, true).Read(within(2*time.Second), "k")
+		require.NoError(t, err)
+		require.Equal(t, "before", *value, "what etcd documents of serializable reads")
+	}
+	require.NoError(t, in.Heal(t.Context()))
+	require.NoError(t, c.Serving(within(30*time.Second)))
+	for _, n := range minority {
+		value, now, err := at(n, false).Read(within(10*time.Second), "k")
+		require.NoError(t, err)
+		require.NotEqual(t, "before", *value)
+		require.Greater(t, now.Version, before.Version)
+		require.Greater(t, now.Term, before.Term)
+	}
+	// All have the same state, and say so of the same revision.
+	hashes := map[string]bool{}
+	for _, n := range c.Nodes() {
+		require.Eventually(t, func() bool {
+			h, err := target.Hash(within(time.Second), c.Node(n), before.Revision)
+			hashes[h.Sum] = true
+			return err == nil && h.Revision == before.Revision
+		}, 10*time.Second, 50*time.Millisecond)
+	}
+	require.Len(t, hashes, 1)
+}
+
+func TestNATSInContainers(t *testing.T) {
+	needContainers(t, "nats")
+	t.Parallel()
+	live(t, child.Valid, natsElections.run(t, "--fleet docker --target nats", "kill one", "isolate one")...)
+}
+
+func TestNetworkFaultsInContainers(t *testing.T) {
+	needContainers(t)
+	t.Parallel()
+	live(t, child.Valid, fastElections.run(t, "--fleet docker", "unplug leader", "loss:some one", "pause leader")...)
+}
+
+// Reads that are documented to be stale are found to be stale, and pictured.
+func TestStaleReadsInContainers(t *testing.T) {
+	needContainers(t, "etcd", "consul")
+	t.Parallel()
+	for target, weaker := range map[string]string{"etcd": "--serializable", "consul": "--consistency stale"} {
+		t.Run(target, func(t *testing.T) {
+			t.Parallel()
+			stdout, stderr := live(t, child.Invalid, untilStale.run(t, staleReads+" --fleet docker --target "+target+" "+weaker, "isolate leader")...)
+			require.Regexp(t, notLinearizable, stdout)
+			require.Regexp(t, `leader +valid`, stdout)
+			page, err := os.ReadFile(lastLine(stdout))
+			require.NoError(t, err)
+			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
+			require.NotContains(t, strings.Split(stderr, "\n")[0], "true", "the repeated command has boolean flags without a value")
+		})
+	}
+}
+
+// natsElections suits NATS, whose elections take up to 9 s.
+var natsElections = timetable{hold: 12 * time.Second, tail: 14 * time.Second}

@@ -1,0 +1,52 @@
+//go:build integration
+
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+)
+
+// examples are the described systems of the documentation, with the flags that they need.
+var examples = map[string]string{
+	"python/store.yaml":        "--mix read=50,write=50",
+	"python/driven.yaml":       "--mix read=50,write=50",
+	"maelstrom/register.yaml":  "--mix read=50,write=50",
+	"maelstrom/lists.yaml":     "",
+	"maelstrom/registers.yaml": "",
+}
+
+// Each example is valid as it stands, and invalid when its nodes answer reads from their own state.
+func TestDescribedExamples(t *testing.T) {
+	needTools(t, "python3")
+	t.Parallel()
+	for example, flags := range examples {
+		t.Run(example, func(t *testing.T) {
+			t.Parallel()
+			flags += " --min-rate 10 --target ../../docs/examples/" + example
+			faults := []string{"isolate n2", "isolate n3"}
+			if strings.HasPrefix(example, "python/") { // programs for Maelstrom keep nothing on disk
+				faults[1] = "kill n3"
+			}
+			_, stderr := live(t, child.Valid, fastElections.run(t, flags, faults...)...)
+			require.Contains(t, stderr, "\nfleet local: ")
+			stdout, _ := live(t, child.Invalid, slowElections.run(t, flags+" --target-flag reads=local "+staleReads, "isolate n2", "isolate n3")...)
+			require.Regexp(t, `is not linearizable|(Not serializable|Stale read): `, stdout)
+		})
+	}
+}
+
+func TestMisusedExamples(t *testing.T) {
+	needTools(t, "python3")
+	code, stdout, stderr := typed(t, short(t, "--target", theStore, "--mix", "read=50,write=50", "--target-flag", "reads=loacl")...)
+	require.Equal(t, child.Error, code, "%s%s", stdout, stderr)
+	require.Contains(t, stderr, "invalid choice: 'loacl'", "the last words of the node")
+
+	code, _, stderr = typed(t, short(t, "--target", "../../docs/examples/maelstrom/register.yaml", "--nemesis", "kill")...)
+	require.Equal(t, child.Usage, code)
+	require.Contains(t, stderr, "--nemesis: nemesis kill needs node.kill, which target register is not meant to survive")
+}

@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// short returns the command line of a five-second run on the local fleet.
+func short(t *testing.T, more ...string) []string {
+	return append([]string{
+		"run", "--profile", "fixed", "-o", t.TempDir(), "--time-limit", "5s", "--rate", "400", "--hold", "400ms", "--rest", "600ms", "--seed", "1",
+	}, more...)
+}
+
+// timetable spaces faults so that a run has a verdict whichever nodes they hit.
+type timetable struct {
+	hold time.Duration // of each fault
+	tail time.Duration // load after the last fault; longer than an election
+}
+
+// fastElections suits the built-in Raft, slowElections etcd, Consul and ZooKeeper.
+var (
+	fastElections = timetable{hold: time.Second, tail: 2 * time.Second}
+	slowElections = timetable{hold: 3 * time.Second, tail: 4 * time.Second}
+)
+
+// run returns the command line of a three-node run that injects faults one after the other. A fault is written as in a
+// schedule, such as "isolate leader"; flags are separated by spaces.
+func (tt timetable) run(t *testing.T, flags string, faults ...string) []string {
+	const gap = time.Second
+	schedule, at := "faults:\n", time.Duration(0)
+	for _, fault := range faults {
+		schedule += fmt.Sprintf("  - at %s %s for %s\n", at+gap, fault, tt.hold)
+		at += gap + tt.hold
+	}
+	return append([]string{
+		"run", "--profile", "fixed", "-o", t.TempDir(), "--nodes", "3", "--rate", "400", "--seed", "1",
+		"--schedule", writeFile(t, "faults.yaml", schedule), "--time-limit", (at + tt.tail).String(),
+	}, strings.Fields(flags)...)
+}
+
+// untilStale isolates a node for longer than any election. With staleReads the run ends at the first violation.
+var untilStale = timetable{hold: 15 * time.Second, tail: 2 * time.Second}
+
+// staleReads are flags with which a run must see a stale read, if an isolated leader answers reads from its own state:
+// a canary keeps reading there while the other nodes elect a leader and accept writes.
+const staleReads = "--canaries --fail-fast"
+
+// notLinearizable matches the finding of a stale read. At a server with versions, the calls that overlap decide whether
+// the values alone prove it.
+const notLinearizable = `linear +invalid +key \S+ (is not linearizable|contradicts its versions)`
+
+// starvedRun matches the summary of a run that has no verdict because the machine was busy.
+var starvedRun = regexp.MustCompile(`(?m)^UNKNOWN  .*; the machine was starved`)
+
+// retryStarved calls run, and once more if the verdict was unknown on a starved machine. Any other outcome is final.
+func retryStarved(t *testing.T, run func() (code int, output string)) (code int, output string) {
+	t.Helper()
+	code, output = run()
+	if code == child.Unknown && starvedRun.MatchString(output) {
+		t.Logf("retrying once, because the machine was busy:\n%s", output)
+		return run()
+	}
+	return code, output
+}
+
+// live runs a command line that starts a cluster, and requires an exit code.
+func live(t *testing.T, want int, args ...string) (stdout, stderr string) {
+	t.Helper()
+	code, output := retryStarved(t, func() (code int, output string) {
+		code, stdout, stderr = typed(t, args...)
+		return code, stdout + stderr
+	})
+	if code != want {
+		logNodes(t, filepath.Dir(lastPage(output)))
+	}
+	require.Equal(t, want, code, output)
+	return stdout, stderr
+}
+
+// logNodes logs the end of each node's log, because the run directory is removed with the test.
+func logNodes(t *testing.T, dir string) {
+	logs, err := filepath.Glob(filepath.Join(dir, "logs", "*.log"))
+	require.NoError(t, err)
+	for _, path := range logs {
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		t.Logf("%s:\n%s", filepath.Base(path), text[max(0, len(text)-3000):])
+	}
+}
+
+func TestOnlyStarvedRunsAreRetried(t *testing.T) {
+	const starved = "  raft/register/mix seed 1; the machine was starved: others used 60 % of its processors\n"
+	for name, c := range map[string]struct {
+		code   int
+		output string
+		runs   int
+	}{
+		"unknown on a busy machine": {child.Unknown, "progress unknown\nUNKNOWN" + starved, 2},
+		"unknown on a quiet one":    {child.Unknown, "UNKNOWN  raft/register/mix seed 1\n", 1},
+		"invalid":                   {child.Invalid, "INVALID" + starved, 1},
+		"valid":                     {child.Valid, "VALID" + starved, 1},
+		"error":                     {child.Error, "UNKNOWN" + starved, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runs := 0
+			code, _ := retryStarved(t, func() (int, string) { runs++; return c.code, c.output })
+			require.Equal(t, c.code, code)
+			require.Equal(t, c.runs, runs)
+		})
+	}
+}
+
+// lastPage is the page that a run's last lines name.
+func lastPage(stdout string) string {
+	for line := range strings.Lines(stdout) {
+		if strings.HasSuffix(strings.TrimSpace(line), reports.HTMLFile) {
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
+}

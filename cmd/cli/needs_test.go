@@ -1,0 +1,108 @@
+//go:build integration || nightly
+
+package cli
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"testing"
+
+	"github.com/spf13/pflag"
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/docker"
+	"github.com/sunder-dev/sunder/harness/programs"
+)
+
+// missing skips a test for what is not there. In CI it must be.
+func missing(t *testing.T, format string, args ...any) {
+	t.Helper()
+	if os.Getenv("CI") == "true" {
+		t.Fatalf(format, args...)
+	}
+	t.Skipf(format, args...)
+}
+
+// needContainers skips a test where there is no engine, or no image of a target. In CI both must be there.
+func needContainers(t *testing.T, servers ...string) {
+	t.Helper()
+	engine, err := docker.Connect(t.Context())
+	if err != nil {
+		missing(t, "no container engine: %v", err)
+	}
+	defer engine.Close()
+	for _, name := range servers {
+		entry := Default().Targets[name]
+		if entry.Installed {
+			if _, err := entry.Files(); err != nil {
+				missing(t, "%v", err)
+			}
+			continue
+		}
+		image, built := docker.Images(entry, entry.Version)
+		_, official, err := engine.HasImage(t.Context(), image)
+		require.NoError(t, err)
+		_, ours, err := engine.HasImage(t.Context(), built)
+		require.NoError(t, err)
+		if !official && !ours {
+			missing(t, "no image of %s: make images", name)
+		}
+	}
+}
+
+// needNamespaces skips a test where the netns fleet does not work, or the program of a target is not built or
+// installed. In CI both must be there.
+func needNamespaces(t *testing.T, servers ...string) {
+	t.Helper()
+	options := newEntryOptions(Default(), pflag.NewFlagSet("", pflag.ContinueOnError))
+	if err := options.fleets["netns"].Available(t.Context(), harness.FleetConfig{}); err != nil {
+		missing(t, "no netns fleet: %v", err)
+	}
+	for _, name := range servers {
+		_, versions, entry, err := Default().findTarget(name)
+		require.NoError(t, err)
+		if entry.Installed {
+			if _, err := entry.Files(); err != nil {
+				missing(t, "%v", err)
+			}
+			continue
+		}
+		_, there, err := programs.Cached(entry.Source(versions[0]), runtime.GOARCH)
+		require.NoError(t, err)
+		if !there {
+			missing(t, "no program of %s: sunder build %s", name, name)
+		}
+	}
+}
+
+// cached is the program of a target in the cache.
+func cached(t *testing.T, target string) string {
+	entry := Default().Targets[target]
+	path, _, err := programs.Cached(entry.Source(entry.Version), runtime.GOARCH)
+	require.NoError(t, err)
+	return path
+}
+
+// openDocker opens a docker fleet for a target, as a run does.
+func openDocker(t testing.TB, target string) (harness.Fleet, map[string]string) {
+	options := newEntryOptions(Default(), pflag.NewFlagSet("", pflag.ContinueOnError))
+	entry := Default().Targets[target]
+	f, facts, err := options.fleets["docker"].Open(t.Context(), harness.FleetConfig{
+		Dir: t.Name(), Target: entry, Version: entry.Version, Sunder: "(test)", Say: io.Discard,
+	})
+	require.NoError(t, err)
+	return f, facts
+}
+
+// needTools skips a test unless programs are installed. In CI they must be.
+func needTools(t *testing.T, programs ...string) {
+	t.Helper()
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			missing(t, "%v", err)
+		}
+	}
+}

@@ -1,0 +1,178 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/targets/raft"
+)
+
+func TestARunOfTheCorrectRaft(t *testing.T) {
+	t.Parallel()
+	stdout, stderr := live(t, child.Valid, short(t)...)
+	require.Contains(t, stdout, "VALID  raft/register/mix seed 1")
+	require.True(t, strings.HasPrefix(stderr, "sunder run --profile fixed --hold 400ms --nemesis mix --rate 400 --rest 600ms --time-limit 5s --seed 1\n"), stderr)
+
+	report := lastLine(stdout)
+	dir := filepath.Dir(report)
+	for _, name := range []string{"report.html", "results.json", "test.json", "history.jsonl.zst", "logs/n5.log"} {
+		require.FileExists(t, filepath.Join(dir, name))
+	}
+	require.NoDirExists(t, filepath.Join(dir, "data"), "a valid run needs no nodes' data")
+	require.FileExists(t, filepath.Join(filepath.Dir(dir), reports.IndexFile))
+	latest, err := os.Readlink(filepath.Join(filepath.Dir(dir), "latest"))
+	require.NoError(t, err)
+	require.Equal(t, filepath.Base(dir), latest)
+
+	// The same history has the same verdict, offline and again.
+	times := regexp.MustCompile(`\(\d+\.\d\d s\)`)
+	judged, _, _ := strings.Cut(times.ReplaceAllString(stdout, ""), "VALID")
+	code, again, _ := typed(t, "check", dir)
+	require.Equal(t, child.Valid, code)
+	require.Contains(t, times.ReplaceAllString(again, ""), judged)
+	require.NoError(t, os.Remove(report))
+	code, again, _ = typed(t, "report", dir)
+	require.Equal(t, child.Valid, code)
+	require.Equal(t, report, lastLine(again))
+	require.FileExists(t, report)
+}
+
+// A violation in a live run goes all the way to the picture. Neither bug needs a race: an isolated node serves stale
+// reads, and most compare-and-sets should fail.
+func TestPlantedBugsAreFound(t *testing.T) {
+	t.Parallel()
+	for bug, args := range map[string][]string{
+		"stale-read":    untilStale.run(t, staleReads, "isolate leader"),
+		"cas-unchecked": short(t, "--nemesis", "none", "--fail-fast"),
+	} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			stdout, _ := live(t, child.Invalid, append(args, "--bug", bug)...)
+			require.Regexp(t, notLinearizable, stdout)
+			require.Contains(t, stdout, "INVALID")
+			require.Contains(t, stdout, "\n    ! ", "the text picture")
+			page, err := os.ReadFile(lastLine(stdout))
+			require.NoError(t, err)
+			require.Contains(t, string(page), "✗ INVALID")
+			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
+			code, _, _ := typed(t, "check", filepath.Dir(lastLine(stdout)))
+			require.Equal(t, child.Invalid, code)
+			require.DirExists(t, filepath.Join(filepath.Dir(lastLine(stdout)), "data"), "evidence")
+		})
+	}
+}
+
+// For programs there is one document on standard output, and nothing else.
+func TestRunForPrograms(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	stdout, stderr := live(t, child.Invalid, short(t, "--format", "json", "--bug", "cas-unchecked", "--fail-fast", "--nemesis", "none", "-o", out)...)
+	var got struct {
+		Dir     string
+		Verdict checkers.Verdict
+		Summary reports.Summary
+		Results []checkers.Result
+	}
+	d := json.NewDecoder(strings.NewReader(stdout))
+	require.NoError(t, d.Decode(&got))
+	require.False(t, d.More())
+	require.Equal(t, checkers.Invalid, got.Verdict)
+	require.Equal(t, "cas-unchecked", got.Summary.Bug)
+	require.FileExists(t, filepath.Join(got.Dir, "report.html"))
+	require.NotContains(t, got.Summary.Command, "--format")
+	require.Contains(t, stderr, "INVALID  raft/register/none seed 1")
+
+	// The index over it is renewed with the report, and by itself.
+	index := filepath.Join(out, "index.html")
+	for _, of := range []string{"", got.Dir, out} {
+		if of != "" {
+			require.NoError(t, os.WriteFile(index, []byte(`<meta name="generator" content="sunder">`), 0o644))
+			_, stdout, stderr = typed(t, "report", of)
+			require.FileExists(t, lastLine(stdout), stderr)
+		}
+		page, err := os.ReadFile(index)
+		require.NoError(t, err)
+		require.Contains(t, string(page), "all 1 cells are green", "the bug was planted")
+	}
+}
+
+// One node is a cluster too: it has nobody to differ from.
+func TestOneNode(t *testing.T) {
+	t.Parallel()
+	stdout, _ := live(t, child.Valid, fastElections.run(t, "--nodes 1", "kill n1", "pause n1")...)
+	require.NotContains(t, stdout, "state")
+}
+
+// A mix of compare-and-sets alone gives its keys something to compare.
+func TestCompareAndSetsAlone(t *testing.T) {
+	t.Parallel()
+	stdout, _ := live(t, child.Valid, short(t, "--mix", "cas=1", "--nemesis", "none", "--time-limit", "3s")...)
+	require.Regexp(t, `stats +valid +cas [1-9]\d+ ok`, stdout)
+}
+
+// A planted bug that is not found is said, with the command that finds it: by the exit code, in words, and in the
+// index.
+func TestAMissedBug(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	code, stdout, stderr := typed(t, short(t, "--bug", "forget-vote", "--nemesis", "none", "--time-limit", "2s", "--min-rate", "5", "-o", out)...)
+	require.Equal(t, child.Unknown, code, "%s%s", stdout, stderr)
+	require.Contains(t, stdout, "the planted bug forget-vote was not found: this run is made to find it: "+(app{Catalogue: Default()}).huntOf([]string{"forget-vote"}))
+	require.Contains(t, stdout, "UNKNOWN  raft/register/none seed 1")
+	page, err := os.ReadFile(filepath.Join(out, reports.IndexFile))
+	require.NoError(t, err)
+	require.Contains(t, string(page), "unknown")
+	require.Contains(t, string(page), "the planted bug forget-vote was not found")
+
+	code, stdout, _ = typed(t, "list", "bugs")
+	require.Equal(t, child.Valid, code)
+	for _, bug := range raft.Bugs() {
+		require.Contains(t, stdout, bug.About)
+		require.Regexp(t, `sunder run --target raft --bug `+bug.Name+`\s`, stdout)
+	}
+}
+
+// Results that cannot be written are an error, leave no half of a file, and nothing that is not there is named.
+func TestAFullDisk(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	cmd := exec.Command("sh", "-c", `ulimit -f 24; exec "$0" "$@"`, os.Args[0], "run", "--profile", "fixed", "-q", "-o", out, "--nodes", "3", "--nemesis", "none", "--rate", "10", "--clients", "3", "--keys", "1",
+		"--time-limit", "3s", "--seed", "3")
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	var exit *exec.ExitError
+	require.ErrorAs(t, cmd.Run(), &exit)
+	require.Equal(t, child.Error, exit.ExitCode(), "%s%s", &stdout, &stderr)
+	require.Contains(t, stderr.String(), "the results cannot be written")
+	require.NotContains(t, stdout.String(), "report.html")
+	files, err := filepath.Glob(filepath.Join(out, "*", "*"))
+	require.NoError(t, err)
+	for _, path := range files {
+		info, err := os.Stat(path)
+		require.NoError(t, err)
+		require.NotZero(t, info.Size(), path)
+		require.NotContains(t, path, ".next-")
+		require.NotContains(t, path, ".tmp")
+	}
+}
+
+// A cluster that never serves is no violation and no pass.
+func TestAClusterThatDoesNotServe(t *testing.T) {
+	t.Parallel()
+	code, stdout, stderr := typed(t, short(t, "--target-flag", "election-timeout=1m", "--launch-timeout", "1s")...)
+	require.Equal(t, child.Error, code)
+	require.Contains(t, stderr, "the cluster does not serve")
+	require.NotContains(t, stdout, "linear", "no checker has anything to say")
+	require.FileExists(t, lastLine(stdout))
+}

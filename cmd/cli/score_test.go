@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/reports/score"
+)
+
+// Without faults, cas-unchecked is always found and forget-vote never is.
+func TestScore(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	args := []string{
+		"score", "-o", out, "--bugs", "cas-unchecked,forget-vote", "--seeds", "1", "--right", "1",
+		"--profile", "fixed --nemesis none --nodes 3 --rate 400 --min-rate 5", "--time-limit", "2s",
+	}
+	code, stdout, stderr := typed(t, args...)
+	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
+	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
+	require.Regexp(t, `forget-vote +found in  0 of 1 `, stdout)
+	require.Contains(t, stdout, "without a bug: 1 runs, 0 false alarms")
+	require.Equal(t, filepath.Join(out, score.HTMLFile), lastLine(stdout))
+	require.FileExists(t, lastLine(stdout))
+	first, err := score.Read(out)
+	require.NoError(t, err)
+	statuses := map[string]score.Status{}
+	for _, r := range first.Runs {
+		statuses[r.Bug] = r.Status
+	}
+	require.Equal(t, map[string]score.Status{"cas-unchecked": score.Found, "forget-vote": score.Missed, "": score.Passed}, statuses)
+
+	code, stdout, stderr = typed(t, append(args, "--format", "json")...)
+	require.Equal(t, child.Valid, code, stderr)
+	var again score.Score
+	require.NoError(t, json.Unmarshal([]byte(stdout), &again))
+	require.Equal(t, first.Runs, again.Runs, "a complete score is not run again")
+
+	code, _, stderr = typed(t, append(args, "--time-limit", "3s")...)
+	require.Equal(t, child.Usage, code)
+	require.Contains(t, stderr, "use --time-limit 2s, or another directory")
+}
+
+// savedScore saves a score of runs with consecutive seeds and one status, and returns its directory.
+func savedScore(t *testing.T, bug string, status score.Status, firstSeed, runs uint64) string {
+	s := score.Score{Schema: score.Schema, Limit: time.Minute, Target: "raft", Profiles: []string{"swarm"}}
+	for i := range runs {
+		s.Add(score.Run{Profile: "swarm", Bug: bug, Seed: firstSeed + i, Status: status, After: time.Second})
+	}
+	dir := t.TempDir()
+	require.NoError(t, s.Save(dir))
+	return dir
+}
+
+func TestScoreOfParts(t *testing.T) {
+	found, missed := savedScore(t, "stale-read", score.Found, 1, 20), savedScore(t, "stale-read", score.Missed, 21, 20)
+	for name, c := range map[string]struct {
+		args []string
+		code int
+		says string
+	}{
+		"parts are added":       {[]string{found, missed}, child.Valid, "found in 20 of 40 runs"},
+		"a part counts once":    {[]string{found, found}, child.Valid, "found in 20 of 20 runs"},
+		"as good as a baseline": {[]string{found, "--baseline", found}, child.Valid, "found in 20 of 20 runs"},
+		"worse than a baseline": {[]string{missed, "--baseline", found}, child.Invalid, "stale-read is found less often"},
+		"a false alarm":         {[]string{savedScore(t, "", score.Alarm, 1, 1)}, child.Invalid, "1 false alarms"},
+		"a run without verdict": {[]string{savedScore(t, "", score.Broken, 1, 1)}, child.Invalid, "1 errors"},
+		"a missing part":        {[]string{t.TempDir()}, child.Usage, "no such file"},
+		"an unknown bug":        {[]string{"--bugs", "beetle"}, child.Usage, `--bugs: "beetle" is not all, tuned, heldout`},
+		"no seeds":              {[]string{"--seeds", "0"}, child.Usage, "--seeds: at least 1"},
+		"an unknown profile":    {[]string{"--profile", "calm"}, child.Usage, `unknown profile "calm"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, stdout, stderr := typed(t, append([]string{"score", "--list", "-o", t.TempDir()}, c.args...)...)
+			require.Equal(t, c.code, code, "%s%s", stdout, stderr)
+			require.Contains(t, stdout+stderr, c.says)
+		})
+	}
+}
