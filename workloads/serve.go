@@ -4,9 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"sync/atomic"
+	"testing"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/workloads/guard"
@@ -92,12 +96,44 @@ func companionEnv(t *harness.Test) []string {
 	return nil
 }
 
-// CheckProgram returns an error if the running program would not serve the companions of a test. Package sunder calls
-// it before a run on the local fleet.
+// CheckProgram returns an error if the running program is a test binary that would run its tests again instead of
+// serving the companions of t. Package sunder calls it before a run on the local fleet.
 func (w *tenures) CheckProgram(t *harness.Test) error {
-	if servesCompanions.Load() || byCommandLine(t) || companionEnv(t) != nil {
+	if !testing.Testing() || servesCompanions.Load() || byCommandLine(t) || companionEnv(t) != nil {
 		return nil
 	}
-	return errors.New("workload " + w.words.name + " runs its clients as processes of this program, which does not " +
-		"serve them: call workloads.ServeIfNode first in TestMain or main")
+	ignored, err := ignoresCompanionCommands()
+	if ignored {
+		return fmt.Errorf("workload %s runs its clients as processes of this program, which does not serve them: "+
+			"call workloads.ServeIfNode first in TestMain", w.words.name)
+	}
+	return err
+}
+
+// probeEnv is set in a test binary that [ignoresCompanionCommands] starts.
+const probeEnv = "SUNDER_PROBE"
+
+// A probed test binary runs TestMain, but no test.
+func init() {
+	if testing.Testing() && os.Getenv(probeEnv) != "" {
+		testing.Init()
+		_ = flag.Set("test.run", "^$") // Init has declared the flag
+	}
+}
+
+// ignoresCompanionCommands starts this test binary as a companion with a malformed configuration. A TestMain that
+// serves the command in its own way fails on that; any other passes.
+func ignoresCompanionCommands() (bool, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	probe := exec.CommandContext(ctx, program, guardCommand, "{")
+	probe.Env = append(os.Environ(), probeEnv+"=1", harness.WatchdogEnv+"=0") // standard input is at its end
+	if err = probe.Run(); errors.As(err, new(*exec.ExitError)) {
+		return false, nil
+	}
+	return err == nil, err
 }

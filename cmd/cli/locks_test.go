@@ -10,9 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/targets/raft"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // pausedHolders is a timetable whose faults outlast a lock's time to live of one second.
@@ -79,4 +83,15 @@ func TestLocksAreRefusedWithAReason(t *testing.T) {
 		require.Equal(t, child.Usage, code)
 		require.Contains(t, strings.ReplaceAll(stderr, "sunder: config", args[0]+": config"), want)
 	}
+}
+
+// This binary's TestMain serves companions through Main, without workloads.ServeIfNode.
+func TestLocksOfAProgramThatServesCompanionsItself(t *testing.T) {
+	w, err := workloads.NewLock(workloads.DefaultTenures())
+	require.NoError(t, err)
+	target, err := raft.New(nil)
+	require.NoError(t, err)
+	test, err := sunder.WithDefaults(harness.Test{Target: target, Workload: w, Dir: t.TempDir()})
+	require.NoError(t, err)
+	require.NoError(t, test.Fleet.Close())
 }

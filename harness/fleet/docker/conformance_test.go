@@ -13,6 +13,7 @@ import (
 )
 
 func TestFleet(t *testing.T) {
+	t.Parallel()
 	image, err := ownImage()
 	if err != nil {
 		anEngine(t) // skips where there is none

@@ -127,6 +127,7 @@ func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
 }
 
 func TestACutInOneDirectionIsOne(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 3, nil) // no nodes: nobody but the probes sends
 	there, back := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n2", To: "n1"}
 	elsewhere := harness.Link{From: "n1", To: "n3"}
@@ -148,6 +149,7 @@ func TestACutInOneDirectionIsOne(t *testing.T) {
 }
 
 func TestLossLosesItsShare(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 2, nil)
 	l := harness.Link{From: "n1", To: "n2"}
 	p.impair(harness.Impairment{Loss: 0.3}, l)
@@ -159,6 +161,7 @@ func TestLossLosesItsShare(t *testing.T) {
 // Established connections are cut like new ones, and silently; the links stay cut, and the node has its
 // address and its data, when it is killed and started again.
 func TestAKilledNodeComesBackAsItWas(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 3, nil)
 	p.launch()
 	victim := p.leader("n1")
@@ -210,6 +213,7 @@ func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 }
 
 func TestPauseInAContainer(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 1, nil)
 	p.launch()
 	n := p.nodes["n1"].(*dockerNode)
@@ -230,6 +234,7 @@ func TestPauseInAContainer(t *testing.T) {
 
 // A node that is plugged in again has its address, and the links that were cut meanwhile are cut.
 func TestUnplugAndPlug(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 3, nil)
 	p.launch()
 	n := p.nodes["n1"].(*dockerNode)
@@ -259,6 +264,7 @@ func TestUnplugAndPlug(t *testing.T) {
 
 // The follower's copy is the engine's whole log, over all starts: nothing lost, nothing twice.
 func TestLogsAreWholeOverRestarts(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 1, nil)
 	p.launch()
 	n := p.nodes["n1"].(*dockerNode)
@@ -279,6 +285,7 @@ func TestLogsAreWholeOverRestarts(t *testing.T) {
 }
 
 func TestAnAgentNeedsItsToken(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 1, nil)
 	url := "http://" + p.pods["n1"].reach[agentPort] + "/links"
 	for _, token := range []string{"", "Bearer ", "Bearer wrong", p.token} {
@@ -300,6 +307,7 @@ func TestAnAgentNeedsItsToken(t *testing.T) {
 
 // Least capabilities: the pod may change its network, the node may do nothing at all.
 func TestContainersHaveLeastCapabilities(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 1, nil)
 	p.launch()
 	pod, err := p.engine.client.ContainerInspect(t.Context(), p.pods["n1"].id)
@@ -318,6 +326,7 @@ func TestContainersHaveLeastCapabilities(t *testing.T) {
 
 // Where containers cannot be reached directly, ports are forwarded, from loopback.
 func TestPublishedPorts(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 3, func(e *Engine) { e.info.SecurityOptions = append(e.info.SecurityOptions, "name=rootless") })
 	p.launch()
 	require.True(t, strings.HasPrefix(p.nodes["n1"].Addr("client"), "127.0.0.1:"))
@@ -334,6 +343,7 @@ func (p *pods) left(e *Engine, lease string) int {
 }
 
 func TestCloseRemovesEverything(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 2, nil)
 	p.launch()
 	other := anEngine(t)
@@ -378,6 +388,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 }
 
 func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
+	t.Parallel()
 	require.Contains(t, found{name: "r", place: "elsewhere"}.alive("abcdefgh"), "cannot be told here")
 	here, err := leasePlace()
 	require.NoError(t, err)

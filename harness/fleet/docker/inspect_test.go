@@ -18,6 +18,7 @@ import (
 
 // What somebody else does to a pod or a node is named; what we do ourselves is not.
 func TestInspectNamesWhatOthersDid(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 3, nil)
 	p.launch()
 	ctx := t.Context()
@@ -66,6 +67,7 @@ func (f *freezing) ContainerPause(ctx context.Context, id string) error {
 
 // A pause that fails on a busy machine is tried again, for as long as there is time; then it says that it did nothing.
 func TestAPauseIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	p := newPods(t, 1, func(e *Engine) { e.client = &freezing{e.client, 2} })
 	p.launch()
 	require.NoError(t, p.nodes["n1"].Pause(t.Context()))

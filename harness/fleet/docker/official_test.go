@@ -67,6 +67,7 @@ func launchAll(t *testing.T, f *Fleet, target harness.Target) (nodes []harness.N
 }
 
 func TestAnImageWhoseDataBelongsToAnotherUser(t *testing.T) {
+	t.Parallel()
 	ref := likeOfficial(t)
 	f := New(anEngine(t), Config{Name: t.Name(), Agent: ref, Image: ref, Program: agentProgram})
 	launchAll(t, f, &raft.Target{})
@@ -78,6 +79,7 @@ func TestAnImageWhoseDataBelongsToAnotherUser(t *testing.T) {
 }
 
 func TestRedisBehindForwardedPorts(t *testing.T) {
+	t.Parallel()
 	files, err := redis.Entry().Files()
 	if err != nil && os.Getenv("CI") != "true" {
 		t.Skip(err)
@@ -104,6 +106,7 @@ func TestRedisBehindForwardedPorts(t *testing.T) {
 
 // Another container stands in for the one that the controller runs in.
 func TestARunLeavesTheControllersContainerAsItWas(t *testing.T) {
+	t.Parallel()
 	e := anEngine(t)
 	defer e.Close()
 	ref, err := ownImage()
