@@ -127,7 +127,10 @@ func (w *wal) readRecord(r io.Reader) (kind byte, content []byte, err error) {
 	}
 	body := make([]byte, length)
 	if _, err := io.ReadFull(r, body); err != nil {
-		return 0, nil, errTorn
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			err = errTorn
+		}
+		return 0, nil, err
 	}
 	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(header[4:]) && !w.bugs[TornRecordAccepted] {
 		return 0, nil, errTorn

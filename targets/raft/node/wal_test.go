@@ -1,9 +1,13 @@
 package node
 
 import (
+	"bytes"
+	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
+	"testing/iotest"
 
 	"github.com/stretchr/testify/require"
 
@@ -174,4 +178,24 @@ func TestAckBeforeFsyncLosesWhatItSaved(t *testing.T) {
 	require.NoError(t, w.save(nil, []core.Entry{entry(1, 1, "a")}))
 	require.Empty(t, reopen(t, dir).Entries)
 	require.NoError(t, w.close())
+}
+
+// Only the end of the file tears a record. After any other error, cutting the log would drop acknowledged entries.
+func TestAReadErrorIsNoTornRecord(t *testing.T) {
+	header := []byte{0, 0, 0, 9, 0, 0, 0, 0}
+	for name, c := range map[string]struct {
+		read      []byte
+		then, err error
+	}{
+		"end in the header":    {header[:3], io.EOF, errTorn},
+		"end after the header": {header, io.EOF, errTorn},
+		"end in the body":      {append(header, 1), io.EOF, errTorn},
+		"error in the header":  {header[:3], syscall.EIO, syscall.EIO},
+		"error in the body":    {append(header, 1), syscall.EIO, syscall.EIO},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, _, err := new(wal).readRecord(io.MultiReader(bytes.NewReader(c.read), iotest.ErrReader(c.then)))
+			require.Equal(t, c.err, err)
+		})
+	}
 }
