@@ -121,28 +121,22 @@ func (p *Node) running() bool {
 	}
 }
 
-// signal sends a signal to the whole process group.
-func (p *Node) signal(s syscall.Signal) error {
-	err := syscall.Kill(-p.cmd.Process.Pid, s)
-	if errors.Is(err, syscall.ESRCH) {
-		return nil // gone already
-	}
-	return err
-}
-
-// Kill implements [harness.Node] by SIGKILL; a paused process dies of it too.
+// Kill implements [harness.Node] by SIGKILL to the process and its descendants; paused ones die of it too.
 func (p *Node) Kill(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.running() {
 		return nil
 	}
-	if err := p.signal(syscall.SIGKILL); err != nil {
+	// Stopping them first keeps descendants from forking, and from losing the parent by which they are found.
+	group := p.cmd.Process.Pid
+	strays, err := signalTree(group, syscall.SIGSTOP)
+	if err := errors.Join(err, signal(syscall.SIGKILL, append(strays, -group)...)); err != nil {
 		return err
 	}
 	select {
 	case <-p.exited:
-		return nil
+		return awaitNone(ctx, strays, status.alive)
 	case <-ctx.Done():
 		return fmt.Errorf("the process does not end: %w", ctx.Err())
 	}
@@ -171,17 +165,18 @@ func (p *Node) Wipe(context.Context) (bytes int64, err error) {
 	return bytes, empty(p.spec.DataDir)
 }
 
-// Pause implements [harness.Node] by SIGSTOP.
+// Pause implements [harness.Node] by SIGSTOP to the process and its descendants.
 func (p *Node) Pause(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.running() {
 		return errors.New("there is no process to pause")
 	}
-	if err := p.signal(syscall.SIGSTOP); err != nil {
+	strays, err := signalTree(p.cmd.Process.Pid, syscall.SIGSTOP)
+	if err != nil {
 		return err
 	}
-	return p.await(ctx, true)
+	return errors.Join(p.await(ctx, true), awaitNone(ctx, strays, status.running))
 }
 
 // Resume implements [harness.Node] by SIGCONT.
@@ -191,7 +186,7 @@ func (p *Node) Resume(ctx context.Context) error {
 	if !p.running() {
 		return nil // it died meanwhile, which is reported elsewhere
 	}
-	if err := p.signal(syscall.SIGCONT); err != nil {
+	if _, err := signalTree(p.cmd.Process.Pid, syscall.SIGCONT); err != nil {
 		return err
 	}
 	return p.await(ctx, false)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
 	"syscall"
 )
 
@@ -58,14 +59,35 @@ func (t Thread) Close() { close(t.jobs) }
 
 // isStopped reports whether a process stands still by a signal.
 func isStopped(pid int) (bool, error) {
+	s, err := statusOf(pid)
+	return s.state == 'T', err
+}
+
+func statusOf(pid int) (status, error) {
+	s := status{pid: pid}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return false, err
+		return s, err
 	}
-	// The state follows the name, which is in parentheses and may contain anything.
-	i := bytes.LastIndexByte(stat, ')')
-	if i < 0 || i+2 >= len(stat) {
-		return false, fmt.Errorf("/proc/%d/stat: %q", pid, stat)
+	// The fields follow the name, which is in parentheses and may contain anything.
+	fields := string(stat[bytes.LastIndexByte(stat, ')')+1:])
+	if _, err := fmt.Sscanf(fields, " %c %d %d", &s.state, &s.parent, &s.group); err != nil {
+		return s, fmt.Errorf("/proc/%d/stat: %q: %w", pid, stat, err)
 	}
-	return stat[i+2] == 'T', nil
+	return s, nil
+}
+
+// processes returns the process table.
+func processes() (table []status, err error) {
+	entries, err := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		if s, err := statusOf(pid); err == nil { // it may have ended since
+			table = append(table, s)
+		}
+	}
+	return table, err
 }

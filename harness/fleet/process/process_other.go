@@ -3,6 +3,7 @@
 package process
 
 import (
+	"fmt"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -28,4 +29,20 @@ func (Thread) Close() {}
 func isStopped(pid int) (bool, error) {
 	state, err := exec.Command("ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
 	return strings.HasPrefix(strings.TrimSpace(string(state)), "T"), err
+}
+
+// processes returns the process table.
+func processes() (table []status, err error) {
+	rows, err := exec.Command("ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "state=").Output()
+	if err != nil {
+		return nil, err
+	}
+	for row := range strings.Lines(string(rows)) {
+		var s status
+		if _, err := fmt.Sscanf(row, "%d %d %d %c", &s.pid, &s.parent, &s.group, &s.state); err != nil {
+			return nil, fmt.Errorf("ps printed %q: %w", row, err)
+		}
+		table = append(table, s)
+	}
+	return table, nil
 }

@@ -1,0 +1,91 @@
+//go:build unix
+
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// status is a row of the process table.
+type status struct {
+	pid, parent, group int
+	state              byte // as ps shows it
+}
+
+func (s status) alive() bool { return s.state != 'Z' && s.state != 'X' }
+
+// running reports whether the process can execute code before it handles a pending signal.
+func (s status) running() bool { return s.state == 'R' || s.state == 'S' || s.state == 'I' }
+
+// strays returns the descendants of a process group that have left it, so that a signal to the group misses them.
+func strays(table []status, group int) (pids []int) {
+	var parents []int
+	for _, s := range table {
+		if s.group == group {
+			parents = append(parents, s.pid)
+		}
+	}
+	for i := 0; i < len(parents); i++ {
+		for _, s := range table {
+			if s.parent == parents[i] && !slices.Contains(parents, s.pid) {
+				parents, pids = append(parents, s.pid), append(pids, s.pid)
+			}
+		}
+	}
+	return pids
+}
+
+// signalTree sends SIGSTOP or SIGCONT to a process group and all its descendants, and returns the strays among them. It
+// reads the process table until no new one appears, because a process may fork until the signal reaches it.
+func signalTree(group int, s syscall.Signal) (signalled []int, err error) {
+	for next := []int{-group}; len(next) > 0; signalled = append(signalled, next...) {
+		if err := signal(s, next...); err != nil {
+			return signalled, err
+		}
+		table, err := processes()
+		if err != nil {
+			return signalled, fmt.Errorf("list processes: %w", err)
+		}
+		next = slices.DeleteFunc(strays(table, group), func(pid int) bool { return slices.Contains(signalled, pid) })
+	}
+	return signalled, nil
+}
+
+// signal signals processes, or process groups by their negative IDs. Those that are gone are no error.
+func signal(s syscall.Signal, pids ...int) (all error) {
+	for _, pid := range pids {
+		if err := syscall.Kill(pid, s); !errors.Is(err, syscall.ESRCH) {
+			all = errors.Join(all, err)
+		}
+	}
+	return all
+}
+
+// awaitNone waits until none of the processes is in a state.
+func awaitNone(ctx context.Context, pids []int, in func(status) bool) error {
+	if len(pids) == 0 {
+		return nil
+	}
+	tick := time.NewTicker(time.Millisecond)
+	defer tick.Stop()
+	for {
+		table, err := processes()
+		if err != nil {
+			return fmt.Errorf("list processes: %w", err)
+		}
+		i := slices.IndexFunc(table, func(s status) bool { return slices.Contains(pids, s.pid) && in(s) })
+		if i < 0 {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("child process %d is still in state %c: %w", table[i].pid, table[i].state, ctx.Err())
+		case <-tick.C:
+		}
+	}
+}
