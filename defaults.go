@@ -111,11 +111,15 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	if err := r.describe(&t); err != nil {
 		return t, err
 	}
-	if err := t.Validate(); err != nil { // before there is a directory
+	planned := t // is validated before there is a directory
+	if t.Fleet == nil {
+		planned.Fleet = local.New("", 0) // holds no resources until a run plans it
+	}
+	if err := planned.Validate(); err != nil {
 		return t, err
 	}
-	_, isLocal := t.Fleet.(*local.Fleet)
-	if w, ok := t.Workload.(selfStarting); ok && (isLocal || t.Fleet == nil) {
+	_, isLocal := planned.Fleet.(*local.Fleet)
+	if w, ok := t.Workload.(selfStarting); ok && isLocal {
 		if err := w.CheckProgram(&t); err != nil {
 			return t, err
 		}

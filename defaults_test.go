@@ -9,6 +9,7 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // What a test leaves out is set, and what it says stays.
@@ -44,6 +45,11 @@ func TestDefaultsRefuse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, err := sunder.WithDefaults(harness.Test{Target: aRaft(t), Nodes: -1})
 	require.ErrorContains(t, err, "-1 nodes: at least 1")
+	require.NoDirExists(t, "runs")
+	unplug, err := nemesis.Default().Parse("unplug", time.Second, time.Second)
+	require.NoError(t, err)
+	_, err = sunder.WithDefaults(harness.Test{Target: aRaft(t), Lanes: unplug})
+	require.ErrorContains(t, err, "needs node.unplug", "which the default fleet does not have")
 	require.NoDirExists(t, "runs")
 	_, err = sunder.WithDefaults(harness.Test{Target: aRaft(t), Workload: unjudged{}})
 	require.ErrorContains(t, err, "nobody knows how a run of sunder_test.unjudged is to be judged")

@@ -2,8 +2,8 @@
 //
 //	outcome, err := sunder.Run(ctx, harness.Test{Target: mine, TimeLimit: 20 * time.Second, Dir: dir})
 //
-// What a test leaves out has a default: five nodes on the local fleet, the workload register, and partitions, kills and
-// pauses. A test that people run by "go test" calls [Require].
+// What a test leaves out has a default: five nodes on the local fleet, the workload register, and the nemesis watch,
+// which chooses among all faults that the fleet and the target support. Under "go test", call [Require].
 package sunder
 
 import (
