@@ -42,9 +42,16 @@ func (monotonic) Check(_ context.Context, h *history.History) Result {
 // anew reports whether a node lost its disk between two answers.
 func anew(notes *history.Notes, node string, from, to history.Said[history.Status]) bool {
 	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		lost := slices.ContainsFunc([]string{"amnesia", "bitrot", "replace"}, func(family string) bool {
-			return strings.HasPrefix(f.F, family)
-		})
-		return lost && slices.Contains(f.Took.Down, node) && f.Began <= to.At && f.Healed >= from.At
+		return slices.Contains(erased(f), node) && f.Began <= to.At && f.Healed >= from.At
 	})
+}
+
+// erased returns the nodes whose synced data a fault erased. Histories of 8b19a79 and earlier do not record them, and
+// have only the names of the built-in faults that do that.
+func erased(f history.Fault) []string {
+	named := func(family string) bool { return strings.HasPrefix(f.F, family) }
+	if len(f.Took.Erased) == 0 && slices.ContainsFunc([]string{"amnesia", "bitrot", "replace"}, named) {
+		return f.Took.Down
+	}
+	return f.Took.Erased
 }

@@ -51,3 +51,14 @@ func TestMonotonic(t *testing.T) {
 		}
 	}
 }
+
+func TestATermMayFallOnlyOnAnErasedDisk(t *testing.T) {
+	for erased, want := range map[string]Verdict{"n1": Valid, "n2": Invalid} {
+		h := &history.History{}
+		note(t, h, 1, history.Observer, history.FStatus, "n1", history.Status{Term: 7})
+		during(t, h, "mine", history.Takes{Down: []string{"n1", "n2"}, Erased: []string{erased}}, 2, 3, func() {})
+		note(t, h, 4, history.Observer, history.FStatus, "n1", history.Status{Term: 1})
+		note(t, h, 5, history.Observer, history.FStatus, "n1", history.Status{Term: 1})
+		require.Equal(t, want, check(t, "monotonic", h).Verdict, erased)
+	}
+}

@@ -102,6 +102,9 @@ func (k Deeds) takes(f Fault, nodes []string) (all history.Takes, err error) {
 		if err != nil {
 			return all, fmt.Errorf("fault %s: %s: %w", f.Name(), d.Kind, err)
 		}
+		if len(takes.Erased) == 0 && (slices.Contains(kind.Needs, NodeWipe) || slices.Contains(kind.Needs, NodeRot)) {
+			takes.Erased = takes.Down
+		}
 		all = all.And(takes)
 	}
 	return all, nil

@@ -33,6 +33,9 @@ type Takes struct {
 	// Disk and Clock are nodes whose disk or clock is not as it should be.
 	Disk  []string `json:"disk,omitempty"`
 	Clock []string `json:"clock,omitempty"`
+	// Erased are nodes that lose data which they had synced. By default, these are the nodes that are down under an
+	// action that needs the capability node.wipe or node.rot.
+	Erased []string `json:"erased,omitempty"`
 	// Version are nodes that run another version of the server.
 	Version []string `json:"version,omitempty"`
 	// Past says that the store may have forgotten all but the newest version of each key.
@@ -46,6 +49,7 @@ func (t Takes) And(other Takes) Takes {
 		Lossy: slices.Concat(t.Lossy, other.Lossy), Slow: slices.Concat(t.Slow, other.Slow),
 		Garbled:  slices.Concat(t.Garbled, other.Garbled),
 		Stranded: slices.Concat(t.Stranded, other.Stranded),
+		Erased:   slices.Concat(t.Erased, other.Erased),
 		Version:  slices.Concat(t.Version, other.Version),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
 		Past: t.Past || other.Past,
