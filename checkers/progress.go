@@ -43,6 +43,9 @@ func (p progress) Check(_ context.Context, h *history.History) Result {
 			return r
 		}
 	}
+	if why := allFailed(h); why != "" {
+		return Result{Verdict: Unknown, Why: why}
+	}
 	why, said := load(h, notes)
 	if why == "" {
 		why = vetoLast(h, notes)
@@ -155,6 +158,26 @@ func vetoEnd(notes *history.Notes) string {
 		return why
 	}
 	return ""
+}
+
+// allFailed names the most frequent error of a run in which no call succeeded: more load would not help it.
+func allFailed(h *history.History) string {
+	times, most, failed := make(map[string]int), "", 0
+	for c := range h.Calls() {
+		if c.Kind() == history.OK {
+			return ""
+		}
+		if err := c.Err(); err != "" {
+			failed++
+			if times[err]++; times[err] > times[most] {
+				most = err
+			}
+		}
+	}
+	if failed < leastCalls {
+		return ""
+	}
+	return fmt.Sprintf("no operation succeeded; %d of %s ended with %s", times[most], count(failed, "call"), quoted(most))
 }
 
 // load demands that enough calls succeeded: as a rate over the time in which a quorum could be reached, before the

@@ -68,6 +68,9 @@ func (recovery) Check(_ context.Context, h *history.History) Result {
 	}
 	a := availability(notes, served, firsts, stretch{span.From, end})
 	r := judgeRecovery(h, notes, firsts, end)
+	if r.Verdict == Invalid && len(served) == 0 {
+		r = Result{Verdict: Unknown, Why: "no call ever succeeded, so there was no service to recover"}
+	}
 	r.Attach = attach(KindAvailability, a)
 	if r.Verdict == Valid {
 		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on", seconds(a.Longest), seconds(a.From))

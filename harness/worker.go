@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -141,9 +142,6 @@ func (w *worker) lastSeen(key string) (json.RawMessage, bool) {
 // call makes one call, and counts it toward the progress of the run. It reports false if the call did not succeed.
 func (w *worker) call(ctx context.Context, call Call) bool {
 	outcome := w.attempt(ctx, call)
-	if outcome == nil {
-		return false
-	}
 	refused := errors.As(outcome.Err, new(Refusal))
 	if outcome.Kind != history.Fail || refused {
 		w.calls.Add(1) // failed calls do not count, so that they do not retire keys
@@ -162,21 +160,18 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 	return outcome.Err == nil || refused
 }
 
-// attempt makes one call and records it. It returns nil if there was no connection, so that nothing was called.
+// attempt makes one call and records it. A call for which no connection can be made has failed.
 func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout, w.OpTimeout))
 	defer cancel()
-	if w.client == nil {
-		client, err := w.dial(ctx)
-		if err != nil {
-			return nil
-		}
-		w.client = client
-	}
+	err := w.connect(ctx)
 	call.Process = w.process
 	e := history.Event{Process: w.process, Kind: history.Invoke, F: call.F, Node: w.node, Key: call.Key, Value: call.Value}
 	w.log.Append(e)
-	answer, err := w.Workload.Invoke(ctx, w.client, call)
+	var answer Answer
+	if err == nil {
+		answer, err = w.Workload.Invoke(ctx, w.client, call)
+	}
 	e.Kind, e.Value, e.Err, e.Stamp = outcomeOf(call, err), answer.Value, "", answer.Stamp
 	var refusal Refusal
 	refused := errors.As(err, &refusal)
@@ -202,15 +197,23 @@ func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	return w.last
 }
 
-// dial returns a new client, of the member or by the companion that the worker calls.
-func (w *worker) dial(ctx context.Context) (Client, error) {
+// connect dials the member or the companion that the worker calls, unless it is connected.
+func (w *worker) connect(ctx context.Context) error {
+	if w.client != nil {
+		return nil
+	}
 	dial := w.Target.Dial
 	for _, c := range w.cluster.Companions {
 		if c.Name == w.node {
 			dial = c.Dial
 		}
 	}
-	return dial(ctx, w.cluster.Node(w.node))
+	client, err := dial(ctx, w.cluster.Node(w.node))
+	if err != nil {
+		return fmt.Errorf("%w: connect: %s", ErrNotApplied, err.Error()) // not wrapped: it is no refusal of the call
+	}
+	w.client = client
+	return nil
 }
 
 // outcomeOf distinguishes calls that failed from calls that are in doubt. A call that ended with an error is in

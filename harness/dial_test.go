@@ -1,0 +1,43 @@
+package harness_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// unreachable is a target that clients cannot connect to.
+type unreachable struct{ *harnesstest.Fake }
+
+func (unreachable) Dial(context.Context, harness.Node) (harness.Client, error) {
+	return nil, errors.New("wrong password")
+}
+
+// A call without a connection has failed, and the verdict names the error instead of asking for more load.
+func TestDialErrorsAreRecorded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := aTest(t, fake, "none")
+		test.Target = unreachable{fake}
+		h, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		calls := 0
+		for c := range h.Calls() {
+			calls++
+			require.Equal(t, history.Fail, c.Kind())
+		}
+		require.Positive(t, calls)
+		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Contains(t, results["progress"].Why, "wrong password")
+		require.NotContains(t, results["progress"].Why, "--rate")
+		require.Equal(t, checkers.Unknown, results["recovery"].Verdict, "it never served, so it had nothing to recover")
+	})
+}
