@@ -6,12 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -164,7 +161,7 @@ func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string
 		return err
 	}
 	c.seed = seed
-	var group errgroup.Group
+	var group callGroup
 	for _, name := range c.all() {
 		spec := c.specOf(name)
 		group.Go(func() error {
@@ -306,7 +303,7 @@ func (c *Cluster) statuses(ctx context.Context, names []string) (map[string]hist
 	defer cancel()
 	var mu sync.Mutex
 	answers := make(map[string]history.Status, len(names))
-	var group errgroup.Group
+	var group callGroup
 	for _, name := range names {
 		group.Go(func() error {
 			s, err := reporter.Status(ctx, c.Node(name))
@@ -441,11 +438,7 @@ func (c *Cluster) each(names []string, act func(*member) error) error {
 		wait.Go(func() {
 			m.act.Lock()
 			defer m.act.Unlock()
-			defer func() {
-				if p := recover(); p != nil { // of a deed; the run is ended and healed as after any error
-					errs[i] = fmt.Errorf("%s: the deed crashed: %v\n%s", name, p, debug.Stack())
-				}
-			}()
+			defer panicAsError(name+": the deed", &errs[i]) // the run is ended and healed as after any error
 			if err := act(m); err != nil {
 				errs[i] = fmt.Errorf("%s: %w", name, err)
 			}

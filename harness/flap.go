@@ -43,7 +43,8 @@ func (in *Injection) Flap(ctx context.Context, f Flap, links ...Link) error {
 }
 
 // flap lets links come and go until ctx ends, and leaves them as they were.
-func (c *Cluster) flap(ctx context.Context, f Flap, links []Link) error {
+func (c *Cluster) flap(ctx context.Context, f Flap, links []Link) (err error) {
+	defer panicAsError("the fleet", &err)
 	r := rand.New(rand.NewPCG(f.Seed, 0))
 	spell := func(mean time.Duration) bool {
 		return sleep(ctx, time.Duration(min(r.ExpFloat64(), 4)*float64(mean))+time.Millisecond)

@@ -25,6 +25,7 @@ func (r *run) heedJudge() (stop func()) {
 	quit := make(chan struct{})
 	var wait sync.WaitGroup
 	wait.Go(func() {
+		defer r.crashed("the judge")
 		for {
 			select {
 			case <-quit:

@@ -37,6 +37,7 @@ type run struct {
 	events         events
 	phase          atomic.Value // history.Phase
 	found          atomic.Pointer[history.Finding]
+	crash          atomic.Pointer[error] // the first panic of a goroutine
 	abort          context.CancelCauseFunc
 	endLoad        context.CancelFunc // before its time
 	loadBegan      time.Time
@@ -47,7 +48,9 @@ type run struct {
 // and leaves nothing behind as always.
 func (r *run) crashed(who string) {
 	if p := recover(); p != nil {
-		r.abort(fmt.Errorf("%s crashed: %v\n%s", who, p, debug.Stack()))
+		err := fmt.Errorf("%s crashed: %v\n%s", who, p, debug.Stack())
+		r.crash.CompareAndSwap(nil, &err)
+		r.abort(err)
 	}
 }
 
@@ -102,7 +105,11 @@ func Run(ctx context.Context, t *Test) (err error) {
 	defer func() { // also if something panics: nothing may be left behind
 		err = errors.Join(err, r.cluster.Close(), logs.close(), r.log.Err(), file.Close())
 	}()
-	return r.phases(ctx, loading, logs)
+	err = r.phases(ctx, loading, logs)
+	if crash := r.crash.Load(); crash != nil && !errors.Is(err, *crash) {
+		return *crash // not the cancellation that it caused, which would pass for an interrupt
+	}
+	return err
 }
 
 // ErrNotBegun says that a run was not begun, and recorded nothing.
@@ -121,7 +128,8 @@ func newHistory(dir string) (*os.File, error) {
 }
 
 // phases takes the run from launch to the last read. The load ends with loading, if that ends before its time.
-func (r *run) phases(ctx, loading context.Context, logs nodeLogs) error {
+func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
+	defer panicAsError("the run", &err)
 	stopReports := r.report()
 	defer stopReports()
 	stopHeeding := r.heedJudge()
@@ -154,7 +162,7 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) error {
 	stopLoad := r.load(ctx, workers)
 	faultsErr := r.lanes(loading, ctx)
 	r.enter(history.PhaseHeal)
-	err := errors.Join(faultsErr, r.revive(ctx))
+	err = errors.Join(faultsErr, r.revive(ctx))
 	if err == nil {
 		r.calmDown(ctx, loading, deadline)
 	}
@@ -271,6 +279,7 @@ func (r *run) report() (stop func()) {
 	quit := make(chan struct{})
 	var wait sync.WaitGroup
 	wait.Go(func() {
+		defer r.crashed("the progress callback")
 		tick := time.NewTicker(200 * time.Millisecond)
 		defer tick.Stop()
 		for {

@@ -10,8 +10,6 @@ import (
 	"time"
 	"unicode"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -52,7 +50,7 @@ func (c *Cluster) ready(ctx context.Context) error {
 	members := c.Members()
 	asking, cancel := context.WithTimeout(ctx, statusTimeout) // the statuses below have a time of their own
 	defer cancel()
-	var group errgroup.Group
+	var group callGroup
 	for _, name := range members {
 		group.Go(func() error {
 			if a, ok := c.target.(Announcer); ok && a.Announces() && !c.hasAnnounced(name) {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
@@ -36,6 +38,7 @@ type trapper struct {
 	mu             sync.Mutex
 	caught, missed map[string]string // by node: where, and why not
 	errs           []error
+	crash          atomic.Pointer[string]
 }
 
 func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
@@ -56,10 +59,28 @@ func (t *trapper) catchAll(ctx context.Context) error {
 	defer cancel()
 	var wait sync.WaitGroup
 	for _, name := range t.nodes {
-		wait.Go(func() { t.catch(ctx, t.in.Node(name), cancel) })
+		wait.Go(func() {
+			defer t.keepPanic()
+			t.catch(ctx, t.in.Node(name), cancel)
+		})
 	}
-	wait.Wait()
+	t.join(&wait)
 	return t.record()
+}
+
+// keepPanic is deferred in the goroutines that call a target or a fleet, where a panic would end the program.
+func (t *trapper) keepPanic() {
+	if p := recover(); p != nil {
+		t.crash.CompareAndSwap(nil, new(fmt.Sprintf("%v\n%s", p, debug.Stack())))
+	}
+}
+
+// join waits for such goroutines, and raises their first panic again in the caller, which ends the run in order.
+func (t *trapper) join(group *sync.WaitGroup) {
+	group.Wait()
+	if crash := t.crash.Load(); crash != nil {
+		panic(*crash)
+	}
 }
 
 // catch reports whether a node was caught in time. If so, it soon gives up on the others: they may never reach a
@@ -110,7 +131,7 @@ func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
 		limit, unasked = namedWait, pointWait
 	}
 	var asking sync.WaitGroup
-	defer asking.Wait()
+	defer t.join(&asking)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	points, err := node.Failpoints(ctx)
@@ -127,6 +148,7 @@ func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
 		return "", err
 	}
 	asking.Go(func() {
+		defer t.keepPanic()
 		linger(ctx, unasked)
 		t.ask(ctx, n)
 	})

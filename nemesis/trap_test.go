@@ -69,3 +69,9 @@ func TestHalfOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
 	}
 	require.InDelta(t, 450, inside["apply"], 50)
 }
+
+// A panic on the goroutine of a node reaches the caller, instead of ending the program or passing for a missed node.
+func TestAPanicWhileCatching(t *testing.T) {
+	noCluster := newTrapper(nil, []string{"n1", "n2"}, pointSettings{}, failpoint.Trap{})
+	require.Panics(t, func() { _ = noCluster.catchAll(t.Context()) })
+}
