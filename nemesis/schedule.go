@@ -2,20 +2,22 @@ package nemesis
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/parser"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // ReadSchedule reads a schedule from a file, or that of the run in a directory. A run that was killed before it could
@@ -32,7 +34,7 @@ func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 		}
 		path = file
 	}
-	text, err := os.ReadFile(path)
+	text, err := yamlfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -53,12 +55,15 @@ func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 // of a time or a trigger, a nemesis (a family, a shape of one, or both as "family:shape"), an aim or the names of
 // nodes, and how long the fault is held.
 func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
-	if file, err := parser.ParseBytes(text, 0); err == nil && len(file.Docs) > 1 {
-		return nil, fmt.Errorf("there are %d YAML documents, and a schedule is one", len(file.Docs))
-	}
-	converted, err := yaml.YAMLToJSON(text) // JSON is YAML
-	if err != nil {
-		return nil, err
+	var err error
+	converted := text
+	if !json.Valid(text) { // a run writes JSON, which may be too long for the YAML parser
+		if text, err = yamlfile.Check("", text); err != nil {
+			return nil, err
+		}
+		if converted, err = yaml.YAMLToJSON(text); err != nil {
+			return nil, err
+		}
 	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, converted); err != nil {
@@ -83,14 +88,38 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 		if json.Unmarshal(f, &words) == nil {
 			one, err = all.parseSentence(words)
 		} else {
-			err = strictly(f, &one)
+			err = cmp.Or(missingUnit(f), strictly(f, &one))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("fault %d: %w", i+1, err)
+			return nil, faultError(text, i, err)
 		}
 		s.Faults = append(s.Faults, one)
 	}
 	return s, nil
+}
+
+// missingUnit returns an error if a time of a fault is a bare number.
+func missingUnit(fault json.RawMessage) error {
+	var times struct{ At, For json.RawMessage }
+	if json.Unmarshal(fault, &times) != nil {
+		return nil //nolint:nilerr // decoding the fault reports it
+	}
+	for _, t := range []json.RawMessage{times.At, times.For} {
+		if _, err := strconv.ParseFloat(string(t), 64); err == nil {
+			return fmt.Errorf("the time %s has no unit: write %[1]ss", t)
+		}
+	}
+	return nil
+}
+
+// faultError says which fault of a schedule is wrong, and on which line it is if the text is short enough to look.
+func faultError(text []byte, i int, err error) error {
+	if text, tooLarge := yamlfile.Check("", text); tooLarge == nil {
+		if line, _ := yamlfile.Locate(text, fmt.Sprintf("faults[%d]", i)); line > 0 {
+			return fmt.Errorf("line %d: fault %d: %w", line, i+1, err)
+		}
+	}
+	return fmt.Errorf("fault %d: %w", i+1, err)
 }
 
 func strictly(text []byte, into any) error {

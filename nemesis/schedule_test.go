@@ -3,6 +3,7 @@ package nemesis
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,4 +70,20 @@ func TestAShapeAloneNamesItsFamily(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, lane.Name)
 	}
+}
+
+func TestSchedulesAsUsersSaveThem(t *testing.T) {
+	s, err := Default().ParseSchedule([]byte("\ufefffaults:\r\n  - at 1s kill n1 for 1s\r\n"))
+	require.NoError(t, err)
+	require.Len(t, s.Faults, 1)
+	_, err = Default().ParseSchedule([]byte("faults:\n  - at 1s kill n1 for 1s\n  - at: 3s\n    for: 2.5\n"))
+	require.EqualError(t, err, "line 3: fault 2: the time 2.5 has no unit: write 2.5s")
+}
+
+// The schedule of a long run is larger than a YAML file may be.
+func TestALongSchedule(t *testing.T) {
+	const fault, faults = `{"at":"1s","for":"1s","fault":{"family":"kill","deeds":[{"deed":"kill","nodes":["n1"]}]}}`, 20_000
+	s, err := Default().ParseSchedule([]byte(`{"faults":[` + strings.Repeat(fault+",", faults-1) + fault + "]}"))
+	require.NoError(t, err)
+	require.Len(t, s.Faults, faults)
 }

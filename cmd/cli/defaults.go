@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // defaultsFile has, in the directory that a command is given in, what flags are if they are not given: so that a team's
@@ -30,9 +31,12 @@ func (a app) applyDefaults(cmd *cobra.Command, _ []string) error {
 	if isNode || os.Getenv(child.OwnFlagsEnv) != "" {
 		return nil
 	}
-	text, err := os.ReadFile(defaultsFile)
+	text, err := yamlfile.Read(defaultsFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
+	}
+	if err == nil {
+		text, err = yamlfile.Check(defaultsFile, text)
 	}
 	if err != nil {
 		return usage(cmd, err)
@@ -94,12 +98,8 @@ func scalarValue(value any) error {
 
 // placeOf says where in the file something is wrong.
 func placeOf(text []byte, path string, err error) error {
-	p, pathErr := yaml.PathString("$." + path)
-	if pathErr == nil {
-		if node, nodeErr := p.ReadNode(strings.NewReader(string(text))); nodeErr == nil {
-			at := node.GetToken().Position
-			return fmt.Errorf("%s:%d:%d: %s: %w", defaultsFile, at.Line, at.Column, path, err)
-		}
+	if line, column := yamlfile.Locate(text, path); line > 0 {
+		return fmt.Errorf("%s:%d:%d: %s: %w", defaultsFile, line, column, path, err)
 	}
 	return fmt.Errorf("%s: %s: %w", defaultsFile, path, err)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -261,7 +262,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 		text, err = a.bugSuiteText()
 	}
 	if err != nil {
-		if text, err = os.ReadFile(name); err != nil {
+		if text, err = yamlfile.Read(name); err != nil {
 			return nil, fmt.Errorf("%w; suites that come with sunder are %s", err, strings.Join(a.suiteNames(), ", "))
 		}
 		file = name

@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -108,6 +109,10 @@ type Rules struct {
 
 // Parse reads a suite. An error says in which line and column what is wrong.
 func Parse(name string, text []byte, rules Rules) (*Suite, error) {
+	text, err := yamlfile.Check(name, text)
+	if err != nil {
+		return nil, err
+	}
 	f, err := decode(name, text)
 	if err != nil {
 		return nil, err
@@ -115,13 +120,8 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	s := &Suite{Name: name, About: f.About}
 	// wrong says where in the file something is wrong.
 	wrong := func(path string, err error) error {
-		p, pathErr := yaml.PathString(path)
-		if pathErr != nil {
-			return fmt.Errorf("%s: %s: %w", name, path, err)
-		}
-		if node, nodeErr := p.ReadNode(strings.NewReader(string(text))); nodeErr == nil {
-			at := node.GetToken().Position
-			return fmt.Errorf("%s:%d:%d: %w", name, at.Line, at.Column, err)
+		if line, column := yamlfile.Locate(text, path); line > 0 {
+			return fmt.Errorf("%s:%d:%d: %w", name, line, column, err)
 		}
 		return fmt.Errorf("%s: %s: %w", name, path, err)
 	}
@@ -133,7 +133,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 		return nil
 	}
-	if err := flags("$.flags", f.Flags); err != nil {
+	if err := flags("flags", f.Flags); err != nil {
 		return nil, err
 	}
 	if len(f.Runs) == 0 {
@@ -141,7 +141,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	}
 	seen := make(map[string]bool)
 	for i, e := range f.Runs {
-		path := fmt.Sprintf("$.runs[%d]", i)
+		path := fmt.Sprintf("runs[%d]", i)
 		if err := flags(path+".flags", e.Flags); err != nil {
 			return nil, err
 		}
@@ -169,16 +169,9 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 
 // decode reads one document, and nothing that refers to another place of it: what is repeated in a suite is a list.
 func decode(name string, text []byte) (f file, err error) {
-	if nested(text) > maxNested {
-		return f, fmt.Errorf("%s: lists in lists, more than %d deep: a suite has no use for them", name, maxNested)
-	}
 	tree, err := parser.ParseBytes(text, 0)
 	if err == nil {
-		for i, doc := range tree.Docs {
-			if i > 0 && doc.Body != nil {
-				at := doc.Body.GetToken().Position
-				return f, fmt.Errorf("%s:%d:%d: there is a second document; a suite is one", name, at.Line, at.Column)
-			}
+		for _, doc := range tree.Docs {
 			var found foreign
 			if ast.Walk(&found, doc.Body); found.node != nil {
 				at := found.node.GetToken().Position
@@ -191,30 +184,6 @@ func decode(name string, text []byte) (f file, err error) {
 		return f, fmt.Errorf("%s: %s", name, strings.TrimSpace(yaml.FormatError(err, false, true)))
 	}
 	return f, nil
-}
-
-// maxNested is how deep lists may stand in each other. The parser takes memory by the square of it.
-const maxNested = 100
-
-// nested returns a bound of how deep a text is nested, in the flow style or in the block style.
-func nested(text []byte) (deepest int) {
-	depth, dashes := 0, 0
-	for i, c := range text {
-		switch c {
-		case '[', '{':
-			depth++
-		case ']', '}':
-			depth = max(depth-1, 0)
-		case ' ':
-			if i > 0 && (text[i-1] == '-' || text[i-1] == '?') {
-				dashes++
-			}
-		case '\n':
-			dashes = 0
-		}
-		deepest = max(deepest, depth, dashes)
-	}
-	return deepest
 }
 
 // foreign finds the first node that has no use in suites, but that the YAML library would accept.

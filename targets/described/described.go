@@ -8,7 +8,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"os"
@@ -21,6 +20,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // Description is what a file says of a system.
@@ -128,7 +128,7 @@ func Entry(path string) (name string, e harness.TargetEntry, err error) {
 
 // Read reads a file.
 func Read(path string) (*Description, error) {
-	text, err := os.ReadFile(path)
+	text, err := yamlfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -137,8 +137,12 @@ func Read(path string) (*Description, error) {
 
 // Parse reads the text of a file. An error says in which line and column what is wrong.
 func Parse(path string, text []byte) (*Description, error) {
+	text, err := yamlfile.Check(path, text)
+	if err != nil {
+		return nil, err
+	}
 	d := &Description{}
-	if err := yaml.UnmarshalWithOptions(text, d, yaml.Strict()); err != nil && !errors.Is(err, io.EOF) {
+	if err := decode(text, d); err != nil {
 		return nil, fmt.Errorf("%s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, true)))
 	}
 	file := filepath.Base(path)
@@ -164,11 +168,8 @@ func Parse(path string, text []byte) (*Description, error) {
 // place says where in the file something is wrong.
 func place(path string, text []byte, field string, err error) error {
 	for here := field; here != ""; { // or where it is missing
-		if p, pathErr := yaml.PathString("$." + here); pathErr == nil {
-			if node, nodeErr := p.ReadNode(strings.NewReader(string(text))); nodeErr == nil {
-				at := node.GetToken().Position
-				return fmt.Errorf("%s:%d:%d: %s: %w", path, at.Line, at.Column, field, err)
-			}
+		if line, column := yamlfile.Locate(text, here); line > 0 {
+			return fmt.Errorf("%s:%d:%d: %s: %w", path, line, column, field, err)
 		}
 		here = here[:max(0, strings.LastIndexAny(here, ".["))]
 	}
