@@ -111,8 +111,8 @@ func clip(message string) string {
 	return strings.ToValidUTF8(message[:most], "") + "…"
 }
 
-// Locate returns the line and column of the value at a path such as "runs[2].seed", in a text that [Check] returned. The
-// line is 0 if there is no such value.
+// Locate returns the line and column of the value at a path such as "runs[2].seed", in a text that [Check] returned.
+// The line is 0 if there is no such value.
 func Locate(text []byte, path string) (line, column int) {
 	p, err := yaml.PathString("$." + path)
 	if err != nil {
