@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -30,7 +31,7 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 	}
 	var keys []*keyed
 	byID := make([]*keyed, h.KeyIDs())
-	start, ok := canonicalOf(history.ValueOf(initial))
+	start, ok := canonical.Of(history.ValueOf(initial))
 	if !ok {
 		return nil, fmt.Errorf("what registers hold at first, %s, %s", quoted(string(initial)), extremeNumber)
 	}
@@ -205,7 +206,7 @@ func (v *values) id(value history.Value) register.Value {
 	}
 	n, numeral := value.Numeral()
 	if !numeral {
-		text, ok := canonicalOf(value)
+		text, ok := canonical.Of(value)
 		if !ok {
 			v.odd = quoted(string(value.Text())) + " " + extremeNumber
 		}

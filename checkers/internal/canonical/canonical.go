@@ -1,4 +1,5 @@
-package checkers
+// Package canonical compares JSON values by meaning, not by spelling.
+package canonical
 
 import (
 	"encoding/json"
@@ -11,13 +12,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// canonicalOf returns the same text for values that are the same, because other tools may write spaces, escapes and
+// Of returns the same text for values that are the same, because other tools may write spaces, escapes and
 // numbers differently, and fields in another order. The text is empty for null and for no value.
 //
 // Two numbers are the same if they are equal: 1, 1.0 and 1e0 are. Halves of surrogate pairs are different characters,
-// although no Unicode text has them. canonicalOf returns false for a value with a number that is too large or too
+// although no Unicode text has them. Of returns false for a value with a number that is too large or too
 // small to be compared: see [maxExponent].
-func canonicalOf(v history.Value) (text string, ok bool) {
+func Of(v history.Value) (text string, ok bool) {
 	if _, numeral := v.Numeral(); numeral {
 		return string(v.Text()), true
 	}
