@@ -83,6 +83,9 @@ type Event struct {
 	Err string
 	// Stamp is the place of an answer in the target's own order, as far as the answer tells.
 	Stamp Stamp
+	// ProcessName is the name that an imported history gives the process, if it is not a number. A history file does
+	// not store it.
+	ProcessName string
 }
 
 // Stamp is what an answer says of its place in the target's own order of things. Zero is what it

@@ -1,10 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
 	"math"
+	"strconv"
 	"sync"
 	"time"
 )
@@ -23,7 +25,8 @@ type History struct {
 	last    int      // likewise
 	calls   []uint32 // by key: how often it was called
 
-	remarks []string
+	remarks      []string
+	processNames map[int32]string
 
 	reading sync.Mutex
 	notes   *Notes
@@ -167,7 +170,18 @@ func (h *History) Append(e Event) error {
 	if err != nil {
 		return err
 	}
+	if e.ProcessName != "" {
+		if h.processNames == nil {
+			h.processNames = map[int32]string{}
+		}
+		h.processNames[rec.process] = e.ProcessName
+	}
 	return h.admit(&rec)
+}
+
+// process names the process of a record in a message.
+func (h *History) process(rec *record) string {
+	return cmp.Or(h.processNames[rec.process], strconv.Itoa(int(rec.process)))
 }
 
 // admit adds a record at the end, if it follows from those before.
@@ -203,11 +217,11 @@ func (h *History) pair(rec *record) error {
 	c := h.clients.of(rec.process)
 	switch {
 	case rec.kind == Note:
-		return fmt.Errorf("process %d is a client, and a note is no client's", rec.process)
+		return fmt.Errorf("process %s is a client, and a note is no client's", h.process(rec))
 	case rec.kind == Invoke && c.retired:
-		return fmt.Errorf("process %d calls again after an info: it must go on under a new number", rec.process)
+		return fmt.Errorf("process %s calls again after an info: it must go on under a new number", h.process(rec))
 	case rec.kind == Invoke && c.isOpen:
-		return fmt.Errorf("process %d calls while its call at index %d is open", rec.process, c.open)
+		return fmt.Errorf("process %s calls while its call at index %d is open", h.process(rec), c.open)
 	case rec.kind == Invoke:
 		*c = client{open: uint32(h.n), isOpen: true}
 		if int(rec.key) >= len(h.calls) {
@@ -215,14 +229,14 @@ func (h *History) pair(rec *record) error {
 		}
 		h.calls[rec.key]++
 	case !c.isOpen:
-		return fmt.Errorf("process %d completes (%s) without an open call", rec.process, rec.kind)
+		return fmt.Errorf("process %s completes (%s) without an open call", h.process(rec), rec.kind)
 	default:
 		call := h.record(int(c.open))
 		if call.f != rec.f || (call.key != rec.key && rec.key != 0) {
-			return fmt.Errorf("process %d completes another operation than it called at index %d", rec.process, c.open)
+			return fmt.Errorf("process %s completes another operation than it called at index %d", h.process(rec), c.open)
 		}
 		if call.node != rec.node && rec.node != 0 {
-			return fmt.Errorf("process %d completes at another node than it called at index %d", rec.process, c.open)
+			return fmt.Errorf("process %s completes at another node than it called at index %d", h.process(rec), c.open)
 		}
 		call.pair, rec.pair = uint32(h.n), c.open
 		*c = client{retired: rec.kind == Info}
@@ -240,6 +254,7 @@ func (h *History) Event(i int) Event {
 		Index: i, At: r.at, Process: int(r.process), Kind: r.kind,
 		F: h.names.text(uint32(r.f)), Node: h.names.text(uint32(r.node)), Key: h.symbols.text(r.key),
 		Value: h.valueOf(r).Text(), Err: h.symbols.text(more.err), Stamp: more.stamp,
+		ProcessName: h.processNames[r.process],
 	}
 }
 

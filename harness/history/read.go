@@ -54,11 +54,16 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 	h = &History{}
 	ids := make(map[*worker]*translation)
 	line := 1
+	blank := false // the text so far ends with blank lines, which only the end of the file may follow
 	for c := range chunks {
 		<-c.done
 		if c.broken != nil {
 			return nil, "", fmt.Errorf("%s: it cannot be read to its end: %w", name, c.broken)
 		}
+		if blank && (len(c.records) > 0 || c.err != nil) {
+			return nil, "", fmt.Errorf("%s:%d: %w", name, line, errEmptyLine)
+		}
+		blank = blank || c.blank
 		if ids[c.worker] == nil {
 			ids[c.worker] = &translation{symbols: []uint32{0}, names: []uint32{0}}
 		}
@@ -136,6 +141,7 @@ type chunk struct {
 	lines          int // that are events
 	err            error
 	cutAt          int   // the line within which the file ends; -1 if there is none
+	blank          bool  // it ends with blank lines
 	broken         error // what kept the file from being read
 	// indexed are the first record that says which index it has, and the first that contradicts it.
 	indexed [2]struct{ at, index int }
@@ -242,6 +248,9 @@ func (w *worker) decode(c *chunk) {
 		line, after, whole := bytes.Cut(rest, []byte{'\n'})
 		rest = after
 		if blank := c.decodeLine(line, whole, &event); blank {
+			if c.blank = len(bytes.TrimSpace(rest)) == 0; !c.blank {
+				c.err = errEmptyLine
+			}
 			break
 		}
 		if c.err == nil {
@@ -257,7 +266,9 @@ func (w *worker) decode(c *chunk) {
 	c.symbols, c.names = w.symbols.since(symbols), w.names.since(names)
 }
 
-// decodeLine decodes one line, or sets the chunk's error. It reports true of blanks behind the last line.
+var errEmptyLine = fmt.Errorf("%w: the line is empty", errLine)
+
+// decodeLine decodes one line, or sets the chunk's error. It reports whether the line is blank.
 func (c *chunk) decodeLine(line []byte, whole bool, event *raw) (blank bool) {
 	if len(line) > maxLine {
 		c.err = fmt.Errorf("%w: the line is longer than %d bytes", errLine, maxLine)
@@ -269,8 +280,6 @@ func (c *chunk) decodeLine(line []byte, whole bool, event *raw) (blank bool) {
 		if c.err = decodeAny(line, event); c.err != nil && !whole && isCut(line) {
 			c.cutAt = len(c.records)
 		}
-	case whole:
-		c.err = fmt.Errorf("%w: the line is empty", errLine)
 	default:
 		return true
 	}

@@ -46,6 +46,8 @@ type Test struct {
 	Clients  int      `json:"clients"`
 	Checkers []string `json:"checkers"`
 	Command  string   `json:"command"` // the command line that runs it again
+	// ConsistencyModel is the model that transactions must satisfy; empty is strict serializability.
+	ConsistencyModel string `json:"consistency_model,omitempty"`
 	// Canaries are the processes that only read during the load, whatever becomes of other calls; see [Notes.ByCanary].
 	Canaries []int `json:"canaries,omitempty"`
 	// Operations are those that clients are to call; each must have succeeded, or it was not tested.
