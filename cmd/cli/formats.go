@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -41,7 +42,7 @@ var formats = map[inputFormat]struct {
 	formatJepsen: {"Jepsen's history.edn", unwarned(jepsen.ReadEDN)},
 	formatLog:    {"the lines that Jepsen logs", unwarned(jepsen.ReadLog)},
 	formatText:   {"Jepsen's history.txt", unwarned(jepsen.ReadText)},
-	formatJSON:   {"one JSON array of operations", unwarned(jepsen.ReadJSON)},
+	formatJSON:   {"Jepsen's operations as JSON, in one array or one a line", unwarned(jepsen.ReadJSON)},
 }
 
 // unwarned is a reader that has nothing to warn of.
@@ -77,7 +78,7 @@ func (f *inputFormat) Set(name string) error {
 func detect(start []byte) inputFormat {
 	start = bytes.TrimLeft(start, " \t\r\n")
 	switch {
-	case jsonArray.Match(start):
+	case jsonArray.Match(start) || isJepsenObject(start):
 		return formatJSON
 	case operationLine.Match(start):
 		return formatText
@@ -90,6 +91,24 @@ func detect(start []byte) inputFormat {
 	default:
 		return formatSunder // which says what is wrong
 	}
+}
+
+// isJepsenObject reports whether a text begins with a JSON object that has Jepsen's field type, and not sunder's
+// fields at and kind. The text may end within the object.
+func isJepsenObject(start []byte) bool {
+	d := json.NewDecoder(bytes.NewReader(start))
+	if token, err := d.Token(); err != nil || token != json.Delim('{') {
+		return false
+	}
+	has := map[json.Token]bool{}
+	for d.More() {
+		name, err := d.Token()
+		if err != nil || d.Decode(new(json.RawMessage)) != nil {
+			break
+		}
+		has[name] = true
+	}
+	return has["type"] && (!has["at"] || !has["kind"])
 }
 
 // How a JSON array of objects, and a line of history.txt, begin.

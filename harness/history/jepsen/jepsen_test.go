@@ -229,6 +229,7 @@ func TestReadLogsOfAnyAge(t *testing.T) {
 		"INFO  jepsen.util - ",
 		"INFO [2019-11-08 06:38:56,868] jepsen worker 4-n5 - jepsen.util ",
 		"2024-08-10 07:24:27,635{GMT}\tINFO\t[jepsen worker 4] jepsen.util: ",
+		"2026-05-02 07:24:27,635{GMT}\tINFO\t[jepsen worker 4] jepsen.print: ",
 	} {
 		h, err := ReadLog(strings.NewReader(begin+"4\t:invoke\t:write\t17\n"+begin+"4\t:ok\t:write\t17\n"), "jepsen.log")
 		require.NoError(t, err, begin)
@@ -277,7 +278,7 @@ func TestReadJSONRefuses(t *testing.T) {
 		"[" + good + "] x": "more after the array",
 		"[" + good + `,{"process":1,"type":"invoke","f":"write","value":9,"value":1}]`: "operation 2 is none",
 		"[" + good + `,{"process":1,"type":"invoke","f":"write","Value":9,"value":1}]`: `field "Value" is unknown`,
-		"[" + good + `,{"type":"invoke","f":"write","value":1}]`:                       `field "process" is missing`,
+		"[" + good + `,{"type":"invoke","f":"write","value":1}]`:                       "operation 2: an operation has no :process",
 		"[" + good + `,null]`: "null is no value",
 		"[" + good:            "is none",
 	} {

@@ -1,62 +1,121 @@
 package jepsen
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// operationJSON is an operation as tools beside Jepsen write it.
-type operationJSON struct {
-	Index   json.RawMessage `json:"index"`
-	Process json.RawMessage `json:"process"`
-	Type    string          `json:"type"`
-	F       string          `json:"f"`
-	Value   json.RawMessage `json:"value"`
-	Time    *int64          `json:"time"`
-	Error   json.RawMessage `json:"error"`
-}
-
-// ReadJSON reads operations that are one JSON array: [{"process":0,"type":"invoke",…}, …].
+// ReadJSON reads operations as JSON objects, either in one array or one after the other:
+// [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN, and others are ignored.
 func ReadJSON(r io.Reader, name string) (*history.History, error) {
-	var events []json.RawMessage
-	d := json.NewDecoder(io.LimitReader(r, maxFile))
-	const wanted = "it begins as one JSON array of operations, as " +
-		`[{"process":0,"type":"invoke","f":"write","value":1}]`
-	if err := d.Decode(&events); err != nil {
-		return nil, fmt.Errorf("%s: %s, and is none: %w", name, wanted, err)
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return nil, fmt.Errorf("%s: there is more after the array of operations", name)
+	limited := &io.LimitedReader{R: r, N: maxFile + 1}
+	buffered := bufio.NewReader(limited)
+	start, _ := buffered.Peek(buffered.Size()) // the decoder meets the same error
+	array := bytes.HasPrefix(bytes.TrimSpace(start), []byte("["))
+	d := json.NewDecoder(buffered)
+	const wanted = "it begins as JSON operations, as " + `[{"process":0,"type":"invoke","f":"write","value":1}]`
+	if array {
+		_, _ = d.Token() // the bracket
 	}
 	var ops []operation
-	var named processes
-	for i, text := range events {
-		e, err := history.Strictly[operationJSON](text, "process", "type", "f")
+	s := &scanner{}
+	for i := 0; d.More(); i++ {
+		o, client, err := s.operationJSON(d)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s; operation %d is none: %w", name, wanted, i, err)
 		}
-		o := operation{
-			kind: kinds[":"+strings.TrimPrefix(e.Type, ":")], f: strings.TrimPrefix(e.F, ":"),
-			value: compact(e.Value), time: -1, err: strings.Trim(string(e.Error), `"`), pos: -1 - i,
+		if o.pos = -1 - i; client {
+			ops = append(ops, o)
 		}
-		if o.kind == 0 || o.f == "" {
-			return nil, fmt.Errorf("%s, operation %d: it has no f, or a type that is none of invoke, ok, fail, info", name, i)
-		}
-		var client bool
-		if o.process, client = named.number(string(e.Process)); !client {
-			continue
-		}
-		if e.Time != nil {
-			o.time = *e.Time
-		}
-		ops = append(ops, o)
 	}
-	return build(ops, name, nil)
+	if array {
+		if _, err := d.Token(); err != nil {
+			return nil, fmt.Errorf("%s: %s, and is none: the array does not end: %w", name, wanted, err)
+		}
+	}
+	switch _, err := d.Token(); {
+	case limited.N == 0:
+		return nil, fmt.Errorf("%s: is larger than %d GiB", name, maxFile>>30)
+	case errors.Is(err, io.EOF):
+	case array:
+		return nil, errors.Join(fmt.Errorf("%s: there is more after the array of operations", name), err)
+	default:
+		return nil, errors.Join(fmt.Errorf("%s: there is more after the operations", name), err)
+	}
+	return build(ops, s.processes, name, nil)
+}
+
+// operationJSON reads one object. It reports false if it is not a client's.
+func (s *scanner) operationJSON(d *json.Decoder) (o operation, client bool, err error) {
+	fields, err := readFields(d)
+	if err != nil {
+		return o, false, err
+	}
+	if o.process, client = s.processes.of(fields["process"]); !client {
+		return o, false, nil
+	}
+	var kind string
+	if json.Unmarshal(fields["type"], &kind) == nil {
+		o.kind = kinds[":"+strings.TrimPrefix(kind, ":")]
+	}
+	if o.kind == 0 {
+		return o, false, errors.New("its type is none of invoke, ok, fail, info")
+	}
+	if f := fields["f"]; !isNil(f) && json.Unmarshal(f, &o.f) != nil {
+		return o, false, errors.New("its f is no string")
+	}
+	o.f, o.value, o.found = s.name([]byte(strings.TrimPrefix(o.f, ":"))), fields["value"], fields["found"]
+	if o.time, err = strconv.ParseInt(string(fields["time"]), 10, 64); err != nil {
+		o.time = -1
+	}
+	o.err = s.note(fields["error"])
+	return o, true, nil
+}
+
+// fieldsJSON are the fields that have a meaning.
+var fieldsJSON = []string{"process", "type", "f", "value", "time", "error", "found"}
+
+// readFields reads an object. It refuses a field that comes twice, and a known one in other letters: both are
+// mistakes that would change the history unnoticed.
+func readFields(d *json.Decoder) (map[string]json.RawMessage, error) {
+	switch token, err := d.Token(); {
+	case err != nil:
+		return nil, err
+	case token == nil:
+		return nil, errors.New("null is no value of it")
+	case token != json.Delim('{'):
+		return nil, errors.New("it is no object")
+	}
+	fields := make(map[string]json.RawMessage, len(fieldsJSON))
+	for d.More() {
+		token, err := d.Token()
+		if err != nil {
+			return nil, err
+		}
+		name, _ := token.(string) // the decoder allows nothing else here
+		if _, twice := fields[name]; twice {
+			return nil, fmt.Errorf("field %.40q comes twice", name)
+		}
+		if lower := strings.ToLower(name); lower != name && slices.Contains(fieldsJSON, lower) {
+			return nil, fmt.Errorf("field %q is unknown: write %q", name, lower)
+		}
+		var value json.RawMessage
+		if err := d.Decode(&value); err != nil {
+			return nil, err
+		}
+		fields[name] = compact(value)
+	}
+	_, err := d.Token() // the brace
+	return fields, err
 }
 
 // compact returns a value without the line breaks and blanks of a file that is written for readers.

@@ -5,20 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// ReadLog reads the lines that Jepsen logs of each operation, as in `INFO  jepsen.util - 0  :invoke  :write  3`. Other
-// lines are passed over. Their order is the only time that there is.
+// logger matches the namespaces that log operations.
+var logger = regexp.MustCompile(`jepsen\.(util|print)`)
+
+// ReadLog reads the lines that Jepsen logs of each operation, as in `INFO  jepsen.util - 0  :invoke  :write  3`. Since
+// Jepsen 0.3.12 the logger is jepsen.print. Other lines are skipped. The order of the lines is the only clock.
 func ReadLog(r io.Reader, name string) (*history.History, error) {
 	return readLines(r, name, "INFO  jepsen.util - 0  :invoke  :write  3", func(line []byte) ([]byte, bool) {
-		_, rest, ours := bytes.Cut(line, []byte("jepsen.util"))
-		if !ours {
+		at := logger.FindIndex(line)
+		if at == nil {
 			return nil, false
 		}
+		rest := line[at[1]:]
 		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte(":")), " \t") // as of Jepsen 0.2
 		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte("-")), " \t")
 		return rest, begins(rest)
@@ -26,10 +31,22 @@ func ReadLog(r io.Reader, name string) (*history.History, error) {
 }
 
 // ReadText reads a history.txt, which lies beside each history.edn: `0  :invoke  :write  3`, one operation a line.
+// The error of a :fail or :info may continue on further lines, of which none is kept.
 func ReadText(r io.Reader, name string) (*history.History, error) {
+	inError := false
 	return readLines(r, name, "0  :invoke  :write  3", func(line []byte) ([]byte, bool) {
 		line = bytes.TrimLeft(line, " \t")
-		return line, len(bytes.TrimSpace(line)) > 0
+		s := &scanner{buf: line}
+		process := s.token()
+		_ = s.space() // readLines reports the errors of an operation
+		kind := s.token()
+		known := kinds[string(kind)]
+		numbered := natural(process) && bytes.HasPrefix(kind, []byte(":")) // an operation, though perhaps a malformed one
+		if len(bytes.TrimSpace(line)) == 0 || inError && known == 0 && !numbered {
+			return nil, false
+		}
+		inError = known == history.Fail || known == history.Info
+		return line, true
 	})
 }
 
@@ -80,7 +97,7 @@ func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte
 	if len(ops) == 0 {
 		return nil, fmt.Errorf("%s: there is no line of an operation, as %s", name, example)
 	}
-	return build(ops, name, text)
+	return build(ops, named, name, text)
 }
 
 // fromLine reads what follows the process. It returns the error that the line tells.

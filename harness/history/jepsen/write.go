@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -61,8 +60,8 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 			e.Process,
 			keyword(f),
 		)
-		if f == transaction && micro(value) {
-			line = appendMicro(line, value)
+		if ops := microOps(value); f == transaction && ops != nil {
+			line = appendMicro(line, ops)
 		} else if key == nil && len(keys) > 1 {
 			line = append(appendText(append(line, '['), e.Key), ' ')
 			line = append(appendEDN(line, value), ']')
@@ -90,17 +89,17 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 }
 
 // appendMicro appends the operations of a transaction, whose names are keywords: [[:append 3 7] [:r 4 [1 2]]].
-func appendMicro(dst []byte, value json.RawMessage) []byte {
-	var ops [][]json.RawMessage
-	_ = json.Unmarshal(value, &ops) // micro has looked
+func appendMicro(dst []byte, ops [][]json.RawMessage) []byte {
 	dst = append(dst, '[')
 	for i, op := range ops {
 		if i > 0 {
 			dst = append(dst, ' ')
 		}
-		dst = fmt.Appendf(dst, "[:%s", keyword(strings.Trim(string(op[0]), `":`)))
-		dst = appendEDN(append(dst, ' '), op[1])
-		dst = append(appendEDN(append(dst, ' '), op[2]), ']')
+		dst = fmt.Appendf(dst, "[:%s", keyword(microName(op)))
+		for _, part := range op[1:] {
+			dst = appendEDN(append(dst, ' '), part)
+		}
+		dst = append(dst, ']')
 	}
 	return append(dst, ']')
 }

@@ -1,0 +1,193 @@
+package jepsen
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// build makes a history of operations. Those of jepsen.independent have values [key value].
+func build(ops []operation, named processes, name string, text []byte) (*history.History, error) {
+	h := &history.History{}
+	where := func(o *operation) string {
+		if o.pos < 0 {
+			return fmt.Sprintf("%s, operation %d", name, -1-o.pos)
+		}
+		return lineAt(name, text, o.pos)
+	}
+	for _, fill := range []func([]operation) (*operation, error){assignProcesses, assignFunctions} {
+		if o, err := fill(ops); err != nil {
+			return nil, fmt.Errorf("%s: %w", where(o), err)
+		}
+	}
+	complete(ops)
+	transactions, sets := has(ops, transaction), has(ops, add)
+	keyed := !transactions && independent(ops)
+	if !transactions && !sets && versioned(ops, keyed) {
+		return nil, fmt.Errorf(
+			"%s: reads answer [version value], as those of Jepsen's tests of etcd and Consul; sunder does not know such",
+			name,
+		)
+	}
+	names := named.names()
+	var last time.Duration
+	unknown := 0 // reads of nil
+	for i := range ops {
+		o := &ops[i]
+		// The order is Jepsen's: an operation that it recorded later ended later, if only by a little.
+		last = max(last+1, time.Duration(o.time))
+		if last >= history.Never {
+			return nil, fmt.Errorf("%s: :time %d is too large", where(o), o.time)
+		}
+		if o.kind == history.Fail && o.err == history.Mismatch && o.found == nil {
+			o.err = "mismatch, it is said" // of what, nobody knows: no observation
+		}
+		e := history.Event{At: last, Process: o.process, Kind: o.kind, F: o.f, Err: o.err, Value: o.value}
+		e.ProcessName = names[o.process]
+		if keyed {
+			key, value, ok := history.Pair(o.value)
+			if three := triple(o); three != nil {
+				key, value, ok = three[0], fmt.Appendf(nil, "[%s,%s]", three[1], three[2]), true
+			}
+			switch {
+			case ok:
+				if json.Unmarshal(key, &e.Key) != nil || key[0] != '"' || json.Valid([]byte(e.Key)) {
+					e.Key = string(key) // a number, or a string that would be taken for one
+				}
+				e.Value = value
+			case o.kind == history.OK || o.kind == history.Invoke:
+				return nil, fmt.Errorf("%s: the value %.200s is no [key value] as those before", where(o), orNil(o.value))
+			default:
+				e.Value = nil
+			}
+		}
+		switch {
+		case o.kind == history.Fail && o.err == history.Mismatch:
+			if e.Value = o.found; string(o.found) == `":another"` {
+				e.Value = nil // nobody knows which
+			}
+		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && sets:
+			e.Value = []byte("[]") // in Clojure, nil is an empty collection
+		case o.kind == history.OK && o.f == "read" && isNil(e.Value):
+			e.Kind, e.Value, e.Err = history.Fail, nil, "what was read is not known"
+			unknown++
+		case o.kind == history.Fail || o.kind == history.Info || o.kind == history.Invoke && o.f == "read":
+			e.Value = nil
+		}
+		if err := h.Append(e); err != nil {
+			return nil, fmt.Errorf("%s: %w", where(o), err)
+		}
+	}
+	if !keyed && pairs(ops) {
+		h.Remark("all values are pairs, and are taken for values of one key: reads are not invoked with [key nil]")
+	}
+	switch {
+	case unknown == 1:
+		h.Remark("a read of nil says nothing, as in Knossos' register")
+	case unknown > 1:
+		h.Remark(fmt.Sprintf("%d reads of nil say nothing, as in Knossos' register", unknown))
+	}
+	return h, nil
+}
+
+// complete gives calls the values that their completions have, as Knossos does: what was asked for may be said, or
+// put into its form, only then. A transaction or an add keeps a value that it has, so that its checker can compare
+// the two.
+func complete(ops []operation) {
+	open := make(map[int]*operation)
+	for i := range ops {
+		switch o := &ops[i]; {
+		case o.kind == history.Invoke:
+			open[o.process] = o
+		case o.kind == history.OK && o.f != "read" && !isNil(o.value):
+			call := open[o.process]
+			if call != nil && call.f == o.f && (o.f != transaction && o.f != add || unspecified(call.value)) {
+				call.value = o.value
+			}
+		}
+	}
+}
+
+// unspecified reports whether an invocation leaves its value to the completion: it has nil, or [key nil].
+func unspecified(value []byte) bool {
+	if isNil(value) {
+		return true
+	}
+	_, inner, pair := history.Pair(value)
+	return pair && isNil(inner)
+}
+
+// has reports whether some operation has the function f.
+func has(ops []operation, f string) bool {
+	return slices.ContainsFunc(ops, func(o operation) bool { return o.f == f })
+}
+
+// triple returns the key, the old and the new value of a compare-and-set that has them in one list, or nil.
+func triple(o *operation) []json.RawMessage {
+	var three []json.RawMessage
+	if o.f != "cas" || json.Unmarshal(o.value, &three) != nil || len(three) != 3 {
+		return nil
+	}
+	return three
+}
+
+// versioned reports whether reads are invoked with [nil nil], or [key [nil nil]]: a version and a value will be
+// answered.
+func versioned(ops []operation, keyed bool) bool {
+	for i := range ops {
+		if ops[i].kind != history.Invoke || ops[i].f != "read" {
+			continue
+		}
+		key, inner, ok := history.Pair(ops[i].value)
+		if _, _, nested := history.Pair(inner); ok && (nested || keyed && string(key) == "null") {
+			return true
+		}
+	}
+	return false
+}
+
+// pairs reports whether each value that is written or read is a pair, so that it might be a key and a value.
+func pairs(ops []operation) bool {
+	some := false
+	for i := range ops {
+		o := &ops[i]
+		if o.f != "read" && o.f != "write" || isNil(o.value) {
+			continue
+		}
+		if _, _, ok := history.Pair(o.value); !ok {
+			return false
+		}
+		some = true
+	}
+	return some
+}
+
+// independent reports whether values are of jepsen.independent: then even a read is invoked with a pair.
+func independent(ops []operation) bool {
+	reads, pairs := 0, 0
+	for i := range ops {
+		o := &ops[i]
+		if o.kind != history.Invoke {
+			continue
+		}
+		_, inner, pair := history.Pair(o.value)
+		_, _, nested := history.Pair(inner)
+		switch {
+		case o.f == "read":
+			reads++
+			if !pair {
+				return false
+			}
+		case triple(o) != nil:
+			pairs++
+		case !pair, o.f == "cas" && !nested:
+			return false
+		case nested:
+			pairs++
+		}
+	}
+	return reads > 0 || pairs > 0
+}

@@ -1,0 +1,72 @@
+package jepsen
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// The functions of transactions and of sets.
+const (
+	transaction = "txn"
+	add         = "add"
+)
+
+// microOps returns the micro-operations of a value such as [[:r 1 nil] [:append 2 3]], or nil if it is none. A read
+// may lack its result.
+func microOps(value []byte) (ops [][]json.RawMessage) {
+	if !bytes.HasPrefix(value, []byte("[[")) || json.Unmarshal(value, &ops) != nil {
+		return nil
+	}
+	for _, op := range ops {
+		if len(op) < 2 || len(op) > 3 || op[0][0] != '"' || len(op) == 2 && microName(op) != "r" {
+			return nil
+		}
+	}
+	return ops
+}
+
+func microName(op []json.RawMessage) string { return strings.Trim(string(op[0]), `":`) }
+
+// isTransaction reports whether a value consists of Elle's micro-operations.
+func isTransaction(value []byte) bool {
+	ops := microOps(value)
+	return len(ops) > 0 && !slices.ContainsFunc(ops, func(op []json.RawMessage) bool {
+		name := microName(op)
+		return name != "r" && name != "w" && name != "append"
+	})
+}
+
+// assignFunctions gives all transactions the function txn. Elle ignores the function, so its histories have none, or
+// any, such as read for a read-only transaction. An error comes with the operation at fault.
+func assignFunctions(ops []operation) (*operation, error) {
+	transactional := slices.ContainsFunc(ops, func(o operation) bool {
+		return o.kind == history.Invoke && (o.f == transaction || isTransaction(o.value))
+	})
+	type call struct{ was, is string }
+	open := make(map[int]call) // by process
+	for i := range ops {
+		o := &ops[i]
+		if c, ok := open[o.process]; o.kind != history.Invoke {
+			if ok && (o.f == "" || o.f == c.was) {
+				o.f = c.is
+			}
+			continue
+		}
+		was := o.f
+		switch {
+		case o.f == transaction:
+		case o.f == "" && (string(o.value) == "[]" || microOps(o.value) != nil),
+			transactional && (string(o.value) == "[]" || isTransaction(o.value)):
+			o.f = transaction
+		case o.f == "":
+			return o, errors.New("an operation has no :f, and its value is no transaction")
+		}
+		open[o.process] = call{was, o.f}
+	}
+	return nil, nil
+}
