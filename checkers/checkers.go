@@ -18,6 +18,7 @@ import (
 	"unicode"
 
 	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -113,6 +114,9 @@ type Options struct {
 	Engine register.Engine // how linear decides
 	// Initial is what registers hold before anything is written, as JSON; empty is null.
 	Initial json.RawMessage
+	// ConsistencyModel is the model that cycles checks. Empty is the model that the history records, or else
+	// [serial.StrictSerializable].
+	ConsistencyModel serial.Model
 	// Progress, if there is one, is told how far a checker is, by whatever goroutine.
 	Progress func(checker string, done, of int)
 }
@@ -127,7 +131,7 @@ func (o Options) orDefaults() Options {
 	d := Defaults()
 	return Options{
 		Time: cmp.Or(o.Time, d.Time), Memory: cmp.Or(o.Memory, d.Memory), Engine: cmp.Or(o.Engine, d.Engine),
-		Initial: o.Initial, Progress: o.Progress,
+		Initial: o.Initial, ConsistencyModel: o.ConsistencyModel, Progress: o.Progress,
 	}
 }
 
@@ -227,7 +231,7 @@ func Default() Registry {
 		"set": {
 			About: "what was added to a set is in every read after that, once",
 			Live:  LiveCalls,
-			New:   func(Options, string) Checker { return set{} },
+			New:   func(o Options, _ string) Checker { return set{o} },
 		},
 		"session": {
 			About: "of reads that may be stale: what one node answers a client never goes back; how stale they were",
@@ -243,7 +247,7 @@ func Default() Registry {
 			New:   func(Options, string) Checker { return logs{} },
 		},
 		"cycles": {
-			About: "transactions that append to lists and read them came one after the other, in an order that keeps real time",
+			About: "transactions on lists or registers are strictly serializable, or satisfy --consistency-model",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return cycles{o} },
 		},
@@ -290,32 +294,6 @@ const (
 	// ofLive says that what was found while the run was under way is not found in the whole.
 	ofLive = "live"
 )
-
-// ForHistory returns the names of the checkers that a history asks for. These are the ones that its description
-// names. A history of client operations alone has no description: it asks for cycles if it has transactions, and
-// otherwise for linear. If notes of a run cannot be read, or do not include the description, it is linear, leader and
-// state.
-func ForHistory(h *history.History) []string {
-	notes := h.Notes()
-	switch {
-	case notes.Test != nil && len(notes.Test.Checkers) > 0:
-		return notes.Test.Checkers
-	case len(notes.Problems) > 0:
-		return []string{"linear", "leader", "state"}
-	case transactional(h):
-		return []string{"cycles"}
-	default:
-		return []string{"linear"}
-	}
-}
-
-// transactional reports whether the first call of a history is a transaction.
-func transactional(h *history.History) bool {
-	for c := range h.Calls() {
-		return c.F() == "txn" && looksLikeTransaction(string(c.Asked().Text()))
-	}
-	return false
-}
 
 // Run judges a history with the named checkers, in order. Options that are left out are taken from [Defaults]. Run
 // adds results of its own: if a part of the history cannot be read, if the whole history does not confirm a violation

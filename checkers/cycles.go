@@ -1,22 +1,23 @@
 package checkers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// cycles checks that transactions can have come one after the other, in an order that keeps real time: strict
-// serializability. It finds what Elle finds (package serial), and names the strongest model that is left.
+// cycles checks transactions against a consistency model; see package serial.
 type cycles struct{ Options }
 
-// KindCycle attaches transactions that cannot have come one after the other: a [Cycle].
+// KindCycle attaches a dependency cycle: a [Cycle].
 const KindCycle = "cycle"
 
-// Cycle is a circle of transactions, each of which came before the next, and the last before the first.
+// Cycle is a cycle of transactions: each precedes the next, and the last precedes the first.
 type Cycle struct {
 	Anomaly string       `json:"anomaly"`
 	Txns    []TimelineOp `json:"txns"`
@@ -37,54 +38,77 @@ type CycleEdge struct {
 func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
-	txns, err := serial.Read(h)
-	if err != nil {
-		return Result{Verdict: Unknown, Why: err.Error()}
+	test, _ := h.Test()
+	model := cmp.Or(c.ConsistencyModel, serial.Model(test.ConsistencyModel), serial.StrictSerializable)
+	txns, err := serial.Load(ctx, h, serial.Options{Model: model, Initial: c.Initial, Memory: c.Memory})
+	var found *serial.Finding
+	if err == nil {
+		found, err = serial.Check(ctx, txns)
 	}
-	done, read := 0, 0
+	switch {
+	case err != nil:
+		return Result{Verdict: Unknown, Why: printable(err.Error())}
+	case found != nil:
+		return caveated(h, anomalous(h, txns, found))
+	}
+	done, read := 0, false
 	for n, x := range txns.All {
 		if x.Kind == history.OK {
 			done++
 		}
-		if txns.Sees(n) {
-			read++
-		}
+		read = read || txns.Sees(n)
 	}
-	found, err := serial.Check(ctx, txns)
 	switch {
-	case err != nil:
-		return Result{Verdict: Unknown, Why: err.Error()}
-	case found != nil:
-		return caveated(h, circular(h, txns, found))
-	case read == 0:
-		return Result{Verdict: Unknown, Why: fmt.Sprintf("of %s, none read what another one had appended, so that nothing "+
-			"is known of their order", count(len(txns.All), "transaction"))}
+	case !read:
+		return Result{Verdict: Unknown, Why: fmt.Sprintf("of %s, none read what another one had appended or written, so "+
+			"nothing is known of their order", count(len(txns.All), "transaction"))}
+	case txns.Loose() > 0:
+		return Result{Verdict: Valid, Why: fmt.Sprintf("no dependency cycle was found among %s; this does not prove %s, "+
+			"because the order of %s could not be determined", count(done, "transaction"), model.Noun(),
+			count(txns.Loose(), "write"))}
+	case model == serial.StrictSerializable && done > 1:
+		return Result{Verdict: Valid, Why: fmt.Sprintf("%d transactions are strictly serializable", done)}
 	}
-	why := fmt.Sprintf("%s are strictly serializable: nothing that they read or wrote goes in a circle",
-		count(done, "transaction"))
-	if n := txns.Loose(); n > 0 {
-		why += fmt.Sprintf("; the order of %s is known in part only, as nobody read what they replaced", count(n, "value"))
-	}
-	return Result{Verdict: Valid, Why: why}
+	return Result{Verdict: Valid, Why: fmt.Sprintf("%s holds for %s", model.Noun(), count(done, "transaction"))}
 }
 
-// circular makes a result of an anomaly.
-func circular(h *history.History, txns *serial.Transactions, f *serial.Finding) Result {
-	r := Result{Verdict: Invalid, Why: printable(fmt.Sprintf(
-		"%s (%s); the strongest model that this leaves is %s", f.Why, f.Anomaly, f.Anomaly.Holds()))}
-	c := Cycle{Anomaly: string(f.Anomaly)}
-	for i, n := range f.Txns {
-		x := txns.All[n]
-		o := newTimelineOp(h.Op(x.Index), printable(fmt.Sprintf("T%d: %s", i+1, txns.Words(n, f.Txns))))
-		c.Txns = append(c.Txns, o)
-		r.Ops = append(r.Ops, x.Index)
+// violation says which models a finding rules out.
+func violation(f *serial.Finding) string {
+	switch weakest := f.Violates[0]; weakest {
+	case serial.ReadUncommitted:
+		return "no isolation level holds"
+	case serial.RepeatableRead:
+		return "repeatable read and serializability are violated"
+	case serial.StrictSerializable:
+		return weakest.Noun() + " is violated"
+	default:
+		return weakest.Noun() + " is violated, and so is every stronger model"
 	}
-	for _, e := range f.Edges {
-		c.Edges = append(c.Edges, CycleEdge{e.Kind, printable(e.Why), printable(e.Key), printable(e.Value)})
+}
+
+// anomalous turns a finding into a result.
+func anomalous(h *history.History, txns *serial.Transactions, f *serial.Finding) Result {
+	why := printable(f.Why)
+	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (%s); %s", why, f.Name, violation(f))}
+	name, _, _ := strings.Cut(f.Name, ":") // without the informal name
+	t := Timeline{
+		Of: "the transactions", About: "which violate " + f.Violates[0].Noun(), Whole: len(txns.All),
+		Anomaly: &Anomaly{Name: name, Why: why, Violates: f.Violates},
 	}
-	t := Timeline{Of: "the transactions", About: "which cannot have come one after the other", Whole: len(txns.All),
-		Ops: slices.Clone(c.Txns)}
-	last := 0 // the one whose answer made it impossible
+	shown := slices.Concat(f.Txns, f.Witnesses)
+	for i, n := range shown {
+		index := txns.All[n].Index
+		t.Ops = append(t.Ops, newTimelineOp(h.Op(index), printable(fmt.Sprintf("T%d: %s", i+1, txns.Words(n, shown)))))
+		r.Ops = append(r.Ops, index)
+	}
+	if len(f.Edges) > 0 {
+		c := Cycle{Anomaly: f.Name, Txns: t.Ops[:len(f.Txns)]}
+		for _, e := range f.Edges {
+			c.Edges = append(c.Edges, CycleEdge{e.Kind, printable(e.Why), printable(e.Key), printable(e.Value)})
+		}
+		r.Attach = attach(KindCycle, c)
+	}
+	last := 0 // the transaction whose completion made the violation certain
 	for i, o := range t.Ops {
 		if o.Return != history.Never && (t.Ops[last].Return == history.Never || o.Return > t.Ops[last].Return) {
 			last = i
@@ -93,10 +117,6 @@ func circular(h *history.History, txns *serial.Transactions, f *serial.Finding) 
 	t.Ops[last].Culprit = true
 	slices.SortFunc(t.Ops, byIndex)
 	slices.Sort(r.Ops)
-	r.Ops = slices.Compact(r.Ops)
-	r.Attach = attach(KindTimeline, t)
-	if len(c.Edges) > 1 {
-		r.Attach = append(attach(KindCycle, c), r.Attach...)
-	}
+	r.Attach = append(r.Attach, attach(KindTimeline, t)...)
 	return r
 }

@@ -1,126 +1,292 @@
 package checkers
 
 import (
-	"cmp"
+	"container/heap"
 	"context"
-	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// set checks sets to which each element is added once, as Jepsen's set-full does with linearizable reads: from when an
-// element is known to be there, every read that begins after that has it, once.
-type set struct{}
+// set checks grow-only sets element by element, as Jepsen's set-full does with linearizable reads: a read has only
+// elements whose add was invoked, and it has every element that was known to be present when it began. The check takes
+// time linear in the size of the history, and memory linear in the number of elements.
+type set struct{ Options }
 
-// member is an element of a set.
+// noCall is a missing index of an invocation.
+const noCall = -1
+
+// member is an element of a set. It refers to calls by the indices of their invocations.
 type member struct {
-	key, text string
-	added     history.Op
-	asked     bool
-	// known is the first thing that shows that it was there: its own answer, or a read that has it.
-	known history.Op
-	there time.Duration
-	// last is the last read, by its call, that has it.
-	last history.Op
+	value canonical.ID
+	// adds counts the adds that may have taken effect. add is the first of them, or else the first that failed.
+	adds, add int
+	// The element is known to be present from the end of the call witness, at since.
+	witness int
+	since   time.Duration
+	// required is set once every further read must have the element.
+	required bool
+	// lastRead is the latest read that has the element, and copies how often it does.
+	lastRead, copies int
+}
+
+// setState is one set, as far as its reads have been checked.
+type setState struct {
+	members  map[canonical.ID]*member
+	pending  sightings
+	required []*member
+}
+
+// sighting says that an element is present from some time on.
+type sighting struct {
+	at     time.Duration
+	member *member
+}
+
+// sightings implements [heap.Interface], earliest first.
+type sightings []sighting
+
+func (s sightings) Len() int           { return len(s) }
+func (s sightings) Less(i, j int) bool { return s[i].at < s[j].at }
+func (s sightings) Swap(i, j int)      { s[i], s[j] = s[j], s[i] }
+func (s *sightings) Push(x any)        { *s = append(*s, x.(sighting)) }
+
+func (s *sightings) Pop() any {
+	last := (*s)[len(*s)-1]
+	*s = (*s)[:len(*s)-1]
+	return last
+}
+
+// Estimates of memory in bytes.
+const (
+	setBytes      = 384
+	memberBytes   = 128
+	sightingBytes = 32
+)
+
+// setCheck is the state of one check.
+type setCheck struct {
+	h      *history.History
+	budget *budget.Budget
+	values canonical.Table
+	sets   map[int]*setState // by key
+
+	elements, seen int
+	// ambiguous is set if a read has an element twice that was also added twice.
+	ambiguous error
 }
 
 // Check implements [Checker].
-func (set) Check(_ context.Context, h *history.History) (r Result) {
-	defer func() { r = caveated(h, r) }()
-	members := map[[2]string]*member{}
-	var all []*member
-	of := func(key, text string) *member {
-		m := members[[2]string{key, text}]
-		if m == nil {
-			m = &member{key: key, text: text, there: history.Never}
-			members[[2]string{key, text}] = m
-			all = append(all, m)
-		}
-		return m
+func (s set) Check(ctx context.Context, h *history.History) Result {
+	ctx, cancel := context.WithTimeout(ctx, s.Time)
+	defer cancel()
+	if initial, _ := canonical.Of(history.ValueOf(s.Initial)); initial != "" && initial != "[]" {
+		return Result{Verdict: Unknown, Why: "--initial applies to registers, but this history is of sets, which start empty"}
 	}
-	reads := map[string][]history.Op{}
-	lists := map[int]map[string]bool{} // by read
-	for op := range h.Ops() {
-		switch {
-		case op.Call.F == "add":
-			m := of(op.Call.Key, string(op.Call.Value))
-			if m.added, m.asked = op, true; op.Return.Kind == history.OK && op.Return.At < m.there {
-				m.there, m.known = op.Return.At, op
-			}
-		case op.Call.F == "read" && op.Return.Kind == history.OK:
-			var list []json.RawMessage
-			if err := json.Unmarshal(op.Return.Value, &list); err != nil {
-				return Result{Verdict: Unknown, Why: fmt.Sprintf("event %d: a set is read as a list: %v", op.Return.Index, err)}
-			}
-			there := make(map[string]bool, len(list))
-			for _, v := range list {
-				text := string(v)
-				if there[text] {
-					return outOfSet(of(op.Call.Key, text), "is there twice", []history.Op{op})
-				}
-				there[text] = true
-				m := of(op.Call.Key, text)
-				if m.last = op; op.Return.At < m.there {
-					m.there, m.known = op.Return.At, op
-				}
-			}
-			lists[op.Call.Index] = there
-			reads[op.Call.Key] = append(reads[op.Call.Key], op)
-		}
+	c := &setCheck{h: h, budget: budget.New(ctx, s.Memory), sets: map[int]*setState{}}
+	var found *setViolation
+	err := c.loadAdds()
+	if err == nil {
+		found, err = c.checkReads()
 	}
-	seen := 0
-	for _, m := range all {
-		switch {
-		case !m.asked || m.last.Return.At > 0 && m.added.Call.At > m.known.Return.At:
-			return outOfSet(m, "is there, and nobody had added it", []history.Op{m.known})
-		case m.added.Return.Kind == history.Fail && m.last.Return.At > 0:
-			return outOfSet(m, "is there, although adding it had failed", []history.Op{m.added, m.known})
-		}
-		if m.last.Return.At > 0 {
-			seen++
-		}
-		list := reads[m.key]
-		i, _ := slices.BinarySearchFunc(list, m.there+1,
-			func(op history.Op, at time.Duration) int { return cmp.Compare(op.Call.At, at) })
-		for ; m.there != history.Never && i < len(list); i++ {
-			if op := list[i]; !lists[op.Call.Index][m.text] {
-				how := "is missing from a read after it was there, and is there again later"
-				if m.last.Call.At < op.Call.At {
-					how = "is lost: no read has it any more"
-				}
-				return outOfSet(m, how, []history.Op{m.known, op})
-			}
-		}
-	}
-	if seen == 0 {
+	switch {
+	case err != nil:
+		return Result{Verdict: Unknown, Why: printable(err.Error())}
+	case found != nil:
+		return caveated(h, c.explain(found))
+	case c.seen == 0:
 		return Result{Verdict: Unknown, Why: "nothing that was added was ever read"}
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("of %s, %d were read, and each of them in all reads from then on",
-		count(len(all), "element"), seen)}
+	verb := "were"
+	if c.seen == 1 {
+		verb = "was"
+	}
+	return Result{Verdict: Valid, Why: fmt.Sprintf("of %s, %d %s read, and no read lacks one that was known to be present",
+		count(c.elements, "element"), c.seen, verb)}
 }
 
-// outOfSet says what is wrong with an element, by the calls that show it, the impossible one last.
-func outOfSet(m *member, how string, ops []history.Op) Result {
-	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s of %s %s (%s at %s)", quoted(m.text), named(m.key), how,
-		quoted(ops[len(ops)-1].Call.Node), seconds(ops[len(ops)-1].Return.At))}
-	t := Timeline{Key: clip(m.key, maxText), About: "about one element", Whole: len(ops)}
-	for i, op := range ops {
-		text := describe(op)
-		if op.Call.F == "read" {
-			text = "read, without " + m.text
-			if op.Call.Index == m.known.Call.Index || op.Call.Index == m.last.Call.Index {
-				text = "read, with " + m.text
-			}
-		}
-		o := newTimelineOp(op, quoted(text))
-		o.Culprit = i == len(ops)-1
-		t.Ops = append(t.Ops, o)
-		r.Ops = append(r.Ops, op.Call.Index)
+func (c *setCheck) setOf(call history.Call) *setState {
+	s := c.sets[call.KeyID()]
+	if s == nil {
+		c.budget.Reserve(setBytes)
+		s = &setState{members: map[canonical.ID]*member{}}
+		c.sets[call.KeyID()] = s
 	}
-	slices.SortFunc(t.Ops, byIndex)
-	r.Attach = attach(KindTimeline, t)
-	return r
+	return s
+}
+
+// loadAdds records all adds, and rejects operations that a grow-only set does not have.
+func (c *setCheck) loadAdds() error {
+	for call := range c.h.Calls() {
+		switch call.F() {
+		case "read":
+		case "add":
+			if err := c.loadAdd(call); err != nil {
+				return fmt.Errorf("event %d: %w", call.Index(), err)
+			}
+		default:
+			return fmt.Errorf("event %d: the checker set has no operation %s, only add and read", call.Index(),
+				quoted(call.F()))
+		}
+		if !c.budget.Step(1) || !c.budget.Reserve(c.values.Growth()) {
+			break
+		}
+	}
+	return c.budget.Err()
+}
+
+func (c *setCheck) loadAdd(call history.Call) error {
+	value, err := c.values.ID(call.Asked().Text())
+	if err != nil {
+		return err
+	}
+	if value == canonical.Null {
+		return fmt.Errorf("the add to %s has no element", named(call.Key()))
+	}
+	if call.Kind() == history.OK {
+		if answer, err := c.values.ID(call.Answer().Text()); err != nil || answer != value && answer != canonical.Null {
+			return fmt.Errorf("the add of %s is completed as an add of %s", c.text(value),
+				quoted(string(call.Answer().Text())))
+		}
+	}
+	s := c.setOf(call)
+	m := s.members[value]
+	if m == nil {
+		c.budget.Reserve(memberBytes)
+		m = &member{value: value, add: call.Index(), witness: noCall, since: history.Never, lastRead: noCall}
+		s.members[value] = m
+		c.elements++
+	}
+	if call.Kind() != history.Fail {
+		if m.adds++; m.adds == 1 {
+			m.add = call.Index()
+		}
+		c.sight(s, m, call)
+	}
+	return nil
+}
+
+// sight records that an element is present by the end of a call.
+func (c *setCheck) sight(s *setState, m *member, call history.Call) {
+	if call.End() < m.since {
+		c.budget.Reserve(sightingBytes)
+		m.since, m.witness = call.End(), call.Index()
+		heap.Push(&s.pending, sighting{m.since, m})
+	}
+}
+
+// checkReads checks the reads in the order of their invocations, so every read that ended before one began has been
+// seen by then.
+func (c *setCheck) checkReads() (*setViolation, error) {
+	for call := range c.h.Calls() {
+		if call.F() != "read" || call.Kind() != history.OK {
+			continue
+		}
+		if found, err := c.checkRead(call); found != nil || err != nil {
+			return found, err
+		}
+	}
+	if err := c.budget.Err(); err != nil {
+		return nil, err
+	}
+	return nil, c.ambiguous
+}
+
+func (c *setCheck) checkRead(read history.Call) (found *setViolation, err error) {
+	s := c.setOf(read)
+	for len(s.pending) > 0 && s.pending[0].at < read.Begin() {
+		if m := heap.Pop(&s.pending).(sighting).member; !m.required {
+			m.required, s.required = true, append(s.required, m)
+		}
+	}
+	required := 0
+	err = c.scan(read, func(value canonical.ID) {
+		if found != nil {
+			return
+		}
+		m := s.members[value]
+		if found = c.checkSource(read, value, m); found != nil {
+			return
+		}
+		if m.lastRead == read.Index() {
+			found = c.checkCopy(read, m)
+			return
+		}
+		if m.lastRead == noCall {
+			c.seen++
+		}
+		if m.lastRead, m.copies = read.Index(), 1; m.required {
+			required++
+		}
+		c.sight(s, m, read)
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case found != nil || required == len(s.required):
+		return found, nil
+	}
+	for _, m := range s.required {
+		if m.lastRead != read.Index() {
+			return c.missing(m, read)
+		}
+	}
+	return nil, nil
+}
+
+// checkSource checks that an add of an element was invoked before the read ended, and did not fail.
+func (c *setCheck) checkSource(read history.Call, value canonical.ID, m *member) *setViolation {
+	switch {
+	case m == nil:
+		return &setViolation{PhantomElement, value, "is there, and nobody had added it", noCall, read.Index()}
+	case m.adds == 0:
+		return &setViolation{FailedElement, value, "is there, although adding it had failed", m.add, read.Index()}
+	case read.End() < m.since && read.End() < c.h.Call(m.add).Begin():
+		return &setViolation{PhantomElement, value, "is there, and nobody had added it yet", m.add, read.Index()}
+	}
+	return nil
+}
+
+// checkCopy handles an element that a read has more than once.
+func (c *setCheck) checkCopy(read history.Call, m *member) *setViolation {
+	if m.copies++; m.copies > m.adds {
+		how := "is there twice"
+		if m.copies > 2 {
+			how = "is there more often than it was added"
+		}
+		return &setViolation{DuplicateElement, m.value, how, m.add, read.Index()}
+	}
+	if c.ambiguous == nil {
+		c.ambiguous = fmt.Errorf("event %d: the read has %s twice, but the test also added it twice: add unique elements",
+			read.Index(), c.text(m.value))
+	}
+	return nil
+}
+
+// scan calls visit for each element of a read. A result of null is the empty set.
+func (c *setCheck) scan(read history.Call, visit func(canonical.ID)) error {
+	text := read.Answer().Text()
+	if string(text) == "null" {
+		return nil
+	}
+	s := canonical.Scan(text)
+	isList := s.Open()
+	for isList && s.More() {
+		value, err := c.values.ID(s.Value())
+		if err != nil {
+			return fmt.Errorf("event %d: %w", c.h.Op(read.Index()).Return.Index, err)
+		}
+		if !c.budget.Step(1) || !c.budget.Reserve(c.values.Growth()) {
+			return c.budget.Err()
+		}
+		visit(value)
+	}
+	if !isList || !s.Done() {
+		return fmt.Errorf("event %d: a set is read as a list, not as %s", c.h.Op(read.Index()).Return.Index,
+			quoted(string(text)))
+	}
+	return nil
 }

@@ -36,6 +36,15 @@ func TestSet(t *testing.T) {
 		{"before it was added", []call{all("[1]", 2, 3), added("1", 4, 5)}, Invalid, "nobody had added it"},
 		{"of one that failed", []call{failed(added("1", 0, 1)), all("[1]", 2, 3)}, Invalid, "although adding it had failed"},
 		{"of another set", []call{added("1", 0, 1), all("[1]", 2, 3), other}, Invalid, "1 of key t is there"},
+		{"added twice", []call{added("1", 0, 1), added("1", 4, 5), all("[1]", 2, 3)}, Valid, "of 1 element"},
+		{"added twice, and there twice", []call{added("1", 0, 1), added("1", 2, 3), all("[1,1]", 4, 5)}, Unknown, "add unique elements"},
+		{"added again after a failure", []call{added("1", 0, 1), failed(added("1", 2, 3)), all("[1]", 4, 5)}, Valid, ""},
+		{"equal values", []call{added("10", 0, 1), added(`{"a":1,"b":2}`, 0, 1), all(`[1e1, {"b":2.0, "a":1}]`, 2, 3)}, Valid, "2 were read"},
+		{"read as null", []call{added("1", 0, 1), all("null", 2, 3)}, Invalid, "is lost"},
+		{"failed, and read at time 0", []call{failed(added("1", 0, 0)), all("[1]", 0, 0)}, Invalid, "adding it had failed"},
+		{"back, and gone again", []call{added("1", 0, 1), all("[]", 2, 3), all("[1]", 4, 5), all("[]", 6, 7)}, Invalid, "is lost: no read has it any more (n1 at 0.007 s)"},
+		{"an unknown operation", []call{added("1", 0, 1), {f: "pop", key: "s", start: 2, end: 3, kind: ok}, all("[]", 4, 5)}, Unknown, "no operation pop"},
+		{"another element in the completion", []call{{f: "add", key: "s", ask: "1", tell: "2", end: 1, kind: ok}, all("[2]", 2, 3)}, Unknown, "completed as an add of 2"},
 		{"no list", []call{added("1", 0, 1), all("7", 2, 3)}, Unknown, "a set is read as a list"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

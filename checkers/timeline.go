@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -43,6 +44,8 @@ type Timeline struct {
 	Origin string `json:"origin,omitempty"`
 	// Near are other operations on the key, those that were called nearest to the culprit.
 	Near []TimelineOp `json:"near,omitempty"`
+	// Anomaly classifies the violation; nil if the checker does not.
+	Anomaly *Anomaly `json:"anomaly,omitempty"`
 }
 
 // Subject names what the timeline is of.
@@ -61,6 +64,16 @@ type TimelineOp struct {
 	// Order is the place of the operation, from 1, in an order that explains all but the culprit; 0 if it has
 	// none there.
 	Order int `json:"order,omitempty"`
+	// ProcessName is the name that an imported history gives the process, if it is not a number.
+	ProcessName string `json:"process_name,omitempty"`
+}
+
+// Client returns the name of the operation's process, or else its number.
+func (o TimelineOp) Client() string {
+	if o.ProcessName != "" {
+		return quoted(o.ProcessName)
+	}
+	return strconv.Itoa(o.Process)
 }
 
 // maxTimeline bounds the operations of a timeline. Proofs are a dozen operations long, unless the time to
@@ -110,6 +123,8 @@ func newTimelineOp(o history.Op, text string) TimelineOp {
 		Text:    clip(text, maxText),
 		Call:    o.Call.At,
 		Return:  o.Return.At,
+
+		ProcessName: o.Call.ProcessName,
 	}
 }
 
@@ -224,7 +239,7 @@ func (t Timeline) sentence() string {
 			if o.Node != "" { // another tool may not say
 				at = " at " + quoted(o.Node)
 			}
-			what += fmt.Sprintf(" %s (process %d%s, %s to %s)", o.Text, o.Process, at, seconds(o.Call), seconds(o.Return))
+			what += fmt.Sprintf(" %s (process %s%s, %s to %s)", o.Text, o.Client(), at, seconds(o.Call), seconds(o.Return))
 		}
 	}
 	return what + t.referee()
@@ -293,17 +308,21 @@ func (t Timeline) Text() string {
 		} else if to := column(o.Return); to > from {
 			bar += strings.Repeat("-", to-from-1) + "|"
 		}
+		node := o.Node
+		if node != "" {
+			node = quoted(node)
+		}
 		fmt.Fprintf(
 			&b,
-			"%*s %-*s  %-*s  process %-4d %-4s %s .. %s\n",
+			"%*s %-*s  %-*s  process %-4s %-4s %s .. %s\n",
 			digits,
 			mark,
 			width,
 			bar,
 			words,
 			o.Text,
-			o.Process,
-			o.Node,
+			o.Client(),
+			node,
 			seconds(o.Call),
 			end,
 		)

@@ -77,7 +77,7 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 		if _, ok := rows[o.Process]; !ok {
 			y := 26 + rowHeight*float64(len(rows))
 			rows[o.Process] = y
-			d.text(processGutter-10, y+15, "name", "end", fmt.Sprintf("process %d at %s", o.Process, view.Clip(o.Node, 8)))
+			d.text(processGutter-10, y+15, "name", "end", fmt.Sprintf("process %s at %s", o.Client(), view.Clip(o.Node, 8)))
 			d.line(processGutter, y+rowHeight-5, width-10, y+rowHeight-5, "grid")
 		}
 	}
@@ -113,7 +113,7 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 			end-x,
 			barHeight,
 			class,
-			fmt.Sprintf("%s\nprocess %d at %s\n%s to %s", o.Text, o.Process, o.Node, view.At(o.Call), view.At(o.Return)),
+			fmt.Sprintf("%s\nprocess %s at %s\n%s to %s", o.Text, o.Client(), o.Node, view.At(o.Call), view.At(o.Return)),
 		)
 		// The text may run on beyond its bar, but not into the next of its row.
 		room := width - x

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -79,19 +80,32 @@ func (t *teller) watch() *Story {
 	return t.calls(BrokenWatch, capital(string(BrokenWatch))+": "+last+".", last)
 }
 
-// transactions tells of transactions that cannot have come one after the other.
+// anomaly returns the checker's classification of the violation. Results of earlier versions have none.
+func (t *teller) anomaly() checkers.Anomaly {
+	for _, a := range t.result.Attach {
+		if a.Kind != checkers.KindTimeline {
+			continue
+		}
+		if line, err := checkers.Decode[checkers.Timeline](a.Data); err == nil && line.Anomaly != nil {
+			return *line.Anomaly
+		}
+	}
+	return checkers.Anomaly{Why: t.result.Why}
+}
+
+// transactions tells of transactions that violate their consistency model.
 func (t *teller) transactions() *Story {
-	why, _, _ := strings.Cut(t.result.Why, "; the strongest model") // which is among the evidence, ...
-	if i := strings.LastIndex(why, " ("); i > 0 {                   // ... as is the anomaly's name
-		why = why[:i]
-	}
-	if _, reasons, ok := strings.Cut(why, " one after the other: "); ok {
-		why = reasons
-	}
 	if headline, ok := t.behind(); ok {
 		return t.calls(StaleRead, headline, "")
 	}
-	return t.calls(NotSerializable, capital(string(NotSerializable))+": "+why+".", "")
+	a, title := t.anomaly(), capital(string(NotSerializable))
+	if len(a.Violates) > 0 && !slices.Contains(a.Violates, serial.Serializable) {
+		title += " in real-time order"
+		if slices.Contains(a.Violates, serial.StrongSessionSerializable) {
+			title = capital(string(NotSerializable)) + " in session order"
+		}
+	}
+	return t.calls(NotSerializable, title+": "+a.Why+".", "")
 }
 
 // behind says that a transaction did not see what had been written when it began: of a circle that has one such read,
@@ -127,12 +141,16 @@ func (t *teller) behind() (headline string, ok bool) {
 
 // element tells of an element of a set.
 func (t *teller) element() *Story {
-	c := Phantom
-	switch {
-	case strings.Contains(t.result.Why, "is lost"):
+	c := Violation
+	switch t.anomaly().Name {
+	case checkers.LostElement:
 		c = LostWrite
-	case strings.Contains(t.result.Why, "there again later"):
+	case checkers.StaleElement:
 		c = StaleRead
+	case checkers.FailedElement:
+		c = DirtyRead
+	case checkers.PhantomElement, checkers.DuplicateElement:
+		c = Phantom
 	}
 	return t.calls(c, t.sentence(c), "")
 }

@@ -374,7 +374,7 @@ func (t *teller) context(from, to history.Op) {
 // at is the node that an operation was called at.
 func at(o history.Op) string {
 	if o.Call.Node == "" {
-		return fmt.Sprintf("process %d", o.Call.Process)
+		return "process " + checkers.TimelineOp{Process: o.Call.Process, ProcessName: o.Call.ProcessName}.Client()
 	}
 	return quoted(o.Call.Node)
 }

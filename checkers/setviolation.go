@@ -1,0 +1,82 @@
+package checkers
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/internal/canonical"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// setViolation is a read of a set that is wrong about one element.
+type setViolation struct {
+	anomaly string
+	value   canonical.ID
+	how     string
+	// other is the call that contradicts the read, or noCall.
+	other, read int
+}
+
+func (c *setCheck) text(value canonical.ID) string { return quoted(c.values.Text(value)) }
+
+// missing classifies an element that a read lacks. It is lost if the last read of the set lacks it too; the violation
+// then names the first of the reads that lack it to the end.
+func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) {
+	gone := read.Index()
+	for later := range c.h.Calls() {
+		if later.Index() <= read.Index() || later.KeyID() != read.KeyID() || later.F() != "read" ||
+			later.Kind() != history.OK {
+			continue
+		}
+		has := false
+		if err := c.scan(later, func(value canonical.ID) { has = has || value == m.value }); err != nil {
+			return nil, err
+		}
+		if has {
+			gone = noCall
+		} else if gone == noCall {
+			gone = later.Index()
+		}
+	}
+	if gone == noCall {
+		const how = "is missing from a read after it was there, and is there again later"
+		return &setViolation{StaleElement, m.value, how, m.witness, read.Index()}, nil
+	}
+	return &setViolation{LostElement, m.value, "is lost: no read has it any more", m.witness, gone}, nil
+}
+
+// explain turns a violation into a result.
+func (c *setCheck) explain(v *setViolation) Result {
+	read, element := c.h.Op(v.read), c.text(v.value)
+	where := seconds(read.Return.At)
+	if read.Call.Node != "" {
+		where = quoted(read.Call.Node) + " at " + where
+	}
+	of := "the set"
+	if read.Call.Key != "" {
+		of = named(read.Call.Key)
+	}
+	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s of %s %s (%s)", element, of, v.how, where)}
+	t := Timeline{
+		Key: clip(read.Call.Key, maxText), Of: of, About: "about one element", Whole: c.h.CallsOf(c.h.Call(v.read).KeyID()),
+		Anomaly: &Anomaly{Name: v.anomaly, Why: r.Why},
+	}
+	for _, index := range []int{v.other, v.read} {
+		if index == noCall {
+			continue
+		}
+		op, text := c.h.Op(index), "read, with "+element
+		switch {
+		case op.Call.F == "add":
+			text = quoted(describe(op))
+		case index == v.read && (v.anomaly == LostElement || v.anomaly == StaleElement):
+			text = "read, without " + element
+		}
+		o := newTimelineOp(op, text)
+		o.Culprit = index == v.read
+		t.Ops, r.Ops = append(t.Ops, o), append(r.Ops, index)
+	}
+	slices.SortFunc(t.Ops, byIndex)
+	r.Attach = attach(KindTimeline, t)
+	return r
+}
