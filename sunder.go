@@ -60,6 +60,9 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	if model := r.Options.ConsistencyModel; model != "" {
+		t.About.ConsistencyModel = string(model) // so that a later check of the history uses it too
+	}
 	stop := func() {}
 	if t.Judge == nil {
 		live := r.registry().Watch(t.About.Checkers, r.Options)

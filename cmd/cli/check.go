@@ -30,11 +30,12 @@ func (a app) newCheckCommand() *cobra.Command {
 		Short: "Judge a recorded history again",
 		Long: `Judge a recorded history again, with no cluster. The argument is a run directory or a
 history file: sunder's own (docs/history.md describes it, so other tools can write one), a
-history.edn or history.txt of Jepsen's, the lines that Jepsen logs, or one JSON array of operations; any of
+history.edn or history.txt of Jepsen's, the lines that Jepsen logs, or its operations as JSON; any of
 them may be compressed by gzip or zstd, and "-" is standard input. Nothing is written.`,
 		Example: `  sunder check runs/latest
   sunder check store/latest/history.edn          # what Jepsen recorded of a register
   sunder check store/latest/history.edn --initial 0   # of registers that hold 0 at first
+  sunder check list-append.edn --consistency-model snapshot-isolation
   sunder check history.jsonl --checker linear
   sunder check history.jsonl --engine porcupine  # ... by another engine`,
 		Args: arguments(cobra.ExactArgs(1)),
@@ -51,6 +52,9 @@ them may be compressed by gzip or zstd, and "-" is standard input. Nothing is wr
 			}
 			if len(only) == 0 {
 				only = checkers.ForHistory(h)
+			}
+			if err := check.appliesTo(only); err != nil {
+				return usage(cmd, err)
 			}
 			o := check.options(cmd.ErrOrStderr())
 			if o.Initial = json.RawMessage(initial); initial != "" && !json.Valid(o.Initial) {
@@ -103,7 +107,11 @@ suites, only write the index.`,
 			if err != nil {
 				return usage(cmd, err)
 			}
-			results, verdict := a.judge(cmd, h, checkers.ForHistory(h), check.options(cmd.ErrOrStderr()))
+			names := checkers.ForHistory(h)
+			if err := check.appliesTo(names); err != nil {
+				return usage(cmd, err)
+			}
+			results, verdict := a.judge(cmd, h, names, check.options(cmd.ErrOrStderr()))
 			if results == nil || cmd.Context().Err() != nil {
 				return verdict // what was found before stays
 			}
@@ -158,7 +166,7 @@ func (a app) judge(
 	}
 	printResults(cmd.OutOrStdout(), results)
 	if text := reports.CoverageOf(h).Sentence(); text != "" {
-		fmt.Fprintln(cmd.OutOrStdout(), text)
+		fmt.Fprintln(cmd.OutOrStdout(), inert(text))
 	}
 	verdict := checkers.Worst(results)
 	printStory(cmd.OutOrStdout(), story.Of(h, results))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/serial"
 )
 
 // checkFlags are the flags that say how to check.
@@ -20,6 +21,7 @@ type checkFlags struct {
 	time   time.Duration
 	memory mebibytes
 	engine engineFlag
+	model  modelFlag
 }
 
 func (f *checkFlags) add(flags *pflag.FlagSet) {
@@ -29,6 +31,17 @@ func (f *checkFlags) add(flags *pflag.FlagSet) {
 	flags.Var(&f.memory, "check-memory", "memory that a checker may use beside the history, in MiB")
 	flags.Var(&f.engine, "engine",
 		"algorithm of checker linear: "+engineNames()+"; auto takes the fastest exact one for each key")
+	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy (default: the one that the history "+
+		"records, or "+string(serial.StrictSerializable)+"): "+modelNames())
+}
+
+// appliesTo returns an error if a flag was given that none of the named checkers would use.
+func (f *checkFlags) appliesTo(names []string) error {
+	if f.model != "" && !slices.Contains(names, "cycles") {
+		return fmt.Errorf("--consistency-model applies to transactions, which the checker cycles judges; "+
+			"the checkers here are %s", strings.Join(names, ", "))
+	}
+	return nil
 }
 
 // options returns what the flags say; how far a long check is gets written to w.
@@ -38,6 +51,8 @@ func (f *checkFlags) options(w io.Writer) checkers.Options {
 		Memory:   uint64(f.memory) << 20,
 		Engine:   register.Engine(f.engine),
 		Progress: checkProgress(w),
+
+		ConsistencyModel: serial.Model(f.model),
 	}
 }
 
@@ -93,6 +108,29 @@ func engineNames() string {
 	var names []string
 	for _, e := range register.Engines() {
 		names = append(names, string(e))
+	}
+	return strings.Join(names, ", ")
+}
+
+// modelFlag is the name of a consistency model, or empty; it implements [pflag.Value].
+type modelFlag serial.Model
+
+func (m *modelFlag) String() string { return string(*m) }
+func (m *modelFlag) Type() string   { return "string" }
+
+func (m *modelFlag) Set(name string) (err error) {
+	var model serial.Model
+	if name != "" { // the default, which a run records like any other value
+		model, err = serial.ParseModel(name)
+	}
+	*m = modelFlag(model)
+	return err
+}
+
+func modelNames() string {
+	var names []string
+	for _, m := range serial.Models() {
+		names = append(names, string(m))
 	}
 	return strings.Join(names, ", ")
 }

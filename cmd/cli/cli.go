@@ -69,13 +69,13 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	case errors.As(err, &verdict):
 		return verdict.code()
 	case errors.As(err, &usage):
-		fmt.Fprintf(stderr, "sunder: %v\nSee '%s --help'.\n", err, usage.command)
+		fmt.Fprintf(stderr, "sunder: %s\nSee '%s --help'.\n", inert(err.Error()), usage.command)
 		return child.Usage
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintln(stderr, "sunder: interrupted")
 		return child.Interrupted
 	default:
-		fmt.Fprintf(stderr, "sunder: %v\n", err)
+		fmt.Fprintf(stderr, "sunder: %s\n", inert(err.Error()))
 		return child.Error
 	}
 }

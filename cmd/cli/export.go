@@ -2,10 +2,13 @@ package cli
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
 
@@ -15,9 +18,11 @@ func newExportCommand() *cobra.Command {
 		Use:   "export DIR|FILE",
 		Short: "Write a history as Jepsen's history.edn, for Knossos or elle-cli",
 		Long: `Write the clients' operations of a history as Jepsen would have recorded them (EDN, one map a
-line), so that another checker can be asked about it. With --key they are those on one key, as the
-models of a single register want them; otherwise values are [key value], as jepsen.independent's, if
-there is more than one key. Deletes are written as writes of nil.`,
+line), so that another checker can judge it. Deletes are written as writes of nil.
+
+For registers and sets, elle-cli needs --key: it takes the whole file for one object. Without --key,
+the values of a history with several keys are [key value], which only checkers built on
+jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 		Example: `  sunder export runs/latest --key r1.0 -o history.edn
   elle-cli --model cas-register history.edn`,
 		Args: arguments(cobra.ExactArgs(1)),
@@ -29,6 +34,10 @@ there is more than one key. Deletes are written as writes of nil.`,
 			var only *string
 			if cmd.Flags().Changed("key") {
 				only = &key
+			} else if keys := keysOf(h); len(keys) > 1 {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: the history has %d keys, so values are written as [key value], "+
+					"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
+					inertLine(child.Quote(keys[0])))
 			}
 			if out == "" {
 				if err := jepsen.WriteEDN(cmd.OutOrStdout(), h, only); err != nil {
@@ -47,4 +56,15 @@ there is more than one key. Deletes are written as writes of nil.`,
 	cmd.Flags().StringVar(&key, "key", "", "only the operations on this key")
 	cmd.Flags().StringVarP(&out, "out", "o", "", "file to write (default standard output)")
 	return cmd
+}
+
+// keysOf returns the keys that clients called, in the order of their first calls.
+func keysOf(h *history.History) (keys []string) {
+	seen := make([]bool, h.KeyIDs())
+	for c := range h.Calls() {
+		if !seen[c.KeyID()] {
+			seen[c.KeyID()], keys = true, append(keys, c.Key())
+		}
+	}
+	return keys
 }

@@ -48,20 +48,23 @@ func (f *outputFormat) Set(text string) error {
 
 // writeJSON writes a document for programs.
 func writeJSON(w io.Writer, document any) error {
-	e := json.NewEncoder(w)
-	e.SetIndent("", "  ")
-	return e.Encode(document)
+	text, err := json.MarshalIndent(document, "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(w, ciCommands.Replace(string(text)))
+	return err
 }
 
 // printResults prints a line for each checker, and the pictures that have a text.
 func printResults(w io.Writer, results []checkers.Result) {
 	for _, r := range results {
 		verdict := coloured(w, r.Verdict, fmt.Sprintf("%-8s", r.Verdict))
-		fmt.Fprintf(w, "%-9s %s %s (%.2f s)\n", r.Checker, verdict, r.Why, r.Took.Seconds())
+		fmt.Fprintf(w, "%-9s %s %s (%.2f s)\n", r.Checker, verdict, inertLine(r.Why), r.Took.Seconds())
 		for _, a := range r.Attach {
 			var t checkers.Timeline
 			if a.Kind == checkers.KindTimeline && json.Unmarshal(a.Data, &t) == nil {
-				fmt.Fprintf(w, "\n%s\n", strings.TrimRight(indent(t.Text()), "\n "))
+				fmt.Fprintf(w, "\n%s\n", strings.TrimRight(indent(inert(t.Text())), "\n "))
 			}
 		}
 	}
@@ -72,7 +75,7 @@ func printStory(w io.Writer, s *story.Story) {
 	if s == nil {
 		return
 	}
-	fmt.Fprintf(w, "\n%s%s\n\n", s.Headline, s.Lines())
+	fmt.Fprintf(w, "\n%s%s\n\n", inertLine(s.Headline), inert(s.Lines()))
 }
 
 // coloured colours what is written to a terminal by a verdict, unless NO_COLOR says not to (https://no-color.org).
@@ -91,7 +94,7 @@ func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n",
 func summary(w io.Writer, h *history.History, v checkers.Verdict) string {
 	text := coloured(w, v, strings.ToUpper(v.String()))
 	if t, ok := h.Test(); ok {
-		text = fmt.Sprintf("%s  %s/%s/%s seed %d", text, oneLine(t.Target), oneLine(t.Workload), oneLine(t.Nemesis), t.Seed)
+		text = fmt.Sprintf("%s  %s seed %d", text, inertLine(oneLine(t.Target+"/"+t.Workload+"/"+t.Nemesis)), t.Seed)
 	}
 	if starved := checkers.Starved(h); starved != "" {
 		text += "; " + starved
@@ -140,7 +143,7 @@ func (l *progressLine) update(p harness.Progress) {
 			if l.terminal {
 				fmt.Fprint(l.w, clearLine)
 			}
-			fmt.Fprintln(l.w, violationWords(*f)+": "+f.Why)
+			fmt.Fprintln(l.w, violationWords(*f)+": "+inertLine(f.Why))
 			l.said = true
 		}
 		text += "  " + strings.ToUpper(violationWords(*f))

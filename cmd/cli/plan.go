@@ -136,6 +136,11 @@ func (f *runFlags) around(
 	if err != nil {
 		return nil, err
 	}
+	if judged, ok := workload.(harness.Judged); ok {
+		if err := f.check.appliesTo(judged.Checkers()); err != nil {
+			return nil, err
+		}
+	}
 	test := &harness.Test{
 		Target: target, OtherVersions: versions[1:], Workload: workload, Sites: harness.Sites{Sizes: f.sites},
 		Nodes: f.nodes, Clients: f.clients, Rate: f.rate,
