@@ -226,10 +226,10 @@ func (a *analysis) observed(n int32, o op) int32 {
 	return a.keys[o.key].initial
 }
 
-// firstOp returns the first operation of transaction n on key k, which it must have.
+// firstOp returns the first write or answered read of key k by transaction n, which must have one.
 func (a *analysis) firstOp(n, k int32) op {
 	ops := a.All[n].ops
-	return ops[slices.IndexFunc(ops, func(o op) bool { return o.key == k })]
+	return ops[slices.IndexFunc(ops, func(o op) bool { return o.key == k && o.version != none })]
 }
 
 // finalWrite returns the last version that transaction n wrote to key k, or none.

@@ -26,6 +26,7 @@ func TestAnomaliesOfRegisters(t *testing.T) {
 		{"its own", []made{done("g 1, w 1 1, g 1 1, w 1 2, g 1 2", 0, 1)}, "", ""},
 		{"nobody wrote it", []made{done("w 1 1", 0, 1), done("g 1 9", 2, 3)}, Garbage, "9 was read in key 1, but no transaction wrote it"},
 		{"half of each writer", []made{done("w 1 1, w 2 1", 0, 9), done("w 1 2, w 2 2", 0, 9), done("g 1 1, g 2 2", 0, 9)}, NoVersionOrder, "1 precedes 2, because a transaction that wrote or read 2 also read key 1 from the writer of 1"},
+		{"an unanswered read before a write", []made{doubt(done("g 1, w 1 1", 3, 0)), done("w 1 2", 0, 1), done("g 1 1", 0, 4), done("g 1 2", 5, 6)}, RealTime, "was there by"},
 		{"write skew of blind writes", []made{done("w 1 1, w 2 1", 0, 1), done("g 1 1, w 2 2", 2, 9), done("g 2 1, w 1 2", 2, 9)}, G2, "as it was before"},
 		{
 			"no single cycle", []made{
