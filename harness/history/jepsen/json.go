@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -29,7 +28,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	var ops []operation
 	s := &scanner{}
 	for i := 0; d.More(); i++ {
-		o, client, err := s.operationJSON(d)
+		o, client, err := s.decodeOperation(d)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s; operation %d is none: %w", name, wanted, i, err)
 		}
@@ -54,68 +53,82 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	return build(ops, s.processes, name, nil)
 }
 
-// operationJSON reads one object. It reports false if it is not a client's.
-func (s *scanner) operationJSON(d *json.Decoder) (o operation, client bool, err error) {
-	fields, err := readFields(d)
+// operationJSON is an operation as tools beside Jepsen write it.
+type operationJSON struct {
+	Index   json.RawMessage `json:"index"`
+	Process json.RawMessage `json:"process"`
+	Type    string          `json:"type"`
+	F       string          `json:"f"`
+	Value   json.RawMessage `json:"value"`
+	Time    json.RawMessage `json:"time"`
+	Error   json.RawMessage `json:"error"`
+	Found   json.RawMessage `json:"found"`
+}
+
+// decodeOperation reads one object. It reports false if it is not a client's.
+func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, err error) {
+	var text json.RawMessage
+	if err := d.Decode(&text); err != nil {
+		return o, false, err
+	}
+	if err := checkFields(text); err != nil {
+		return o, false, err
+	}
+	var e operationJSON
+	err = json.Unmarshal(text, &e) // it fills the other fields even if one has the wrong type
+	if o.process, client = s.processes.of(compact(e.Process)); !client {
+		return o, false, nil // the nemesis may have any f
+	}
 	if err != nil {
 		return o, false, err
 	}
-	if o.process, client = s.processes.of(fields["process"]); !client {
-		return o, false, nil
-	}
-	var kind string
-	if json.Unmarshal(fields["type"], &kind) == nil {
-		o.kind = kinds[":"+strings.TrimPrefix(kind, ":")]
-	}
-	if o.kind == 0 {
+	if o.kind = kinds[":"+strings.TrimPrefix(e.Type, ":")]; o.kind == 0 {
 		return o, false, errors.New("its type is none of invoke, ok, fail, info")
 	}
-	if f := fields["f"]; !isNil(f) && json.Unmarshal(f, &o.f) != nil {
-		return o, false, errors.New("its f is no string")
-	}
-	o.f, o.value, o.found = s.name([]byte(strings.TrimPrefix(o.f, ":"))), fields["value"], fields["found"]
-	if o.time, err = strconv.ParseInt(string(fields["time"]), 10, 64); err != nil {
+	o.f, o.err = s.name([]byte(strings.TrimPrefix(e.F, ":"))), s.note(compact(e.Error))
+	o.value, o.found = compact(e.Value), compact(e.Found)
+	if o.time, err = strconv.ParseInt(string(e.Time), 10, 64); err != nil {
 		o.time = -1
 	}
-	o.err = s.note(fields["error"])
 	return o, true, nil
 }
 
 // fieldsJSON are the fields that have a meaning.
 var fieldsJSON = []string{"process", "type", "f", "value", "time", "error", "found"}
 
-// readFields reads an object. It refuses a field that comes twice, and a known one in other letters: both are
-// mistakes that would change the history unnoticed.
-func readFields(d *json.Decoder) (map[string]json.RawMessage, error) {
+// checkFields refuses an object with a field that comes twice, or with a known one in other letters. Both are mistakes
+// that would change the history unnoticed.
+func checkFields(text []byte) error {
+	d := json.NewDecoder(bytes.NewReader(text))
 	switch token, err := d.Token(); {
 	case err != nil:
-		return nil, err
+		return err
 	case token == nil:
-		return nil, errors.New("null is no value of it")
+		return errors.New("null is no value of it")
 	case token != json.Delim('{'):
-		return nil, errors.New("it is no object")
+		return errors.New("it is no object")
 	}
-	fields := make(map[string]json.RawMessage, len(fieldsJSON))
+	seen := make(map[string]bool, len(fieldsJSON))
 	for d.More() {
 		token, err := d.Token()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		name, _ := token.(string) // the decoder allows nothing else here
-		if _, twice := fields[name]; twice {
-			return nil, fmt.Errorf("field %.40q comes twice", name)
+		if seen[name] {
+			return fmt.Errorf("field %.40q comes twice", name)
 		}
-		if lower := strings.ToLower(name); lower != name && slices.Contains(fieldsJSON, lower) {
-			return nil, fmt.Errorf("field %q is unknown: write %q", name, lower)
+		seen[name] = true
+		for _, known := range fieldsJSON {
+			if name != known && strings.EqualFold(name, known) {
+				return fmt.Errorf("field %q is unknown: write %q", name, known)
+			}
 		}
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return nil, err
+		if err := d.Decode(new(json.RawMessage)); err != nil {
+			return err
 		}
-		fields[name] = compact(value)
 	}
-	_, err := d.Token() // the brace
-	return fields, err
+	return nil
 }
 
 // compact returns a value without the line breaks and blanks of a file that is written for readers.
