@@ -26,7 +26,7 @@ func TestCases(t *testing.T) {
 		"initial-zero.edn given 0":    {args: []string{"--initial", "0"}, code: child.Valid},
 		"initial-zero.edn given 0.0":  {args: []string{"--initial", "0.0"}, code: child.Valid},
 		"initial-zero.edn given 1":    {args: []string{"--initial", "1"}, code: child.Invalid},
-		"micro-ops-one.edn":           {code: child.Unknown, says: []string{"looks like a transaction"}},
+		"micro-ops-one.edn":           {code: child.Valid, says: []string{"2 transactions are strictly serializable"}},
 		"aborted-read.edn":            {code: child.Invalid, says: []string{"638 is the value of a write that was recorded as failed (event 2)"}},
 		"aborted-read-concurrent.edn": {code: child.Invalid, says: []string{"5 is the value of a write that was recorded as failed (event 1)"}},
 		"history.txt":                 {code: child.Invalid, says: []string{"read -> 7", "Nobody wrote 7"}},
@@ -38,7 +38,7 @@ func TestCases(t *testing.T) {
 		"number-forms.jsonl":          {code: child.Valid},
 
 		"two micro-operations": {text: `{:process 0 :type :invoke :f :write :value [[:w 9 1] [:w 8 1]]} {:process 0 :type :ok :f :write :value [[:w 9 1] [:w 8 1]]}`,
-			code: child.Unknown, says: []string{"looks like a transaction"}},
+			code: child.Unknown, says: []string{"of 1 transaction, none read"}},
 		"a transaction": {text: `{:process 0 :type :invoke :f :txn :value [[:append 9 1]]} {:process 0 :type :ok :f :txn :value [[:append 9 1]]}`,
 			code: child.Unknown, says: []string{"none read what another one had appended"}},
 		"a nil of a key": {text: keyed + `{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" nil]}
@@ -48,8 +48,8 @@ func TestCases(t *testing.T) {
 		"a completion says what was written": {text: `{:process 0 :type :invoke :f :write :value nil} {:process 0 :type :ok :f :write :value 3}
 			{:process 0 :type :invoke :f :read :value nil} {:process 0 :type :ok :f :read :value 3}`, code: child.Valid},
 		"a line that is wrong": {text: "{:process 0 :type :invoke :f :read}\n{:process 0 :type :invoke :f :read}\n", code: child.Usage, says: []string{":2: process 0 calls while"}},
-		"a wrong array":        {text: `[{"process":0,"type":"invoke"}]`, code: child.Usage, says: []string{"operation 0 is none", `field "f" is missing`}},
-		"another array":        {text: `[{"id":0}]`, code: child.Usage, says: []string{"it begins as one JSON array of operations", `unknown field "id"`}},
+		"a wrong array":        {text: `[{"process":0,"type":"invoke"}]`, code: child.Usage, says: []string{"operation 0: an operation has no :f"}},
+		"another array":        {text: `[{"id":0}]`, code: child.Usage, says: []string{"it begins as JSON operations", "operation 0 is none: its type is none of"}},
 		"a read array": {text: `[{"process":"a","type":"invoke","f":"write","value":1},{"process":"a","type":"ok","f":"write","value":1},
 			{"process":"a","type":"invoke","f":"read"},{"process":"a","type":"ok","f":"read","value":1.0}]`, code: child.Valid},
 		"an initial value that is none": {text: "", args: []string{"--initial", "{"}, code: child.Usage, says: []string{"--initial: a JSON value"}},
