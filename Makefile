@@ -15,7 +15,7 @@ SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay 
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 
-.PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree bugs soak \
+.PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree mutations bugs soak \
 	lint api release bench bench-check gallery clean
 
 build: ## the binary, in bin/; static, so that it can go into containers as it is
@@ -36,7 +36,7 @@ race: ## the packages with concurrent code, under the race detector
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
 	.ci/tier integration -count=1 -p 1 -parallel 2 -timeout 20m
 
-test-all: test test-integration nightly-tests examples race-all sim agree bugs soak ## every test; needs servers
+test-all: test test-integration nightly-tests examples race-all sim agree mutations bugs soak ## every test; needs servers
 
 nightly-tests: ## real servers under each kind of fault, and the demos
 	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 60m
@@ -52,6 +52,10 @@ sim: ## the Raft simulation, over many more seeds than in test
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n for others
 	$(GO) test -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m ./checkers/register
+
+mutations: ## each checker that has mutation tests against its oracle, over 100,000 histories
+	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
+	$(GO) test ./checkers -run SetMutations -set.histories 100000 -timeout 60m
 
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
 	$(GO) test ./cmd/cli -count=1 -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h

@@ -9,6 +9,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 

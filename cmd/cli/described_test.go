@@ -14,7 +14,15 @@ import (
 // theStore is the example of a system that a file describes.
 const theStore = "../../docs/examples/python/store.yaml"
 
+// pretendPython lets a test read the descriptions of the examples, without running them, where Python is not installed.
+func pretendPython(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "python3"), nil, 0o755))
+	t.Setenv("PATH", os.Getenv("PATH")+string(os.PathListSeparator)+dir)
+}
+
 func TestWrongDescriptions(t *testing.T) {
+	pretendPython(t)
 	file := filepath.Join(t.TempDir(), "db.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("name: db\nprogram: sh\nread: {method: GET}\n"), 0o600))
 	taken := filepath.Join(t.TempDir(), "etcd.yaml")
@@ -41,6 +49,7 @@ func TestWrongDescriptions(t *testing.T) {
 }
 
 func TestDescribedProgramsAreNotBuilt(t *testing.T) {
+	pretendPython(t)
 	code, _, stderr := typed(t, "build", theStore)
 	require.Equal(t, child.Usage, code, stderr)
 	require.Contains(t, stderr, "store uses a program that is installed on this machine")

@@ -82,6 +82,7 @@ func TestGeneratedTables(t *testing.T) {
 
 // Every run in README and docs is one that sunder would begin.
 func TestRunsInDocs(t *testing.T) {
+	pretendPython(t)
 	a := app{Catalogue: Default()}
 	t.Chdir(root) // where files that they name are
 	pages, err := filepath.Glob(filepath.Join("docs", "*.md"))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,6 +26,7 @@ func short(t *testing.T, more ...string) []string {
 // timetable spaces faults so that a run has a verdict whichever nodes they hit.
 type timetable struct {
 	hold time.Duration // of each fault
+	rest time.Duration // before each fault; a second if it is 0
 	tail time.Duration // load after the last fault; longer than an election
 }
 
@@ -37,11 +39,11 @@ var (
 // run returns the command line of a three-node run that injects faults one after the other. A fault is written as in a
 // schedule, such as "isolate leader"; flags are separated by spaces.
 func (tt timetable) run(t *testing.T, flags string, faults ...string) []string {
-	const gap = time.Second
+	rest := cmp.Or(tt.rest, time.Second)
 	schedule, at := "faults:\n", time.Duration(0)
 	for _, fault := range faults {
-		schedule += fmt.Sprintf("  - at %s %s for %s\n", at+gap, fault, tt.hold)
-		at += gap + tt.hold
+		schedule += fmt.Sprintf("  - at %s %s for %s\n", at+rest, fault, tt.hold)
+		at += rest + tt.hold
 	}
 	return append([]string{
 		"run", "--profile", "fixed", "-o", t.TempDir(), "--nodes", "3", "--rate", "400", "--seed", "1",

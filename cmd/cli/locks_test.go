@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,9 @@ func TestAPausedHolder(t *testing.T) {
 	const lock = "--workload lock --ttl 1s -q "
 	t.Run("without fencing", func(t *testing.T) {
 		t.Parallel()
-		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock+"--fencing=false --expect invalid:mutex", "pause holder", "pause holder")...)
+		// A pause misses a holder that is just releasing the lock, so they go on until the first violation.
+		pauses := slices.Repeat([]string{"pause holder"}, 20)
+		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock+"--locks 1 --fencing=false --fail-fast --expect invalid:mutex", pauses...)...)
 		require.Contains(t, stdout, "mutex     invalid  ")
 		require.Contains(t, stdout, "as expected: invalid:mutex\n")
 		page, err := os.ReadFile(lastPage(stdout))

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -110,7 +111,9 @@ func TestRunForPrograms(t *testing.T) {
 // One node is a cluster too: it has nobody to differ from.
 func TestOneNode(t *testing.T) {
 	t.Parallel()
-	stdout, _ := live(t, child.Valid, fastElections.run(t, "--nodes 1", "kill n1", "pause n1")...)
+	// Nothing succeeds during its faults, so the time between them must outlast a restart.
+	alone := timetable{hold: 300 * time.Millisecond, rest: 2500 * time.Millisecond, tail: 2 * time.Second}
+	stdout, _ := live(t, child.Valid, alone.run(t, "--nodes 1", "kill n1", "pause n1")...)
 	require.NotContains(t, stdout, "state")
 }
 

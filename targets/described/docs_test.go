@@ -2,6 +2,7 @@ package described
 
 import (
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -28,6 +29,9 @@ func TestThePageIsCurrent(t *testing.T) {
 
 // The file that the tutorial has describes the store that it is about.
 func TestTheTutorialsFile(t *testing.T) {
+	bin := t.TempDir() // the files must name a program that exists; it is not run
+	require.NoError(t, os.WriteFile(filepath.Join(bin, "python3"), nil, 0o755))
+	t.Setenv("PATH", bin)
 	page, err := os.ReadFile("../../docs/tutorial.md")
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)```yaml\n# mydb.yaml\n(.*?)```").FindSubmatch(page)
