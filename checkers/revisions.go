@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,7 +29,17 @@ func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	case err != nil:
 		return Result{Verdict: Unknown, Why: err.Error()}
 	case r.Found != nil:
-		return caveated(h, contradicted(h, r.Found, len(r.Calls), "which no order of changes explains"))
+		result := contradicted(h, r.Found, len(r.Calls), "which no order of changes explains")
+		if r.KeysOnly != nil {
+			result.Why += "; keys-only answers also omit leases (etcd#22209)"
+		}
+		return caveated(h, result)
+	case r.KeysOnly != nil && finished(h): // a known, mild bug must not end a run that may find worse
+		result := contradicted(h, r.KeysOnly, len(r.Calls), "whose answer omits a lease")
+		result.Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
+		return result
+	case r.KeysOnly != nil:
+		return Result{Verdict: Unknown, Why: "the run has not ended; so far, " + printable(r.KeysOnly.Why)}
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
 	case len(r.Changes) == 0:
@@ -70,9 +81,7 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
 	found, broken, events := r.Watches()
-	_, loading := h.Notes().Phase(history.PhaseLoad)
-	_, over := h.Notes().Phase(history.PhaseEnd)
-	if found == nil && r.Found == nil && (over || !loading) { // these are the mildest, and must not hide worse
+	if found == nil && r.Found == nil && finished(h) { // these are the mildest, and must not hide worse
 		if found, broken = r.Silent, replay.Reliable; found == nil {
 			found, broken = r.Early, replay.Bookmarkable
 		}
@@ -106,6 +115,13 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 	}
 	return Result{Verdict: Valid,
 		Why: fmt.Sprintf("%d watches were sent every change, once and in order: %s were compared", n, count(events, "event"))}
+}
+
+// finished reports whether a history is not that of a run which is still under way.
+func finished(h *history.History) bool {
+	_, loading := h.Notes().Phase(history.PhaseLoad)
+	_, over := h.Notes().Phase(history.PhaseEnd)
+	return over || !loading
 }
 
 // replays lets two checkers share the replay of a history, which is most of what they do.

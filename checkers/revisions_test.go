@@ -2,6 +2,8 @@ package checkers
 
 import (
 	"encoding/json"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -72,4 +74,41 @@ func TestReplaysAreOfTheirHistory(t *testing.T) {
 	require.NoError(t, h.Append(history.Event{At: ms(2), Process: 9, Kind: history.Invoke, F: "range", Node: "n1",
 		Value: json.RawMessage(`{"range":{"key":"a"}}`)}))
 	require.Len(t, take(h).Calls, 2)
+}
+
+// etcd 3.7 omits leases from keys-only ranges. That is reported by name, and hides no other violation.
+func TestKeysOnlyWithoutLeases(t *testing.T) {
+	answer := func(f, ask, tell string, at int, revision uint64) call {
+		return call{f: f, ask: ask, tell: tell, start: at, end: at + 1, kind: ok, revision: revision}
+	}
+	const keysOnly = `{"range":{"key":"x","keys_only":true}}`
+	kv := func(kv string) string { return `{"kvs":[` + kv + `],"count":1}` }
+	leased := []call{
+		answer("grant", `{"grant":{"id":3,"ttl":9}}`, `{"ttl":9}`, 0, 1),
+		answer("put", `{"put":{"key":"x","value":"v","lease":3}}`, `{}`, 2, 2),
+	}
+	omitted := answer("range", keysOnly, kv(`["x","",2,2,1,0]`), 4, 2)
+	for name, c := range map[string]struct {
+		calls []call
+		why   string
+		named bool
+	}{
+		"alone": {[]call{omitted}, "has no other violation", true},
+		"in a transaction that writes": {[]call{answer("txn", `{"txn":{"then":[`+keysOnly+`,{"delete":{"key":"x"}}]}}`,
+			`{"succeeded":true,"all":[`+kv(`["x","",2,2,1,0]`)+`,{"count":1}]}`, 4, 3)}, "has no other violation", true},
+		"before a wrong value": {
+			[]call{omitted, answer("range", `{"range":{"key":"x"}}`, kv(`["x","w",2,2,1,3]`), 6, 2)}, "it has x = w", true,
+		},
+		"another lease":   {[]call{answer("range", keysOnly, kv(`["x","",2,2,1,4]`), 4, 2)}, "lease 4", false},
+		"and the version": {[]call{answer("range", keysOnly, kv(`["x","",2,2,5,0]`), 4, 2)}, "version 5", false},
+		"with the value":  {[]call{answer("range", `{"range":{"key":"x"}}`, kv(`["x","v",2,2,1,0]`), 4, 2)}, "lease 0", false},
+	} {
+		r := check(t, "kv", historyOf(t, slices.Concat(leased, c.calls)...))
+		require.Equal(t, Invalid, r.Verdict, name)
+		require.Contains(t, r.Why, c.why, name)
+		require.Equal(t, c.named, strings.Contains(r.Why, "etcd#22209"), "%s: %s", name, r.Why)
+	}
+	running := historyOf(t, append(leased, omitted)...)
+	note(t, running, 6, history.Controller, history.FPhase, "", history.PhaseLoad)
+	require.Equal(t, Unknown, check(t, "kv", running).Verdict, "it must not end a run that may find worse")
 }

@@ -34,7 +34,7 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 		}
 		seen[kv.Lease] = true
 		after := *w.store // ending a lease does not change what it had
-		one := &world{store: &after, last: w.last, used: w.used}
+		one := &world{store: &after, last: w.last, used: w.used, keysOnly: w.keysOnly}
 		before := w.store.All()
 		one.store.End(kv.Lease)
 		one.note(before, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
@@ -80,10 +80,11 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 		c := p.calls[p.doubts[place]]
 		for _, told := range outcomes(c.Op, before) {
 			after := *w.store // an operation does not change what it had
-			if _, err := after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
+			var err error
+			if c.Result, err = after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
 				continue
 			}
-			one := &world{store: &after, last: w.last, used: w.used}
+			one := &world{store: &after, last: w.last, used: w.used, keysOnly: w.keysOnly}
 			if many > 1 {
 				one.store.Forget()
 			} else {

@@ -13,6 +13,7 @@ import (
 
 // plan is what is known of each revision before anything is replayed.
 type plan struct {
+	conditions
 	calls []Call
 	last  int64           // the newest revision that anybody heard of
 	made  map[int64][]int // by revision: acknowledged calls that made it, which should be one
@@ -28,28 +29,36 @@ type plan struct {
 	hints map[int64][]mvcc.KV
 	told  map[int64]map[string]mvcc.Event
 	// known is when a revision, or a later one, was first heard of.
-	known  []time.Duration
-	leases map[int64]time.Duration // by number: when it can have run out at the earliest
-	keys   []string                // that anybody asked to set
+	known      []time.Duration
+	leases     map[int64]time.Duration // by number: when it can have run out at the earliest
+	keys       []string                // that anybody asked to set
+	shortest   map[int64]int64         // by lease: the least TTL of its grants
+	unrecorded markLimits              // through compactions that are no client's calls
+
+	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
+	ambiguous map[int64]ambiguity
+	mergedAt  int64
 }
 
-func newPlan(calls []Call, faults []history.Fault) *plan {
+func newPlan(calls []Call, run conditions) *plan {
 	p := &plan{
+		conditions: run, last: firstRevision, shortest: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
 		calls: calls, made: map[int64][]int{}, revokes: map[int64][]int{}, grants: map[int64][]int{},
 		hints: map[int64][]mvcc.KV{}, told: map[int64]map[string]mvcc.Event{}, leases: map[int64]time.Duration{},
 	}
-	bent := slices.ContainsFunc(faults, func(f history.Fault) bool { return len(f.Took.Clock) > 0 })
 	for i, c := range calls {
 		p.keys = append(p.keys, keysOf(c.Op)...)
 		switch {
 		case c.Op.Grant != nil && c.Kind != history.Fail:
 			if c.Kind == history.OK && c.Revision > 0 {
 				p.grants[c.Revision] = append(p.grants[c.Revision], i)
+				p.last = max(p.last, c.Revision)
 			}
-			over := c.Begin
-			if !bent {
-				over += time.Duration(c.Op.Grant.TTL) * time.Second
+			ttl := c.grantedTTL()
+			if least, ok := p.shortest[c.Op.Grant.ID]; !ok || ttl < least {
+				p.shortest[c.Op.Grant.ID] = ttl
 			}
+			over := run.expiry(c, ttl)
 			if before, ok := p.leases[c.Op.Grant.ID]; !ok || over < before {
 				p.leases[c.Op.Grant.ID] = over
 			}
@@ -60,6 +69,8 @@ func newPlan(calls []Call, faults []history.Fault) *plan {
 		case !c.ordered():
 		case c.Op.Changes(c.Result):
 			p.made[c.Revision] = append(p.made[c.Revision], i)
+			p.last = max(p.last, c.Revision)
+		case c.Op.Compact > 0:
 			p.last = max(p.last, c.Revision)
 		case c.Op.Revoke != nil:
 			p.revokes[c.Revision] = append(p.revokes[c.Revision], i)
@@ -128,10 +139,7 @@ func (p *plan) hearResult(op mvcc.Op, r mvcc.Result) {
 	if op.Txn == nil {
 		return
 	}
-	ops := op.Txn.Else
-	if r.Succeeded {
-		ops = op.Txn.Then
-	}
+	ops := branch(op.Txn, r)
 	for i, inner := range ops[:min(len(ops), len(r.All))] {
 		p.hearResult(inner, r.All[i])
 	}
@@ -169,7 +177,7 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 			}
 			next = append(next, p.guess(at, w, trusting)...)
 			if several = several || len(next) > 1; len(next) > 2*maxWorlds { // many may be in the same state
-				if next = merged(next); len(next) > maxWorlds {
+				if next = p.merged(at, next); len(next) > maxWorlds {
 					break // which is too many in any case
 				}
 			}
@@ -212,7 +220,7 @@ func (w *world) apply(c Call) string {
 		return "it changes nothing there, and is said to have made that revision"
 	}
 	w.note(before, c)
-	return want.Differs(c.Op, c.Result)
+	return w.compare(c, want)
 }
 
 // nobody says that a revision cannot have been made.
@@ -255,7 +263,7 @@ func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 			if err != nil {
 				why = err.Error()
 			} else {
-				why = want.Differs(c.Op, c.Result)
+				why = w.compare(c, want)
 			}
 			if why != "" && found == nil {
 				found = p.contradiction(c, w, why)

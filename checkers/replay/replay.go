@@ -5,6 +5,9 @@
 //
 // If no acknowledged change made a revision, a change in doubt made it, or the end of a lease. Later answers and
 // watches tell which one it was. Until then, all explanations that fit are kept, each as a world of its own.
+//
+// Refusals and keep-alives carry no revision, and leases and the compaction mark change without making one. They are
+// checked after the replay, against its changes and the times at which these can have been made.
 package replay
 
 import (
@@ -78,9 +81,13 @@ type Replay struct {
 	// and no fault was at that member. It is known after [Replay.Watches].
 	Silent *Finding
 
-	faults    []history.Fault
-	forgotten []forgotten
-	shown     map[string][]time.Duration // by node: when it first showed a revision, or a later one
+	// KeysOnly is the first keys-only range whose answer lacks the lease of a key (etcd-io/etcd#22209). The replay
+	// continues after it.
+	KeysOnly *Finding
+
+	conditions conditions
+	marks      markLimits
+	shown      map[string][]time.Duration // by node: when it first showed a revision, or a later one
 }
 
 // maxWorlds bounds how many explanations are kept. From mergedFrom on, those in the same state are taken for one.
@@ -98,20 +105,61 @@ func Of(ctx context.Context, h *history.History) (*Replay, error) {
 	if err != nil {
 		return nil, err
 	}
-	return replay(ctx, calls, h.Notes().Faults), nil
+	return replay(ctx, calls, conditionsOf(h.Notes())), nil
 }
 
-func replay(ctx context.Context, calls []Call, faults []history.Fault) *Replay {
-	r := &Replay{Calls: calls, faults: faults, forgotten: forgets(calls, faults)}
-	if r.Found = inTime(calls); r.Found != nil {
-		// The order is wrong, and yet what was answered at each revision may fit: watches are held against that.
-		found := r.Found
-		r.run(ctx)
-		r.Found = found
+func replay(ctx context.Context, calls []Call, run conditions) *Replay {
+	r := &Replay{Calls: calls, conditions: run}
+	var unrecorded markLimits
+	r.marks, unrecorded = markLimitsOf(calls, run)
+	if r.Found = absurdRevision(calls); r.Found != nil {
 		return r
 	}
-	r.run(ctx)
+	p := newPlan(calls, run)
+	p.unrecorded = unrecorded
+	// Even if the order in time is wrong, what was answered at each revision may fit: watches are checked against that.
+	worlds := r.run(ctx, p)
+	r.Found = cmp.Or(inTime(calls), r.Found)
+	if len(worlds) == 0 {
+		return r
+	}
+	// A world in which no answer lacks a lease is the better explanation.
+	if i := slices.IndexFunc(worlds, func(w *world) bool { return w.keysOnly == nil }); i > 0 {
+		worlds[0], worlds[i] = worlds[i], worlds[0]
+	}
+	best := worlds[0]
+	if r.Found == nil && r.Undecided == "" {
+		fit, found, err := p.explain(ctx, worlds)
+		if best, r.Found = cmp.Or(fit, best), found; err != nil {
+			r.Undecided = err.Error()
+		}
+	}
+	r.Changes, r.Doubts, r.KeysOnly = best.changes(), best.used.count(), best.keysOnly
 	return r
+}
+
+// absurdRevision looks for a revision far beyond what the calls can have made, which is one each. The replay keeps
+// tables by revision. It explains a small excess better, so that is left to it.
+func absurdRevision(calls []Call) *Finding {
+	const excess = 1 << 16
+	for _, c := range calls {
+		var newest int64
+		if c.ordered() {
+			newest = c.Revision
+		}
+		if c.Result.Watched != nil {
+			for _, b := range c.Result.Watched.Batches {
+				for _, e := range b.Events {
+					newest = max(newest, e.Mod)
+				}
+			}
+		}
+		if newest > int64(len(calls))+excess {
+			return &Finding{Calls: []Call{c}, Why: fmt.Sprintf("%s with revision %d, which %d calls cannot have made",
+				answered(c), newest, len(calls))}
+		}
+	}
+	return nil
 }
 
 // callsOf reads the calls of a history.
@@ -140,7 +188,8 @@ func callsOf(h *history.History) (calls []Call, err error) {
 // ordered reports whether a call's answer has a place in the order of revisions.
 func (c Call) ordered() bool {
 	return c.Kind == history.OK && c.Revision > 0 &&
-		(c.Op.Put != nil || c.Op.Delete != nil || c.Op.Txn != nil || c.Op.Range != nil || c.Op.Revoke != nil)
+		(c.Op.Put != nil || c.Op.Delete != nil || c.Op.Txn != nil || c.Op.Range != nil || c.Op.Revoke != nil ||
+			c.Op.Grant != nil || c.Op.Compact > 0)
 }
 
 // serializable reports whether a call asked for no more than the state of one member.
@@ -217,9 +266,19 @@ func seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds())
 
 // world is an explanation of all revisions so far.
 type world struct {
-	store *mvcc.Store
-	last  *made
-	used  places // changes in doubt that were made
+	store    *mvcc.Store
+	last     *made
+	used     places   // changes in doubt that were made
+	keysOnly *Finding // see [Replay.KeysOnly]
+}
+
+// changes returns all changes of a world, the first one first.
+func (w *world) changes() (all []Change) {
+	for m := w.last; m != nil; m = m.before {
+		all = append(all, m.Change)
+	}
+	slices.Reverse(all)
+	return all
 }
 
 // places are some of the changes in doubt, by their place among them: a bit each. They are never changed.
@@ -287,10 +346,11 @@ func eventsOf(before, after []mvcc.KV, at int64) (events mvcc.Events) {
 
 // merged merges worlds that are in the same state. They may differ in which changes in doubt were made. A change that
 // only some of them have used may still be made later, because otherwise correct answers could be reported as wrong.
-func merged(worlds []*world) (left []*world) {
+func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 	if len(worlds) < mergedFrom {
 		return worlds
 	}
+	p.mergedAt = at
 	same := map[string]*world{}
 	for _, w := range worlds {
 		state, _ := mvcc.KVs(w.store.All()).MarshalJSON() // it does not fail
@@ -300,7 +360,9 @@ func merged(worlds []*world) (left []*world) {
 			left = append(left, w)
 			continue
 		}
-		first.used = first.used.and(w.used)
+		if first.used = first.used.and(w.used); w.keysOnly == nil {
+			first.keysOnly = nil
+		}
 	}
 	return left
 }
@@ -317,9 +379,8 @@ func agreed(worlds []*world) (used places, same bool) {
 	return used, true
 }
 
-// run replays the changes from the first revision on.
-func (r *Replay) run(ctx context.Context) {
-	p := newPlan(r.Calls, r.faults)
+// run replays the changes from the first revision on, and returns the worlds that fit as far as it came.
+func (r *Replay) run(ctx context.Context, p *plan) []*world {
 	worlds := []*world{{store: &mvcc.Store{Revision: firstRevision}}}
 	r.Worlds = 1
 	sure := worlds[0] // the last whose state was that of all
@@ -339,8 +400,9 @@ func (r *Replay) run(ctx context.Context) {
 				break
 			}
 			worlds = next
+			p.noteAmbiguity(at, worlds)
 		}
-		if worlds = merged(worlds); len(worlds) > maxWorlds {
+		if worlds = p.merged(at, worlds); len(worlds) > maxWorlds {
 			after, found := p.skip(at, sure)
 			if r.Found = found; found != nil {
 				break
@@ -357,16 +419,15 @@ func (r *Replay) run(ctx context.Context) {
 		if worlds, r.Found = p.look(at, worlds); r.Found != nil {
 			break
 		}
+		if p.mergedAt < at { // the reads may have settled it
+			p.noteAmbiguity(at, worlds)
+		}
 		if used, same := agreed(worlds); same {
-			sure = &world{worlds[0].store.Clone(), worlds[0].last, used}
+			sure = &world{store: worlds[0].store.Clone(), last: worlds[0].last, used: used}
+			if !slices.ContainsFunc(worlds, func(w *world) bool { return w.keysOnly == nil }) {
+				sure.keysOnly = worlds[0].keysOnly
+			}
 		}
 	}
-	if len(worlds) == 0 {
-		return
-	}
-	r.Doubts = worlds[0].used.count()
-	for m := worlds[0].last; m != nil; m = m.before {
-		r.Changes = append(r.Changes, m.Change)
-	}
-	slices.Reverse(r.Changes)
+	return worlds
 }

@@ -108,7 +108,7 @@ func (s *simulated) run(calls int, doubt float64) {
 		} else {
 			var err error
 			if c.Result, err = s.apply(c.Op); err != nil {
-				c.Kind = history.Fail
+				c.Kind, c.Err = history.Fail, err.Error()
 			}
 		}
 		c.Revision = s.store.Revision
@@ -121,11 +121,14 @@ func (s *simulated) apply(op mvcc.Op) (mvcc.Result, error) {
 	switch {
 	case op.Grant != nil:
 		if _, taken := s.ended[op.Grant.ID]; taken {
-			return mvcc.Result{}, errors.New("taken")
+			return mvcc.Result{}, errors.New(history.Taken)
 		}
 		s.ended[op.Grant.ID] = s.now + time.Duration(op.Grant.TTL)*time.Second
 		return mvcc.Result{}, nil
 	case op.Revoke != nil:
+		if _, ok := s.ended[op.Revoke.ID]; !ok {
+			return mvcc.Result{}, errors.New(history.NoLease)
+		}
 		delete(s.ended, op.Revoke.ID)
 		if !s.outlived {
 			s.store.End(op.Revoke.ID)
@@ -133,7 +136,7 @@ func (s *simulated) apply(op mvcc.Op) (mvcc.Result, error) {
 		s.remember()
 		return mvcc.Result{}, nil
 	case !s.granted(op):
-		return mvcc.Result{}, errors.New("no such lease")
+		return mvcc.Result{}, errors.New(history.NoLease)
 	}
 	r, err := s.store.Apply(op)
 	s.remember()
@@ -328,7 +331,7 @@ func TestAgreesWithTheOracle(t *testing.T) {
 			spoil(r, calls)
 		}
 		want := oracle(calls)
-		got := replay(t.Context(), calls, nil)
+		got := replay(t.Context(), calls, conditions{})
 		require.Empty(t, got.Undecided)
 		if want != (got.Found == nil) {
 			why := ""
@@ -469,7 +472,7 @@ func TestSmallHistories(t *testing.T) {
 			why: "granted a new lease 1 by 7.001 s, and a key that was under it before is still there"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := replay(t.Context(), c.calls, c.faults)
+			r := replay(t.Context(), c.calls, conditions{faults: c.faults})
 			require.Empty(t, r.Undecided)
 			if c.why == "" {
 				require.Nil(t, r.Found, "%+v", r.Found)
@@ -493,7 +496,7 @@ func TestTimeIsUp(t *testing.T) {
 	calls = append(calls, put("a", "1", 2000, time.Second))
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	r := replay(ctx, calls, nil)
+	r := replay(ctx, calls, conditions{})
 	require.Nil(t, r.Found)
 	require.NotEmpty(t, r.Undecided)
 }

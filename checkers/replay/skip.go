@@ -37,8 +37,10 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 		p.reads = p.reads[1:]
 	}
 	w := &world{store: mvcc.Holding(whole.state(), whole.Result.KVs), last: sure.last, used: sure.used}
+	w.keysOnly, p.mergedAt = sure.keysOnly, whole.state()
 	for r := sure.store.Revision + 1; r <= whole.state(); r++ {
 		w.last = &made{Change{Revision: r, By: Call{Index: -1}, Unsure: true}, w.last}
+		p.ambiguous[r] = ambiguity{all: true}
 	}
 	return w, nil
 }

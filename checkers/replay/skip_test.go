@@ -43,7 +43,7 @@ func TestNobodySawTheOrder(t *testing.T) {
 	skipped, spoiled := 0, 0
 	for seed := range uint64(8) {
 		calls, after := burst(seed)
-		r := replay(t.Context(), calls, nil)
+		r := replay(t.Context(), calls, conditions{})
 		require.Nil(t, r.Found, "seed %d: %+v", seed, r.Found)
 		require.Empty(t, r.Undecided)
 		if r.Skipped == 0 {
@@ -58,7 +58,7 @@ func TestNobodySawTheOrder(t *testing.T) {
 		spoiled++
 		calls[after].Result.KVs = slices.Clone(kvs)
 		calls[after].Result.KVs[0].Value = "nobody's"
-		require.NotNil(t, replay(t.Context(), calls, nil).Found, "seed %d", seed)
+		require.NotNil(t, replay(t.Context(), calls, conditions{}).Found, "seed %d", seed)
 	}
 	require.Greater(t, skipped, 2)
 	require.Greater(t, spoiled, 1)
@@ -69,11 +69,11 @@ func TestWhoMadeAChangeIsNotSkipped(t *testing.T) {
 	skipped := 0
 	for seed := range uint64(8) {
 		calls, _ := burst(seed)
-		before := replay(t.Context(), calls, nil)
+		before := replay(t.Context(), calls, conditions{})
 		first := slices.IndexFunc(calls, func(c Call) bool { return c.Kind == history.OK && c.Op.Put != nil })
 		twin := &calls[first]
 		twin.Kind, twin.End, twin.Result, twin.Revision = history.Info, history.Never, mvcc.Result{}, 0
-		r := replay(t.Context(), slices.Insert(calls, first, *twin), nil)
+		r := replay(t.Context(), slices.Insert(calls, first, *twin), conditions{})
 		require.Nil(t, r.Found, "seed %d: %+v", seed, r.Found)
 		require.Empty(t, r.Undecided)
 		require.LessOrEqual(t, r.Skipped, before.Skipped, "seed %d", seed)

@@ -18,7 +18,7 @@ type Guarantee string
 // The guarantees.
 const (
 	Filter       Guarantee = "filter"       // no event but of the keys, and of the kinds, that were asked for
-	Ordered      Guarantee = "ordered"      // events come by revision
+	Ordered      Guarantee = "ordered"      // events come by revision, and in the order of a transaction's operations
 	Unique       Guarantee = "unique"       // no event comes twice
 	Atomic       Guarantee = "atomic"       // all events of a revision come together, unless fragments were asked for
 	Reliable     Guarantee = "reliable"     // between two events nothing is left out, and each is what happened
@@ -43,7 +43,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 		if c.Kind != history.OK || c.Op.Watch == nil || c.Result.Watched == nil {
 			continue
 		}
-		w := watched{Replay: r, call: c}
+		w := watched{Replay: r, call: c, seen: map[string]bool{}}
 		if f, g := w.check(); f != nil {
 			first[g] = cmp.Or(first[g], f)
 			continue
@@ -70,12 +70,17 @@ type watched struct {
 	compared int
 	at       time.Duration // when the message came that is looked at
 	previous bool          // an event came with a previous value
+	progress int64         // of the last progress notification
+	// sent are the events of revision last, which may come in fragments, and open says that more of them may follow.
+	sent mvcc.Events
+	seen map[string]bool // their keys
+	open bool
 }
 
 func (w *watched) check() (*Finding, Guarantee) {
 	asked, sent := w.call.Op.Watch, w.call.Result.Watched
 	w.next = cmp.Or(asked.From, sent.Created+1)
-	for i, b := range sent.Batches {
+	for _, b := range sent.Batches {
 		if w.at = 0; b.After > 0 {
 			w.at = w.call.Begin + b.After
 		}
@@ -97,8 +102,7 @@ func (w *watched) check() (*Finding, Guarantee) {
 			for n < len(b.Events) && b.Events[n].Mod == at {
 				n++
 			}
-			goesOn := n == len(b.Events) && b.Fragment || w.goesOn(sent.Batches[:i], at)
-			if f, g := w.revision(at, b.Events[:n], goesOn); f != nil {
+			if f, g := w.revision(at, b.Events[:n], n == len(b.Events) && b.Fragment); f != nil {
 				return f, g
 			}
 			b.Events = b.Events[n:]
@@ -108,16 +112,12 @@ func (w *watched) check() (*Finding, Guarantee) {
 		return w.broke(Resumable, Change{}, "was ended because revisions before %d were compacted, and needed only those "+
 			"from %d on", sent.Compacted, wanted)
 	}
-	return nil, ""
-}
-
-// goesOn reports whether the message before was a fragment that ended within a revision.
-func (*watched) goesOn(before []mvcc.Batch, at int64) bool {
-	if len(before) == 0 {
-		return false
+	if sent.Compacted > w.marks.by(w.call.End) {
+		w.at = 0
+		return w.broke(Resumable, Change{}, "was ended because revisions before %d were compacted, but no client or fault "+
+			"can have compacted that far by then, %s", sent.Compacted, noAutoCompaction)
 	}
-	b := before[len(before)-1]
-	return b.Fragment && len(b.Events) > 0 && b.Events[len(b.Events)-1].Mod == at
+	return nil, ""
 }
 
 // change returns what a revision changed, if that is known for sure.
@@ -173,6 +173,14 @@ func (w *watched) broke(g Guarantee, by Change, format string, args ...any) (*Fi
 
 // bookmark takes the word that all events up to a revision have been sent.
 func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
+	if f, g := w.finish(); f != nil {
+		return f, g
+	}
+	if reached := max(w.last, w.progress); at < reached {
+		return w.broke(Bookmarkable, Change{}, "was told to be up to date at revision %d after it had reached revision %d: "+
+			"a client that resumes from there goes back", at, reached)
+	}
+	w.progress = at
 	if e, c, ok := w.missed(at + 1); ok {
 		return w.broke(Bookmarkable, c, "was told to be up to date at revision %d, and had not been sent that %s", at, e)
 	}
@@ -184,12 +192,20 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// revision takes the events of one revision.
-func (w *watched) revision(at int64, events mvcc.Events, part bool) (*Finding, Guarantee) {
+// revision takes events of one revision. If they end a fragment, more of them may follow.
+func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Finding, Guarantee) {
+	if at != w.last {
+		if f, g := w.finish(); f != nil {
+			return f, g
+		}
+		w.sent = w.sent[:0]
+	}
 	switch {
+	case at <= firstRevision:
+		return w.broke(Reliable, Change{}, "was sent that %s, and no change has that revision", events[0])
 	case at < w.last:
 		return w.broke(Ordered, Change{}, "was sent revision %d after revision %d", at, w.last)
-	case at == w.last && !part:
+	case at == w.last && !w.open:
 		return w.broke(Atomic, Change{}, "was sent the events of revision %d in two messages", at)
 	case at < w.next && w.last == 0 && at < w.call.Op.Watch.From:
 		return w.broke(Filter, Change{}, "was sent revision %d, which is older than what it had asked for", at)
@@ -202,30 +218,70 @@ func (w *watched) revision(at int64, events mvcc.Events, part bool) (*Finding, G
 		}
 		return w.broke(Reliable, c, "was sent revision %d after revision %d, and not that %s", at, w.last, e)
 	}
-	again := at == w.last
-	w.last, w.next = at, at+1
-	seen := map[string]bool{}
+	w.last, w.next, w.open = at, at+1, true
+	if len(w.sent) == 0 {
+		clear(w.seen)
+	}
+	w.sent = append(w.sent, events...)
 	for _, e := range events {
-		if seen[e.Key] {
+		if w.seen[e.Key] {
 			return w.broke(Unique, Change{}, "was sent twice that %s", e)
 		}
-		seen[e.Key] = true
+		w.seen[e.Key] = true
 		if !wants(w.call.Op.Watch, e) {
 			return w.broke(Filter, Change{}, "was sent that %s, for which it had not asked", e)
 		}
 	}
-	c, known := w.change(at)
-	if !known {
-		return nil, ""
-	}
-	for _, e := range events {
-		if f, g := w.event(c, e); f != nil {
+	if c, known := w.change(at); known {
+		for _, e := range events {
+			if f, g := w.event(c, e); f != nil {
+				return f, g
+			}
+		}
+		if f, g := w.order(c); f != nil {
 			return f, g
 		}
 	}
+	if fragment {
+		return nil, ""
+	}
+	return w.finish()
+}
+
+// finish ends the last revision that was sent, of which no event may be missing now.
+func (w *watched) finish() (*Finding, Guarantee) {
+	if !w.open {
+		return nil, ""
+	}
+	w.open = false
+	c, _ := w.change(w.last)
 	for _, e := range c.Events {
-		if wants(w.call.Op.Watch, e) && !seen[e.Key] && !part && !again {
-			return w.broke(Atomic, c, "was sent a part of revision %d, and not that %s", at, e)
+		if wants(w.call.Op.Watch, e) && !w.seen[e.Key] {
+			return w.broke(Atomic, c, "was sent a part of revision %d, and not that %s", w.last, e)
+		}
+	}
+	return nil, ""
+}
+
+// order checks that the events of a transaction came in the order of its operations. etcd does not promise that of
+// nested transactions.
+func (w *watched) order(c Change) (*Finding, Guarantee) {
+	if c.By.Op.Txn == nil {
+		return nil, ""
+	}
+	ops := branch(c.By.Op.Txn, c.By.Result)
+	if slices.ContainsFunc(ops, func(op mvcc.Op) bool { return op.Txn != nil }) {
+		return nil, ""
+	}
+	position := func(e mvcc.Event) int {
+		return slices.IndexFunc(ops, func(op mvcc.Op) bool {
+			return !op.ReadOnly() && (op.Delete != nil) == e.Deleted && touches(op, mvcc.Events{e})
+		})
+	}
+	for i := 1; i < len(w.sent); i++ {
+		if position(w.sent[i]) < position(w.sent[i-1]) {
+			return w.broke(Ordered, c, "was sent that %s before that %s, against the order of the transaction's operations",
+				w.sent[i-1], w.sent[i])
 		}
 	}
 	return nil, ""
@@ -245,6 +301,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	}
 	want := c.Events[i]
 	switch {
+	case c.By.Begin > w.call.End:
+		return w.broke(Reliable, c, "was sent that %s, before any client had asked for it", e)
 	case e.Deleted != want.Deleted || e.Value != want.Value && want.Value != mvcc.UnknownValue ||
 		e.Version != want.Version && e.Create == want.Create || e.Lease != want.Lease:
 		return w.broke(Reliable, c, "was sent that %s, and it was that %s", e, want)
@@ -254,12 +312,12 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	case e.Create != want.Create:
 		return w.broke(Reliable, c, "was sent that %s, created at revision %d, and it was created at revision %d", e,
 			e.Create, want.Create)
-	case !w.call.Op.Watch.Prev:
+	case !w.call.Op.Watch.Prev && e.Prev == nil:
 		return nil, ""
 	case e.Prev == nil && want.Prev != nil && !w.previous && c.Revision <= w.call.Result.Watched.Created+unprepared:
 		// etcd begins a watch before it notes that previous values were asked for (v3rpc/watch.go, recvLoop).
 		return nil, ""
-	case e.Prev == nil && want.Prev != nil && c.Revision <= forgottenBy(w.forgotten, cmp.Or(w.at, w.call.End)):
+	case e.Prev == nil && want.Prev != nil && c.Revision <= w.marks.by(cmp.Or(w.at, w.call.End)):
 		return nil, ""
 	case (e.Prev == nil) != (want.Prev == nil) || e.Prev != nil && !want.Prev.Is(*e.Prev):
 		return w.broke(PrevKV, c, "was sent that %s, which held %s before, and it held %s", e, held(e.Prev), held(want.Prev))
@@ -282,7 +340,7 @@ func (w *watched) silent() *Finding {
 	}
 	shown := w.shownBy(w.call.Node, c.Revision)
 	since := max(shown, w.call.Begin)
-	for _, f := range w.faults {
+	for _, f := range w.conditions.faults {
 		// A connection that was cut for a while may stay quiet for as long again, as TCP waits longer after each attempt.
 		quiet := f.Healed
 		if quiet != history.Never {

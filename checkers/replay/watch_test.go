@@ -217,11 +217,13 @@ func TestWhatIsForgotten(t *testing.T) {
 	require.Equal(t, PrevKV, broken, "it was still there")
 
 	byNemesis := history.Fault{Began: s.now, InForce: s.now + 1, Healing: s.now + 1, Took: history.Takes{Past: true}}
-	found, _, _ = replay(t.Context(), calls, []history.Fault{byNemesis}).Watches()
+	found, _, _ = replay(t.Context(), calls, conditions{faults: []history.Fault{byNemesis}}).Watches()
 	require.Nil(t, found)
 	calls[len(calls)-1].Result.Watched = &mvcc.Watched{Created: 1, Compacted: 9}
-	found, _, _ = replayOf(t, calls).Watches()
+	found, _, _ = replay(t.Context(), calls, conditions{autoCompaction: autoCompactionOn}).Watches()
 	require.Nil(t, found, "the store compacts itself")
+	_, broken, _ = replayOf(t, calls).Watches()
+	require.Equal(t, Resumable, broken, "nothing compacted the store")
 	calls[len(calls)-1].Result.Watched.Compacted = all.From
 	_, broken, _ = replayOf(t, calls).Watches()
 	require.Equal(t, Resumable, broken, "what is compacted up to a revision still has that one")
@@ -268,7 +270,7 @@ func TestSilence(t *testing.T) {
 			if asked.Key == "b" {
 				sent.Batches = nil
 			}
-			r := replay(t.Context(), append(slices.Clone(calls), watch), c.faults)
+			r := replay(t.Context(), append(slices.Clone(calls), watch), conditions{faults: c.faults})
 			found, _, _ := r.Watches()
 			require.Nil(t, found, "%+v", found)
 			require.Equal(t, c.silent, r.Silent != nil)

@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -117,10 +118,17 @@ func New(version string, serializable bool, flags []string) (*Target, error) {
 
 // Caveat implements [harness.Caveater].
 func (t *Target) Caveat() string {
+	var all []string
 	if t.Serializable {
-		return "etcd documents that serializable reads may be stale"
+		all = append(all, "etcd documents that serializable reads may be stale")
 	}
-	return ""
+	// Members inherit the environment, which a history does not record otherwise.
+	for _, name := range []string{"ETCD_AUTO_COMPACTION_RETENTION", "ETCD_CONFIG_FILE"} {
+		if os.Getenv(name) != "" {
+			all = append(all, name+" is set, so etcd may compact itself")
+		}
+	}
+	return strings.Join(all, "; ")
 }
 
 // How members are set; a flag of the user's comes later and wins.

@@ -246,3 +246,12 @@ func TestAlarms(t *testing.T) {
 		require.Equal(t, want != "", ok, line)
 	}
 }
+
+// The checker kv reports a compaction that nobody asked for, unless the run has a caveat.
+func TestCaveatOfTheEnvironment(t *testing.T) {
+	t.Setenv("ETCD_CONFIG_FILE", "")
+	t.Setenv("ETCD_AUTO_COMPACTION_RETENTION", "")
+	require.Empty(t, (&Target{}).Caveat())
+	t.Setenv("ETCD_AUTO_COMPACTION_RETENTION", "1s")
+	require.Contains(t, (&Target{}).Caveat(), "may compact itself")
+}

@@ -1,0 +1,61 @@
+package replay
+
+import (
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// conditions are the facts of a run, apart from its calls, that decide which answers are legal.
+type conditions struct {
+	faults         []history.Fault
+	handovers      handover.Periods
+	autoCompaction autoCompaction
+}
+
+// autoCompaction says whether the store compacts itself.
+type autoCompaction int
+
+const (
+	autoCompactionOff autoCompaction = iota
+	autoCompactionOn
+	autoCompactionUnknown
+)
+
+func conditionsOf(n *history.Notes) conditions {
+	return conditions{faults: n.Faults, handovers: handover.Of(n), autoCompaction: autoCompactionOf(n.Test)}
+}
+
+// autoCompactionOf reads the setting from the description of a run. It is off in etcd unless a flag or a configuration
+// file turns it on, or the environment does, which the target records as a caveat. A history that describes no run is
+// taken to list every compaction.
+func autoCompactionOf(t *history.Test) autoCompaction {
+	if t == nil {
+		return autoCompactionOff
+	}
+	flags, recorded := t.Options["target-flag"]
+	target, _, _ := strings.Cut(t.Target, "@")
+	switch {
+	case strings.Contains(flags, "auto-compaction-retention"):
+		return autoCompactionOn
+	case !recorded || target != "etcd" || t.Caveat != "" || strings.Contains(flags, "config-file") ||
+		t.Options["program"]+t.Options["image"] != "":
+		return autoCompactionUnknown
+	}
+	return autoCompactionOff
+}
+
+// expiry returns the earliest time at which a lease can expire after a call gave it a TTL in seconds. From the first
+// clock fault on, a server may count any time as the TTL.
+func (c conditions) expiry(call Call, ttl int64) time.Duration {
+	const longest = int64(history.Never/time.Second) / 2
+	at := call.Begin + time.Duration(min(max(ttl, 0), longest))*time.Second
+	for _, f := range c.faults {
+		if len(f.Took.Clock) > 0 {
+			return min(at, max(call.Begin, f.Began))
+		}
+	}
+	return at
+}

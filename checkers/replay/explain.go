@@ -1,0 +1,112 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// ambiguity is a revision on whose change the worlds of the replay disagreed.
+type ambiguity struct {
+	keys []string // that it changed in any world
+	all  bool     // it may have changed any key
+}
+
+// noteAmbiguity compares the changes by which worlds made a revision. They agree if the events are the same, and either
+// a call or the end of a lease made them in all worlds.
+func (p *plan) noteAmbiguity(at int64, worlds []*world) {
+	a := ambiguity{all: p.mergedAt == at} // the worlds that were dropped may have differed
+	first := worlds[0].last
+	if !a.all && !slices.ContainsFunc(worlds[1:], func(w *world) bool {
+		return (w.last.By.Index < 0) != (first.By.Index < 0) ||
+			!slices.EqualFunc(w.last.Events, first.Events, mvcc.Event.Equal)
+	}) {
+		delete(p.ambiguous, at)
+		return
+	}
+	for _, w := range worlds {
+		for _, e := range w.last.Events {
+			if !slices.Contains(a.keys, e.Key) {
+				a.keys = append(a.keys, e.Key)
+			}
+		}
+	}
+	p.ambiguous[at] = a
+}
+
+// past is one sequence of changes that fits the answers about keys. Leases, compactions and refusals are checked
+// against it, each lease and each key on its own.
+type past struct {
+	*plan
+	*timeline
+	changes   []Change
+	ambiguous map[int64]ambiguity
+}
+
+// pastOf returns the past of a world. The world's version of an ambiguous change counts only after revision since.
+func (p *plan) pastOf(w *world, since int64) *past {
+	s := &past{plan: p, changes: w.changes(), ambiguous: map[int64]ambiguity{}}
+	for revision, a := range p.ambiguous {
+		if revision <= since {
+			s.ambiguous[revision] = a
+		}
+	}
+	for i := range s.changes {
+		c := &s.changes[i]
+		c.Unsure = c.Unsure && c.Revision <= since
+	}
+	s.timeline = newTimeline(p, s.changes)
+	return s
+}
+
+// explain looks for a world in which the leases, the compactions and the refusals are legal too, and returns it. The
+// worlds are all that fit the answers about keys; those that were merged into them differed up to revision p.mergedAt.
+func (p *plan) explain(ctx context.Context, worlds []*world) (fit *world, found *Finding, err error) {
+	// What is illegal whichever way the ambiguous changes went is illegal in every world.
+	if found, err = p.pastOf(worlds[0], p.last).check(ctx); found != nil || err != nil {
+		return nil, found, err
+	}
+	for _, w := range worlds {
+		f, err := p.pastOf(w, p.mergedAt).check(ctx)
+		if f == nil {
+			return w, nil, err
+		}
+		found = cmp.Or(found, f)
+	}
+	return nil, found, nil
+}
+
+// check returns the first answer that a past does not explain. An error says why that cannot be decided.
+func (s *past) check(ctx context.Context) (*Finding, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("there was no time to check leases, compactions and refusals: %w", err)
+	}
+	leases, err := s.checkLeases(ctx)
+	first := firstOf(s.checkReasons(), s.checkMissingKeys(), s.checkCompactions(), leases)
+	if first != nil {
+		return first, nil
+	}
+	return nil, err
+}
+
+// firstOf returns the finding whose impossible call ended first; nil if all are nil.
+func firstOf(findings ...*Finding) (first *Finding) {
+	for _, f := range findings {
+		if f != nil && (first == nil || f.Calls[len(f.Calls)-1].End < first.Calls[len(first.Calls)-1].End) {
+			first = f
+		}
+	}
+	return first
+}
+
+// answered describes a call and its outcome.
+func answered(c Call) string {
+	if c.Kind == history.Fail {
+		return fmt.Sprintf("%s refused \"%s\" with %q at %s", c.Node, c.Op, c.Err, seconds(c.End))
+	}
+	return fmt.Sprintf("%s accepted \"%s\" at %s", c.Node, c.Op, seconds(c.End))
+}

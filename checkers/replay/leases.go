@@ -1,0 +1,267 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// stepKind says what a call requires of a lease and does to it.
+type stepKind int
+
+const (
+	stepFound      stepKind = iota // the lease exists
+	stepMissing                    // it does not exist
+	stepGranted                    // it does not exist, and begins
+	stepRevoked                    // it exists, and ends
+	stepRenewed                    // it exists, and expires later
+	stepStaleRenew                 // it expires later if it exists: the node that answered may have been deposed
+)
+
+// leaseStep is an answer, or a change of keys, that involves a lease.
+type leaseStep struct {
+	window
+	kind   stepKind
+	call   *Call         // its Index is -1 if the step is the deletion of the lease's keys
+	expiry time.Duration // the earliest after a grant or a renewal
+}
+
+// fits reports whether a step is legal while the lease exists, or while it does not.
+func (s leaseStep) fits(exists bool) bool {
+	return s.kind == stepStaleRenew || exists == (s.kind != stepMissing && s.kind != stepGranted)
+}
+
+// grantedTTL returns the TTL in the answer to a grant or, if there is none, the one that was asked for.
+func (c Call) grantedTTL() int64 { return cmp.Or(c.Result.TTL, c.Op.Grant.TTL) }
+
+// leaseLog is all that is known of the leases with one ID. An ID can be granted again once its lease has ended.
+type leaseLog struct {
+	id    int64
+	steps []leaseStep
+	// grants and revokes are the indeterminate ones, in the order of their calls.
+	grants, revokes []leaseStep
+	// held are the runs of revisions in which keys were attached to the lease, in order.
+	held []heldRun
+}
+
+// heldRun is a run of revisions. If deleted is set, the next revision is the end of the lease.
+type heldRun struct {
+	from, to int64
+	deleted  bool
+}
+
+// leaseLogs collects them by ID.
+type leaseLogs map[int64]*leaseLog
+
+func (all leaseLogs) of(id int64) *leaseLog {
+	if all[id] == nil {
+		all[id] = &leaseLog{id: id}
+	}
+	return all[id]
+}
+
+func (all leaseLogs) add(id int64, step leaseStep) {
+	l := all.of(id)
+	l.steps = append(l.steps, step)
+}
+
+// checkLeases returns the first answer that no sequence of grants, renewals, revokes and expiries explains.
+func (s *past) checkLeases(ctx context.Context) (first *Finding, undecided error) {
+	all := leaseLogs{}
+	ended := s.logChanges(all)
+	for i := range s.calls {
+		s.logCall(all, &s.calls[i], ended)
+	}
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		stuck, err := searchLease(ctx, s.timeline, all[id])
+		if undecided = cmp.Or(undecided, err); stuck != nil {
+			first = firstOf(first, s.leaseFinding(id, stuck))
+		}
+	}
+	return first, undecided
+}
+
+// logChanges adds what the changes of keys show. It returns, by revision, the lease whose end made it.
+func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
+	ended = map[int64]int64{}
+	attached, keys := map[string]int64{}, map[int64]int{} // the lease of each key; the number of keys of each lease
+	detach := func(key string, revision int64) {
+		id, ok := attached[key]
+		if !ok {
+			return
+		}
+		delete(attached, key)
+		if keys[id]--; keys[id] == 0 {
+			run := &all[id].held[len(all[id].held)-1]
+			run.to, run.deleted = revision-1, ended[revision] == id
+		}
+	}
+	for i := range s.changes {
+		c := &s.changes[i]
+		step := leaseStep{window: s.in(Call{End: history.Never}, changeSlot(c.Revision)), kind: stepFound, call: &c.By}
+		if a, ambiguous := s.ambiguous[c.Revision]; ambiguous {
+			for key := range attached {
+				if a.all || slices.Contains(a.keys, key) {
+					detach(key, c.Revision)
+				}
+			}
+			continue
+		}
+		if c.By.Index < 0 {
+			id := c.By.Op.Revoke.ID
+			if ended[c.Revision] = id; keys[id] == 0 { // an ambiguous change has hidden since when it had keys
+				l := all.of(id)
+				l.held = append(l.held, heldRun{from: c.Revision - 1, to: c.Revision - 1, deleted: true})
+			}
+			all.add(id, step)
+			step.kind = stepMissing
+			all.add(id, step)
+		}
+		for _, e := range c.Events {
+			if detach(e.Key, c.Revision); e.Lease == 0 {
+				continue
+			}
+			if keys[e.Lease] == 0 {
+				l := all.of(e.Lease)
+				l.held = append(l.held, heldRun{from: c.Revision, to: s.last})
+				all.add(e.Lease, step)
+			}
+			attached[e.Key] = e.Lease
+			keys[e.Lease]++
+		}
+	}
+	return ended
+}
+
+// logCall adds what a call shows.
+func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
+	if c.Op.Range != nil || c.Op.Watch != nil {
+		return
+	}
+	step := leaseStep{call: c}
+	if c.ordered() {
+		step.window = s.in(*c, stateSlot(c.Revision))
+	} else {
+		step.window = s.during(*c)
+	}
+	stale := c.Op.KeepAlive != nil && s.handovers.Overlap(c.Begin, c.End)
+	switch ok := c.Kind == history.OK; {
+	case c.refused(history.NoLease, history.Gone):
+		if ids := leasesNeeded(c.Op); len(ids) == 1 && !stale {
+			step.kind = stepMissing
+			all.add(ids[0], step)
+		}
+	case c.Op.Grant != nil && c.refused(history.Taken):
+		all.add(c.Op.Grant.ID, step)
+	case c.Kind == history.Fail:
+	case c.Op.Grant != nil:
+		step.kind, step.expiry = stepGranted, s.expiry(*c, c.grantedTTL())
+		if l := all.of(c.Op.Grant.ID); ok {
+			l.steps = append(l.steps, step)
+		} else {
+			l.grants = append(l.grants, step)
+		}
+	case c.Op.Revoke != nil && ok:
+		if step.kind = stepRevoked; ended[c.Revision] == c.Op.Revoke.ID {
+			step.first.slot = changeSlot(c.Revision)
+		}
+		all.add(c.Op.Revoke.ID, step)
+	case c.Op.Revoke != nil:
+		l := all.of(c.Op.Revoke.ID)
+		l.revokes = append(l.revokes, step)
+	case c.Op.KeepAlive != nil && ok:
+		step.kind, step.expiry = stepRenewed, s.expiry(*c, c.Result.TTL)
+		if stale { // the answer may be about an earlier lease with this ID and a longer TTL
+			step.kind, step.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.shortest[c.Op.KeepAlive.ID]))
+		}
+		all.add(c.Op.KeepAlive.ID, step)
+	case c.ordered():
+		for _, op := range executed(c.Op, c.Result) {
+			if op.Put != nil && op.Put.Lease != 0 {
+				step.window = s.in(*c, changeSlot(c.Revision))
+				all.add(op.Put.Lease, step)
+			}
+		}
+	}
+}
+
+// executed returns the operations that a transaction carried out, at any depth, or else the operation itself.
+func executed(op mvcc.Op, r mvcc.Result) (all []mvcc.Op) {
+	if op.Txn == nil {
+		return []mvcc.Op{op}
+	}
+	ops := branch(op.Txn, r)
+	for i, inner := range ops[:min(len(ops), len(r.All))] {
+		all = append(all, executed(inner, r.All[i])...)
+	}
+	return all
+}
+
+// branch returns the branch that a transaction took.
+func branch(t *mvcc.Txn, r mvcc.Result) []mvcc.Op {
+	if r.Succeeded {
+		return t.Then
+	}
+	return t.Else
+}
+
+// leaseFinding describes the step at which the longest legal order of a lease's steps ends.
+func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
+	step, state := stuck.step, stuck.state
+	culprit, what := *step.call, answered(*step.call)
+	if culprit.Kind != history.OK && culprit.Kind != history.Fail { // no answer reported the change itself
+		revision := step.first.slot.revision()
+		what = fmt.Sprintf("revision %d attached a key to lease %d", revision, id)
+		if culprit.Index < 0 {
+			what = fmt.Sprintf("revision %d deleted the keys of lease %d", revision, id)
+		}
+		if culprit = s.firstToShow(revision); culprit.ordered() {
+			what += " by " + seconds(culprit.End)
+		}
+	}
+	f := &Finding{Calls: []Call{culprit}}
+	if state.cause != nil && state.cause.Index >= 0 && state.cause.Index != culprit.Index {
+		f.Calls = []Call{*state.cause, culprit}
+	}
+	switch {
+	case !state.exists && state.cause == nil:
+		f.Why = fmt.Sprintf("%s, but lease %d had not been granted", what, id)
+	case !state.exists && state.cause.Index < 0:
+		f.Why = fmt.Sprintf("%s, but lease %d had ended, and its keys had been deleted", what, id)
+	case !state.exists:
+		f.Why = fmt.Sprintf("%s, but lease %d had ended: %s", what, id, answered(*state.cause))
+	case state.expiry > step.last.at:
+		f.Why = fmt.Sprintf("lease %d ended or was reported missing %s early: %s, but \"%s\" of %s made it last until %s, "+
+			"and no revoke explains it", id, seconds(state.expiry-step.last.at), what, state.cause.Op,
+			seconds(state.cause.Begin), seconds(state.expiry))
+		if s.handovers.Overlap(state.cause.Begin, step.last.at) {
+			f.Why += "; " + handover.EarlyExpiry + handover.EtcdIssue
+		}
+	default:
+		f.Why = fmt.Sprintf("%s, but lease %d still existed: keys remained attached to it, or later calls found it",
+			what, id)
+	}
+	return f
+}
+
+// firstToShow returns the first answer from a revision or a later one or, failing that, a watch that was sent it.
+func (s *past) firstToShow(revision int64) (shown Call) {
+	for _, c := range s.calls {
+		if c.ordered() && c.Revision >= revision && c.End == s.known[revision] {
+			return c
+		}
+		if c.Result.Watched != nil && slices.ContainsFunc(c.Result.Watched.Batches, func(b mvcc.Batch) bool {
+			return slices.ContainsFunc(b.Events, func(e mvcc.Event) bool { return e.Mod >= revision })
+		}) {
+			shown = c
+		}
+	}
+	return shown
+}

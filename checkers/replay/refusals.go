@@ -1,0 +1,180 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// refused reports whether the store refused a call for one of some reasons.
+func (c Call) refused(reasons ...string) bool {
+	return c.Kind == history.Fail && slices.Contains(reasons, c.Err)
+}
+
+// leaves returns the operations of both branches of a transaction, at any depth, or else the operation itself.
+func leaves(op mvcc.Op) (all []mvcc.Op) {
+	if op.Txn == nil {
+		return []mvcc.Op{op}
+	}
+	for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
+		all = append(all, leaves(inner)...)
+	}
+	return all
+}
+
+// leasesNeeded returns the leases whose absence can make the store refuse an operation.
+func leasesNeeded(op mvcc.Op) (ids []int64) {
+	for _, op := range leaves(op) {
+		switch {
+		case op.Put != nil && op.Put.Lease != 0:
+			ids = append(ids, op.Put.Lease)
+		case op.KeepAlive != nil:
+			ids = append(ids, op.KeepAlive.ID)
+		case op.Revoke != nil:
+			ids = append(ids, op.Revoke.ID)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// keysNeeded returns the keys whose absence can make the store refuse an operation.
+func keysNeeded(op mvcc.Op) (keys []string) {
+	for _, op := range leaves(op) {
+		if op.Put != nil && (op.Put.KeepValue || op.Put.KeepLease) {
+			keys = append(keys, op.Put.Key)
+		}
+	}
+	return keys
+}
+
+// revisionsNeeded returns the revisions that an operation names.
+func revisionsNeeded(op mvcc.Op) (revisions []int64) {
+	for _, op := range leaves(op) {
+		switch {
+		case op.Range != nil && op.Range.Revision > 0:
+			revisions = append(revisions, op.Range.Revision)
+		case op.Compact > 0:
+			revisions = append(revisions, op.Compact)
+		case op.Watch != nil && op.Watch.From > 0:
+			revisions = append(revisions, op.Watch.From)
+		}
+	}
+	return revisions
+}
+
+// checkReasons looks for a refusal whose reason does not apply to the request, or that calls a past revision future.
+func (s *past) checkReasons() *Finding {
+	for _, c := range s.calls {
+		why := ""
+		switch {
+		case c.refused(history.NoLease, history.Gone) && len(leasesNeeded(c.Op)) == 0:
+			why = "the request needs no lease"
+		case c.refused(history.Taken) && c.Op.Grant == nil:
+			why = "the request is no grant"
+		case c.refused(history.NoKey) && len(keysNeeded(c.Op)) == 0:
+			why = "the request needs no existing key"
+		case c.refused(history.Compacted, history.FutureRevision) && len(revisionsNeeded(c.Op)) == 0:
+			why = "the request names no revision"
+		case c.refused(history.FutureRevision) && !c.serializable() && c.Op.Watch == nil:
+			if reached := s.during(c).first.slot.revision(); slices.Max(revisionsNeeded(c.Op)) <= reached {
+				why = fmt.Sprintf("the store had reached revision %d before the call", reached)
+			}
+		}
+		if why != "" {
+			return &Finding{Why: answered(c) + ", but " + why, Calls: []Call{c}}
+		}
+	}
+	return nil
+}
+
+// lifetime is a run of revisions in all of which a key certainly existed.
+type lifetime struct {
+	from, to int64
+	by       Call    // made revision from
+	last     mvcc.KV // at revision to
+}
+
+// lifetimes returns those of each key, in order.
+func (s *past) lifetimes() map[string][]lifetime {
+	all, open := map[string][]lifetime{}, map[string]lifetime{}
+	end := func(key string, revision int64) {
+		if l, ok := open[key]; ok {
+			l.to = revision
+			all[key] = append(all[key], l)
+			delete(open, key)
+		}
+	}
+	for _, c := range s.changes {
+		if a, ambiguous := s.ambiguous[c.Revision]; ambiguous {
+			for key := range open {
+				if a.all || slices.Contains(a.keys, key) {
+					end(key, c.Revision-1)
+				}
+			}
+			continue
+		}
+		for _, e := range c.Events {
+			if e.Deleted {
+				end(e.Key, c.Revision-1)
+				continue
+			}
+			l, ok := open[e.Key]
+			if !ok {
+				l = lifetime{from: c.Revision, by: c.By}
+			}
+			l.last = e.KV
+			open[e.Key] = l
+		}
+	}
+	for key := range open {
+		end(key, s.last)
+	}
+	return all
+}
+
+// checkMissingKeys looks for a call that was refused for lack of a key which existed throughout the call.
+func (s *past) checkMissingKeys() *Finding {
+	lifetimes := s.lifetimes()
+	for _, c := range s.calls {
+		if !c.refused(history.NoKey) {
+			continue
+		}
+		w, keys := s.during(c), keysNeeded(c.Op)
+		from, to := min(w.first.slot.revision(), s.last), w.last.slot.revision()
+		var l lifetime
+		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool {
+			all := lifetimes[key]
+			i := sort.Search(len(all), func(i int) bool { return all[i].to >= min(to, s.last) })
+			if i == len(all) || all[i].from > from {
+				return true
+			}
+			l = all[i]
+			return to > s.last && s.mayVanish(l.last, c.End)
+		}) {
+			continue
+		}
+		return &Finding{Calls: []Call{l.by, c}, Why: fmt.Sprintf("%s, but key %s existed from revision %d until after the "+
+			"call", answered(c), l.last.Key, l.from)}
+	}
+	return nil
+}
+
+// mayVanish reports whether a key of the last known revision can be gone by a time, through changes that no answer
+// has shown.
+func (s *past) mayVanish(kv mvcc.KV, by time.Duration) bool {
+	if expiry, ok := s.leases[kv.Lease]; ok && expiry <= by {
+		return true
+	}
+	return slices.ContainsFunc(s.doubts, func(i int) bool {
+		c := s.calls[i]
+		return c.Begin <= by && slices.ContainsFunc(leaves(c.Op), func(op mvcc.Op) bool {
+			return (op.Delete != nil || op.Revoke != nil || op.Put != nil && op.Put.Lease != 0) &&
+				touches(op, mvcc.Events{{KV: kv}})
+		})
+	})
+}

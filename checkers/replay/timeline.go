@@ -1,0 +1,101 @@
+package replay
+
+import (
+	"math"
+	"sort"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// slot is a place in the order of revisions. Slot 2r is the change that made revision r, and slot 2r+1 is the state
+// that lasts until the next change. Calls that make no revision take effect in a state.
+type slot int64
+
+func changeSlot(revision int64) slot { return slot(2 * min(revision, math.MaxInt64/4)) }
+func stateSlot(revision int64) slot  { return changeSlot(revision) + 1 }
+
+func (s slot) revision() int64 { return int64(s / 2) }
+
+// point is where a call takes effect: at a time and in a slot. Neither decreases along a legal order.
+type point struct {
+	at   time.Duration
+	slot slot
+}
+
+// within reports whether p is no later than q, both in time and in the order of revisions.
+func (p point) within(q point) bool { return p.at <= q.at && p.slot <= q.slot }
+
+// window is the earliest and the latest point at which a call can take effect.
+type window struct{ first, last point }
+
+// timeline bounds when each revision was made. It places the calls whose answers carry no revision, such as refusals
+// and keep-alives, among those that do. Its last revision stands for all that no answer has shown.
+type timeline struct {
+	notBefore, notAfter []time.Duration // by revision
+}
+
+// newTimeline takes the bounds from the answers, and from the indeterminate calls that made the given changes.
+func newTimeline(p *plan, changes []Change) *timeline {
+	t := &timeline{notBefore: make([]time.Duration, len(p.known)), notAfter: p.known}
+	raise := func(revision int64, at time.Duration) { t.notBefore[revision] = max(t.notBefore[revision], at) }
+	for _, c := range p.calls {
+		switch {
+		case !c.ordered() || c.serializable():
+		case c.Op.Changes(c.Result):
+			raise(c.Revision, c.Begin)
+		default:
+			raise(c.Revision+1, c.Begin)
+		}
+	}
+	for _, c := range changes {
+		if c.By.Kind == history.Info && !c.Unsure {
+			raise(c.Revision, c.By.Begin)
+		}
+	}
+	for i := 1; i < len(t.notBefore); i++ {
+		raise(int64(i), t.notBefore[i-1])
+	}
+	return t
+}
+
+// unseen is the revision that stands for all that no answer has shown.
+func (t *timeline) unseen() int64 { return int64(len(t.notBefore)) - 1 }
+
+// ends returns the latest time at which the store can be in a slot.
+func (t *timeline) ends(s slot) time.Duration {
+	if next := (s + 1).revision(); next < t.unseen() {
+		return t.notAfter[next]
+	}
+	return history.Never
+}
+
+// begins returns the earliest time at which the store can be in a slot.
+func (t *timeline) begins(s slot) time.Duration { return t.notBefore[min(s.revision(), t.unseen())] }
+
+// in returns the window of a call that took effect in a known slot.
+func (t *timeline) in(c Call, s slot) window {
+	return window{point{max(c.Begin, t.begins(s)), s}, point{min(c.End, t.ends(s)), s}}
+}
+
+// during returns the window of a call that took effect in any state that overlaps it.
+func (t *timeline) during(c Call) window {
+	after := sort.Search(len(t.notBefore), func(r int) bool { return t.notBefore[r] > c.End })
+	return window{t.state(point{c.Begin, 0}), point{c.End, stateSlot(int64(after) - 1)}}
+}
+
+// state returns the earliest point in a state that is not before p.
+func (t *timeline) state(p point) point {
+	r := max(p.slot.revision(), firstRevision)
+	r += int64(sort.Search(int(t.unseen()-r), func(i int) bool { return t.ends(stateSlot(r+int64(i))) >= p.at }))
+	return point{max(p.at, t.begins(stateSlot(r))), stateSlot(r)}
+}
+
+// place returns the earliest point of a window that is not before p, and whether there is one.
+func (t *timeline) place(p point, w window) (point, bool) {
+	p = point{max(p.at, w.first.at), max(p.slot, w.first.slot)}
+	if w.first.slot%2 == 1 && p != w.first {
+		p = t.state(p)
+	}
+	return p, p.within(w.last)
+}
