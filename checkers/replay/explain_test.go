@@ -1,0 +1,148 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// accepted is a call that took a millisecond and succeeded. Lease calls are answered with a TTL of 5 s.
+func accepted(op mvcc.Op, revision int64, at time.Duration) Call {
+	c := Call{Node: "n1", Begin: at, End: at + time.Millisecond, Kind: history.OK, Op: op, Revision: revision}
+	if op.Grant != nil || op.KeepAlive != nil {
+		c.Result.TTL = 5
+	}
+	return c
+}
+
+func refusal(op mvcc.Op, reason string, at time.Duration) Call {
+	return Call{Node: "n1", Begin: at, End: at + time.Millisecond, Kind: history.Fail, Op: op, Err: reason}
+}
+
+func indeterminate(op mvcc.Op, at time.Duration) Call {
+	return Call{Node: "n1", Begin: at, End: history.Never, Kind: history.Info, Op: op}
+}
+
+// The mutation tests compare verdicts. These cases check the explanations, and the conditions that the oracle lacks.
+func TestLeasesCompactionsAndRefusals(t *testing.T) {
+	const s = time.Second
+	lease := &mvcc.Lease{ID: 1, TTL: 5}
+	grant, keepAlive, revoke := mvcc.Op{Grant: lease}, mvcc.Op{KeepAlive: lease}, mvcc.Op{Revoke: lease}
+	attach := mvcc.Op{Put: &mvcc.Put{Key: "a", Value: "1", Lease: 1}}
+	keep := mvcc.Op{Put: &mvcc.Put{Key: "a", KeepValue: true}}
+	readAt := func(revision int64) mvcc.Op {
+		return mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}, Revision: revision}}
+	}
+	serializable := readAt(2)
+	serializable.Range.Serializable = true
+	leased := func(more ...Call) []Call {
+		return append([]Call{accepted(grant, 1, 0), accepted(attach, 2, s)}, more...)
+	}
+	written := func(more ...Call) []Call { return append([]Call{put("a", "1", 2, 0), put("a", "2", 3, s)}, more...) }
+	vanished := leased(accepted(keepAlive, 0, 4*s), read("a", "", 0, 3, 6*s))
+	revived := leased(accepted(revoke, 3, 2*s), accepted(keepAlive, 0, 3*s))
+	compacted := written(refusal(readAt(2), history.Compacted, 3*s))
+	election := conditions{handovers: handover.Periods{{From: 2 * s, To: 7 * s}}}
+	fault := func(at time.Duration, took history.Takes) conditions {
+		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Took: took}}}
+	}
+	// Indeterminate grants, each of which can explain one revoke.
+	regranted := func(grants, revokes int) (calls []Call) {
+		calls = slices.Repeat([]Call{indeterminate(grant, 0)}, grants)
+		for i := range revokes {
+			calls = append(calls, accepted(revoke, 1, time.Duration(i+1)*s))
+		}
+		return calls
+	}
+	for _, c := range []struct {
+		name  string
+		calls []Call
+		run   conditions
+		why   string
+	}{
+		{name: "never granted", calls: []Call{accepted(attach, 2, s)}, why: "lease 1 had not been granted"},
+		{name: "an indeterminate grant", calls: []Call{indeterminate(grant, 0), accepted(attach, 2, s)}},
+		{name: "many indeterminate grants", calls: regranted(2*fewGrants, 2*fewGrants)},
+		{name: "one too few of them", calls: regranted(2*fewGrants, 2*fewGrants+1), why: "lease 1 had ended"},
+		{name: "renewed after a revoke", calls: revived, why: `lease 1 had ended: n1 accepted "revoke lease 1" at 2.001 s`},
+		{name: "renewed by a deposed leader", calls: revived, run: election},
+		{name: "gone after a renewal", calls: vanished, why: "2.999 s early: revision 3 deleted the keys of lease 1"},
+		{name: "gone after an election", calls: vanished, run: election, why: "etcd#15247"},
+		{name: "gone under a clock fault", calls: vanished, run: fault(5*s, history.Takes{Clock: []string{"n1"}})},
+		{name: "gone before a clock fault", calls: vanished, run: fault(7*s, history.Takes{Clock: []string{"n1"}}), why: "early"},
+		{name: "not found", calls: leased(refusal(keepAlive, history.Gone, 3*s)), why: "reported missing 1.999 s early"},
+		{name: "not found by a deposed leader", calls: leased(refusal(keepAlive, history.Gone, 3*s)), run: election},
+		{name: "a revoke goes through the log", calls: leased(refusal(revoke, history.NoLease, 3*s)), run: election, why: "early"},
+		{name: "not found, and its key stays", calls: leased(refusal(attach, history.NoLease, 8*s), put("b", "1", 3, 9*s)),
+			why: "lease 1 still existed"},
+		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, why: "calls cannot have made"},
+		{name: "no key", calls: written(refusal(keep, history.NoKey, 2*s)), why: "key a existed from revision 2"},
+		{name: "no key after a change that no answer shows", calls: written(
+			indeterminate(mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "a"}}}, s), refusal(keep, history.NoKey, 2*s))},
+		{name: "no key after an expiry that no answer shows", calls: leased(refusal(keep, history.NoKey, 6*s))},
+		{name: "a reason that does not apply", calls: written(refusal(readAt(2), history.NoLease, 2*s)), why: "needs no lease"},
+		{name: "an error that is no refusal", calls: written(refusal(readAt(2), "connection refused", 2*s))},
+		{name: "compacted by nothing", calls: compacted, why: "no client or fault can have compacted the store to revision 3"},
+		{name: "compacted by a fault", calls: compacted, run: fault(2*s, history.Takes{Past: true})},
+		{name: "compacted before the fault", calls: compacted, run: fault(4*s, history.Takes{Past: true}), why: "no client"},
+		{name: "compacted automatically", calls: compacted, run: conditions{autoCompaction: autoCompactionOn}},
+		{name: "perhaps compacted automatically", calls: compacted, run: conditions{autoCompaction: autoCompactionUnknown}},
+		{name: "an automatic compaction is undone", calls: append(slices.Clone(compacted), accepted(readAt(2), 3, 4*s)),
+			run: conditions{autoCompaction: autoCompactionOn}, why: "already compacted to revision 3"},
+		{name: "a member that lags serves the past",
+			calls: written(accepted(mvcc.Op{Compact: 3}, 3, 2*s), accepted(serializable, 3, 3*s))},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			for i := range c.calls {
+				c.calls[i].Index = i
+			}
+			r := replay(t.Context(), c.calls, c.run)
+			require.Empty(t, r.Undecided)
+			if c.why == "" {
+				require.Nil(t, r.Found)
+				return
+			}
+			require.NotNil(t, r.Found)
+			require.Contains(t, r.Found.Why, c.why)
+			require.Subset(t, c.calls, r.Found.Calls)
+		})
+	}
+}
+
+// Histories that are too long for the oracle, with enough indeterminate calls for worlds to be merged.
+func TestLongLegalHistories(t *testing.T) {
+	for seed := range *mutations / 50 {
+		g := generate(seed, 120, 2, 0.1+0.1*float64(seed%4))
+		why := cmp.Or(g.replay(t).Found, &Finding{}).Why
+		require.Empty(t, why, "seed %d", seed)
+	}
+}
+
+func TestAutoCompactionOf(t *testing.T) {
+	etcd := func(options map[string]string) *history.Test {
+		return &history.Test{Target: "etcd@v3.6.16", Options: options}
+	}
+	plain := map[string]string{"target-flag": "snapshot-count=100"}
+	for name, c := range map[string]struct {
+		test *history.Test
+		want autoCompaction
+	}{
+		"no run":               {nil, autoCompactionOff},
+		"other flags":          {etcd(plain), autoCompactionOff},
+		"the flag":             {etcd(map[string]string{"target-flag": "auto-compaction-retention=1s"}), autoCompactionOn},
+		"a configuration file": {etcd(map[string]string{"target-flag": "config-file=e.yaml"}), autoCompactionUnknown},
+		"another program":      {etcd(map[string]string{"target-flag": "", "program": "./etcd"}), autoCompactionUnknown},
+		"no recorded options":  {etcd(nil), autoCompactionUnknown},
+		"another store":        {&history.Test{Target: "kine", Options: plain}, autoCompactionUnknown},
+		"a caveat":             {&history.Test{Target: "etcd", Options: plain, Caveat: "any"}, autoCompactionUnknown},
+	} {
+		require.Equal(t, c.want, autoCompactionOf(c.test), name)
+	}
+}
