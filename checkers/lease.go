@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/handover"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -18,7 +20,10 @@ import (
 //   - exists for that time, counted from the call, unless its lease was revoked;
 //   - does not come back: once it was gone, its value is not read again, and its lease cannot be kept alive;
 //   - is gone once its lease was revoked and, in a cluster that is whole and serves, soon after the lease has run out
-//     (see [history.LeaseOver]).
+//     (see [history.LeaseOver]);
+//   - is held by one lease at a time.
+//
+// A refusal is an answer too: "gone" must not be said of a lease that exists, nor "taken" of a key that no lease holds.
 //
 // All times are measured by the clients, on one clock: a client makes its call before the server begins to count, and
 // has the answer after that. The checker relies on reads that are not stale: a stale read can show a key that is
@@ -28,7 +33,8 @@ type lease struct{}
 // Check implements [Checker].
 func (lease) Check(_ context.Context, h *history.History) (r Result) {
 	defer func() { r = caveated(h, r) }()
-	all, err := leasesOf(h)
+	handovers := handover.Of(h.Notes())
+	all, err := leasesOf(h, handovers)
 	if odd := (thinAir{}); errors.As(err, &odd) {
 		return odd.invalid()
 	}
@@ -36,15 +42,34 @@ func (lease) Check(_ context.Context, h *history.History) (r Result) {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
 	final, served := h.Notes().Phase(history.PhaseFinal)
-	ended, kept := 0, 0
-	for _, l := range all {
-		find := l.broken()
-		if find == nil && served {
-			find = l.overdue(final.From)
+	overdue := func(l *granted) *finding {
+		if !served {
+			return nil
 		}
-		if find != nil {
+		return l.overdue(final.From)
+	}
+	keys := tenanciesOf(h, all)
+	// A refused grant is judged last: an error about any lease of its key can make it look wrong.
+	for _, refused := range []bool{false, true} {
+		for _, l := range all {
+			if refused != (l.grant.Return.Kind == history.Fail && l.there == history.Never) {
+				continue
+			}
+			find := cmp.Or(l.broken(), overdue(l), keys[l.key].contradicted(l))
+			if find == nil {
+				continue
+			}
+			if find.early && handovers.Overlap(find.ops[0].Call.At, find.ops[1].Return.At) {
+				find.why += "; " + handover.EarlyExpiry
+				if t, _ := h.Test(); strings.HasPrefix(t.Target, "etcd@") {
+					find.why += handover.EtcdIssue
+				}
+			}
 			return l.invalid(find)
 		}
+	}
+	ended, kept := 0, 0
+	for _, l := range all {
 		if l.ranOut() {
 			ended++
 		}
@@ -73,8 +98,11 @@ type granted struct {
 	// extends are the grant and all keep-alives that succeeded; the times that their answers gave are beside them.
 	extends []extension
 	revokes []history.Op // that may have happened
-	// there is from when on the value was there: it was set by then, or read.
+	// refusals are the keep-alives and revokes that were told that the lease is gone.
+	refusals []history.Op
+	// there is when the first call that found the lease ended, and first is that call.
 	there time.Duration
+	first history.Op
 	// last is the read that found the lease's value and was called last, and once whether there was one.
 	last history.Op
 	once bool
@@ -96,7 +124,7 @@ type extension struct {
 func (e extension) until() time.Duration { return e.Call.At + e.ttl }
 
 // leasesOf reads the leases of a history, by when they were asked for.
-func leasesOf(h *history.History) ([]*granted, error) {
+func leasesOf(h *history.History, handovers handover.Periods) ([]*granted, error) {
 	byValue := make(map[uint64]*granted)
 	var all []*granted
 	for op := range h.Ops() {
@@ -121,8 +149,14 @@ func leasesOf(h *history.History) ([]*granted, error) {
 		}
 		switch {
 		case op.Return.Kind == history.Fail:
+			stale := op.Call.F == "keepalive" && handovers.Overlap(op.Call.At, op.Return.At)
+			if op.Return.Err == history.Gone && op.Call.F != "grant" && !stale {
+				l.refusals = append(l.refusals, op)
+			}
 		case op.Call.F == "revoke":
-			l.revokes = append(l.revokes, op)
+			if l.revokes = append(l.revokes, op); op.Return.Kind == history.OK {
+				l.foundBy(op)
+			}
 		case op.Return.Kind == history.Info:
 			l.doubt = true
 		case op.Return.Kind == history.OK:
@@ -141,10 +175,17 @@ func leasesOf(h *history.History) ([]*granted, error) {
 				l.ttl = e.ttl
 			}
 			l.extends = append(l.extends, e)
-			l.there = min(l.there, op.Return.At)
+			l.foundBy(op)
 		}
 	}
 	return all, look(h, all, byValue)
+}
+
+// foundBy notes a call that found the lease.
+func (l *granted) foundBy(op history.Op) {
+	if op.Return.At < l.there {
+		l.there, l.first = op.Return.At, op
+	}
 }
 
 // look assigns to each lease the reads that found its value, or found it gone.
@@ -171,7 +212,7 @@ func look(h *history.History, all []*granted, byValue map[uint64]*granted) error
 			if found.there == history.Never {
 				open[found.key] = append(open[found.key], found)
 			}
-			found.there = min(found.there, op.Return.At)
+			found.foundBy(op)
 			found.last, found.once = op, true // they come by their calls
 		}
 		open[op.Call.Key] = slices.DeleteFunc(open[op.Call.Key], func(l *granted) bool {
@@ -199,10 +240,10 @@ func (l *granted) latest() (at time.Duration) {
 	return at
 }
 
-// revoked returns the first call by which the lease may have been revoked before a time.
-func (l *granted) revoked(before time.Duration) (history.Op, bool) {
+// revoked returns the first call by which the lease may have been revoked at a time.
+func (l *granted) revoked(by time.Duration) (history.Op, bool) {
 	for _, op := range l.revokes {
-		if op.Call.At < before {
+		if op.Call.At <= by {
 			return op, true
 		}
 	}
@@ -213,13 +254,15 @@ func (l *granted) revoked(before time.Duration) (history.Op, bool) {
 type finding struct {
 	why string
 	ops []history.Op
+	// early says that the lease ended before its TTL was over: ops are the call that promised it, and the evidence.
+	early bool
 }
 
 // broken looks for what cannot be, whatever state the cluster is in.
 func (l *granted) broken() *finding {
 	if l.grant.Return.Kind == history.Fail && l.once {
-		return &finding{fmt.Sprintf("was set although that was refused at %s: its value was read at %s",
-			seconds(l.grant.Return.At), seconds(l.last.Return.At)), []history.Op{l.grant, l.last}}
+		return &finding{why: fmt.Sprintf("was set although that was refused at %s: its value was read at %s",
+			seconds(l.grant.Return.At), seconds(l.last.Return.At)), ops: []history.Op{l.grant, l.last}}
 	}
 	for _, op := range l.gone { // by their ends: the first says most
 		if _, ok := l.revoked(op.Return.At); ok {
@@ -227,22 +270,22 @@ func (l *granted) broken() *finding {
 		}
 		for _, e := range slices.Backward(l.extends) {
 			if e.Call.At < op.Return.At && e.until() > op.Return.At {
-				return &finding{fmt.Sprintf("was gone before its lease had run out: %s at %s gave it %s, and at %s it was "+
+				return &finding{why: fmt.Sprintf("was gone before its lease had run out: %s at %s gave it %s, and at %s it was "+
 					"gone, %s too early", e.Call.F, seconds(e.Call.At), seconds(e.ttl), seconds(op.Return.At),
-					seconds(e.until()-op.Return.At)), []history.Op{e.Op, op}}
+					seconds(e.until()-op.Return.At)), ops: []history.Op{e.Op, op}, early: true}
 			}
 		}
 	}
 	if len(l.gone) > 0 {
 		first := l.gone[0]
 		if l.once && l.last.Call.At > first.Return.At {
-			return &finding{fmt.Sprintf("came back: at %s it was gone, and at %s its value was read again",
-				seconds(first.Return.At), seconds(l.last.Return.At)), []history.Op{first, l.last}}
+			return &finding{why: fmt.Sprintf("came back: at %s it was gone, and at %s its value was read again",
+				seconds(first.Return.At), seconds(l.last.Return.At)), ops: []history.Op{first, l.last}}
 		}
 		for _, e := range l.extends {
 			if e.Call.At > first.Return.At {
-				return &finding{fmt.Sprintf("was kept alive after it was gone: at %s it was gone, and the keep-alive of %s "+
-					"succeeded", seconds(first.Return.At), seconds(e.Call.At)), []history.Op{first, e.Op}}
+				return &finding{why: fmt.Sprintf("was kept alive after it was gone: at %s it was gone, and the keep-alive of %s "+
+					"succeeded", seconds(first.Return.At), seconds(e.Call.At)), ops: []history.Op{first, e.Op}}
 			}
 		}
 	}
@@ -251,8 +294,8 @@ func (l *granted) broken() *finding {
 			continue
 		}
 		if l.once && l.last.Call.At > r.Return.At {
-			return &finding{fmt.Sprintf("outlived its lease, which was revoked at %s: its value was read at %s",
-				seconds(r.Return.At), seconds(l.last.Return.At)), []history.Op{r, l.last}}
+			return &finding{why: fmt.Sprintf("outlived its lease, which was revoked at %s: its value was read at %s",
+				seconds(r.Return.At), seconds(l.last.Return.At)), ops: []history.Op{r, l.last}}
 		}
 	}
 	return nil
@@ -275,9 +318,9 @@ func (l *granted) overdue(served time.Duration) *finding {
 	}
 	over += history.LeaseOver(ttl)
 	if op := l.last; l.once && op.Call.At > over {
-		return &finding{fmt.Sprintf("did not run out: its lease of %s was kept alive last at %s, the cluster served from "+
-			"%s on, and its value was read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
-			seconds(op.Return.At)), append(shown, op)}
+		return &finding{why: fmt.Sprintf("did not run out: its lease of %s was kept alive last at %s, the cluster "+
+			"served from %s on, and its value was read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
+			seconds(op.Return.At)), ops: append(shown, op)}
 	}
 	return nil
 }

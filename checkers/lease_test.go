@@ -283,6 +283,12 @@ func leaseOracle(calls []leased, served int) bool {
 			doubt = doubt || extends && c.kind == history.Info
 		}
 		for _, c := range calls {
+			if c.f == "keepalive" && of(c) && ok(c) && slices.ContainsFunc(calls, func(d leased) bool {
+				return ok(d) && (d.f == "revoke" && of(d) && d.to < c.from ||
+					d.value > g.value && max(d.to, there) < c.from)
+			}) {
+				return true
+			}
 			if c.f != "read" || !ok(c) {
 				continue
 			}
@@ -302,7 +308,7 @@ func leaseOracle(calls []leased, served int) bool {
 			}
 			revoked := false
 			for _, d := range calls {
-				revoked = revoked || d.f == "revoke" && of(d) && d.kind != history.Fail && d.from < c.to
+				revoked = revoked || d.f == "revoke" && of(d) && d.kind != history.Fail && d.from <= c.to
 			}
 			for _, d := range calls {
 				extends := of(d) && ok(d) && (d.f == "grant" || d.f == "keepalive")

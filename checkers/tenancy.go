@@ -1,0 +1,179 @@
+package checkers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// tenancy is what the answers show of the time for which a key was in one state: held by a lease, or empty. The state
+// began no later than from, and ended no earlier than to. A key is in one state at a time, so two tenancies conflict if
+// each began before the other ended (Gibbons and Korach's zones).
+type tenancy struct {
+	from, to time.Duration
+	lease    *granted // nil if the key was empty
+}
+
+func (a tenancy) conflicts(b tenancy) bool { return a.from < b.to && b.from < a.to }
+
+// tenancy returns that of a lease, and the call that shows it to last so long. A lease lasts until its TTL is over or
+// a revoke is called, and at least until the last call that found it.
+func (l *granted) tenancy() (tenancy, history.Op) {
+	t, shown := tenancy{l.there, l.grant.Call.At, l}, l.grant
+	lasts := func(to time.Duration, op history.Op) {
+		if to > t.to {
+			t.to, shown = to, op
+		}
+	}
+	revoked := history.Never
+	if len(l.revokes) > 0 {
+		revoked = l.revokes[0].Call.At
+	}
+	for _, e := range l.extends {
+		lasts(max(e.Call.At, min(e.until(), revoked)), e.Op)
+	}
+	for _, r := range l.revokes {
+		if r.Return.Kind == history.OK {
+			lasts(r.Call.At, r)
+		}
+	}
+	if l.once {
+		lasts(l.last.Call.At, l.last)
+	}
+	return t, shown
+}
+
+// endedDuring returns a call that shows the lease to have ended within a tenancy: a revoke that succeeded, or a call
+// that was refused because the lease was gone.
+func (l *granted) endedDuring(t tenancy) (history.Op, bool) {
+	for _, op := range l.revokes {
+		if op.Return.Kind == history.OK && op.Return.At < t.to {
+			return op, true
+		}
+	}
+	for _, op := range l.refusals {
+		if t.conflicts(tenancy{from: op.Return.At, to: op.Call.At}) {
+			return op, true
+		}
+	}
+	return history.Op{}, false
+}
+
+// tenancies are all of one key.
+type tenancies struct {
+	leases []*granted // whose grants were not refused, in the order of their calls
+	all    []tenancy  // by from
+	// longest[i] are the two of all[:i+1] that end last.
+	longest [][2]tenancy
+}
+
+// tenanciesOf returns those of each key.
+func tenanciesOf(h *history.History, leases []*granted) map[string]*tenancies {
+	byKey := map[string]*tenancies{}
+	for _, l := range leases {
+		if byKey[l.key] == nil {
+			byKey[l.key] = &tenancies{}
+		}
+		if k := byKey[l.key]; l.grant.Return.Kind != history.Fail {
+			t, _ := l.tenancy()
+			k.leases, k.all = append(k.leases, l), append(k.all, t)
+		}
+	}
+	for op := range h.Ops() {
+		if k := byKey[op.Call.Key]; k != nil && op.Call.F == "read" && op.Return.Kind == history.OK &&
+			string(op.Return.Value) == "null" {
+			k.all = append(k.all, tenancy{from: op.Return.At, to: op.Call.At})
+		}
+	}
+	for _, k := range byKey {
+		slices.SortStableFunc(k.all, func(a, b tenancy) int { return cmp.Compare(a.from, b.from) })
+		var two [2]tenancy
+		for _, t := range k.all {
+			if t.to > two[0].to {
+				two = [2]tenancy{t, two[0]}
+			} else if t.to > two[1].to {
+				two[1] = t
+			}
+			k.longest = append(k.longest, two)
+		}
+	}
+	return byKey
+}
+
+// rival returns another tenancy that conflicts with that of a lease.
+func (k *tenancies) rival(t tenancy) (tenancy, bool) {
+	if n := sort.Search(len(k.all), func(i int) bool { return k.all[i].from >= t.to }); n > 0 {
+		for _, other := range k.longest[n-1] {
+			if other.lease != t.lease && other.conflicts(t) {
+				return other, true
+			}
+		}
+	}
+	return tenancy{}, false
+}
+
+// contradicted looks for a grant, keep-alive or revoke of a lease whose answer does not fit the other answers.
+func (k *tenancies) contradicted(l *granted) *finding {
+	t, shown := l.tenancy()
+	if l.grant.Return.Kind == history.Fail {
+		if l.there != history.Never {
+			return &finding{why: fmt.Sprintf("was refused its lease at %s, and yet the %s of %s succeeded",
+				seconds(l.grant.Return.At), l.first.Call.F, seconds(l.first.Call.At)), ops: []history.Op{l.grant, l.first}}
+		}
+		if l.grant.Return.Err == history.Taken && !k.mayBeHeld(l.grant) {
+			return &finding{why: fmt.Sprintf("was refused as taken at %s, when no lease can have held the key",
+				seconds(l.grant.Return.At)), ops: []history.Op{l.grant}}
+		}
+		return nil
+	}
+	if op, ok := l.endedDuring(t); ok {
+		switch {
+		case op.Return.Kind == history.OK:
+			return &finding{why: fmt.Sprintf("outlived its lease, which was revoked at %s: the %s of %s found the lease",
+				seconds(op.Return.At), shown.Call.F, seconds(shown.Call.At)), ops: []history.Op{op, shown}}
+		case shown.Call.At > op.Return.At:
+			return &finding{why: fmt.Sprintf("was reported gone while it existed: the %s at %s was refused, and the %s of "+
+				"%s found the lease", op.Call.F, seconds(op.Return.At), shown.Call.F, seconds(shown.Call.At)),
+				ops: []history.Op{op, shown}}
+		}
+		return &finding{why: fmt.Sprintf("was reported gone before its lease had run out: the %s of %s made it last "+
+			"until %s, and the %s at %s was refused", shown.Call.F, seconds(shown.Call.At), seconds(t.to), op.Call.F,
+			seconds(op.Return.At)), ops: []history.Op{shown, op}, early: true}
+	}
+	other, ok := k.rival(t)
+	switch {
+	case !ok || other.lease != nil && other.from < t.from: // the lease that was there first reports it
+		return nil
+	case other.lease == nil:
+		for _, op := range l.gone {
+			if op.Return.At < t.to {
+				return &finding{why: fmt.Sprintf("was gone at %s, and the %s of %s found its lease", seconds(op.Return.At),
+					shown.Call.F, seconds(shown.Call.At)), ops: []history.Op{op, shown}}
+			}
+		}
+		return nil
+	}
+	first := other.lease.first
+	return &finding{why: fmt.Sprintf("was held by two leases at once: by the %s of %s its lease lasted until %s, and the "+
+		"%s at %s shows value %d", shown.Call.F, seconds(shown.Call.At), seconds(t.to), first.Call.F,
+		seconds(first.Return.At), other.lease.value), ops: []history.Op{shown, first},
+		early: shown.Call.At < first.Return.At}
+}
+
+// mayBeHeld reports whether some lease can have held the key at a moment of a call.
+func (k *tenancies) mayBeHeld(op history.Op) bool {
+	asked := sort.Search(len(k.leases), func(i int) bool { return k.leases[i].grant.Call.At > op.Return.At })
+	for _, l := range slices.Backward(k.leases[:asked]) {
+		t, _ := l.tenancy()
+		t.from, t.to = min(t.from, op.Return.At), max(t.to, op.Call.At)
+		_, ended := l.endedDuring(t)
+		if _, displaced := k.rival(t); !ended && !displaced {
+			return true
+		}
+	}
+	return false
+}
