@@ -18,14 +18,15 @@ import (
 
 // Client talks to one server.
 type Client struct {
-	base string
-	read string // query of reads
-	http *http.Client
+	base     string
+	read     string // query of reads
+	http     *http.Client
+	sessions *sessionIDs // shared by all clients: any of them may renew a lease
 }
 
 // Dial implements [harness.Target]. Nothing is sent yet.
 func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
-	c := &Client{base: n.Addr(portHTTP), http: newHTTP()}
+	c := &Client{base: n.Addr(portHTTP), http: newHTTP(), sessions: &t.sessions}
 	if t.Consistency != Default {
 		c.read = "?" + string(t.Consistency)
 	}

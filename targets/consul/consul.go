@@ -117,6 +117,8 @@ type Target struct {
 	names map[string]string // of servers, by the address that Raft knows them by, as far as is known
 	// removed are the ids of servers that were removed, by the node's name.
 	removed map[string]string
+
+	sessions sessionIDs
 }
 
 // New returns a target with the given consistency of reads; empty is [Consistent].

@@ -9,58 +9,122 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
+// sessionNode is the catalog node that the sessions of leases belong to. A session ends when its node is deregistered,
+// whatever its TTL, and a new leader deregisters the servers that gossip has not told it about. It leaves a node
+// without a serf check alone (agent/consul/leader.go, reconcileReaped).
+const sessionNode = "sunder-leases"
+
 // leaseSession is the request for a session. When the session ends, the keys that it holds are deleted. It uses no
-// health checks: with the default check, a session ends when the server that it was requested from fails, whatever
-// its TTL.
+// health checks, so that only its TTL ends it.
 type leaseSession struct {
-	TTL, Behavior, LockDelay string
-	NodeChecks               []string
+	Node, TTL, Behavior, LockDelay string
+	NodeChecks                     []string
+}
+
+// leaseName identifies a lease of the workload.
+type leaseName struct {
+	key   string
+	value uint64
+}
+
+// sessionIDs remembers the session of each lease, as an application does. The zero value is empty.
+type sessionIDs struct {
+	mu  sync.Mutex
+	ids map[leaseName]string
+}
+
+func (s *sessionIDs) get(l leaseName) (id string, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id, ok = s.ids[l]
+	return id, ok
+}
+
+func (s *sessionIDs) set(l leaseName, id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ids == nil {
+		s.ids = map[leaseName]string{}
+	}
+	s.ids[l] = id
+}
+
+func (s *sessionIDs) forget(l leaseName) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.ids, l)
 }
 
 // Grant sets a key, if no session holds it, by a session of its own. That is lost between its TTL and twice its TTL
 // after it was renewed last, as Consul documents.
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
-	body, err := json.Marshal(leaseSession{
-		TTL: ttl.String(), Behavior: "delete", LockDelay: "0s", NodeChecks: []string{},
-	})
+	id, err := c.createSession(ctx, ttl)
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // a session alone sets no key
 	}
-	said, err := c.send(ctx, "/v1/session/create", string(body))
-	if err != nil {
-		return 0, err
-	}
-	var made struct{ ID string }
-	if err := json.Unmarshal(said, &made); err != nil || made.ID == "" {
-		return 0, fmt.Errorf("answer to /v1/session/create: %w", errors.Join(err, errors.New("it names no session")))
-	}
-	set, err := c.put(ctx, path(key)+"?acquire="+url.QueryEscape(made.ID), strconv.FormatUint(value, 10))
+	name := leaseName{key, value}
+	c.sessions.set(name, id) // before another client can read the key
+	set, err := c.put(ctx, path(key)+"?acquire="+url.QueryEscape(id), strconv.FormatUint(value, 10))
 	switch {
 	case err != nil && strings.Contains(err.Error(), "invalid session"):
 		// Proof: it is said when nothing is set (kvs_endpoint.go, state/kvs.go).
-		return 0, harness.Refusal{Reason: history.Gone}
-	case err != nil:
-		return 0, err
-	case !set:
+		err = harness.Refusal{Reason: history.Gone}
+	case err == nil && !set:
 		// Proof: another session holds the key, and finding that was all that was done. The session holds nothing.
-		return 0, harness.Refusal{Reason: history.Taken}
+		err = harness.Refusal{Reason: history.Taken}
+	case err == nil:
+		return ttl, nil
 	}
-	return ttl, nil
+	if errors.Is(err, harness.ErrNotApplied) {
+		c.sessions.forget(name)
+	}
+	return 0, err
 }
 
-// KeepAlive renews the session that holds a key.
-func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
-	session, err := c.session(ctx, key, value)
+// createSession returns the ID of a new session. It registers [sessionNode] if the cluster does not have it yet.
+func (c *Client) createSession(ctx context.Context, ttl time.Duration) (string, error) {
+	body, err := json.Marshal(leaseSession{
+		Node: sessionNode, TTL: ttl.String(), Behavior: "delete", LockDelay: "0s", NodeChecks: []string{},
+	})
 	if err != nil {
-		return 0, err
+		return "", fmt.Errorf("request for a session: %w", err)
 	}
-	if _, err := c.send(ctx, "/v1/session/renew/"+session, ""); err != nil {
+	said, err := c.send(ctx, "/v1/session/create", string(body))
+	if err != nil && strings.Contains(err.Error(), "Missing node registration") {
+		// The catalog requires an address. Nothing connects to it.
+		if _, err := c.send(ctx, "/v1/catalog/register", `{"Node":"`+sessionNode+`","Address":"127.0.0.1"}`); err != nil {
+			return "", fmt.Errorf("register node %s: %w", sessionNode, err)
+		}
+		said, err = c.send(ctx, "/v1/session/create", string(body))
+	}
+	if err != nil {
+		return "", err
+	}
+	var made struct{ ID string }
+	if err := json.Unmarshal(said, &made); err != nil || made.ID == "" {
+		return "", fmt.Errorf("answer to /v1/session/create: %w", errors.Join(err, errors.New("it names no session")))
+	}
+	return made.ID, nil
+}
+
+// KeepAlive renews the session of a lease by its remembered ID. Consul does not confirm leadership for a renewal, and a
+// consistent read before it would hide that. Only the ID of a lease that another process was granted is read.
+func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
+	session, ok := c.sessions.get(leaseName{key, value})
+	if !ok {
+		var err error
+		if session, err = c.session(ctx, key, value); err != nil {
+			return 0, err
+		}
+	}
+	if _, err := c.send(ctx, "/v1/session/renew/"+url.PathEscape(session), ""); err != nil {
 		if isNoSession(err) {
 			return 0, harness.Refusal{Reason: history.Gone}
 		}
@@ -69,13 +133,14 @@ func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl ti
 	return ttl, nil
 }
 
-// Revoke destroys the session that holds a key.
+// Revoke destroys the session that holds a key. It reads the key first, because Consul also acknowledges the
+// destruction of a session that it does not find.
 func (c *Client) Revoke(ctx context.Context, key string, value uint64) error {
 	session, err := c.session(ctx, key, value)
 	if err != nil {
 		return err
 	}
-	_, err = c.send(ctx, "/v1/session/destroy/"+session, "")
+	_, err = c.send(ctx, "/v1/session/destroy/"+url.PathEscape(session), "")
 	return err
 }
 
@@ -91,7 +156,7 @@ func (c *Client) session(ctx context.Context, key string, value uint64) (string,
 	if len(entries) == 0 || entries[0].Session == "" || string(entries[0].Value) != strconv.FormatUint(value, 10) {
 		return "", harness.Refusal{Reason: history.Gone}
 	}
-	return url.PathEscape(entries[0].Session), nil
+	return entries[0].Session, nil
 }
 
 // isNoSession reports whether an error says that there is no such session: so says the leader, which has looked.

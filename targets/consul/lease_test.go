@@ -2,6 +2,7 @@ package consul
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -29,7 +30,7 @@ func TestLeasesOfSessions(t *testing.T) {
 	for name, s := range map[string]step{
 		"granted":              {"grant", map[string]string{"/v1/session/create": `{"ID":"s"}`, "/v1/kv/k": "true"}, false, "", ""},
 		"taken":                {"grant", map[string]string{"/v1/session/create": `{"ID":"s"}`, "/v1/kv/k": "false"}, true, history.Taken, ""},
-		"no session":           {"grant", map[string]string{"/v1/session/create": `{}`}, false, "", "it names no session"},
+		"no session":           {"grant", map[string]string{"/v1/session/create": `{}`}, true, "", "it names no session"},
 		"a session that ended": {"grant", map[string]string{"/v1/session/create": `{"ID":"s"}`, "/v1/kv/k": "500 invalid session"}, true, history.Gone, ""},
 		"renewed":              {"keep", map[string]string{"/v1/kv/k": held, "/v1/session/renew/s": "[]"}, false, "", ""},
 		"another's":            {"keep", map[string]string{"/v1/kv/k": strings.Replace(held, "Nw", "OA", 1)}, true, history.Gone, ""},
@@ -52,7 +53,7 @@ func TestLeasesOfSessions(t *testing.T) {
 			}
 			fmt.Fprint(w, said)
 		}))
-		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP()}
+		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(), sessions: &sessionIDs{}}
 		var err error
 		switch s.method {
 		case "grant":
@@ -82,4 +83,42 @@ func TestLeasesOfSessions(t *testing.T) {
 			require.ErrorContains(t, err, s.err, name)
 		}
 	}
+}
+
+// Sessions belong to a node without health checks, which is registered once, and any client renews them without a read.
+func TestSessionRequests(t *testing.T) {
+	var requests []string
+	registered := ""
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests = append(requests, r.Method+" "+r.URL.Path)
+		var body struct{ Node string }
+		_ = json.NewDecoder(r.Body).Decode(&body) // not every request names a node
+		switch {
+		case r.URL.Path == "/v1/catalog/register":
+			registered = body.Node
+		case r.URL.Path != "/v1/session/create":
+			fmt.Fprint(w, "true")
+		case registered == "" || body.Node != registered:
+			http.Error(w, "apply failed: Missing node registration", http.StatusInternalServerError)
+		default:
+			fmt.Fprintf(w, `{"ID":"s%d"}`, len(requests))
+		}
+	}))
+	defer server.Close()
+	sessions := &sessionIDs{}
+	client := func() *Client {
+		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(), sessions: sessions}
+		t.Cleanup(func() { require.NoError(t, c.Close()) })
+		return c
+	}
+	for value, key := range []string{"a", "b"} {
+		_, err := client().Grant(t.Context(), key, uint64(value), time.Second)
+		require.NoError(t, err)
+	}
+	_, err := client().KeepAlive(t.Context(), "a", 0, time.Second)
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"PUT /v1/session/create", "PUT /v1/catalog/register", "PUT /v1/session/create", "PUT /v1/kv/a",
+		"PUT /v1/session/create", "PUT /v1/kv/b", "PUT /v1/session/renew/s3",
+	}, requests)
 }
