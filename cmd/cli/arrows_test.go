@@ -51,13 +51,14 @@ func TestArrows(t *testing.T) {
 		"workloads/holder":            {"harness", "harness/history", "workloads/endpoint", "workloads/guard"},
 		"checkers": {
 			"harness/history", "checkers/register", "checkers/referee", "checkers/replay", "checkers/serial",
-			"checkers/internal/budget", "checkers/internal/canonical",
+			"checkers/internal/budget", "checkers/internal/canonical", "checkers/internal/handover",
 		},
 		"checkers/internal/budget":    {},
 		"checkers/internal/canonical": {"harness/history"},
+		"checkers/internal/handover":  {"harness/history"},
 
 		"harness/history/mvcc": {},
-		"checkers/replay":      {"harness/history", "harness/history/mvcc"},
+		"checkers/replay":      {"harness/history", "harness/history/mvcc", "checkers/internal/handover"},
 		"checkers/serial":      {"harness/history", "checkers/ddmin", "checkers/internal/budget", "checkers/internal/canonical"},
 		"checkers/referee":     {},
 		"checkers/register":    {"checkers/ddmin"},
