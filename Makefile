@@ -55,7 +55,8 @@ agree: ## the engines against brute force and against porcupine, over millions o
 
 mutations: ## each checker that has mutation tests against its oracle, over 100,000 histories
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
-	$(GO) test ./checkers -run SetMutations -set.histories 100000 -timeout 60m
+	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
+	$(GO) test ./checkers -run Mutations -set.histories 100000 -lease.mutations 100000 -timeout 60m
 
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
 	$(GO) test ./cmd/cli -count=1 -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h
