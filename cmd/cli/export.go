@@ -35,7 +35,7 @@ jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 			if cmd.Flags().Changed("key") {
 				only = &key
 			} else if keys := keysOf(h); len(keys) > 1 {
-				fmt.Fprintf(cmd.ErrOrStderr(), "warning: the history has %d keys, so values are written as [key value], "+
+				fmt.Fprintf(cmd.ErrOrStderr(), "note: the history has %d keys, so values are written as [key value], "+
 					"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
 					inertLine(child.Quote(keys[0])))
 			}

@@ -2,4 +2,4 @@
 
 package sim
 
-const defaultSeeds = 3000
+const defaultSeeds = 1000 // make sim has more
