@@ -28,19 +28,17 @@ import (
 
 // Disk is a file system that is mounted on a directory, and keeps its files there.
 type Disk struct {
-	dir     string
-	below   *os.File // the directory, under the mount
-	server  *fuse.Server
-	pace    pace
-	refusal refusal
-	names   atomic.Pointer[names] // nil if names are never lost
+	dir      string
+	below    *os.File // the directory, under the mount
+	server   *fuse.Server
+	pace     pace
+	refusal  refusal
+	reserved reservations
+	names    atomic.Pointer[names] // nil if names are never lost
 
 	mu    sync.Mutex
 	files map[identity]*file
 }
-
-// identity is that of a file below, whatever it is called.
-type identity struct{ device, inode uint64 }
 
 // Mount mounts a disk on a directory, whose files it has from then on. It is a process with the right to mount that may
 // do so, as inside a user namespace.

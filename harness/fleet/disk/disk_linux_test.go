@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -269,6 +270,61 @@ func TestCallsThatFail(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, harness.DiskLoss{Files: 1, Pages: 1}, lost)
 	require.Equal(t, "synced,", read(t, dir, "log"))
+}
+
+// O_SYNC makes only its own write durable, and that write can fail like a sync. So can the sync of a directory.
+func TestOtherWaysToSync(t *testing.T) {
+	d, dir := mount(t)
+	name := filepath.Join(dir, "log")
+	// write has dd write a letter into a page of the file.
+	write := func(letter string, page int, flags ...string) error {
+		cmd := exec.CommandContext(t.Context(), "dd",
+			append([]string{"of=" + name, "bs=4096", "seek=" + strconv.Itoa(page), "conv=notrunc"}, flags...)...)
+		cmd.Stdin = strings.NewReader(letter)
+		return cmd.Run()
+	}
+	survivors := func() string {
+		_, err := d.LoseUnsynced(nil)
+		require.NoError(t, err)
+		return strings.ReplaceAll(read(t, dir, "log"), "\x00", "")
+	}
+	require.NoError(t, write("a", 0))
+	require.NoError(t, write("b", 1, "oflag=sync"))
+	require.Equal(t, "b", survivors())
+
+	require.NoError(t, write("c", 2))
+	require.NoError(t, write("d", 3, "oflag=dsync", "conv=fsync"))
+	require.Equal(t, "bcd", survivors(), "an explicit sync is for the whole file")
+
+	felt := d.Fail(harness.SyncFails)
+	require.Error(t, write("e", 4, "oflag=sync"))
+	<-felt
+	require.Equal(t, "bcd", survivors())
+
+	felt = d.Fail(harness.SyncFails)
+	listing, err := os.Open(dir)
+	require.NoError(t, err)
+	require.ErrorIs(t, listing.Sync(), syscall.EIO)
+	<-felt
+	require.NoError(t, errors.Join(listing.Sync(), listing.Close()))
+}
+
+// A full disk has room only where fallocate has reserved some.
+func TestFullDisk(t *testing.T) {
+	d, dir := mount(t)
+	f, err := os.Create(filepath.Join(dir, "log"))
+	require.NoError(t, err)
+	defer f.Close()
+	require.NoError(t, syscall.Fallocate(int(f.Fd()), 0, 0, 4096))
+	require.NoError(t, syscall.Fallocate(int(f.Fd()), 0, 4096, 4096))
+	write := func(at int64) error { _, err := f.WriteAt([]byte("entry"), at); return err }
+	d.Fail(harness.DiskFull)
+	require.NoError(t, write(4094))
+	require.ErrorIs(t, write(8192), syscall.ENOSPC)
+	require.NoError(t, f.Truncate(100))
+	require.NoError(t, write(0))
+	require.ErrorIs(t, write(4094), syscall.ENOSPC, "truncation releases the space")
+	require.ErrorIs(t, os.Mkdir(filepath.Join(dir, "new"), 0o700), syscall.ENOSPC)
 }
 
 // A sync that stands still ends with the fault, and with the process.

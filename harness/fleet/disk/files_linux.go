@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,6 +61,9 @@ func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out
 		return nil, nil, 0, errno
 	}
 	h, err := e.disk.open(filepath.Join(e.path(), name), flags, child)
+	if err == nil {
+		e.disk.reserved.truncate(h.id, 0) // its inode may have been another file's
+	}
 	if released := made.(*fs.LoopbackFile).Release(ctx); err == nil && released != 0 {
 		err = released
 	}
@@ -105,7 +109,10 @@ type file struct {
 // handle is an open file.
 type handle struct {
 	*file
-	synced bool // each write is
+	synced bool // each write is, by O_SYNC or O_DSYNC
+	// writers are the threads whose last call was such a write. The kernel follows it with a sync that does not say
+	// which range it is for, and that must not make other writes durable. Guarded by the file's lock.
+	writers map[uint32]bool
 }
 
 // open opens a file of the underlying directory for reading and writing, whatever the flags say: even if a process
@@ -135,7 +142,7 @@ func (d *Disk) open(path string, flags uint32, cached *fs.Inode) (*handle, error
 	f.handles++
 	f.cached = cached
 	d.mu.Unlock()
-	h := &handle{file: f, synced: flags&(unix.O_SYNC|unix.O_DSYNC) != 0}
+	h := &handle{file: f, synced: flags&(unix.O_SYNC|unix.O_DSYNC) != 0, writers: map[uint32]bool{}}
 	if flags&unix.O_TRUNC != 0 {
 		err = errors.Join(err, f.resize(0, func() error { return f.below.Truncate(0) }))
 	}
@@ -179,8 +186,12 @@ func (h *handle) Read(ctx context.Context, into []byte, at int64) (fuse.ReadResu
 }
 
 // Write implements [fs.FileWriter].
-func (h *handle) Write(_ context.Context, data []byte, at int64) (uint32, syscall.Errno) {
-	if errno := h.disk.refusal.strikes(harness.WritesFail, harness.DiskFull); errno != 0 {
+func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {
+	failures := []harness.DiskError{harness.WritesFail, harness.DiskFull}
+	if h.disk.reserved.covers(h.id, extent{at, at + int64(len(data))}) {
+		failures = failures[:1]
+	}
+	if errno := h.disk.refusal.strikes(failures...); errno != 0 {
 		return 0, errno
 	}
 	h.mu.Lock()
@@ -193,10 +204,17 @@ func (h *handle) Write(_ context.Context, data []byte, at int64) (uint32, syscal
 		return 0, fs.ToErrno(err)
 	}
 	n, err := h.below.WriteAt(data, at)
-	if h.synced {
-		h.unsynced.sync()
+	if err != nil || !h.synced {
+		return uint32(n), fs.ToErrno(err)
 	}
-	return uint32(n), fs.ToErrno(err)
+	if errno := h.syncFails(); errno != 0 {
+		return 0, errno
+	}
+	h.unsynced.syncLast(data, time.Now())
+	if caller, ok := fuse.FromContext(ctx); ok && caller.Pid != 0 {
+		h.writers[caller.Pid] = true
+	}
+	return uint32(n), 0
 }
 
 // Fsync implements [fs.FileFsyncer].
@@ -209,21 +227,31 @@ func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if caller != nil && h.writers[caller.Pid] {
+		delete(h.writers, caller.Pid)
+		return 0
+	}
 	if len(h.unsynced.changes) == 0 {
 		return 0 // there is nothing that could fail
 	}
-	if errno := h.disk.refusal.strikes(harness.SyncFails); errno != 0 {
-		size, err := h.size()
-		if err == nil {
-			err = h.unsynced.fail(h.below, size)
-		}
-		if err != nil {
-			return fs.ToErrno(err)
-		}
+	if errno := h.syncFails(); errno != 0 {
 		return errno
 	}
 	h.unsynced.sync()
 	return 0
+}
+
+// syncFails returns the error of a sync that is to fail, and 0 otherwise. The caller holds the file's lock.
+func (f *file) syncFails() syscall.Errno {
+	errno := f.disk.refusal.strikes(harness.SyncFails)
+	if errno == 0 {
+		return 0
+	}
+	size, err := f.size()
+	if err == nil {
+		err = f.unsynced.fail(f.below, size)
+	}
+	return cmp.Or(fs.ToErrno(err), errno)
 }
 
 // own reports whether a thread belongs to this process. This process works on the files of nodes that have ended, and
@@ -272,6 +300,7 @@ func (h *handle) Allocate(ctx context.Context, at, length uint64, mode uint32) s
 		if errno := h.LoopbackFile.Allocate(ctx, at, length, mode); errno != 0 {
 			return errno
 		}
+		h.disk.reserved.add(h.id, extent{int64(at), int64(at + length)})
 		return nil
 	}
 	if size, err := h.size(); err != nil || mode != 0 || int64(at+length) <= size { // it gets no longer
@@ -290,6 +319,9 @@ func (f *file) resize(to int64, do func() error) error {
 	}
 	if err != nil {
 		return err
+	}
+	if to < size {
+		f.disk.reserved.truncate(f.id, to)
 	}
 	return do()
 }

@@ -15,12 +15,14 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"github.com/sunder-dev/sunder/harness"
 )
 
 // names remembers how directories changed that were not synced since. POSIX promises no more: a file that was created,
 // renamed or removed since may have its former name after a power failure, or none, even if the file itself was synced.
 //
-// Changes older than [writtenBack] are on the disk, and so are some others at once, because file systems with a journal
+// Changes older than [committed] are on the disk, and so are some others at once, because file systems with a journal
 // keep them whole: renames from one directory to another with all that was done in both before, and the removal of
 // directories.
 type names struct {
@@ -176,7 +178,7 @@ func (n *names) sync(dirs ...string) (err error) {
 
 // age forgets what is on the disk by now, although nobody synced it.
 func (n *names) age() error {
-	return n.settle(func(c renaming) bool { return time.Since(c.when) > writtenBack })
+	return n.settle(func(c renaming) bool { return time.Since(c.when) > committed })
 }
 
 // settle forgets changes that are on the disk.
@@ -265,11 +267,16 @@ type listing struct {
 	fs.FileReaddirenter
 	fs.FileSeekdirer
 	fs.FileReleasedirer
-	sync func() error
+	dir *entry
 }
 
 // Fsyncdir implements [fs.FileFsyncdirer].
-func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno { return fs.ToErrno(l.sync()) }
+func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
+	if errno := l.dir.disk.refusal.strikes(harness.SyncFails); errno != 0 {
+		return errno
+	}
+	return fs.ToErrno(l.dir.disk.names.Load().sync(l.dir.path()))
+}
 
 // OpendirHandle implements [fs.NodeOpendirHandler].
 func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
@@ -286,13 +293,16 @@ func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, s
 		stream.Close()
 		return nil, 0, fs.ToErrno(fmt.Errorf("a %T is no open directory", stream))
 	}
-	return &listing{opened, opened, opened, func() error { return e.disk.names.Load().sync(e.path()) }}, 0, 0
+	return &listing{opened, opened, opened, e}, 0, 0
 }
 
 // Mkdir implements [fs.NodeMkdirer].
 func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
+	if errno := e.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+		return nil, errno
+	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
 		child, errno = e.LoopbackNode.Mkdir(ctx, name, mode, out)
 		return errno
@@ -304,6 +314,9 @@ func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.E
 func (e *entry) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
+	if errno := e.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+		return nil, errno
+	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
 		child, errno = e.LoopbackNode.Symlink(ctx, target, name, out)
 		return errno
@@ -343,6 +356,9 @@ func (e *entry) Rename(
 ) syscall.Errno {
 	do := func() syscall.Errno { return e.LoopbackNode.Rename(ctx, name, parent, newName, flags) }
 	to, ok := parent.(*entry)
+	if ok {
+		e.disk.replacing(filepath.Join(e.path(), name), filepath.Join(to.path(), newName))
+	}
 	if !ok || to.path() == e.path() {
 		return e.disk.names.Load().change(ctx, e.path(), []string{name, newName}, do)
 	}
@@ -351,4 +367,20 @@ func (e *entry) Rename(
 		errno = fs.ToErrno(e.disk.names.Load().sync(e.path(), to.path()))
 	}
 	return errno
+}
+
+// replacing is called before a rename. If that replaces a file, ext4 writes the new file's data with the next commit of
+// its journal (auto_da_alloc).
+func (d *Disk) replacing(from, to string) {
+	var is, replaced unix.Stat_t
+	if unix.Lstat(to, &replaced) != nil || unix.Lstat(from, &is) != nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if f := d.files[identity{is.Dev, is.Ino}]; f != nil {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.unsynced.hasten(time.Now().Add(committed))
+	}
 }

@@ -13,8 +13,11 @@ import (
 const (
 	// pageSize is how much of a file a disk has, or does not have, after a power failure.
 	pageSize = 4096
-	// writtenBack is the age at which unsynced changes count as written by the kernel: ext4 commits every 5 s.
-	writtenBack = 5 * time.Second
+	// writtenBack is the age at which unsynced data counts as written by the kernel: Linux's default for
+	// vm.dirty_expire_centisecs.
+	writtenBack = 30 * time.Second
+	// committed is the age at which unsynced changes of directories count as written: ext4 commits its journal every 5 s.
+	committed = 5 * time.Second
 	// mostKept is how many bytes of overwritten content are kept for one file. Beyond that, the oldest changes count as
 	// written to the disk, because the kernel, too, writes earlier if much data is waiting.
 	mostKept = 64 << 20
@@ -38,10 +41,22 @@ type unsynced struct {
 
 // change is a write, or another length of the file.
 type change struct {
-	at, length int64  // what was written
-	old        []byte // what was there, up to the end of the file; zeros that were cut off at its end are left out
-	size       int64  // of the file before
-	when       time.Time
+	at, length int64     // what was written
+	old        []byte    // what was there, up to the end of the file; zeros that were cut off at its end are left out
+	size       int64     // of the file before
+	due        time.Time // when the kernel has written it back
+	// durable says that the change is on the disk although earlier ones are not. data is then what was written.
+	durable bool
+	data    []byte
+}
+
+// redo applies a durable change.
+func (c change) redo(f storage) error {
+	if c.length == 0 {
+		return f.Truncate(c.at)
+	}
+	_, err := f.WriteAt(c.data, c.at)
+	return err
 }
 
 // write remembers what a write is about to overwrite in a file of a given size.
@@ -49,16 +64,17 @@ func (u *unsynced) write(f io.ReaderAt, size, at, length int64, now time.Time) e
 	if length == 0 {
 		return nil
 	}
-	return u.add(f, change{at: at, length: length, size: size, when: now}, at+length)
+	return u.add(f, change{at: at, length: length, size: size}, at+length, now)
 }
 
 // resize remembers what is about to be cut off a file of a given size, or that it is to be longer.
 func (u *unsynced) resize(f io.ReaderAt, size, to int64, now time.Time) error {
-	return u.add(f, change{at: to, size: size, when: now}, size)
+	return u.add(f, change{at: to, size: size}, size, now)
 }
 
 // add remembers a change that overwrites all up to an offset.
-func (u *unsynced) add(f io.ReaderAt, c change, until int64) error {
+func (u *unsynced) add(f io.ReaderAt, c change, until int64, now time.Time) error {
+	c.due = now.Add(writtenBack)
 	length := max(0, min(until, c.size)-c.at)
 	if length > mostKept {
 		u.sync()
@@ -77,7 +93,7 @@ func (u *unsynced) add(f io.ReaderAt, c change, until int64) error {
 		return fmt.Errorf("read what is to be overwritten: %w", err)
 	}
 	u.changes, u.kept = append(u.changes, c), u.kept+len(c.old)
-	u.age(c.when)
+	u.age(now)
 	return nil
 }
 
@@ -103,14 +119,37 @@ func withoutLastZeros(r io.Reader) (content []byte, err error) {
 
 // age forgets what is on the disk by now, although nobody synced it.
 func (u *unsynced) age(now time.Time) {
-	old := 0
-	for ; old < len(u.changes) && (now.Sub(u.changes[old].when) > writtenBack || u.kept > mostKept); old++ {
-		u.kept -= len(u.changes[old].old)
-		u.settle(u.changes[old])
+	for len(u.changes) > 0 {
+		c := u.changes[0]
+		if !c.durable && !now.After(c.due) && u.kept <= mostKept {
+			return
+		}
+		u.kept -= len(c.old) + len(c.data)
+		u.settle(c)
+		u.changes[0], u.changes = change{}, u.changes[1:]
 	}
-	if old > 0 {
-		u.changes = slices.Delete(u.changes, 0, old)
+}
+
+// hasten has the kernel write all changes back by a given time.
+func (u *unsynced) hasten(due time.Time) {
+	for i := len(u.changes) - 1; i >= 0 && u.changes[i].due.After(due); i-- {
+		u.changes[i].due = due
 	}
+}
+
+// syncLast makes the last change durable, which wrote data, as O_SYNC does. Changes of the file's length become
+// durable with it; earlier writes do not.
+func (u *unsynced) syncLast(data []byte, now time.Time) {
+	if len(u.changes) == 0 || len(data) == 0 {
+		return
+	}
+	last := &u.changes[len(u.changes)-1]
+	last.durable, last.data = true, bytes.Clone(data)
+	u.kept += len(data)
+	for i := len(u.changes) - 2; i >= 0 && !u.changes[i].durable; i-- { // an earlier call has done those before
+		u.changes[i].durable = u.changes[i].length == 0
+	}
+	u.age(now)
 }
 
 // settle is told of a change that is on the disk.
@@ -125,6 +164,7 @@ func (u *unsynced) sync() {
 	for _, c := range u.changes {
 		u.settle(c)
 	}
+	clear(u.changes)
 	u.changes, u.kept = u.changes[:0], 0
 }
 
@@ -146,7 +186,7 @@ func (u *unsynced) idle() bool { return len(u.changes) == 0 && u.failed == nil }
 func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 	written := make(map[int64]bool)
 	for _, c := range u.changes {
-		for page := c.at / pageSize; c.length > 0 && page*pageSize < c.at+c.length; page++ {
+		for page := c.at / pageSize; !c.durable && c.length > 0 && page*pageSize < c.at+c.length; page++ {
 			written[page] = true
 		}
 	}
@@ -174,6 +214,14 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 	if u.failed != nil {
 		pages += u.failed.lost
 		if err := u.failed.restore(f); err != nil {
+			return 0, err
+		}
+	}
+	for _, c := range u.changes {
+		if !c.durable {
+			continue
+		}
+		if err := c.redo(f); err != nil {
 			return 0, err
 		}
 	}

@@ -145,3 +145,61 @@ func TestWhatIsOldIsOnTheDisk(t *testing.T) {
 	require.NoError(t, u.resize(big, mostKept+1, 0, began))
 	require.Empty(t, u.changes, "too much to be remembered counts as written")
 }
+
+// Data waits for the kernel much longer than names do, unless a rename hastens it.
+func TestWriteback(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		hastened bool
+		after    time.Duration
+		want     string
+	}{
+		{"after a commit of the journal", false, 6 * time.Second, ""},
+		{"before it expires", false, 29 * time.Second, ""},
+		{"expired", false, 31 * time.Second, "vote"},
+		{"renamed, before the commit", true, 4 * time.Second, ""},
+		{"renamed, after the commit", true, 6 * time.Second, "vote"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			m, u, began := &memory{}, &unsynced{}, time.Now()
+			require.NoError(t, u.write(m, 0, 0, 4, began))
+			m.data = []byte("vote")
+			if tt.hastened {
+				u.hasten(began.Add(committed))
+			}
+			u.age(began.Add(tt.after))
+			_, err := u.lose(m, none)
+			require.NoError(t, err)
+			require.Equal(t, tt.want, string(m.data))
+		})
+	}
+}
+
+// A write with O_SYNC is durable, with the changes of length before it. Other writes are lost.
+func TestSynchronousWrites(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	now := time.Now()
+	for round := range 2000 {
+		m, u, disk := &memory{}, &unsynced{}, &memory{}
+		var resizes []int64
+		for range 1 + r.IntN(12) {
+			scribble(t, r, m, u, now)
+			switch c := u.changes[len(u.changes)-1]; {
+			case c.length == 0:
+				resizes = append(resizes, c.at)
+			case r.IntN(2) == 0:
+				for _, size := range resizes {
+					require.NoError(t, disk.Truncate(size))
+				}
+				data := m.data[c.at : c.at+c.length]
+				_, err := disk.WriteAt(data, c.at)
+				require.NoError(t, err)
+				u.syncLast(data, now)
+				resizes = nil
+			}
+		}
+		_, err := u.lose(m, none)
+		require.NoError(t, err)
+		require.True(t, bytes.Equal(disk.data, m.data), "round %d", round)
+	}
+}
