@@ -38,12 +38,24 @@ func connect(addr string) (*nats.Conn, error) {
 
 // Dial implements [harness.Target].
 func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+	c, err := dial(n)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func dial(n harness.Node) (*Client, error) {
 	conn, err := connect(n.Addr(portClient))
 	if err != nil {
 		return nil, err
 	}
 	js, err := jetstream.New(conn)
-	return &Client{conn: conn, js: js}, err
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return &Client{conn: conn, js: js}, nil
 }
 
 // Close implements [harness.Client].
@@ -58,21 +70,36 @@ func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
 	if err != nil {
 		return err
 	}
-	conn, err := connect(n.Addr(portClient))
+	c, err := dial(n)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	js, err := jetstream.New(conn)
-	if err != nil {
-		return err
-	}
-	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
+	defer c.conn.Close()
+	_, err = c.js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: streamName, Subjects: []string{keys + ">", confirmed}, Replicas: servers,
 		Storage: jetstream.FileStorage,
 	})
 	return err
 }
+
+// reachesLeader returns nil if a server passes messages on to the leader of the stream. A new leader subscribes to the
+// stream's subjects only after its election, and the other servers learn of that later still. The probe names another
+// stream, so that the leader rejects it and stores nothing.
+func reachesLeader(ctx context.Context, n harness.Node) error {
+	c, err := dial(n)
+	if err != nil {
+		return err
+	}
+	defer c.conn.Close()
+	_, err = c.publish(ctx, confirmed, "", jetstream.WithExpectStream("not-"+streamName))
+	if said := (*jetstream.APIError)(nil); err == nil || errors.As(err, &said) && said.ErrorCode == errCodeOtherStream {
+		return nil
+	}
+	return fmt.Errorf("it does not reach the leader of its stream: %w", err)
+}
+
+// errCodeOtherStream is the server's JSStreamNotMatchErr, for which the client library has no constant.
+const errCodeOtherStream jetstream.ErrorCode = 10060
 
 // subject is that of a key, whatever is in it: a point would begin another part of a subject.
 func subject(key string) string { return keys + strings.ReplaceAll(url.PathEscape(key), ".", "%2E") }

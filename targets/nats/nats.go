@@ -262,8 +262,8 @@ func (t *Target) get(ctx context.Context, n harness.Node, path string, answer an
 	return json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(answer)
 }
 
-// Ready implements [harness.Target]: the server is in the group of the stream, which has a leader. The first that is
-// asked makes the stream, once there are as many servers as it is to have.
+// Ready implements [harness.Target]: the server is in the group of the stream, and passes messages on to its leader.
+// The first that is asked makes the stream, once there are as many servers as it is to have.
 func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	g, err := t.group(ctx, n)
 	switch {
@@ -276,7 +276,7 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	case g.CatchingUp:
 		return errors.New("it has not caught up with the leader of its stream")
 	}
-	return nil
+	return reachesLeader(ctx, n)
 }
 
 // Status implements [harness.Reporter]. Role and term are of the same moment: servers change and read them under one
