@@ -13,11 +13,19 @@ import (
 // recovery checks that a cluster serves again after the faults: once the last fault is healed, the network is whole
 // and all members are up, it must serve within a stated time. This is the one promise of liveness, because what a
 // cluster can do during a fault depends on the fault. If the machine was too busy, a cluster that recovers too slowly
-// is Unknown and not Invalid.
+// is Unknown and not Invalid. One that never recovers is Invalid as long as its nodes got processor time.
 type recovery struct{}
 
 // DefaultRecoverWithin is how soon a whole cluster must serve, if a run does not say.
 const DefaultRecoverWithin = 30 * time.Second
+
+// recoveryBound returns how soon the cluster of a run must serve.
+func recoveryBound(notes *history.Notes) time.Duration {
+	if notes.Test != nil && notes.Test.RecoverWithin > 0 {
+		return notes.Test.RecoverWithin
+	}
+	return DefaultRecoverWithin
+}
 
 // grace is how much later than the bound the controller may come to say that the members agreed within it: it looks
 // at their containers in between.
@@ -93,23 +101,22 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 		whole = span.From
 	}
 	if len(notes.Exits) > 0 {
-		return unknown("%s ended by itself, so that not all members were up", quoted(notes.Exits[0].Node))
+		return judgeExits(h, whole)
 	}
-	bound := DefaultRecoverWithin
-	if notes.Test != nil && notes.Test.RecoverWithin > 0 {
-		bound = notes.Test.RecoverWithin
-	}
+	bound := recoveryBound(notes)
 	first := firstAfter(firsts, whole)
-	late := func(format string, args ...any) Result {
-		why := fmt.Sprintf(format, args...)
-		if starved := Starved(h); starved != "" {
-			return unknown("%s, but %s", why, starved)
+	final, served := notes.Phase(history.PhaseFinal)
+	unless := func(excuse, why string) Result {
+		if excuse != "" {
+			return unknown("%s, but %s", why, excuse)
 		}
 		return Result{Verdict: Invalid, Why: why}
 	}
+	late := func(format string, args ...any) Result { return unless(Starved(h), fmt.Sprintf(format, args...)) }
+	dead := func(format string, args ...any) Result { return unless(starvedOut(h), fmt.Sprintf(format, args...)) }
 	switch {
 	case first == history.Never && loadEnd-whole >= bound:
-		return late(
+		return dead(
 			"the cluster does not serve: for %s after the last heal (%s), with the network whole and all members up, no "+
 				"call succeeded; %s is the bound (--recover-timeout)",
 			seconds(loadEnd-whole),
@@ -130,14 +137,13 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 			return unknown("calls succeeded after the last heal, but of %s that change something, none did, and the load "+
 				"ended %s after the heal, sooner than the cluster had to recover", count(tried, "call"), seconds(loadEnd-whole))
 		}
-		return late("the cluster takes no changes: for %s after the last heal (%s), with the network whole and all members "+
+		return dead("the cluster takes no changes: for %s after the last heal (%s), with the network whole and all members "+
 			"up, calls that only read succeeded, and none of %s that change something; %s is the bound (--recover-timeout)",
 			seconds(loadEnd-whole), seconds(whole), count(tried, "call"), bound)
 	}
-	final, served := notes.Phase(history.PhaseFinal)
 	recovering, _ := notes.Phase(history.PhaseRecover)
 	if why := neverFree(h, notes, final, bound); why != "" {
-		return late("%s", why)
+		return dead("%s", why)
 	}
 	switch {
 	case served && notes.Recovery != nil && !notes.Recovery.Served:
@@ -156,7 +162,7 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	case !served && h.End()-whole < bound:
 		return unknown("the run ended %s after the last heal, sooner than the cluster had to recover", seconds(h.End()-whole))
 	case !served:
-		return late(
+		return dead(
 			"the cluster does not recover: %s after the last heal (%s), with the network whole and all members up, %s; %s "+
 				"is the bound (--recover-timeout)",
 			seconds(h.End()-whole),

@@ -29,6 +29,9 @@ type run struct {
 	why                   string        // it did not recover
 	slow                  time.Duration // the members take to agree after the last heal
 	unserved              bool          // it is said that it did not recover, and it goes on
+	cpuWait               *float64
+	failedStarts          int    // of n2 during recovery
+	lastWords             string // of these starts
 }
 
 type aFault struct {
@@ -135,8 +138,12 @@ func (r run) history(t *testing.T) *history.History {
 	say(history.FMachine, r.machine)
 	say(history.FPhase, history.PhaseRecover)
 	now += r.slow
+	for range r.failedStarts {
+		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n2",
+			Value: json.RawMessage(fmt.Sprintf(`{"log":[%q]}`, r.lastWords))})
+	}
 	if r.recovers {
-		say(history.FRecovery, history.Recovery{Served: !r.unserved})
+		say(history.FRecovery, history.Recovery{Served: !r.unserved, CPUWait: r.cpuWait})
 		say(history.FPhase, history.PhaseFinal)
 		if r.last != nil {
 			say(history.FLast, r.last)
@@ -149,7 +156,7 @@ func (r run) history(t *testing.T) *history.History {
 		}
 	} else {
 		now += 30 * time.Second
-		say(history.FRecovery, history.Recovery{Why: r.why})
+		say(history.FRecovery, history.Recovery{Why: r.why, CPUWait: r.cpuWait})
 	}
 	if r.ends {
 		say(history.FPhase, history.PhaseEnd)
@@ -306,6 +313,66 @@ func TestRecovery(t *testing.T) {
 		r := check(t, "recovery", spoilt.history(t))
 		require.Equal(t, c.verdict, r.Verdict, "%s: %s", want, r.Why)
 		require.Contains(t, r.Why, want)
+	}
+}
+
+// A busy machine explains a slow cluster. It explains a dead one only if the nodes or the clients could not run.
+func TestRecoveryOnABusyMachine(t *testing.T) {
+	busy := history.Machine{Ours: 0.4, Others: 0.6, LateP99: 8 * time.Millisecond, LateMax: 3 * time.Second}
+	for _, tt := range []struct {
+		name  string
+		spoil func(*run)
+		want  Verdict
+	}{
+		{"dead", func(*run) {}, Invalid},
+		{"no call succeeds", func(r *run) { r.silent = 40 * time.Second }, Invalid},
+		{"no write succeeds", func(r *run) { r.recovers, r.stuck = true, 40 }, Invalid},
+		{"slow", func(r *run) { r.recovers, r.silent = true, 40*time.Second }, Unknown},
+		{"a node got no processor", func(r *run) { r.cpuWait = new(0.8) }, Unknown},
+		{"not measured", func(r *run) { r.cpuWait = nil }, Unknown},
+		{"the clients were late", func(r *run) { r.machine.LateP99 = time.Second }, Unknown},
+		{"the machine was suspended", func(r *run) { r.machine.LateMax = time.Minute }, Unknown},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := aRun()
+			r.recovers, r.why, r.machine, r.cpuWait = false, "n2 knows no leader", busy, new(0.1)
+			tt.spoil(&r)
+			got := check(t, "recovery", r.history(t))
+			require.Equal(t, tt.want, got.Verdict, got.Why)
+		})
+	}
+}
+
+func TestAMemberThatCannotRestart(t *testing.T) {
+	// fault makes the first fault of a run one with the given impact.
+	fault := func(takes string) func(*run) {
+		return func(r *run) { r.faults[0].what = `{},"takes":` + takes }
+	}
+	for _, tt := range []struct {
+		name  string
+		spoil func(*run)
+		want  Verdict
+		why   string
+	}{
+		{"after a kill", func(*run) {}, Invalid,
+			"n2 cannot restart: it exited at each of 5 starts after the last heal (6.000 s); its last log line is bad WAL"},
+		{"after a slow disk", fault(`{"disk":["n2"]}`), Invalid, "n2 cannot restart"},
+		{"after damage to another node", fault(`{"down":["n1"],"disk":["n1"]}`), Invalid, "n2 cannot restart"},
+		{"after damage", fault(`{"down":["n2"],"disk":["n2"]}`), Unknown, "may have damaged its data"},
+		{"after an upgrade", fault(`{"version":["n2"]}`), Unknown, "changed its version"},
+		{"its port is taken", func(r *run) { r.lastWords = "bind: Address already in use" }, Unknown, "the machine may be"},
+		{"too few starts", func(r *run) { r.failedStarts = 2 }, Unknown, "not all members were up"},
+		{"it starts in the end", func(r *run) { r.recovers = true }, Unknown, "not all members were up"},
+		{"too little time", func(r *run) { r.test.RecoverWithin = time.Minute }, Unknown, "not all members were up"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := aRun()
+			r.recovers, r.why, r.failedStarts, r.lastWords = false, "n2 ended by itself", 5, "bad WAL"
+			tt.spoil(&r)
+			got := check(t, "recovery", r.history(t))
+			require.Equal(t, tt.want, got.Verdict, got.Why)
+			require.Contains(t, got.Why, tt.why)
+		})
 	}
 }
 

@@ -34,3 +34,17 @@ func Starved(h *history.History) string {
 	}
 	return ""
 }
+
+// starvedWait is the share of the time that a node may wait for a processor and still count as running.
+const starvedWait = 0.5
+
+// starvedOut is like [Starved], for an outage that never ended. A busy machine explains that only if it kept the nodes
+// or the clients from running, or if the run does not say whether it did.
+func starvedOut(h *history.History) string {
+	notes := h.Notes()
+	if r, m := notes.Recovery, notes.Machine; r != nil && r.CPUWait != nil && *r.CPUWait < starvedWait &&
+		m != nil && m.LateP99 <= starvedLate && m.LateMax <= recoveryBound(notes)/2 {
+		return ""
+	}
+	return Starved(h)
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -83,32 +84,47 @@ func newUsage(nodes []Node) *usage {
 // alive returns the processor time of each process that belongs to the run: the controller, the nodes, and what these
 // have started, such as the programs that call a target.
 func (u *usage) alive() map[int]uint64 {
+	roots := []int{os.Getpid()}
+	for _, p := range u.pids {
+		roots = append(roots, p.Pid()) // 0 if it does not run
+	}
+	ticks := make(map[int]uint64)
+	for pid, p := range descendants(roots) {
+		ticks[pid] = p.ticks
+	}
+	return ticks
+}
+
+// descendant is a process, the root that it descends from or is, and its processor time.
+type descendant struct {
+	root  int
+	ticks uint64
+}
+
+// descendants returns the given processes and all that they have started, by their ids.
+func descendants(roots []int) map[int]descendant {
 	all, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil
 	}
-	ours := map[int]bool{os.Getpid(): true}
-	for _, p := range u.pids {
-		ours[p.Pid()] = true // 0 if it does not run
-	}
-	parents, ticks := make(map[int]int), make(map[int]uint64)
+	parents, found := make(map[int]int), make(map[int]descendant)
 	for _, f := range all {
 		if pid, err := strconv.Atoi(f.Name()); err == nil {
 			if parent, used, ok := processTicks(pid); ok {
-				parents[pid], ticks[pid] = parent, used
+				parents[pid], found[pid] = parent, descendant{ticks: used}
 			}
 		}
 	}
-	for pid := range ticks {
-		above := pid
-		for above > 0 && !ours[above] { // the first process of all, or of a namespace, has the parent 0
-			above = parents[above]
+	for pid, p := range found {
+		p.root = pid
+		for p.root > 0 && !slices.Contains(roots, p.root) { // the first process of all, or of a namespace, has the parent 0
+			p.root = parents[p.root]
 		}
-		if above == 0 {
-			delete(ticks, pid)
+		if found[pid] = p; p.root == 0 {
+			delete(found, pid)
 		}
 	}
-	return ticks
+	return found
 }
 
 func (u *usage) look() {

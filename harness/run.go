@@ -163,6 +163,7 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
 	faultsErr := r.lanes(loading, ctx)
 	r.enter(history.PhaseHeal)
 	err = errors.Join(faultsErr, r.revive(ctx))
+	cpuWait := watchCPUWait(r.cluster.launched())
 	if err == nil {
 		r.calmDown(ctx, loading, deadline)
 	}
@@ -176,17 +177,17 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
 	hurried := r.cutShort()
 	recovery, cancel := context.WithTimeout(ctx, r.patience())
 	defer cancel()
-	served := r.cluster.Serving(recovery)
+	served := r.recovered(recovery)
 	if err := r.inspect(ctx); err != nil {
 		return errors.Join(err, served) // whether it recovers says nothing of it then
 	}
 	switch {
 	case served == nil:
-		r.note(history.FRecovery, history.Recovery{Served: true})
+		r.note(history.FRecovery, history.Recovery{Served: true, CPUWait: cpuWait()})
 		r.enter(history.PhaseFinal)
 		r.finalCalls(ctx, workers)
 	case !hurried && ctx.Err() == nil: // otherwise it was not given the time that it may take
-		r.note(history.FRecovery, history.Recovery{Why: served.Error()})
+		r.note(history.FRecovery, history.Recovery{Why: served.Error(), CPUWait: cpuWait()})
 	}
 	stopComparing()
 	stopObserving()
@@ -221,6 +222,9 @@ func (r *run) describe() error {
 	}
 	if t, ok := r.Target.(Teller); ok {
 		about.Tells = t.Tells()
+	}
+	if d, ok := r.Target.(Direct); ok {
+		about.DirectCalls = d.DirectCalls()
 	}
 	about.Timing = timingOf(r.Target)
 	if w, ok := r.Workload.(Operator); ok {
@@ -346,13 +350,6 @@ func (r *run) calmDown(ctx, loading context.Context, deadline time.Time) {
 	defer cancel()
 	for float64(r.ok.Load()-healed) < r.MinRate*time.Since(began).Seconds() && sleep(short, pollInterval) {
 	}
-}
-
-// revive starts again what ended by itself.
-func (r *run) revive(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(healTimeout, r.RecoverTimeout))
-	defer cancel()
-	return r.cluster.Revive(ctx)
 }
 
 // finalCalls makes the workload's last calls at every member, or by the companions that clients call, side by side. A

@@ -109,6 +109,8 @@ func TestMistakesShow(t *testing.T) {
 		"no liveness":  {harnesstest.Mistakes{NoRecovery: true}, "kill@one", "recovery", checkers.Invalid, "the cluster does not serve: "},
 		"stuck writes": {harnesstest.Mistakes{StuckWrites: true}, "kill@one", "recovery", checkers.Invalid, "the cluster takes no changes: "},
 		"closed doors": {harnesstest.Mistakes{KeepsOut: true}, "replace", "recovery", checkers.Invalid, "cannot be added"},
+		"missed pause": {harnesstest.Mistakes{MissedPauses: true}, "pause", "progress", checkers.Unknown, "answered a call"},
+		"no restart":   {harnesstest.Mistakes{NoRestart: true}, "kill@n1", "recovery", checkers.Invalid, "n1 cannot restart"},
 		"a node exits": {harnesstest.Mistakes{Exits: true}, "none", "progress", checkers.Unknown, "n1 ended by itself"},
 	} {
 		t.Run(name, func(t *testing.T) {

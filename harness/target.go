@@ -47,6 +47,11 @@ func KnowsLeader(ctx context.Context, r Reporter, n Node) error {
 	return err
 }
 
+// Direct is a target whose clients call only the member that they were dialled at, and do not follow a leader or answer
+// from a cache. A successful call then proves that the member ran and was reachable, so a pause, kill or client cut
+// during which one succeeded is not confirmed.
+type Direct interface{ DirectCalls() bool }
+
 // Needer is a target that needs something of the fleet that it is on.
 type Needer interface{ Needs() []Capability }
 

@@ -38,6 +38,10 @@ type Mistakes struct {
 	NeverServes bool // no node ever leads
 	SilentAgain bool // nodes that are started again do not say that they serve
 	Diverged    bool // the last node's state has another hash
+	// MissedPauses: pausing a node succeeds, and it serves all the same.
+	MissedPauses bool
+	// NoRestart: a node that was killed exits at every later start.
+	NoRestart bool
 	// TurnedAway is how often nodes that join end at once.
 	TurnedAway int
 	// WrongVersion: nodes that are restarted as another version say that they are v1.
@@ -370,6 +374,9 @@ func (f *Fake) lead(name string) {
 		}
 	}
 }
+
+// DirectCalls implements [harness.Direct].
+func (*Fake) DirectCalls() bool { return true }
 
 // Can implements [harness.Target] and [harness.Fleet]: it is both in one.
 func (f *Fake) Can() []harness.Capability {

@@ -76,7 +76,7 @@ func (n *node) Start(context.Context) error {
 	if turnedAway {
 		n.fake.Mistakes.TurnedAway--
 	}
-	if turnedAway || n.finds {
+	if turnedAway || n.finds || n.fake.Mistakes.NoRestart {
 		n.killed = true
 		close(n.exited)
 	}
@@ -107,7 +107,7 @@ func (n *node) Pause(context.Context) error {
 	if n.fake.Mistakes.NeverPauses {
 		return fmt.Errorf("unable to freeze: %w", harness.ErrDidNothing)
 	}
-	return n.set(true)
+	return n.set(!n.fake.Mistakes.MissedPauses)
 }
 
 var errInert = fmt.Errorf("the node does not care: %w", harness.ErrDidNothing)

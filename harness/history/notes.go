@@ -161,6 +161,7 @@ func readNotes(h *History) *Notes {
 			f.Confirmed, f.Err = false, fmt.Sprintf("it was in force for %v only", held)
 		}
 	}
+	r.refuteFaults()
 	if load, ok := r.began[PhaseLoad]; r.Test != nil && h.first > 0 && (!ok || h.first-1 < load) {
 		r.Problems = append(r.Problems, Problem{h.first - 1, "a client calls before phase load"})
 	}

@@ -56,6 +56,8 @@ type Test struct {
 	Reads []string `json:"reads,omitempty"`
 	// Lasting are those of them that go on until their client ends them: how long they took says nothing.
 	Lasting []string `json:"lasting,omitempty"`
+	// DirectCalls says that a call succeeds only if the node of its events answers it.
+	DirectCalls bool `json:"direct_calls,omitempty"`
 	// MinRate is how many calls a second must succeed, while a quorum can be reached, for a pass to mean something.
 	MinRate float64 `json:"min_rate,omitempty"`
 	// FailFast says that the first finding was to end the load.
@@ -156,6 +158,9 @@ type Recovery struct {
 	Served bool `json:"served"`
 	// Why says what was still wrong at the end, if it did not serve.
 	Why string `json:"why,omitempty"`
+	// CPUWait is the share of the time since the last heal that threads of a node spent waiting for a processor, for
+	// the node that waited longest, and at most 1. It is nil if it was not measured.
+	CPUWait *float64 `json:"cpu_wait,omitempty"`
 }
 
 // Last are the calls that are to be made at every member at the end.

@@ -325,6 +325,9 @@ type self struct {
 	}
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (t *Target) Can() []harness.Capability {
 	can := []harness.Capability{

@@ -60,6 +60,9 @@ func (t *Target) Name() string { return t.description.Name }
 // Ports implements [harness.Target].
 func (t *Target) Ports() []string { return t.description.Ports }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (t *Target) Can() []harness.Capability {
 	if made, ok := transacts[t.description.Maelstrom]; ok {

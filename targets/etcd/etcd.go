@@ -383,6 +383,9 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	return told, false
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (t *Target) Can() []harness.Capability {
 	can := []harness.Capability{

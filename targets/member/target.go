@@ -69,6 +69,9 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	return harness.NodeSpec{Name: p.Node, Self: true, DataDir: p.DataDir, Command: append(command, t.Args...)}
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (t *Target) Can() []harness.Capability {
 	can := []harness.Capability{harness.KV, harness.CAS, harness.Clock}

@@ -166,6 +166,9 @@ func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(value) + `"`
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (*Target) Can() []harness.Capability {
 	return []harness.Capability{harness.KV, harness.CAS, harness.Leader, harness.Clock, harness.TimeOfDay}

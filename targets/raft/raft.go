@@ -69,6 +69,9 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	return kvhttp.NewClient(n.Addr(portClient)), nil
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (t *Target) Can() []harness.Capability {
 	return []harness.Capability{

@@ -162,6 +162,9 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	return spec
 }
 
+// DirectCalls implements [harness.Direct].
+func (*Target) DirectCalls() bool { return true }
+
 // Can implements [harness.Target].
 func (*Target) Can() []harness.Capability {
 	return []harness.Capability{harness.KV, harness.CAS, harness.Await, harness.Lock, harness.Leader}
