@@ -1,0 +1,196 @@
+package checkers
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// observation is one thing that was seen of a node, or done to it.
+type observation struct {
+	what     string // a kind of note, or a fault: "kill", "erase", "disk error"
+	node     string
+	at       time.Duration
+	length   time.Duration // of a fault
+	role     string
+	term     uint64
+	vague    bool
+	position uint64 // applied index or revision
+	hash     string
+}
+
+func (o observation) isFault() bool { return o.length > 0 }
+
+// covers reports whether o is one of some faults of a node, and was under way at some time in an interval.
+func (o observation) covers(node string, from, to time.Duration, faults ...string) bool {
+	return slices.Contains(faults, o.what) && o.node == node && o.at <= to && from <= o.at+o.length
+}
+
+// legalObservations simulates a cluster that elects leaders and replicates a log, under faults.
+func legalObservations(r *rand.Rand) (all []observation) {
+	term, leader, position := uint64(1), "n1", uint64(1)
+	terms := make(map[string]uint64)
+	for at := time.Second; at < 8*time.Second; at += time.Duration(100+r.IntN(500)) * time.Millisecond {
+		o := observation{what: history.FStatus, node: oneOf(r, nodesUnderTest...), at: at, role: "follower"}
+		o.node = oneOf(r, o.node, leader)
+		position += r.Uint64N(4) / 3
+		switch r.IntN(18) {
+		case 0:
+			term, leader = term+1, o.node
+			o.what = history.FClaim
+		case 1:
+			o.what = history.FHash
+		case 2:
+			o.what, o.length = oneOf(r, "kill", "erase", "disk error"), 50*time.Millisecond
+			if o.what == "erase" {
+				terms[o.node] = 0
+			}
+			if o.what == "disk error" {
+				all = append(all, observation{what: history.FAlarm, node: o.node, at: at + time.Millisecond, term: 1})
+			}
+		}
+		if o.what != "erase" && (o.node == leader || r.IntN(2) == 0) {
+			terms[o.node] = term
+		}
+		if o.node == leader {
+			o.role = "leader"
+		}
+		o.term, o.position, o.hash = max(1, terms[o.node]), position, fmt.Sprint("h", position)
+		all = append(all, o)
+	}
+	for _, node := range nodesUnderTest {
+		all = append(all, observation{
+			what: history.FStatus, node: node, at: 10 * time.Second, role: "follower", term: term,
+			position: position + 1, hash: "last",
+		})
+	}
+	return all
+}
+
+func mutateObservation(r *rand.Rand, o *observation) {
+	switch r.IntN(9) {
+	case 0, 8:
+		o.node = oneOf(r, nodesUnderTest...)
+	case 1:
+		o.at = time.Duration(1+r.IntN(9000))*time.Millisecond + time.Microsecond // at no other's time
+	case 2:
+		o.role = oneOf(r, "leader", "leader", "follower")
+	case 3:
+		o.term = 1 + r.Uint64N(4)
+	case 4:
+		o.vague = true
+	case 5:
+		o.position = r.Uint64N(5)
+	case 6:
+		o.hash = fmt.Sprint("h", r.IntN(5))
+	case 7:
+		if o.isFault() {
+			o.what = oneOf(r, "kill", "erase", "disk error")
+		} else {
+			o.what = oneOf(r, history.FStatus, history.FClaim, history.FHash, history.FAlarm)
+		}
+	}
+}
+
+func observationEvents(i int, o observation) []history.Event {
+	node := []string{o.node}
+	var e history.Event
+	switch o.what {
+	case "kill":
+		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node})
+	case "erase":
+		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node, Erased: node})
+	case "disk error":
+		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node, Disk: node})
+	case history.FClaim:
+		e = noted(o.at, history.Observer, o.what, o.node, history.Claim{Term: o.term, Source: "log"})
+	case history.FHash:
+		e = noted(o.at, history.Observer, o.what, o.node, history.Hash{Revision: o.position, Sum: fmt.Sprint("sum", o.hash)})
+	case history.FAlarm:
+		e = noted(o.at, history.Observer, o.what, o.node, history.Alarm{What: "panic", Line: "panic: oh dear"})
+	default:
+		e = noted(o.at, history.Observer, o.what, o.node,
+			history.Status{Role: o.role, Term: o.term, Vague: o.vague, Applied: o.position, Hash: o.hash})
+	}
+	return []history.Event{e}
+}
+
+// inOrder sorts observations as their history has them.
+func inOrder(all []observation) []observation {
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b observation) int { return int(a.at - b.at) })
+	return all
+}
+
+func twoLeadersOfATerm(all []observation) bool {
+	claims := func(o observation) bool {
+		return o.what == history.FClaim || o.what == history.FStatus && o.role == "leader" && !o.vague
+	}
+	return anyPair(all, func(a, b observation) bool { return claims(a) && claims(b) && a.term == b.term && a.node != b.node })
+}
+
+func twoLeadersAtOnce(all []observation) bool {
+	all = inOrder(all)
+	leads := func(o observation) bool { return o.what == history.FStatus && o.role == "leader" }
+	for i, first := range all {
+		for k := i + 1; k < len(all) && leads(first); k++ {
+			last := all[k]
+			if !leads(last) || last.node != first.node {
+				continue
+			}
+			interrupted := slices.ContainsFunc(all[i:k+1], func(o observation) bool {
+				return o.node == first.node && o.what == history.FStatus && (o.role != "leader" || o.term != first.term)
+			}) || slices.ContainsFunc(all, func(o observation) bool {
+				return o.node == first.node && o.isFault() && first.at < o.at && o.at <= last.at
+			})
+			if !interrupted && slices.ContainsFunc(all, func(o observation) bool {
+				return leads(o) && o.node != first.node && first.at+answerWithin <= o.at && o.at <= last.at-answerWithin
+			}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func termFalls(all []observation) bool {
+	all = inOrder(all)
+	for i, a := range all {
+		for _, b := range all[i+1:] {
+			if a.what == history.FStatus && b.what == a.what && a.node == b.node && !a.vague && !b.vague && b.term < a.term &&
+				!slices.ContainsFunc(all, func(o observation) bool { return o.covers(a.node, a.at, b.at, "erase") }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func statesDiffer(all []observation) bool {
+	return anyPair(all, func(a, b observation) bool {
+		return (a.what == history.FStatus && a.hash != "" && b.hash != "" || a.what == history.FHash) && a.what == b.what &&
+			a.position > 0 && a.position == b.position && a.hash != b.hash
+	})
+}
+
+func unexcusedAlarm(all []observation) bool {
+	return slices.ContainsFunc(all, func(a observation) bool {
+		return a.what == history.FAlarm &&
+			!slices.ContainsFunc(all, func(o observation) bool { return o.covers(a.node, a.at, a.at, "disk error") })
+	})
+}
+
+func TestMutationsOfObservations(t *testing.T) {
+	for checker, oracle := range map[string]func([]observation) bool{
+		"leader": twoLeadersOfATerm, "leader:single": twoLeadersAtOnce, "monotonic": termFalls, "state": statesDiffer,
+		"log": unexcusedAlarm,
+	} {
+		t.Run(checker, mutationTest[observation]{
+			checker: checker, legal: legalObservations, mutate: mutateObservation, events: observationEvents, violated: oracle,
+		}.run)
+	}
+}
