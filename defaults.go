@@ -1,6 +1,7 @@
 package sunder
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -79,8 +80,10 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	set(&t.LaunchTimeout, DefaultPatience)
 	set(&t.RecoverTimeout, DefaultPatience)
 	least := float64(checkers.DefaultMinRate)
-	if p, ok := t.Workload.(harness.Paced); ok {
-		least = p.LeastRate()
+	if all := t.AllWorkloads(); len(all) > 0 { // the first has most clients
+		if p, ok := all[0].Workload.(harness.Paced); ok {
+			least = p.LeastRate()
+		}
 	}
 	if t.Rate > 0 {
 		least = min(least, t.Rate/4)
@@ -91,7 +94,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		t.Deeds = families.Deeds()
 	}
 	var err error
-	if t.Workload == nil {
+	if len(t.AllWorkloads()) == 0 {
 		o := workloads.DefaultRegister()
 		o.Seed = t.Seed
 		if !slices.Contains(harness.ClientsCan(t.Target), harness.CAS) {
@@ -119,9 +122,11 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		return t, err
 	}
 	_, isLocal := planned.Fleet.(*local.Fleet)
-	if w, ok := t.Workload.(selfStarting); ok && isLocal {
-		if err := w.CheckProgram(&t); err != nil {
-			return t, err
+	for _, named := range t.AllWorkloads() {
+		if w, ok := named.Workload.(selfStarting); ok && isLocal {
+			if err := w.CheckProgram(&t); err != nil {
+				return t, err
+			}
 		}
 	}
 	if t.Dir == "" {
@@ -150,7 +155,11 @@ func (r Runner) describe(t *harness.Test) error {
 		a.Started = time.Now()
 	}
 	set(&a.Target, nameOf(t.Target))
-	set(&a.Workload, nameOf(t.Workload))
+	var names []string
+	for _, w := range t.Workloads {
+		names = append(names, w.Name)
+	}
+	set(&a.Workload, cmp.Or(strings.Join(names, ","), nameOf(t.Workload)))
 	if t.Fleet != nil {
 		set(&a.Fleet, nameOf(t.Fleet))
 	}
@@ -171,9 +180,11 @@ func (r Runner) describe(t *harness.Test) error {
 		a.Build = BuildInfo()
 	}
 	if a.Checkers == nil {
-		if _, ok := t.Workload.(harness.Judged); !ok {
-			return fmt.Errorf("nobody knows how a run of %s is to be judged: let it be a harness.Judged, or name the checkers "+
-				"in About.Checkers", nameOf(t.Workload))
+		for _, w := range t.AllWorkloads() {
+			if _, ok := w.Workload.(harness.Judged); !ok {
+				return fmt.Errorf("nobody knows how a run of %s is to be judged: let it be a harness.Judged, or name the "+
+					"checkers in About.Checkers", nameOf(w.Workload))
+			}
 		}
 		a.Checkers = r.checkersOf(t)
 	}
@@ -184,17 +195,20 @@ func (r Runner) describe(t *harness.Test) error {
 // members give them anything to say, and those that judge every run.
 func (r Runner) checkersOf(t *harness.Test) (names []string) {
 	registry := r.registry()
-	for _, part := range []any{t.Workload, t.Target} {
-		judged, ok := part.(harness.Judged)
-		if !ok {
-			continue
-		}
+	add := func(judged harness.Judged) {
 		for _, name := range judged.Checkers() {
-			if e, _, err := registry.Find(name); err == nil && t.Nodes < e.Members {
-				continue
+			if e, _, err := registry.Find(name); (err != nil || t.Nodes >= e.Members) && !slices.Contains(names, name) {
+				names = append(names, name)
 			}
-			names = append(names, name)
 		}
+	}
+	for _, w := range t.AllWorkloads() {
+		if judged, ok := w.Workload.(harness.Judged); ok {
+			add(judged)
+		}
+	}
+	if judged, ok := t.Target.(harness.Judged); ok {
+		add(judged)
 	}
 	return slices.Concat(names, checkers.Always())
 }

@@ -24,26 +24,22 @@ type canary struct {
 	patience time.Duration
 }
 
-// canaryProcesses returns the process of each node's canary, or none if the test has no canaries. The same processes
-// make the last calls, when the canaries have ended.
-func (r *run) canaryProcesses() (processes []int) {
-	if _, ok := r.Workload.(CanaryReader); !ok || !r.Canaries {
-		return nil
-	}
-	for i := range r.Nodes {
-		processes = append(processes, r.Clients+i)
-	}
-	return processes
-}
-
+// newCanaries returns a canary at each node for the first workload that has reads for them, or none if the test has no
+// canaries. Their processes make that workload's last calls, when the canaries have ended.
 func newCanaries(r *run) (canaries []canary) {
 	patience := r.OpTimeout / 2
 	if timing := timingOf(r.Target); timing != nil && timing.Election > 0 {
 		patience = min(patience, timing.Election*2/3)
 	}
-	for node, process := range r.canaryProcesses() {
-		w := newWorker(r, process, node)
-		canaries = append(canaries, canary{worker: w, reads: r.Workload.(CanaryReader), patience: patience})
+	for _, g := range r.groups {
+		reads, ok := g.Workload.(CanaryReader)
+		if !ok || !r.Canaries {
+			continue
+		}
+		for node := range r.Nodes {
+			canaries = append(canaries, canary{worker: newWorker(r, g, g.clients+node, node), reads: reads, patience: patience})
+		}
+		break
 	}
 	return canaries
 }

@@ -62,28 +62,15 @@ func clientNames(list []Companion) []string {
 
 // companions returns those of a test.
 func (t *Test) companions() []Companion {
-	if a, ok := t.Workload.(Accompanied); ok {
+	if a, ok := workloadThatIs[Accompanied](t); ok {
 		return a.Companions(t)
 	}
 	return nil
 }
 
-// places returns the nodes that clients call: the companions that are clients, or else the members.
-func (r *run) places() (names []string) {
-	for _, c := range r.cluster.Companions {
-		if c.Dial != nil {
-			names = append(names, c.Name)
-		}
-	}
-	if names == nil {
-		names = r.cluster.Nodes()
-	}
-	return names
-}
-
 // heedCompanion returns a writer that copies a companion's output to w, and adds the notes in it to the history.
 func (r *run) heedCompanion(name string, w io.Writer) io.Writer {
-	a := r.Workload.(Accompanied)
+	a, _ := workloadThatIs[Accompanied](r.Test) // which has started the companion
 	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - r.monotonic) }
 	return &tap{Writer: w, see: func(line []byte) {
 		defer r.crashed("the reading of the log of " + name)
@@ -94,17 +81,17 @@ func (r *run) heedCompanion(name string, w io.Writer) io.Writer {
 }
 
 // held notes which companions hold something, for faults to be aimed at.
-func (r *run) held(worker int, node string, o Outcome) {
-	h, ok := r.Workload.(Holding)
+func (w *worker) held(o Outcome) {
+	h, ok := w.group.Workload.(Holding)
 	if !ok {
 		return
 	}
-	r.cluster.mu.Lock()
-	defer r.cluster.mu.Unlock()
-	if h.Holds(o) {
-		r.cluster.holders[worker] = node
+	w.cluster.mu.Lock()
+	defer w.cluster.mu.Unlock()
+	if slot := w.group.first + w.index; h.Holds(o) {
+		w.cluster.holders[slot] = w.node
 	} else {
-		delete(r.cluster.holders, worker)
+		delete(w.cluster.holders, slot)
 	}
 }
 

@@ -146,7 +146,7 @@ func (d *directed) view(seen happened) View {
 	v := d.cluster.view(d.observe.recent)
 	v.Can, v.Standing, v.Events = CanOn(d.Fleet.Can(), d.Target), standing, seen.counts
 	v.Elapsed, v.Left = time.Since(d.began), time.Until(d.until)
-	if needs := d.Workload.Needs(); slices.Contains(needs, Lease) || slices.Contains(needs, Lock) {
+	if needs := d.workloadNeeds(); slices.Contains(needs, Lease) || slices.Contains(needs, Lock) {
 		// Leases and locks are safe only if clocks agree, so faults of clocks must be asked for explicitly.
 		v.Can = Missing(v.Can, []Capability{NodeClock})
 	}
@@ -154,7 +154,7 @@ func (d *directed) view(seen happened) View {
 	if t, ok := d.Target.(Trimmed); ok {
 		v.LogKept = t.LogKept()
 	}
-	if h, ok := d.Workload.(Holding); ok {
+	if h, ok := workloadThatIs[Holding](d.Test); ok {
 		v.Lease = h.Lease()
 	}
 	return v

@@ -43,7 +43,8 @@ type TargetEntry struct {
 	// MostClients is the largest number of clients that default runs choose, for targets where each client is
 	// expensive. 0 means that the target sets no limit.
 	MostClients int
-	// Workloads lists the workloads that default runs choose from, depending on the seed. A workload that is listed
+	// Workloads lists the values of --workload that default runs choose from, depending on the seed. A value is one
+	// workload, or several that run side by side, joined by commas. A value that is listed
 	// twice is chosen twice as often. If Workloads is nil, the command line's default is used. The choice matters
 	// because a run can find bugs only in operations that its clients call.
 	Workloads []string

@@ -30,9 +30,8 @@ type run struct {
 	compare comparer
 	start   time.Time
 
-	calls          atomic.Int64
+	groups         []*clientGroup
 	ok, fail, info atomic.Int64
-	seen           sync.Map // key -> json.RawMessage: what was last seen there
 	faults         faultBoard
 	events         events
 	phase          atomic.Value // history.Phase
@@ -68,7 +67,7 @@ func Run(ctx context.Context, t *Test) (err error) {
 	if err != nil {
 		return err
 	}
-	r := &run{Test: t, start: time.Now(), monotonic: Monotonic()}
+	r := &run{Test: t, groups: newClientGroups(t), start: time.Now(), monotonic: Monotonic()}
 	ctx, r.abort = context.WithCancelCause(ctx)
 	defer r.abort(nil)
 	r.log = history.NewLog(file, func() time.Duration { return time.Since(r.start) })
@@ -156,10 +155,9 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
 
 	r.enter(history.PhaseLoad)
 	r.loadBegan = time.Now()
-	workers := newWorkers(r)
 	deadline := time.Now().Add(r.TimeLimit)
 	machine := watchMachine(r.cluster.launched())
-	stopLoad := r.load(ctx, workers)
+	stopLoad := r.load(ctx)
 	faultsErr := r.lanes(loading, ctx)
 	r.enter(history.PhaseHeal)
 	err = errors.Join(faultsErr, r.revive(ctx))
@@ -185,7 +183,7 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
 	case served == nil:
 		r.note(history.FRecovery, history.Recovery{Served: true, CPUWait: cpuWait()})
 		r.enter(history.PhaseFinal)
-		r.finalCalls(ctx, workers)
+		r.finalCalls(ctx)
 	case !hurried && ctx.Err() == nil: // otherwise it was not given the time that it may take
 		r.note(history.FRecovery, history.Recovery{Why: served.Error(), CPUWait: cpuWait()})
 	}
@@ -227,19 +225,12 @@ func (r *run) describe() error {
 		about.DirectCalls = d.DirectCalls()
 	}
 	about.Timing = timingOf(r.Target)
-	if w, ok := r.Workload.(Operator); ok {
-		for _, o := range w.Operations() {
-			about.Operations = append(about.Operations, o.F)
-			if o.ReadOnly {
-				about.Reads = append(about.Reads, o.F)
-			}
-			if o.Lasting {
-				about.Lasting = append(about.Lasting, o.F)
-			}
-		}
-	}
+	r.describeWorkloads(&about)
 	about.Seed, about.Nodes, about.Clients = r.Seed, NodeNames(r.Nodes), r.Clients
-	about.Canaries = r.canaryProcesses()
+	about.Canaries = nil
+	for _, c := range newCanaries(r) {
+		about.Canaries = append(about.Canaries, c.process)
+	}
 	about.Companions = companionNames(r.companions())
 	if about.Sites = r.Sites.Of(about.Nodes); about.Sites != nil {
 		about.SitesApart = r.Sites.Apart
@@ -305,14 +296,16 @@ func (r *run) report() (stop func()) {
 
 // load lets the workers call until the function that it returns is called, or ctx ends. That function
 // waits for the last calls.
-func (r *run) load(ctx context.Context, workers []*worker) (stop func()) {
+func (r *run) load(ctx context.Context) (stop func()) {
 	loading, end := context.WithCancel(ctx)
 	var wait sync.WaitGroup
-	for _, w := range workers {
-		wait.Go(func() {
-			defer r.crashed("a worker")
-			w.work(loading, ctx)
-		})
+	for _, g := range r.groups {
+		for i := range g.clients {
+			wait.Go(func() {
+				defer r.crashed("a worker")
+				newWorker(r, g, i, i).work(loading, ctx)
+			})
+		}
 	}
 	for _, c := range newCanaries(r) {
 		wait.Go(func() {
@@ -350,59 +343,4 @@ func (r *run) calmDown(ctx, loading context.Context, deadline time.Time) {
 	defer cancel()
 	for float64(r.ok.Load()-healed) < r.MinRate*time.Since(began).Seconds() && sleep(short, pollInterval) {
 	}
-}
-
-// finalCalls makes the workload's last calls at every member, or by the companions that clients call, side by side. A
-// call that fails is repeated for as long as the cluster may take to recover, because only data that is read at the end
-// is known to be there, and only a lock that can be taken is known to be free.
-func (r *run) finalCalls(ctx context.Context, workers []*worker) {
-	final, ok := r.Workload.(Finalizer)
-	holding, holds := r.Workload.(Holding)
-	if holds && (!ok || r.cutShort()) { // what is held is given up, and a run that is to end soon waits for no locks
-		r.note(history.FLast, history.Last{Calls: []history.LastCall{}, Nothing: true})
-		return
-	}
-	if !ok {
-		return
-	}
-	if s, ok := r.Workload.(Settling); ok && !sleep(ctx, s.Settle()) {
-		return
-	}
-	calls := final.Final(int(r.calls.Load()))
-	last := history.Last{Calls: []history.LastCall{}}
-	for _, c := range calls {
-		last.Calls = append(last.Calls, history.LastCall{F: c.F, Key: c.Key})
-	}
-	callers := r.places()
-	if !slices.Contains(r.cluster.Nodes(), callers[0]) { // they are companions
-		callers = callers[:min(len(callers), r.Nodes)] // there are as many processes
-		last.By = callers
-	}
-	r.note(history.FLast, last)
-	patient, cancel := context.WithTimeout(ctx, r.patience())
-	defer cancel()
-	var wait sync.WaitGroup
-	members := r.cluster.Members()
-	for i, node := range callers {
-		if last.By == nil && !slices.Contains(members, node) {
-			continue // it need not know anything any more
-		}
-		w := newWorker(r, len(workers)+i, i)
-		wait.Go(func() {
-			defer r.crashed("a last call")
-			defer w.hangUp()
-			for _, call := range calls {
-				for !w.call(ctx, call) {
-					if !sleep(patient, aimAgain) {
-						return
-					}
-				}
-				if holds && holding.Holds(*w.last) { // the next one wants it, too
-					w.hangUp()
-					w.process += w.stride()
-				}
-			}
-		})
-	}
-	wait.Wait()
 }

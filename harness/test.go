@@ -17,7 +17,10 @@ type Test struct {
 	Target   Target
 	Fleet    Fleet
 	Workload Workload
-	Lanes    []Lane // of the nemesis; none means no faults
+	// Workloads run side by side, in place of Workload. The first gets half of the clients, and the others share the
+	// rest. Each is judged by its own checkers, so they must use different keys. At most one may be [Accompanied].
+	Workloads []NamedWorkload
+	Lanes     []Lane // of the nemesis; none means no faults
 	// Schedule are faults at times that are fixed beforehand, beside those of the lanes; nil is none. Deeds are the kinds
 	// of deeds that it may name.
 	Schedule *Schedule
@@ -93,7 +96,11 @@ func (t *Test) Validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	demand(t.Target != nil && t.Workload != nil, "a test needs a target and a workload")
+	complete := t.Target != nil && len(t.AllWorkloads()) > 0
+	demand(complete, "a test needs a target and a workload")
+	if err := t.validateWorkloads(); err != nil {
+		return errors.Join(append(errs, err)...)
+	}
 	demand(t.Nodes >= 1, "%d nodes: at least 1", t.Nodes)
 	demand(t.Clients >= 1 && t.Clients <= MaxClients, "%d clients: from 1 to %d", t.Clients, MaxClients)
 	demand(t.Rate >= 0, "a rate of %v calls a second: not below 0", t.Rate)
@@ -101,7 +108,7 @@ func (t *Test) Validate() error {
 	demand(t.TimeLimit > 0, "a time limit of %v: above 0", t.TimeLimit)
 	demand(t.OpTimeout > 0, "an operation timeout of %v: above 0", t.OpTimeout)
 	demand(t.LaunchTimeout > 0 && t.RecoverTimeout > 0, "timeouts for launch and recovery must be above 0")
-	if t.Target != nil && t.Workload != nil {
+	if complete {
 		errs = append(errs, t.fit())
 		if s, ok := t.Target.(Sized); ok && t.Nodes >= 1 {
 			errs = append(errs, s.Fits(t.Nodes))
@@ -136,7 +143,7 @@ func (t *Test) Layout() Layout {
 // fit says what is needed and cannot be done. What a fleet must do is known once there is one.
 func (t *Test) fit() error {
 	can := t.Target.Can()
-	errs := []error{Fit("the workload", t.Workload.Needs(), "the target", ClientsCan(t.Target))}
+	errs := []error{Fit("the workload", t.workloadNeeds(), "the target", ClientsCan(t.Target))}
 	for _, l := range t.Lanes {
 		errs = append(errs,
 			Fit("nemesis "+l.Name, l.Aiming, "the target", can),

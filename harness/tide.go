@@ -69,7 +69,7 @@ const hopAfter = 50
 func (w *worker) wander(r *rand.Rand, crowd Crowd, node int) string {
 	habit := w.habit
 	switch {
-	case len(w.cluster.Companions) > 0:
+	case w.group.companions:
 		return w.home // companions are no members: none leads
 	case crowd == AtLeader:
 		habit = follows

@@ -16,7 +16,8 @@ import (
 // it continues as a new process, because the old process must never call again.
 type worker struct {
 	*run
-	index    int
+	group    *clientGroup
+	index    int // in its group
 	rank     int
 	node     string // that it calls
 	home     string // that it calls if nothing leads it elsewhere
@@ -29,21 +30,12 @@ type worker struct {
 	habit    habit
 }
 
-func newWorkers(r *run) []*worker {
-	workers := make([]*worker, r.Clients)
-	for i := range workers {
-		workers[i] = newWorker(r, i, i)
-	}
-	return workers
-}
-
-func newWorker(r *run, index, node int) *worker {
-	places := r.places()
-	home := places[node%len(places)]
-	rank := rankOf(index, len(places))
+func newWorker(r *run, g *clientGroup, index, node int) *worker {
+	home := g.places[node%len(g.places)]
+	rank, slot := rankOf(index, len(g.places)), g.first+index
 	return &worker{
-		run: r, index: index, rank: rank, node: home, home: home, process: index,
-		rand: rand.New(rand.NewPCG(r.Seed, streamWorkers+uint64(index))), habit: r.habitOf(rank),
+		run: r, group: g, index: index, rank: rank, node: home, home: home, process: slot,
+		rand: rand.New(rand.NewPCG(r.Seed, streamWorkers+uint64(slot))), habit: r.habitOf(rank),
 	}
 }
 
@@ -52,7 +44,7 @@ func newWorker(r *run, index, node int) *worker {
 func rankOf(index, places int) int { return index/places + index%places }
 
 // stride is the distance between the processes of one worker: no two workers share a process.
-func (r *run) stride() int { return r.Clients + r.Nodes }
+func (r *run) stride() int { return r.Clients + len(r.groups)*r.Nodes }
 
 // work makes calls until loading ends. A call that is under way then goes on to its end, unless
 // running ends too.
@@ -61,7 +53,7 @@ func (w *worker) work(loading, running context.Context) {
 	var load Load
 	var due time.Time
 	for loading.Err() == nil {
-		if now := w.loadNow(); now != load {
+		if now := w.group.share(w.loadNow(), w.Clients); now != load {
 			load, due = now, w.pace(time.Now(), now)
 		}
 		wait := time.Until(due)
@@ -80,7 +72,7 @@ func (w *worker) work(loading, running context.Context) {
 			w.hangUp()
 			w.node = node
 		}
-		call := w.Workload.Next(w.rand, w.turn())
+		call := w.group.Next(w.rand, w.turn())
 		during := running
 		if call.Lasting {
 			during = loading
@@ -101,8 +93,8 @@ func (w *worker) work(loading, running context.Context) {
 func (w *worker) turn() Turn {
 	w.seq++
 	return Turn{
-		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.calls.Load()), Elapsed: time.Since(w.loadBegan),
-		Last: w.last, Seen: w.lastSeen,
+		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.group.calls.Load()),
+		Elapsed: time.Since(w.loadBegan), Last: w.last, Seen: w.lastSeen,
 	}
 }
 
@@ -132,7 +124,7 @@ func (w *worker) pace(last time.Time, load Load) time.Time {
 }
 
 func (w *worker) lastSeen(key string) (json.RawMessage, bool) {
-	v, ok := w.seen.Load(key)
+	v, ok := w.group.seen.Load(key)
 	if !ok {
 		return nil, false
 	}
@@ -144,7 +136,7 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 	outcome := w.attempt(ctx, call)
 	refused := errors.As(outcome.Err, new(Refusal))
 	if outcome.Kind != history.Fail || refused {
-		w.calls.Add(1) // failed calls do not count, so that they do not retire keys
+		w.group.calls.Add(1) // failed calls do not count, so that they do not retire keys
 	}
 	switch outcome.Kind {
 	case history.OK:
@@ -170,7 +162,7 @@ func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	w.log.Append(e)
 	var answer Answer
 	if err == nil {
-		answer, err = w.Workload.Invoke(ctx, w.client, call)
+		answer, err = w.group.Invoke(ctx, w.client, call)
 	}
 	e.Kind, e.Value, e.Err, e.Stamp = outcomeOf(call, err), answer.Value, "", answer.Stamp
 	var refusal Refusal
@@ -183,11 +175,11 @@ func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	case err != nil:
 		e.Err = err.Error()
 	case answer.Value != nil && !call.Lasting: // whose answer is not what the key holds
-		w.seen.Store(call.Key, answer.Value)
+		w.group.seen.Store(call.Key, answer.Value)
 	}
 	w.log.Append(e)
 	w.last = &Outcome{Call: call, Kind: e.Kind, Answer: answer, Err: err}
-	w.held(w.index, w.node, *w.last)
+	w.held(*w.last)
 	if e.Kind == history.Info {
 		w.process += w.stride()
 	}

@@ -45,7 +45,9 @@ func NewWait(keys int, seed uint64) (harness.Workload, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &waits{*w.(*register)}, nil
+	own := *w.(*register)
+	own.hot.prefix, own.cold.prefix = "w", "wc" // so that register can run beside it
+	return &waits{own}, nil
 }
 
 // Needs implements [harness.Workload].

@@ -13,6 +13,8 @@ type conditions struct {
 	faults         []history.Fault
 	handovers      handover.Periods
 	autoCompaction autoCompaction
+	// shared says that other workloads make revisions too.
+	shared bool
 }
 
 // autoCompaction says whether the store compacts itself.
@@ -25,7 +27,10 @@ const (
 )
 
 func conditionsOf(n *history.Notes) conditions {
-	return conditions{faults: n.Faults, handovers: handover.Of(n), autoCompaction: autoCompactionOf(n.Test)}
+	return conditions{
+		faults: n.Faults, handovers: handover.Of(n), autoCompaction: autoCompactionOf(n.Test),
+		shared: n.Test != nil && len(n.Test.Workloads) > 1,
+	}
 }
 
 // autoCompactionOf reads the setting from the description of a run. It is off in etcd unless a flag or a configuration

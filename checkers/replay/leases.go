@@ -114,7 +114,7 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 			}
 			continue
 		}
-		if c.By.Index < 0 {
+		if c.By.Index < 0 && c.By.Op.Revoke != nil {
 			id := c.By.Op.Revoke.ID
 			if ended[c.Revision] = id; keys[id] == 0 { // an ambiguous change has hidden since when it had keys
 				l := all.of(id)

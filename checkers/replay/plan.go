@@ -34,6 +34,7 @@ type plan struct {
 	keys       []string                // that anybody asked to set
 	shortest   map[int64]int64         // by lease: the least TTL of its grants
 	unrecorded markLimits              // through compactions that are no client's calls
+	foreign    *foreign                // nil unless the store is shared
 
 	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
 	ambiguous map[int64]ambiguity
@@ -95,6 +96,9 @@ func newPlan(calls []Call, run conditions) *plan {
 		}
 	}
 	earliest(p.known)
+	if run.shared {
+		p.foreign = newForeign(p)
+	}
 	return p
 }
 
@@ -169,13 +173,17 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 		disagree(next)
 		return next, found
 	}
+	guess := p.guess
+	if p.shared {
+		guess = p.guessShared
+	}
 	for _, trusting := range []bool{true, false} { // what watches say may be what is wrong
 		several := false
 		for _, w := range worlds {
 			if ctx.Err() != nil {
 				return nil, nil
 			}
-			next = append(next, p.guess(at, w, trusting)...)
+			next = append(next, guess(at, w, trusting)...)
 			if several = several || len(next) > 1; len(next) > 2*maxWorlds { // many may be in the same state
 				if next = p.merged(at, next); len(next) > maxWorlds {
 					break // which is too many in any case

@@ -50,7 +50,7 @@ type Finding struct {
 type Change struct {
 	Revision int64
 	Events   mvcc.Events // by key, each with what the key held before
-	// By is the call that made it; its Index is -1 if a lease ended.
+	// By is the call that made it; its Index is -1 if a lease ended, or if another workload made it.
 	By Call
 	// Unsure says that something else may have made it.
 	Unsure bool
@@ -112,7 +112,7 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 	r := &Replay{Calls: calls, conditions: run}
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
-	if r.Found = absurdRevision(calls); r.Found != nil {
+	if r.Found = absurdRevision(calls, run.shared); r.Found != nil {
 		return r
 	}
 	p := newPlan(calls, run)
@@ -140,8 +140,11 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 
 // absurdRevision looks for a revision far beyond what the calls can have made, which is one each. The replay keeps
 // tables by revision. It explains a small excess better, so that is left to it.
-func absurdRevision(calls []Call) *Finding {
-	const excess = 1 << 16
+func absurdRevision(calls []Call, shared bool) *Finding {
+	excess := int64(1 << 16)
+	if shared { // other workloads, with as many clients, may call much faster
+		excess += 256 * int64(len(calls))
+	}
 	for _, c := range calls {
 		var newest int64
 		if c.ordered() {

@@ -24,7 +24,7 @@ func (a app) newCheckCommand() *cobra.Command {
 	from := formatAuto
 	var format outputFormat
 	var only []string
-	var initial string
+	var initial, workload string
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE|-",
 		Short: "Judge a recorded history again",
@@ -48,6 +48,9 @@ them may be compressed by gzip or zstd, and "-" is standard input. Nothing is wr
 			}
 			h, _, err := open(args[0], from, cmd.ErrOrStderr())
 			if err != nil {
+				return usage(cmd, err)
+			}
+			if h, err = viewOf(h, workload); err != nil {
 				return usage(cmd, err)
 			}
 			if len(only) == 0 {
@@ -79,6 +82,7 @@ them may be compressed by gzip or zstd, and "-" is standard input. Nothing is wr
 		"",
 		"what registers hold before anything is written, as JSON (default null)",
 	)
+	cmd.Flags().StringVar(&workload, "workload", "", "only the operations of this workload, of a run that has several")
 	cmd.Flags().Var(&from, "input", "what the file is: "+formatNames())
 	checkFormat{&format, &from}.add(cmd.Flags())
 	check.add(cmd.Flags())

@@ -13,7 +13,7 @@ import (
 )
 
 func newExportCommand() *cobra.Command {
-	var key, out string
+	var key, out, workload string
 	cmd := &cobra.Command{
 		Use:   "export DIR|FILE",
 		Short: "Write a history as Jepsen's history.edn, for Knossos or elle-cli",
@@ -30,6 +30,12 @@ jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 			h, _, err := open(args[0], formatAuto, cmd.ErrOrStderr())
 			if err != nil {
 				return usage(cmd, err)
+			}
+			if h, err = viewOf(h, workload); err != nil {
+				return usage(cmd, err)
+			}
+			if t, _ := h.Test(); len(h.ByWorkload()) > 1 && !cmd.Flags().Changed("key") {
+				return usage(cmd, fmt.Errorf("the run has several workloads, %q: choose one with --workload", t.Workload))
 			}
 			var only *string
 			if cmd.Flags().Changed("key") {
@@ -54,6 +60,7 @@ jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 		},
 	}
 	cmd.Flags().StringVar(&key, "key", "", "only the operations on this key")
+	cmd.Flags().StringVar(&workload, "workload", "", "only the operations of this workload, of a run that has several")
 	cmd.Flags().StringVarP(&out, "out", "o", "", "file to write (default standard output)")
 	return cmd
 }

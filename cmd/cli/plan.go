@@ -103,46 +103,16 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 	return p, nil
 }
 
-// newWorkload returns the chosen workload, without compare-and-set if the target has none and no mix was asked for.
-func (f *runFlags) newWorkload(name string, t harness.Target, flags *pflag.FlagSet) (harness.Workload, error) {
-	if _, err := find("workload", f.Workloads, f.workload); err != nil {
-		return nil, fmt.Errorf("--workload: %w", err)
-	}
-	for {
-		w, err := f.options.workloads[f.workload](f.seed)
-		if err != nil {
-			return nil, fmt.Errorf("workload %s: %w", f.workload, err)
-		}
-		err = harness.Fit("workload "+f.workload, w.Needs(), "target "+name, harness.ClientsCan(t))
-		if err == nil {
-			return w, nil
-		}
-		lacks, mix := harness.Lacks{}, flags.Lookup("mix")
-		onlyCAS := errors.As(err, &lacks) && slices.Equal(lacks.What, []harness.Capability{harness.CAS})
-		if !onlyCAS || mix == nil || mix.Changed {
-			return nil, fmt.Errorf("--workload: %w", err)
-		}
-		if err := flags.Set("mix", workloads.WithoutCAS().String()); err != nil { // after that, it is given
-			return nil, err
-		}
-	}
-}
-
 // around puts workload, faults and fleet around a target.
 func (f *runFlags) around(
 	name string, versions []string, entry harness.TargetEntry, target harness.Target, flags *pflag.FlagSet,
 ) (*plan, error) {
-	workload, err := f.newWorkload(name, target, flags)
+	chosen, err := f.newWorkloads(name, target, flags)
 	if err != nil {
 		return nil, err
 	}
-	if judged, ok := workload.(harness.Judged); ok {
-		if err := f.check.appliesTo(judged.Checkers()); err != nil {
-			return nil, err
-		}
-	}
 	test := &harness.Test{
-		Target: target, OtherVersions: versions[1:], Workload: workload, Sites: harness.Sites{Sizes: f.sites},
+		Target: target, OtherVersions: versions[1:], Workloads: chosen, Sites: harness.Sites{Sizes: f.sites},
 		Nodes: f.nodes, Clients: f.clients, Rate: f.rate,
 		TimeLimit: f.timeLimit, OpTimeout: f.opTimeout, LaunchTimeout: f.launchTimeout, RecoverTimeout: f.recoverTimeout,
 		Seed: f.seed, Deeds: f.Nemeses.Deeds(), FailFast: f.failFast,
@@ -153,11 +123,14 @@ func (f *runFlags) around(
 			Build: sunder.BuildInfo(),
 		},
 	}
+	if len(chosen) == 1 {
+		test.Workload, test.Workloads = chosen[0].Workload, nil
+	}
 	if f.byHand {
 		test.About.Nemesis = strings.TrimPrefix(f.nemesis+"+"+byHandNemesis, "none+")
 	}
 	if f.clients == 0 {
-		test.Clients = 2 * f.nodes
+		test.Clients = 2 * f.nodes * len(chosen)
 	}
 	test.Roam, test.Canaries = f.roam, f.canaries
 	if len(f.sites) > 0 {
@@ -176,7 +149,7 @@ func (f *runFlags) around(
 	if test.MinRate, err = f.leastRate(flags); err != nil {
 		return nil, err
 	}
-	if _, ok := workload.(harness.Paced); ok && !flags.Changed("min-rate") {
+	if _, ok := chosen[0].Workload.(harness.Paced); ok && !flags.Changed("min-rate") {
 		test.MinRate = 0 // it says so itself
 	}
 	lanes, err := f.faults(flags, test, name)
@@ -200,7 +173,7 @@ func (f *runFlags) around(
 	}
 	var unfit error
 	p.fleets = slices.DeleteFunc(p.fleets, func(fleet string) bool {
-		err := f.options.foreign(owner{"target", name}, owner{"fleet", fleet}, owner{"workload", f.workload})
+		err := f.options.foreign(append(f.workloadOwners(), owner{"target", name}, owner{"fleet", fleet})...)
 		if err == nil {
 			err = f.options.fleets[fleet].Check(p.config)
 		}

@@ -108,6 +108,11 @@ func (f *runFlags) draw(flags *pflag.FlagSet, target harness.TargetEntry) (map[s
 		return nil, fmt.Errorf("--profile: %w", err)
 	}
 	drawn := p.draw(rand.New(rand.NewPCG(f.seed, streamProfile)), target)
+	var listed []string
+	if list := drawn["workload"]; list != "" {
+		listed = f.suitableWorkloads(list, flags)
+		drawn["workload"] = strings.Join(listed, ",")
+	}
 	pinned := map[string]bool{
 		"nemesis": f.schedule != "", "load": flags.Changed("rate"),
 		"nodes":       f.schedule != "",                                   // it is of so many
@@ -125,6 +130,12 @@ func (f *runFlags) draw(flags *pflag.FlagSet, target harness.TargetEntry) (map[s
 		for name := range upDefaults {
 			pinned[name] = true
 		}
+	}
+	if clients, err := strconv.Atoi(drawn["clients"]); err == nil {
+		if pinned["workload"] || flags.Changed("workload") || listed == nil {
+			listed = strings.Split(f.workload, ",")
+		}
+		drawn["clients"] = strconv.Itoa(clients + clientsPerWorkload*(len(listed)-1))
 	}
 	if flags.Changed("hold") || flags.Changed("rest") { // of which a nemesis that decides for itself has no use
 		drawn["nemesis"] = "mix"
@@ -148,5 +159,7 @@ func (f *runFlags) draw(flags *pflag.FlagSet, target harness.TargetEntry) (map[s
 // takes reports whether a flag is the command's own, or an option of the workload that is chosen.
 func (f *runFlags) takes(flag string) bool {
 	owners := f.options.owners[flag]
-	return len(owners) == 0 || slices.Contains(owners, owner{"workload", f.workload})
+	return len(owners) == 0 || slices.ContainsFunc(f.workloadOwners(), func(chosen owner) bool {
+		return slices.Contains(owners, chosen)
+	})
 }

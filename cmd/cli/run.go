@@ -66,7 +66,7 @@ A nemesis is "family[:shape][@aim]". Several joined by "," take turns at random;
 "=hold/rest/trigger" to wait for an event (docs/schedules.md). 'sunder list' shows what there is.
 
 Settings that you do not give are drawn from the seed: nodes, clients, load, timeouts, faults and, for
-targets such as etcd and Consul, the workload. The run prints what it drew. The defaults below are those
+targets such as etcd and Consul, the workloads. The run prints what it drew. The defaults below are those
 of --profile fixed, which draws no settings and uses --nemesis mix.
 
 The seed also decides the calls, but not how calls and faults interleave: the same seed often finds the
@@ -107,7 +107,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 		fleetAuto,
 		"what nodes run on: "+names(f.Fleets)+"; auto is the lightest that can do what is needed",
 	)
-	flags.StringVar(&f.workload, "workload", "register", "what clients do: "+names(f.Workloads))
+	flags.StringVar(&f.workload, "workload", "register",
+		"what clients do: "+names(f.Workloads)+`; several, joined by ",", run side by side`)
 	flags.StringVar(&f.nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject: "+
 		strings.Join(f.Nemeses.Names(), ", ")+`; "mix" is partition,kill,pause; "deep" is faults of disks and clocks; `+
 		`"none" injects nothing; `+

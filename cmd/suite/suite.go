@@ -47,10 +47,16 @@ func (c Cell) Class() string {
 	return name
 }
 
+// asRun is the workload or nemesis of a cell that leaves the choice to `sunder run`.
+const asRun = "(default)"
+
 // Args returns the arguments of `sunder run`.
 func (c Cell) Args() []string {
-	args := []string{"--target=" + c.Target, "--fleet=" + c.Fleet, "--workload=" + c.Workload}
-	if c.Flags["schedule"] == "" { // which has the faults
+	args := []string{"--target=" + c.Target, "--fleet=" + c.Fleet}
+	if c.Workload != asRun {
+		args = append(args, "--workload="+c.Workload)
+	}
+	if c.Nemesis != asRun && c.Flags["schedule"] == "" { // which has the faults
 		args = append(args, "--nemesis="+c.Nemesis)
 	}
 	args = append(args, "--seed="+strconv.FormatUint(c.Seed, 10))
@@ -83,9 +89,11 @@ func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 
 // file is a suite as it is written.
 type file struct {
-	About string            `yaml:"about"`
-	Flags map[string]string `yaml:"flags"`
-	Runs  []entry           `yaml:"runs"`
+	About string `yaml:"about"`
+	// Defaults is "run" if entries without a workload or nemesis get those of `sunder run`, and not register and mix.
+	Defaults string            `yaml:"defaults"`
+	Flags    map[string]string `yaml:"flags"`
+	Runs     []entry           `yaml:"runs"`
 }
 
 // entry is a part of the matrix.
@@ -136,6 +144,9 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	if err := flags("flags", f.Flags); err != nil {
 		return nil, err
 	}
+	if f.Defaults != "" && f.Defaults != "run" {
+		return nil, wrong("defaults", fmt.Errorf(`the only value of defaults is "run", not %q`, f.Defaults))
+	}
 	if len(f.Runs) == 0 {
 		return nil, fmt.Errorf("%s: there are no runs", name)
 	}
@@ -144,6 +155,12 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		path := fmt.Sprintf("runs[%d]", i)
 		if err := flags(path+".flags", e.Flags); err != nil {
 			return nil, err
+		}
+		if f.Defaults != "" && e.Workload == nil {
+			e.Workload = many{asRun}
+		}
+		if f.Defaults != "" && e.Nemesis == nil {
+			e.Nemesis = many{asRun}
 		}
 		cells, field, err := e.cells(f.Flags, rules.Expect)
 		if err != nil {

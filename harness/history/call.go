@@ -17,7 +17,7 @@ type Call struct {
 func (h *History) Calls() iter.Seq[Call] {
 	return func(yield func(Call) bool) {
 		for i := range h.n {
-			if r := h.record(i); r.process >= 0 && r.kind == Invoke && !yield(h.Call(i)) {
+			if r := h.record(i); r.process >= 0 && r.kind == Invoke && !h.hides(r) && !yield(h.Call(i)) {
 				return
 			}
 		}

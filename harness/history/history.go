@@ -28,6 +28,8 @@ type History struct {
 	remarks      []string
 	processNames map[int32]string
 
+	workload string // that it is a view of; see [History.ByWorkload]
+
 	reading sync.Mutex
 	notes   *Notes
 	notesOf int // how many events they are of
@@ -262,7 +264,7 @@ func (h *History) Event(i int) Event {
 func (h *History) Events() iter.Seq[Event] {
 	return func(yield func(Event) bool) {
 		for i := range h.n {
-			if !yield(h.Event(i)) {
+			if !h.hides(h.record(i)) && !yield(h.Event(i)) {
 				return
 			}
 		}
@@ -274,7 +276,7 @@ func (h *History) Events() iter.Seq[Event] {
 func (h *History) Ops() iter.Seq[Op] {
 	return func(yield func(Op) bool) {
 		for i := range h.n {
-			if r := h.record(i); r.process >= 0 && r.kind == Invoke && !yield(h.Op(i)) {
+			if r := h.record(i); r.process >= 0 && r.kind == Invoke && !h.hides(r) && !yield(h.Op(i)) {
 				return
 			}
 		}
@@ -314,7 +316,7 @@ func (h *History) Remarks() []string { return h.remarks }
 // KeyIDs is how many numbers keys have; see [Call.KeyID].
 func (h *History) KeyIDs() int { return len(h.calls) }
 
-// CallsOf returns how often a key was called, by its number.
+// CallsOf returns how often a key was called, by its number. A view counts the calls of all workloads.
 func (h *History) CallsOf(keyID int) int { return int(h.calls[keyID]) }
 
 // End returns the time of the last event.

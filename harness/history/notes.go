@@ -27,13 +27,16 @@ type Notes struct {
 	Guarded []Said[Guarded]
 	// Memberships are the changes of who is a member; see [Notes.MembersAt].
 	Memberships []Said[Members]
-	// Machine, Recovery and Last are nil if the run did not tell.
+	// Machine, Recovery and Last are nil if the run did not tell. In a run with several workloads, only
+	// the views of [History.ByWorkload] have Last.
 	Machine  *Machine
 	Recovery *Recovery
 	Last     *Last
 	// Findings are the violations that were found while the run was under way.
 	Findings []Finding
 	Problems []Problem
+
+	lasts map[string]*Last // by workload, if the run has several
 }
 
 // Said is a note and who it is about.
@@ -374,6 +377,10 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case t.MinRate < 0 || t.RecoverWithin < 0:
 		return errors.New("the description of the run has a least rate, or a time to recover, below 0")
 	}
+	if err := validateWorkloads(t.Workloads); err != nil {
+		t.Workloads = nil
+		return err
+	}
 	known := make(map[string]bool)
 	for _, n := range slices.Concat(t.Nodes, t.Companions) {
 		if n == "" || known[n] {
@@ -410,8 +417,22 @@ func (r *noteReader) last(value json.RawMessage) error {
 	var raw struct {
 		Calls []json.RawMessage `json:"calls"`
 	}
-	if err := once(&r.Last, FLast, value, "calls"); err != nil {
-		return err
+	last, err := Strictly[Last](value, "calls")
+	several := r.Test != nil && len(r.Test.Workloads) > 0
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", FLast, err)
+	case several && !slices.ContainsFunc(r.Test.Workloads, func(w Workload) bool { return w.Name == last.Workload }),
+		!several && last.Workload != "":
+		return fmt.Errorf("%s is of workload %s, which the run does not have", FLast, quote(last.Workload))
+	case r.Last != nil || r.lasts[last.Workload] != nil:
+		return fmt.Errorf("%s comes twice", FLast)
+	case !several:
+		r.Last = &last
+	case r.lasts == nil:
+		r.lasts = map[string]*Last{last.Workload: &last}
+	default:
+		r.lasts[last.Workload] = &last
 	}
 	if err := json.Unmarshal(value, &raw); err != nil {
 		return err

@@ -11,7 +11,7 @@ const (
 	FPhase    = "phase"    // Controller: the run enters a [Phase]
 	FMachine  = "machine"  // Controller, once, after the load: a [Machine]
 	FRecovery = "recovery" // Controller, once, at the end of [PhaseRecover]: a [Recovery]
-	FLast     = "last"     // Controller, once, in [PhaseFinal]: the [Last] calls
+	FLast     = "last"     // Controller, once for each workload, in [PhaseFinal]: the [Last] calls
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
 	FStatus   = "status"   // Observer: a [Status] of the event's node
 	FHash     = "hash"     // Observer: a [Hash] of the event's node
@@ -46,6 +46,9 @@ type Test struct {
 	Clients  int      `json:"clients"`
 	Checkers []string `json:"checkers"`
 	Command  string   `json:"command"` // the command line that runs it again
+	// Workloads are those of a run that has several side by side, and is empty otherwise. Workload is then their names,
+	// joined by commas, and Checkers, Operations, Reads and Lasting are those of all.
+	Workloads []Workload `json:"workloads,omitempty"`
 	// ConsistencyModel is the model that transactions must satisfy; empty is strict serializability.
 	ConsistencyModel string `json:"consistency_model,omitempty"`
 	// Canaries are the processes that only read during the load, whatever becomes of other calls; see [Notes.ByCanary].
@@ -170,6 +173,8 @@ type Last struct {
 	By []string `json:"by,omitempty"`
 	// Nothing says that clients leave nothing that could be read at the end.
 	Nothing bool `json:"nothing,omitempty"`
+	// Workload names the workload that makes the calls, in a run that has several.
+	Workload string `json:"workload,omitempty"`
 }
 
 // LastCall is a call that is to be made at the end.
