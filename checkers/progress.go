@@ -117,7 +117,7 @@ func vetoLesser(notes *history.Notes) string {
 	for _, f := range notes.Faults {
 		family, _, _ := strings.Cut(f.F, ":")
 		switch {
-		case f.Lesser != "" && (f.Lane == "watch" || f.Lane == "swarm"):
+		case f.Lesser != "" && f.Randomized:
 		case f.Lesser != "":
 			lesser[family] = f.Lesser
 		case f.Confirmed:

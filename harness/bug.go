@@ -15,7 +15,8 @@ type Bug struct {
 	// Source is the paper's section or the issue that it is after.
 	Source string
 	About  string
-	// Property is the checker that sees it, or several: "linear", "leader or linear".
+	// Property is the checker that sees it, or several: "linear", "leader or linear". With Layer, it decides
+	// which violations count as finding the bug; docs/scoring.md has the rules.
 	Property string
 	// Hunt contains the flags, in addition to --bug, of a run that is designed to find the bug within about a minute.
 	// If it is empty, there is no such run, and the default run is expected to find the bug.

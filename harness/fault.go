@@ -105,7 +105,7 @@ func (k Deeds) takes(f Fault, nodes []string) (all history.Takes, err error) {
 		if len(takes.Erased) == 0 && (slices.Contains(kind.Needs, NodeWipe) || slices.Contains(kind.Needs, NodeRot)) {
 			takes.Erased = takes.Down
 		}
-		all = all.And(takes)
+		all = all.And(withOutage(takes, kind.Needs))
 	}
 	return all, nil
 }

@@ -280,7 +280,10 @@ func (r *run) inject(ctx context.Context, id int, lane string, deeds Deeds, f Fa
 	a := &activeFault{id: id, lane: lane, Fault: f, in: r.cluster.NewInjection()}
 	takes, err := deeds.takes(f, slices.Concat(r.cluster.Nodes(), clientNames(r.cluster.Companions)))
 	detail, _ := json.Marshal(f) // it was read, or made up, as JSON
-	r.faultEvent(history.Invoke, f.Name(), history.FaultEvent{ID: a.id, Lane: lane, Fault: detail, Takes: &takes}, nil)
+	randomized := slices.ContainsFunc(r.Lanes, func(l Lane) bool { return l.Name == lane && l.Direct != nil })
+	r.faultEvent(history.Invoke, f.Name(), history.FaultEvent{
+		ID: a.id, Lane: lane, Fault: detail, Takes: &takes, Randomized: randomized,
+	}, nil)
 	if err == nil {
 		r.faults.add(a)
 		// The injection goes on even if ctx ends, because a fault that is only partly in force proves nothing.

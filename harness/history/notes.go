@@ -157,6 +157,7 @@ func readNotes(h *History) *Notes {
 	}
 	for i := range r.Faults {
 		f := &r.Faults[i]
+		f.migrate()
 		if held := f.Healing - f.InForce; f.Confirmed && held < leastHeld {
 			f.Confirmed, f.Err = false, fmt.Sprintf("it was in force for %v only", held)
 		}

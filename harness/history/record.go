@@ -65,6 +65,8 @@ type Test struct {
 	// Bug names what was planted, which the run is to find, and Hunt is the command of a run that is made to find it.
 	Bug  string `json:"bug,omitempty"`
 	Hunt string `json:"hunt,omitempty"`
+	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
+	Unrelated []string `json:"unrelated,omitempty"`
 	// Tells are what nodes tell in their logs beside claims; see [Told].
 	Tells []string `json:"tells,omitempty"`
 	// Timing is how the target's members are set, if it tells.
@@ -139,6 +141,8 @@ type FaultEvent struct {
 	Fault    json.RawMessage `json:"fault,omitempty"`
 	Takes    *Takes          `json:"takes,omitempty"`
 	Evidence json.RawMessage `json:"evidence,omitempty"` // ok, info: what was seen of it
+	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
+	Randomized bool `json:"randomized,omitempty"`
 	// Nothing says of an info that the fault did nothing at all: it may be left out of the count.
 	Nothing bool `json:"nothing,omitempty"`
 	// Lesser says what the fault came to, if that is less than its name promises; empty if it is not.
@@ -177,6 +181,12 @@ type LastCall struct {
 type Told struct {
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"`
+	// For is the node that a vote is for; empty if the log line does not say.
+	For string `json:"for,omitempty"`
+	// LastIndex and LastTerm identify the last entry of the node's log when it voted or became a candidate. They are 0
+	// if the log line does not say.
+	LastIndex uint64 `json:"last_index,omitempty"`
+	LastTerm  uint64 `json:"last_term,omitempty"`
 }
 
 // What nodes tell.

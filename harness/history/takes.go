@@ -22,6 +22,13 @@ const Clients = "clients"
 type Takes struct {
 	// Down are nodes that do not run, or that nobody reaches.
 	Down []string `json:"down,omitempty"`
+	// Killed, Paused and Unplugged say how nodes are down: their processes ended, their processes are stopped, or they
+	// have no network. Unsynced are killed nodes that lose the data which they had not synced. By default, all four
+	// follow from the capabilities that an action needs: node.kill, node.pause, node.unplug and node.disk.
+	Killed    []string `json:"killed,omitempty"`
+	Paused    []string `json:"paused,omitempty"`
+	Unplugged []string `json:"unplugged,omitempty"`
+	Unsynced  []string `json:"unsynced,omitempty"`
 	// Cut are links that lose everything; Lossy lose some, and Slow are late.
 	Cut   []Link `json:"cut,omitempty"`
 	Lossy []Link `json:"lossy,omitempty"`
@@ -47,6 +54,8 @@ func (t Takes) And(other Takes) Takes {
 	return Takes{
 		Down: slices.Concat(t.Down, other.Down), Cut: slices.Concat(t.Cut, other.Cut),
 		Lossy: slices.Concat(t.Lossy, other.Lossy), Slow: slices.Concat(t.Slow, other.Slow),
+		Killed: slices.Concat(t.Killed, other.Killed), Unsynced: slices.Concat(t.Unsynced, other.Unsynced),
+		Paused: slices.Concat(t.Paused, other.Paused), Unplugged: slices.Concat(t.Unplugged, other.Unplugged),
 		Garbled:  slices.Concat(t.Garbled, other.Garbled),
 		Stranded: slices.Concat(t.Stranded, other.Stranded),
 		Erased:   slices.Concat(t.Erased, other.Erased),

@@ -161,12 +161,14 @@ func (t *Target) Tells() []string { return slices.Sorted(maps.Values(told)) }
 // Tell implements [harness.Teller].
 func (t *Target) Tell(line []byte) (what history.Told, ok bool) {
 	var said struct {
-		Msg  string
-		Term uint64
+		Msg string
+		history.Told
 	}
 	if json.Unmarshal(line, &said) != nil {
 		return what, false
 	}
-	what = history.Told{What: told[said.Msg], Term: said.Term}
+	what = said.Told
+	what.What = told[said.Msg]
+	what.For, _, _ = strings.Cut(what.For, ".") // without the incarnation
 	return what, what.What != ""
 }

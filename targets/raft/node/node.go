@@ -416,7 +416,7 @@ func (n *node) takeSnapshot() error {
 func (n *node) noteRole() {
 	s := n.raft.Status()
 	if s.Vote != core.None && s.Vote != s.ID && (s.Vote != n.vote || s.Term != n.term) {
-		n.log.Info("voted", "term", s.Term, "for", s.Vote.String())
+		n.log.Info("voted", "term", s.Term, "for", s.Vote.String(), "last_index", s.LastIndex, "last_term", s.LastTerm)
 	}
 	n.vote = s.Vote
 	if s.Role == n.role && s.Term == n.term && s.Leader == n.leader {
@@ -426,7 +426,7 @@ func (n *node) noteRole() {
 		n.requests.leadershipLost(n.term)
 	}
 	n.role, n.term, n.leader = s.Role, s.Term, s.Leader
-	attrs := []any{"term", s.Term, "last_index", s.LastIndex}
+	attrs := []any{"term", s.Term, "last_index", s.LastIndex, "last_term", s.LastTerm}
 	if s.Leader != core.None {
 		attrs = append(attrs, "leader", s.Leader.String())
 	}
