@@ -2,16 +2,33 @@ package checkers
 
 import "github.com/sunder-dev/sunder/checkers/serial"
 
-// Anomaly classifies the violation that a [Timeline] shows.
+// Anomaly classifies a violation. A checker names an anomaly only after it has verified the anomaly's definition on
+// the history.
 type Anomaly struct {
-	// Name is, for cycles, a name such as "G1a", "lost update" or "G-single-realtime", and for set one of the
-	// constants below.
+	// Name is one of the constants below or, for transactions, a name such as "G1a" or "G-single-realtime". Names are
+	// stable: programs may compare them.
 	Name string `json:"name"`
-	// Why describes the evidence in one sentence.
+	// Why describes the evidence in one sentence, for people.
 	Why string `json:"why"`
 	// Violates are the consistency models that a violation among transactions rules out, the weakest first.
 	Violates []serial.Model `json:"violates,omitempty"`
 }
+
+// The anomalies of a register. StaleRead is also one of transactions and of a store with revisions.
+const (
+	StaleRead        = "stale read"            // a read returned a value that had been replaced before it began
+	ConflictingReads = "conflicting reads"     // one of two reads is stale, and the history does not show which
+	ReadInversion    = "read inversion"        // a pending write was read, and then the value before it
+	StaleCompare     = "stale compare-and-set" // it succeeded on a value that had been replaced before it began
+	LostWrite        = "lost write"            // the register went on without an acknowledged write
+	RevertedValue    = "reverted value"        // a value was seen, then its predecessor, and the value never again
+	RepeatedWrite    = "repeated write"        // one write took effect twice
+	LostUpdate       = "lost update"           // two compare-and-sets replaced a value that was written once
+	DirtyRead        = "dirty read"            // a read returned the value of a write that was reported as failed
+	RejectedWrite    = "rejected write"        // a compare-and-set was rejected after its value had been read
+	PhantomValue     = "phantom value"         // a read returned a value that no operation writes
+	NotLinearizable  = "not linearizable"      // no order explains the proof, and no other definition holds
+)
 
 // The anomalies of a set.
 const (
@@ -21,3 +38,33 @@ const (
 	FailedElement    = "failed element"    // a read has it, but every add of it failed
 	DuplicateElement = "duplicate element" // a read has it more often than it was added
 )
+
+// The anomalies of stores with revisions, watches and leases.
+const (
+	WrongAnswer      = "wrong answer"       // no order of the store's changes explains an answer
+	NonMonotonicRead = "non-monotonic read" // a node answered a client from an older state than before
+	BrokenWatch      = "broken watch"       // a watch was not sent the changes that happened
+	MissedWakeup     = "missed wakeup"      // a client that waited for a change was not notified of it
+	BrokenLease      = "broken lease"       // a key and its lease did not last as long as promised, or lasted longer
+)
+
+// The anomalies of locks.
+const (
+	DoubleHolder   = "double holder"   // two clients held a lock at once
+	StaleToken     = "stale token"     // the resource accepted a fencing token after a higher one
+	DuplicateToken = "duplicate token" // two grants of a lock have the same token
+	LowerToken     = "lower token"     // a later grant of a lock has a lower token
+)
+
+// The anomalies of nodes.
+const (
+	DoubleLeader  = "double leader"   // two nodes won the same term
+	LeadersAtOnce = "leaders at once" // two nodes led at the same time
+	DivergedState = "diverged state"  // two nodes have different states at the same log index or revision
+	ForgottenTerm = "forgotten term"  // the term of a node fell
+	Panic         = "panic"           // a node logged a panic, a data race or corrupted data
+	NoRecovery    = "no recovery"     // the healed cluster did not serve in time
+)
+
+// Unclassified is the anomaly of a violation whose checker returns no finding.
+const Unclassified = "violation"

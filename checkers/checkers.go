@@ -79,9 +79,12 @@ type Result struct {
 	// Why is one sentence that says what was found, or why nothing could be.
 	Why string `json:"why"`
 	// Ops are the indices of the events that the finding rests on.
-	Ops    []int         `json:"ops,omitempty"`
-	Attach []Attachment  `json:"attach,omitempty"`
-	Took   time.Duration `json:"took_ns"`
+	Ops []int `json:"ops,omitempty"`
+	// Findings are the violations as data, if the verdict is [Invalid]. Read them with [Result.Violations], which also
+	// handles results that have none.
+	Findings []Finding     `json:"findings,omitempty"`
+	Attach   []Attachment  `json:"attach,omitempty"`
+	Took     time.Duration `json:"took_ns"`
 }
 
 // Attachment is evidence of a kind that a report knows how to draw.
@@ -318,7 +321,7 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 		results = append(results, r)
 	}
 	if t, ok := h.Test(); ok && t.Bug != "" {
-		results = append(results, planted(t, Worst(results)))
+		results = append(results, planted(t, results))
 	}
 	return results, nil
 }
@@ -336,32 +339,6 @@ func unconfirmed(findings []history.Finding, results []Result) (Result, bool) {
 		}
 	}
 	return Result{}, false
-}
-
-// Missed reports whether the only thing wrong with a run is that its planted bug was not found.
-func Missed(results []Result) bool {
-	missed := false
-	for _, r := range results {
-		switch {
-		case r.Checker == ofBug && r.Verdict == Unknown:
-			missed = true
-		case r.Verdict != Valid:
-			return false
-		}
-	}
-	return missed
-}
-
-// planted says whether a planted bug was found. A run that does not find it proves nothing of what it was to show.
-func planted(t history.Test, worst Verdict) Result {
-	if worst == Invalid {
-		return Result{Checker: ofBug, Verdict: Valid, Why: fmt.Sprintf("the planted bug %s was found", quoted(t.Bug))}
-	}
-	why := fmt.Sprintf("the planted bug %s was not found", quoted(t.Bug))
-	if t.Hunt != "" {
-		why += ": this run is made to find it: " + t.Hunt
-	}
-	return Result{Checker: ofBug, Verdict: Unknown, Why: why}
 }
 
 // guard runs one checker; a checker that crashes has found nothing out.

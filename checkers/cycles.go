@@ -114,9 +114,30 @@ func anomalous(h *history.History, txns *serial.Transactions, f *serial.Finding)
 			last = i
 		}
 	}
+	a := *t.Anomaly
+	if reader, ok := staleReader(f); ok {
+		e, ended := f.Edges[reader], t.Ops[(reader+len(f.Txns)-1)%len(f.Txns)]
+		last, a.Name = reader, StaleRead
+		a.Why = fmt.Sprintf("%s read key %s at %s without %s, which had been written by %s", t.Ops[reader].actor(),
+			quoted(e.Key), seconds(t.Ops[reader].Return), quoted(e.Value), seconds(ended.Return))
+	}
 	t.Ops[last].Culprit = true
 	slices.SortFunc(t.Ops, byIndex)
+	r.Findings = []Finding{t.finding(a)}
 	slices.Sort(r.Ops)
 	r.Attach = append(r.Attach, attach(KindTimeline, t)...)
 	return r
+}
+
+// staleReader returns the position in a cycle of a transaction that missed a write which was complete when it began.
+// That is so if the cycle's only rw edge follows its only real-time edge.
+func staleReader(f *serial.Finding) (reader int, ok bool) {
+	kinds := make(map[string]int)
+	for i, e := range f.Edges {
+		kinds[e.Kind]++
+		if e.Kind == "rw" && f.Edges[(i+len(f.Edges)-1)%len(f.Edges)].Kind == "realtime" {
+			reader, ok = i, true
+		}
+	}
+	return reader, ok && kinds["rw"] == 1 && kinds["realtime"] == 1
 }

@@ -22,9 +22,18 @@ func (fencing) Check(_ context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
 	r := Result{Attach: attach(KindTenures, t)}
-	for _, find := range []func(Tenures) (string, []int){acceptedStale, tokenTwice, tokenLower} {
-		if why, ops := find(t); why != "" {
-			r.Verdict, r.Why, r.Ops = Invalid, why, ops
+	if why, late := acceptedStale(t); why != "" {
+		holder, next := t.All[late.write.Tenure], t.All[late.after.Tenure]
+		r.Verdict, r.Why, r.Ops = Invalid, why, []int{holder.Index, next.Index, late.after.Index, late.write.Index}
+		r.Findings = []Finding{t.lateFinding(h, Anomaly{Name: StaleToken, Why: fmt.Sprintf(
+			"the resource accepted a write of %s with token %d at %s, after one with token %d", holder.who(),
+			late.write.Token, seconds(late.write.At), late.after.Token)}, late)}
+		return r
+	}
+	for _, find := range []func(Tenures) (string, Tenure, Tenure){tokenTwice, tokenLower} {
+		if why, first, next := find(t); why != "" {
+			r.Verdict, r.Why, r.Ops = Invalid, why, []int{first.Index, next.Index}
+			r.Findings = []Finding{tokenFinding(first, next)}
 			return r
 		}
 	}
@@ -53,25 +62,25 @@ func (fencing) Check(_ context.Context, h *history.History) Result {
 }
 
 // acceptedStale finds a write that was accepted after one with a higher token.
-func acceptedStale(t Tenures) (why string, ops []int) {
+func acceptedStale(t Tenures) (why string, late lateWrite) {
 	for _, lock := range t.locks() {
 		var highest *GuardedWrite
 		for _, w := range t.accepted(lock) {
 			if highest != nil && w.Token < highest.Token {
 				return fmt.Sprintf("the resource accepted a stale write: %s wrote to %s with token %d at %s, after %s had written "+
 					"with token %d", t.All[w.Tenure].who(), quoted(lock), w.Token, seconds(w.At), t.All[highest.Tenure].who(),
-					highest.Token), []int{t.All[w.Tenure].Index, t.All[highest.Tenure].Index, highest.Index, w.Index}
+					highest.Token), lateWrite{*highest, w}
 			}
 			if highest == nil || w.Token > highest.Token {
 				highest = &w
 			}
 		}
 	}
-	return "", nil
+	return "", late
 }
 
 // tokenTwice finds two tenures with the same token.
-func tokenTwice(t Tenures) (why string, ops []int) {
+func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 	type key struct {
 		lock  string
 		token uint64
@@ -81,15 +90,15 @@ func tokenTwice(t Tenures) (why string, ops []int) {
 		k := key{one.Lock, one.Token}
 		if first, ok := seen[k]; ok {
 			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so that the resource cannot tell them apart",
-				first.since(), one.who(), seconds(one.From)), []int{first.Index, one.Index}
+				first.since(), one.who(), seconds(one.From)), first, one
 		}
 		seen[k] = one
 	}
-	return "", nil
+	return "", earlier, later
 }
 
 // tokenLower finds a tenure that was asked for after another one had begun, and has a lower token.
-func tokenLower(t Tenures) (why string, ops []int) {
+func tokenLower(t Tenures) (why string, earlier, later Tenure) {
 	for _, lock := range t.locks() {
 		var all []Tenure
 		for _, one := range t.All {
@@ -109,9 +118,9 @@ func tokenLower(t Tenures) (why string, ops []int) {
 				first := all[highest]
 				return fmt.Sprintf("a later holder has a lower token: %s; %s asked for it at %s and got token %d, with which the "+
 						"resource refuses its writes", first.since(), one.who(), seconds(one.Asked), one.Token),
-					[]int{first.Index, one.Index}
+					first, one
 			}
 		}
 	}
-	return "", nil
+	return "", earlier, later
 }

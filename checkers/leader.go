@@ -62,7 +62,22 @@ func (leader) Check(_ context.Context, h *history.History) Result {
 	case more > 1:
 		why += fmt.Sprintf("; so do %d other terms", more)
 	}
-	return Result{Verdict: Invalid, Why: why, Ops: ops, Attach: attach(KindClaims, evidence)}
+	return Result{
+		Verdict: Invalid, Why: why, Ops: ops, Attach: attach(KindClaims, evidence),
+		Findings: []Finding{doubleLeader(ordered(terms[split[0]]))},
+	}
+}
+
+// doubleLeader is the finding about the first two claims to a term.
+func doubleLeader(claims []Claim) Finding {
+	one, two := claims[0], claims[1]
+	why := fmt.Sprintf("%s and %s both won term %d, at %s and %s", quoted(one.Node), quoted(two.Node), one.Term,
+		seconds(one.At), seconds(two.At))
+	f := newFinding(Anomaly{Name: DoubleLeader, Why: why}, "",
+		observation(one.Index, one.Node, one.At, fmt.Sprintf("won term %d", one.Term)),
+		observation(two.Index, two.Node, two.At, fmt.Sprintf("also won term %d", two.Term)).blamed())
+	f.Term = one.Term
+	return f
 }
 
 // byStatus returns the claims that nodes make by their status: a leader's, if it is one to the term that it tells.

@@ -352,7 +352,10 @@ func (o thinAir) invalid() Result {
 	op := newTimelineOp(o.Op, quoted(describe(o.Op)))
 	op.Culprit = true
 	t := Timeline{Key: clip(o.Call.Key, maxText), About: "which found what is not there", Whole: 1, Ops: []TimelineOp{op}}
-	return Result{Verdict: Invalid, Why: o.Error(), Ops: []int{o.Call.Index}, Attach: attach(KindTimeline, t)}
+	return Result{
+		Verdict: Invalid, Why: o.Error(), Ops: []int{o.Call.Index}, Attach: attach(KindTimeline, t),
+		Findings: []Finding{t.finding(Anomaly{Name: PhantomValue, Why: o.Error()})},
+	}
 }
 
 // invalid is the result that something is wrong with a lease.
@@ -373,6 +376,7 @@ func (l *granted) invalid(f *finding) Result {
 		r.Ops = append(r.Ops, op.Call.Index)
 	}
 	slices.SortFunc(t.Ops, byIndex)
+	r.Findings = []Finding{t.finding(Anomaly{Name: BrokenLease, Why: r.Why})}
 	r.Attach = attach(KindTimeline, t)
 	return r
 }

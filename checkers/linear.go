@@ -272,14 +272,16 @@ func (l linear) explain(
 			)
 			continue
 		}
-		line := newTimeline(ctx, h, k, d, proof)
-		line.Confirmed = judged == porcupine.Illegal
+		v := newRegisterViolation(h, k, proof, newTimeline(ctx, h, k, d, proof))
+		v.line.Confirmed = judged == porcupine.Illegal
+		v = l.clarify(ctx, w, v, d, limits)
+		line, finding := v.line, v.finding()
+		line.Anomaly = &finding.Anomaly
 		if shown++; shown == 1 {
 			r.Why = line.sentence()
 		}
-		for _, o := range line.Ops {
-			r.Ops = append(r.Ops, o.Index)
-		}
+		r.Ops = append(r.Ops, finding.events()...)
+		r.Findings = append(r.Findings, finding)
 		r.Attach = append(r.Attach, attach(KindTimeline, line)...)
 	}
 	if shown == 0 {

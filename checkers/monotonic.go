@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -28,9 +27,7 @@ func (monotonic) Check(_ context.Context, h *history.History) Result {
 			continue
 		}
 		if compared++; s.What.Term < before.What.Term {
-			return Result{Verdict: Invalid, Ops: []int{before.Index, s.Index}, Why: fmt.Sprintf(
-				"%s was in term %d at %s, and in term %d at %s: it has forgotten a term", quoted(s.Node), before.What.Term,
-				seconds(before.At), s.What.Term, seconds(s.At))}
+			return forgotten(before, s)
 		}
 	}
 	if compared == 0 {
@@ -39,19 +36,21 @@ func (monotonic) Check(_ context.Context, h *history.History) Result {
 	return Result{Verdict: Valid, Why: fmt.Sprintf("no term went back, of %s", count(compared, "answer"))}
 }
 
+// forgotten is the result that a node's term fell between two of its answers.
+func forgotten(before, after history.Said[history.Status]) Result {
+	inTerm := func(s history.Said[history.Status]) Evidence {
+		return observation(s.Index, s.Node, s.At, fmt.Sprintf("was in term %d", s.What.Term))
+	}
+	why := fmt.Sprintf("%s was in term %d at %s, and in term %d at %s", quoted(after.Node), before.What.Term,
+		seconds(before.At), after.What.Term, seconds(after.At))
+	f := newFinding(Anomaly{Name: ForgottenTerm, Why: why}, "", inTerm(before), inTerm(after).blamed())
+	f.Term = before.What.Term
+	return Result{Verdict: Invalid, Why: why + ": it has forgotten a term", Ops: f.events(), Findings: []Finding{f}}
+}
+
 // anew reports whether a node lost its disk between two answers.
 func anew(notes *history.Notes, node string, from, to history.Said[history.Status]) bool {
 	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(erased(f), node) && f.Began <= to.At && f.Healed >= from.At
+		return slices.Contains(f.Took.Erased, node) && f.Began <= to.At && f.Healed >= from.At
 	})
-}
-
-// erased returns the nodes whose synced data a fault erased. Histories of 8b19a79 and earlier do not record them, and
-// have only the names of the built-in faults that do that.
-func erased(f history.Fault) []string {
-	named := func(family string) bool { return strings.HasPrefix(f.F, family) }
-	if len(f.Took.Erased) == 0 && slices.ContainsFunc([]string{"amnesia", "bitrot", "replace"}, named) {
-		return f.Took.Down
-	}
-	return f.Took.Erased
 }

@@ -27,6 +27,9 @@ func (mutex) Check(_ context.Context, h *history.History) Result {
 		r.Why = fmt.Sprintf("%s did not keep two clients apart: %s; %s acquired it at %s (token %d) and wrote, and then the "+
 			"resource accepted a write of %s, at %s", quoted(by.Lock), by.since(), after.who(), seconds(after.From),
 			after.Token, by.who(), seconds(late.write.At))
+		r.Findings = []Finding{t.lateFinding(h, Anomaly{Name: DoubleHolder, Why: fmt.Sprintf(
+			"%s wrote under %s at %s, after %s had acquired it, at %s, and written", by.who(), quoted(by.Lock),
+			seconds(late.write.At), after.who(), seconds(after.From))}, late)}
 		return r
 	}
 	if len(t.Overlaps) > 0 {
@@ -34,6 +37,7 @@ func (mutex) Check(_ context.Context, h *history.History) Result {
 		r.Verdict, r.Ops = Invalid, []int{holder.Index, next.Index, holder.Last, next.Last}
 		r.Why = fmt.Sprintf("two clients held %s at once: %s and %s; %s acquired it at %s (token %d)", quoted(holder.Lock),
 			holder.since(), holder.end(), next.who(), seconds(next.From), next.Token)
+		r.Findings = []Finding{overlapFinding(holder, next)}
 		if more := len(t.Overlaps) - 1; more > 0 {
 			r.Why += fmt.Sprintf("; that happened %s more", times(more))
 		}

@@ -29,13 +29,17 @@ func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	case err != nil:
 		return Result{Verdict: Unknown, Why: err.Error()}
 	case r.Found != nil:
-		result := contradicted(h, r.Found, len(r.Calls), "which no order of changes explains")
+		anomaly := WrongAnswer
+		if r.Found.Stale {
+			anomaly = StaleRead
+		}
+		result := contradicted(h, anomaly, r.Found, len(r.Calls), "which no order of changes explains")
 		if r.KeysOnly != nil {
 			result.Why += "; keys-only answers also omit leases (etcd#22209)"
 		}
 		return caveated(h, result)
 	case r.KeysOnly != nil && finished(h): // a known, mild bug must not end a run that may find worse
-		result := contradicted(h, r.KeysOnly, len(r.Calls), "whose answer omits a lease")
+		result := contradicted(h, WrongAnswer, r.KeysOnly, len(r.Calls), "whose answer omits a lease")
 		result.Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
 		return result
 	case r.KeysOnly != nil:
@@ -90,7 +94,7 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 	case found != nil && found == r.Silent && Starved(h) != "":
 		return Result{Verdict: Unknown, Why: found.Why + "; but " + Starved(h)}
 	case found != nil:
-		result := contradicted(h, found, len(r.Calls), "of a watch that was not sent what happened")
+		result := contradicted(h, BrokenWatch, found, len(r.Calls), "of a watch that was not sent what happened")
 		result.Why += fmt.Sprintf(" (%s)", broken)
 		var more []string
 		for _, g := range r.Broken {
@@ -149,7 +153,7 @@ func (s *replays) take(ctx context.Context, h *history.History) (*replay.Replay,
 }
 
 // contradicted makes a result of a contradiction between answers.
-func contradicted(h *history.History, f *replay.Finding, calls int, about string) Result {
+func contradicted(h *history.History, anomaly string, f *replay.Finding, calls int, about string) Result {
 	r := Result{Verdict: Invalid, Why: printable(f.Why)}
 	t := Timeline{Of: "the store", About: about, Whole: calls}
 	for i, c := range f.Calls {
@@ -162,6 +166,11 @@ func contradicted(h *history.History, f *replay.Finding, calls int, about string
 	}
 	slices.SortFunc(t.Ops, byIndex)
 	slices.Sort(r.Ops)
+	finding := t.finding(Anomaly{Name: anomaly, Why: r.Why})
+	if len(f.Calls) == 0 {
+		finding.From, finding.At = h.End(), h.End()
+	}
+	r.Findings = []Finding{finding}
 	r.Attach = attach(KindTimeline, t)
 	return r
 }

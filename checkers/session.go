@@ -66,9 +66,13 @@ func (session) Check(_ context.Context, h *history.History) Result {
 			if now.key != "" {
 				of = "version of key " + quoted(now.key)
 			}
-			return Result{Verdict: Invalid, Ops: []int{before.Call.Index, op.Call.Index}, Why: fmt.Sprintf(
-				"%s answered process %d from %s %d at %s, and from %d at %s: that client went back in time",
-				quoted(who.node), who.process, of, was.at, seconds(before.Return.At), now.at, seconds(op.Return.At))}
+			why := fmt.Sprintf("%s answered process %d from %s %d at %s, and from %d at %s: that client went back in time",
+				quoted(who.node), who.process, of, was.at, seconds(before.Return.At), now.at, seconds(op.Return.At))
+			answer := func(o history.Op, from dated) Evidence {
+				return observation(o.Call.Index, who.node, o.Return.At, fmt.Sprintf("answered from %s %d", of, from.at))
+			}
+			f := newFinding(Anomaly{Name: NonMonotonicRead, Why: why}, now.key, answer(before, was), answer(op, now).blamed())
+			return Result{Verdict: Invalid, Why: why, Ops: f.events(), Findings: []Finding{f}}
 		}
 	}
 	if compared == 0 {

@@ -77,6 +77,7 @@ func (c *setCheck) explain(v *setViolation) Result {
 		t.Ops, r.Ops = append(t.Ops, o), append(r.Ops, index)
 	}
 	slices.SortFunc(t.Ops, byIndex)
+	r.Findings = []Finding{t.finding(*t.Anomaly)}
 	r.Attach = attach(KindTimeline, t)
 	return r
 }

@@ -79,6 +79,7 @@ func (single) Check(_ context.Context, h *history.History) Result {
 			}
 			return Result{
 				Verdict: Invalid, Ops: []int{r.first.Index, s.Index, r.last.Index},
+				Findings: []Finding{atOnce(r.first, s, r.last)},
 				Why: fmt.Sprintf("two nodes led at once: %s said at %s that it leads%s, %s said so at %s%s, and %s "+
 					"still did at %s", quoted(r.first.Node), seconds(r.first.At), ofTerm(r.first.What.Term), quoted(s.Node),
 					seconds(s.At), ofTerm(s.What.Term), quoted(r.first.Node), seconds(r.last.At)),
@@ -93,6 +94,16 @@ func (single) Check(_ context.Context, h *history.History) Result {
 	}
 	return Result{Verdict: Valid, Why: fmt.Sprintf("leaders were elected %s, and no two led at once, as far as they "+
 		"could be asked", times(len(Elections(notes))+1))}
+}
+
+// atOnce is the finding that a node said that it leads between two such answers of another node.
+func atOnce(first, other, last history.Said[history.Status]) Finding {
+	why := fmt.Sprintf("%s said at %s that it leads, while %s did from %s to %s", quoted(other.Node), seconds(other.At),
+		quoted(first.Node), seconds(first.At), seconds(last.At))
+	return newFinding(Anomaly{Name: LeadersAtOnce, Why: why}, "",
+		observation(first.Index, first.Node, first.At, "claimed to lead"),
+		observation(other.Index, other.Node, other.At, "also claimed to lead").blamed(),
+		observation(last.Index, last.Node, last.At, "still claimed to lead"))
 }
 
 // ofTerm says of which term a leader is, if there are terms.

@@ -157,16 +157,17 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 		for _, s := range byHash[hashes[1]] {
 			odd = append(odd, quoted(s.Node))
 		}
-		why += "; the odd one is " + strings.Join(odd, ", ")
+		subject := "one is"
 		if len(odd) > 1 {
-			why = strings.Replace(why, "the odd one is", "the odd ones are", 1)
+			subject = "ones are"
 		}
+		why += fmt.Sprintf("; the odd %s %s", subject, strings.Join(odd, ", "))
 	}
 	// The last place before it at which the same nodes agreed, of the same part of the past.
-	last := uint64(0)
+	last, agreed := uint64(0), time.Duration(0)
 	for p, all := range seen {
 		if p.of == first.of && p.since == first.since && p.at < first.at && p.at > last && sameNodes(all, evidence) {
-			last = p.at
+			last, agreed = p.at, all[0].At
 		}
 	}
 	switch {
@@ -175,11 +176,48 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 	case last > 0:
 		why += fmt.Sprintf("; at %s %d they agreed", first.of, last)
 	}
+	f := divergence(inOrder[0], at, byHash, hashes)
+	f.From = agreed
 	if since, ok := reached(h, first); ok && since < at.At {
 		why += fmt.Sprintf("; %s %d was reached by %s, %s before this was seen", first.of, first.at, seconds(since),
 			seconds(at.At-since))
 	}
-	return Result{Verdict: Invalid, Ops: ops, Attach: attach(KindStates, evidence), Why: why}
+	return Result{Verdict: Invalid, Ops: ops, Attach: attach(KindStates, evidence), Why: why, Findings: []Finding{f}}
+}
+
+// divergence is the finding about the first two sightings that differ. It blames the one whose hash fewer nodes have,
+// or else the second. hashes are the keys of byHash, the most common first.
+func divergence(first, second Sighting, byHash map[string][]Sighting, hashes []string) Finding {
+	common, odd := first, second
+	if len(byHash[first.Hash]) < len(byHash[second.Hash]) {
+		common, odd = second, first
+	}
+	var odds, others []string
+	for _, hash := range hashes {
+		for _, s := range byHash[hash] {
+			if hash == odd.Hash && s.Node != common.Node {
+				odds = append(odds, quoted(s.Node))
+			} else if hash != odd.Hash && s.Node != odd.Node {
+				others = append(others, quoted(s.Node))
+			}
+		}
+	}
+	verb := "differs"
+	if len(odds) > 1 {
+		verb = "differ"
+	}
+	why := fmt.Sprintf("%s %s from %s at %s, seen at %s", list(odds), verb, list(others), odd.Place, seconds(second.At))
+	if first.Node == second.Node {
+		common, odd = first, second
+		why = fmt.Sprintf("%s had one state for %s at %s, and another one at %s", quoted(odd.Node), odd.Place,
+			seconds(first.At), seconds(second.At))
+	}
+	had := func(s Sighting) Evidence {
+		return observation(s.Index, s.Node, s.At, fmt.Sprintf("had hash %s for %s", quoted(clip(s.Hash, maxValue)), s.Place))
+	}
+	f := newFinding(Anomaly{Name: DivergedState, Why: why}, "", had(common), had(odd).blamed())
+	f.At = second.At
+	return f
 }
 
 // reached returns when a client was first answered from a place, or from one behind it.

@@ -106,6 +106,7 @@ func untold(h *history.History, waited, change history.Op, late time.Duration) R
 	}
 	slices.SortFunc(t.Ops, byIndex)
 	slices.Sort(r.Ops)
+	r.Findings = []Finding{t.finding(Anomaly{Name: MissedWakeup, Why: r.Why})}
 	r.Attach = attach(KindTimeline, t)
 	return r
 }

@@ -49,6 +49,8 @@ func (e Expectation) Unmet(s Summary) string {
 		return s.Why
 	case s.Verdict != checkers.Invalid:
 		return "a violation was expected, and none was found: " + s.Why
+	case !named && s.Unrelated:
+		return "the planted bug cannot cause the violation that was found: " + s.Why
 	case !named:
 		return ""
 	}

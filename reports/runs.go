@@ -210,7 +210,7 @@ func statusOf(s Summary, trouble bool, expect Expectation) Status {
 	switch {
 	case s.Verdict == checkers.Invalid && expect.Violation() && trouble:
 		return Broken
-	case s.Verdict == checkers.Invalid && wanted && (planted || expect.Unmet(s) == ""):
+	case s.Verdict == checkers.Invalid && wanted && (planted && !s.Unrelated || expect.Unmet(s) == ""):
 		return Passed
 	case s.Verdict == checkers.Invalid:
 		return Failed

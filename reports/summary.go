@@ -22,6 +22,8 @@ type Summary struct {
 	Bug string `json:"bug,omitempty"`
 	// Missed says that they were not found, and that nothing else stands against the run.
 	Missed bool `json:"missed,omitempty"`
+	// Unrelated says that the run has violations, but only of kinds that the planted bugs cannot cause.
+	Unrelated bool `json:"unrelated,omitempty"`
 	// Variant are the options that make it another system that is tested: planted bugs, weaker reads.
 	Variant string `json:"variant,omitempty"`
 	// AnySize says that the seed decided how many nodes there were.
@@ -35,7 +37,8 @@ type Summary struct {
 	// Violated are the checkers that found a violation, and Expect how the run was to end; empty if it did not say.
 	Violated []string    `json:"violated,omitempty"`
 	Expect   Expectation `json:"expect,omitempty"`
-	// Found is the violation whose evidence was complete first; nil if there is none.
+	// Found is the violation whose evidence was complete first; nil if there is none. Violations that a planted bug
+	// cannot cause are left out.
 	Found *Finding `json:"found,omitempty"`
 	// Story is what happened; nil if nothing broke.
 	Story *story.Story `json:"story,omitempty"`
@@ -67,8 +70,9 @@ type Finding struct {
 // firstFinding returns the violation whose evidence was complete first; nil if there is none.
 func (r Run) firstFinding() (first *Finding) {
 	load, _ := r.History.Notes().Phase(history.PhaseLoad)
+	test, _ := r.History.Test()
 	for _, result := range r.Results {
-		if result.Verdict != checkers.Invalid {
+		if result.Verdict != checkers.Invalid || result.Unrelated(test) {
 			continue
 		}
 		f := Finding{Checker: result.Checker}
@@ -119,6 +123,7 @@ func (r Run) Summarize() Summary {
 	s := describe(t)
 	s.Duration, s.Verdict = r.History.End(), checkers.Worst(r.Results)
 	s.Why, s.Found = r.Sentence(), r.firstFinding()
+	s.Unrelated = s.Verdict == checkers.Invalid && s.Found == nil
 	if s.Story = story.Of(r.History, r.Results); s.Story != nil {
 		s.Why = s.Story.Headline
 	}

@@ -44,6 +44,8 @@ type Finding struct {
 	Calls []Call
 	// At is when the impossible answer came, if not at the end of its call; 0 if that is not known.
 	At time.Duration
+	// Stale says that the impossible call is a read from an older revision than one that was answered before it began.
+	Stale bool
 }
 
 // Change is what one revision changed.
@@ -250,7 +252,7 @@ func inTime(calls []Call) *Finding {
 				c.Node, seconds(c.End), c.Op.Range.Revision, c.Op, seen.Node, seen.Revision, seconds(seen.End)),
 				Calls: []Call{seen, c}}
 		case c.Revision < seen.Revision:
-			return &Finding{Why: fmt.Sprintf(
+			return &Finding{Stale: !made, Why: fmt.Sprintf(
 				"%s answered from revision %d at %s (%s), and %s had answered from revision %d by %s",
 				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: []Call{seen, c}}
 		case made && c.Revision == seen.Revision:

@@ -15,7 +15,6 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -43,9 +42,6 @@ func TestEveryBugHasItsHunt(t *testing.T) {
 		}
 	}
 }
-
-// finders are the checkers of which at least one must object to a planted bug.
-func finders(b harness.Bug) []string { return strings.Split(b.Property, " or ") }
 
 // leastSeeds is how many seeds a search tries before it gives up. Most bugs need a race, which one run may not win.
 const leastSeeds = 3

@@ -150,7 +150,7 @@ func (f *runFlags) around(
 			Started: time.Now(), Target: strings.TrimSuffix(name+"@"+strings.Join(versions, ","), "@"),
 			Workload: f.workload, Nemesis: f.nemesis,
 			Bug: strings.Join(f.bugs, ","), Hunt: f.huntOf(f.bugs), Command: f.command(flags), Options: optionsOf(flags),
-			Build: sunder.BuildInfo(),
+			Build: sunder.BuildInfo(), Unrelated: f.unrelatedTo(f.bugs),
 		},
 	}
 	if f.byHand {

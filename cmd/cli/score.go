@@ -298,7 +298,7 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 				"%d errors; %.0f operations a second\n",
 				p, right.Runs, right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
 		}
-		red = red || right.Alarms > 0
+		red = red || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
 		if former != nil {
 			for _, bug := range s.Lost(*former, p) {
 				fmt.Fprintf(w, "%s: %s is found less often than by the former score, by more than chance explains\n", p, bug)

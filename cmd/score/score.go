@@ -146,7 +146,7 @@ func (r Runner) run(ctx context.Context, c Cell) score.Run {
 	of := end.Summary
 	run.Why, run.Rate, run.After, run.Reached = of.Why, of.Rate, r.Limit, of.Coverage.Reached()
 	switch {
-	case verdict == checkers.Invalid && c.Bug == "":
+	case verdict == checkers.Invalid && (c.Bug == "" || of.Unrelated):
 		run.Status = score.Alarm
 	case verdict == checkers.Invalid:
 		run.Status = score.Found

@@ -51,6 +51,7 @@ while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --bug) bug=$2;; esac; shift;
 dir=$out/run-$$; mkdir -p $dir
 case "$bug" in
 found) v=invalid; code=1; more=',"found":{"checker":"linear","after_ns":2500000000}';;
+unrelated) v=invalid; code=1; more=',"unrelated":true';;
 missed) v=unknown; code=2; more=',"missed":true';;
 unsure) v=unknown; code=2; more='';;
 crash) exit 1;;
@@ -99,6 +100,14 @@ func TestRun(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	require.ErrorIs(t, r.Run(ctx, cells, &score.Score{}), context.Canceled)
+}
+
+func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
+	r := Runner{Program: childtest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
+	run := r.run(t.Context(), Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
+	require.Equal(t, score.Alarm, run.Status)
+	require.Equal(t, time.Minute, run.After)
+	require.True(t, exists(filepath.Join(r.Out, run.Dir)), "the run is kept")
 }
 
 func exists(path string) bool {

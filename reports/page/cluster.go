@@ -1,57 +1,17 @@
 package page
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
-
-// states are what nodes are in that a fault took down, by its family. Others are "killed" if the evidence says so, and
-// else "down".
-var states = map[string]string{
-	"kill": "killed", "power": "without power", "lost-names": "without power", "failpoint-power": "without power",
-	"bitrot": "killed", "version": "killed", "replace": "replaced",
-	"pause": "paused", "unplug": "unplugged",
-}
-
-// outlived are the states of a node in which its process, as far as is known, still exists and keeps what it knows.
-var outlived = []string{"paused", "unplugged", "down"}
-
-// stateOf is what nodes are in that a fault took down.
-func stateOf(f history.Fault) string {
-	family, _, _ := strings.Cut(f.F, ":")
-	family, _, _ = strings.Cut(family, "@")
-	if s := states[family]; s != "" {
-		return s
-	}
-	var seen map[string]json.RawMessage
-	if json.Unmarshal(f.Evidence, &seen) == nil && seen["killed"] != nil {
-		return "killed"
-	}
-	return "down"
-}
 
 // inForce reports whether a fault is in force at a moment.
 func inForce(f history.Fault, at time.Duration) bool {
 	return f.Since() != history.Never && f.Since() <= at && at < f.Healed
-}
-
-// lost returns the nodes that a node cannot talk with while a fault is in force, one way or both.
-func lost(f history.Fault, node string) (others []string) {
-	for _, l := range f.Took.Cut {
-		other := l.From
-		if other == node {
-			other = l.To
-		}
-		if (l.From == node || l.To == node) && !slices.Contains(others, other) {
-			others = append(others, other)
-		}
-	}
-	slices.Sort(others)
-	return others
 }
 
 // nodeAt is how a node was at a moment, as far as it is known.
@@ -73,9 +33,9 @@ func (p *Page) clusterAt(h *history.History, at time.Duration) (all []nodeAt) {
 				continue
 			}
 			if slices.Contains(f.Took.Down, name) {
-				troubles = append(troubles, stateOf(f))
+				troubles = append(troubles, impact.State(f.Took, name))
 			}
-			if others := lost(f, name); len(others) > 0 {
+			if others := impact.Peers(f.Took.Cut, name); len(others) > 0 {
 				troubles = append(troubles, "cut off from "+strings.Join(others, " "))
 			}
 			if slices.Contains(f.Took.Disk, name) {

@@ -194,7 +194,7 @@ func (p *Page) availability(_ string, data json.RawMessage) error {
 		From: a.From, To: a.From + a.Longest,
 	}
 	if s := a.AfterFault; s.N > 0 {
-		p.Longest.Answer += fmt.Sprintf(" After %s was in force, the next success came after %s (median), %s at most.",
+		p.Longest.Answer += fmt.Sprintf(" Over %s, the next success came %s (median) after the fault began, %s at most.",
 			view.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
 	}
 	return nil

@@ -60,10 +60,8 @@ func reigns(h *history.History) []reign {
 		words = append(words, word{e.Index, e.At, e.Node, 0, false})
 	}
 	for _, f := range notes.Faults {
-		if !slices.Contains(outlived, stateOf(f)) {
-			for _, n := range f.Took.Down {
-				words = append(words, word{f.Index, f.Since(), n, 0, false}) // whoever leads after it says so anew
-			}
+		for _, n := range f.Took.Killed {
+			words = append(words, word{f.Index, f.Since(), n, 0, false}) // whoever leads after it says so anew
 		}
 	}
 	slices.SortFunc(words, func(a, b word) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index)) })

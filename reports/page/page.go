@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -152,8 +153,10 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.show(r, renderers, faults)
 	p.Scene, p.Steps = p.drawScene(r.History, s.Story), p.steps(r.History, r.Dir)
 	seen := history.Never
-	if s.Story != nil && len(s.Story.Facts) > 0 {
-		seen = s.Story.Facts[len(s.Story.Facts)-1].At
+	if s.Story != nil {
+		if i := slices.IndexFunc(s.Story.Facts, func(f story.Fact) bool { return f.Culprit }); i >= 0 {
+			seen = s.Story.Facts[i].At
+		}
 	}
 	p.Overview, p.Buckets = overview(r.History, faults, p.leaders, seen)
 	if p.Known {

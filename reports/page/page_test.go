@@ -55,7 +55,7 @@ func TestTheViolationIsDrawn(t *testing.T) {
 		t.Errorf("the page differs from %s", golden)
 	}
 	for _, needed := range []string{
-		"✗ INVALID", "Double leader: n1 and n2 both won term 1, at 0.030 s and 0.120 s.", "n2 won term 1 at 0.120 s, too.",
+		"✗ INVALID", "Double leader: n1 and n2 both won term 1, at 0.030 s and 0.120 s.", "n2 also won term 1 at 0.120 s.",
 		"key k is not linearizable: no order of 3 operations explains read -&gt; 1",
 		"✗ impossible", "term 1 has two leaders", `class="leader split"`, `class="fault unconfirmed"`, "sunder run --seed 7",
 	} {

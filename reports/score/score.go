@@ -42,9 +42,9 @@ type Score struct {
 // Status is how a run of a score ended.
 type Status string
 
-// The statuses. A run with a planted bug is Found or Missed. A run without one is Passed, or Alarm if it found a
-// violation, which is a false alarm. Both are Unsure if the verdict is unknown for any reason other than a bug that
-// was not found, and Broken if there is no verdict.
+// The statuses. A run with a planted bug is Found or Missed, and a run without one is Passed. Both are Alarm if they
+// found a violation that no planted bug can cause, Unsure if the verdict is unknown for any reason other than a bug
+// that was not found, and Broken if there is no verdict.
 const (
 	Found  Status = "found"
 	Missed Status = "missed"

@@ -7,13 +7,8 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
-
-// verbs are what happened to nodes that were down, by the kinds of faults that take them.
-var verbs = map[string]string{
-	"pause": "paused", "unplug": "unplugged", "amnesia": "killed and lost its disk",
-	"replace": "replaced by a new member",
-}
 
 // FaultSentence says what a fault did to whom, and from when to when.
 func FaultSentence(f history.Fault) string {
@@ -25,37 +20,28 @@ func FaultSentence(f history.Fault) string {
 	}
 	until := " until the end"
 	if f.Healed != history.Never {
-		until = " to " + seconds(f.Healed)
+		until = " to " + seconds(impact.Until(f))
 	}
 	return fmt.Sprintf("%s from %s%s.", what(f), seconds(f.Since()), until)
 }
 
-// ending says that nodes ended, if that is what the fault did.
+// ending says how a fault ended processes; empty if it ended none.
 func ending(f history.Fault) string {
-	if len(f.Took.Down) == 0 {
+	took := f.Took
+	killed := took.Killed
+	switch {
+	case len(killed) == 0:
 		return ""
+	case len(took.Erased) > 0:
+		return fmt.Sprintf("%s killed and lost synced data (%s)", nodes(killed), quoted(f.F))
+	case len(took.Unsynced) > 0 && diskFailed(f):
+		return nodes(killed) + " killed after a disk error"
+	case len(took.Unsynced) > 0:
+		return names(killed) + " lost power" + failpoint(f)
+	case len(took.Disk) > 0 && failpoint(f) != "":
+		return nodes(killed) + " killed after an error" + failpoint(f)
 	}
-	switch family, _, _ := strings.Cut(f.F, ":"); family {
-	case "kill":
-		return nodes(f.Took.Down) + " killed"
-	case "power", "failpoint-power":
-		return names(f.Took.Down) + " lost power" + failpoint(f)
-	case "lost-names":
-		return names(f.Took.Down) + " lost power, and names of files"
-	case "disk-error":
-		if !diskFailed(f) { // they had nothing to write, and lost power all the same
-			return names(f.Took.Down) + " lost power"
-		}
-		return nodes(f.Took.Down) + " killed after a disk error"
-	case "bitrot":
-		return nodes(f.Took.Down) + " killed and had a file damaged"
-	case "failpoint":
-		if len(f.Took.Disk) > 0 && failpoint(f) != "" {
-			return nodes(f.Took.Down) + " killed after an error" + failpoint(f)
-		}
-		return nodes(f.Took.Down) + " killed" + failpoint(f)
-	}
-	return ""
+	return nodes(killed) + " killed" + failpoint(f)
 }
 
 // diskFailed reports whether the disks of all nodes that a fault ended were seen to fail a call.
@@ -86,15 +72,14 @@ const mostOfAName = 100
 
 // what says what a fault took.
 func what(f history.Fault) string {
-	family, _, _ := strings.Cut(f.F, ":")
 	took := f.Took
 	switch {
+	case len(took.Paused) > 0:
+		return nodes(took.Paused) + " paused"
+	case len(took.Unplugged) > 0:
+		return nodes(took.Unplugged) + " unplugged"
 	case len(took.Down) > 0:
-		verb, ok := verbs[family]
-		if !ok {
-			verb = "down (" + family + ")"
-		}
-		return nodes(took.Down) + " " + verb
+		return fmt.Sprintf("%s down (%s)", nodes(took.Down), quoted(f.F))
 	case len(took.Cut) > 0:
 		if one, other, ok := sides(took.Cut); ok {
 			return fmt.Sprintf("%s cut off from %s", nodes(one), strings.Join(other, " "))
@@ -110,8 +95,12 @@ func what(f history.Fault) string {
 		return names(took.Disk) + " had a slow disk"
 	case len(took.Garbled) > 0:
 		return "Links garbled packets (" + links(took.Garbled) + ")"
+	case len(took.Stranded) > 0:
+		return nodes(took.Stranded) + " cut off from clients"
+	case len(took.Version) > 0:
+		return names(took.Version) + " ran another version"
 	}
-	return "The fault " + f.F + " was in force"
+	return "The fault " + quoted(f.F) + " was in force"
 }
 
 // nodes begins a sentence about nodes: "n1 was", "n1 and n2 were".

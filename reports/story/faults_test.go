@@ -10,6 +10,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
+// recorded returns a fault as it is read from a history that does not say how its nodes are down.
+func recorded(t *testing.T, f history.Fault) history.Fault {
+	f.Took = (&run{t: t}).breaks(f.F, 10, 20, f.Took).historyOf(history.Test{
+		Version: 1, Nodes: []string{"n1", "n2", "n3", "n4", "n5"}, Checkers: []string{"linear"},
+	}).Notes().Faults[0].Took
+	return f
+}
+
 func TestFaultSentence(t *testing.T) {
 	links := func(pairs ...string) (all []history.Link) {
 		for i := 0; i < len(pairs); i += 2 {
@@ -30,6 +38,8 @@ func TestFaultSentence(t *testing.T) {
 		"n4 was paused from 1.000 s to 2.000 s.":                               {"pause", history.Takes{Down: []string{"n4"}}},
 		"n1 and n2 were killed at 1.000 s and started again by 2.000 s.":       {"kill", history.Takes{Down: []string{"n1", "n2"}}},
 		"n1 and n2 lost power at 1.000 s and started again by 2.000 s.":        {"power:torn", history.Takes{Down: []string{"n1", "n2"}}},
+		"n1 was paused from 1.000 s to 2.000 s.":                               {"freeze", history.Takes{Down: []string{"n1"}, Paused: []string{"n1"}}},
+		"n1 was killed and lost synced data (amnesia) at 1.000 s":              {"amnesia", history.Takes{Down: []string{"n1"}}},
 		"n1 had a slow disk from 1.000 s to 2.000 s.":                          {"slow-disk:stalled", history.Takes{Disk: []string{"n1"}}},
 		"n1 had a wrong clock from 1.000 s to 2.000 s.":                        {"clock:slow", history.Takes{Clock: []string{"n1"}}},
 		"n1 was killed at 1.000 s and started again by 2.000 s.":               {"failpoint:crash", history.Takes{Down: []string{"n1"}}},
@@ -45,24 +55,24 @@ func TestFaultSentence(t *testing.T) {
 		"The fault failpoint:stall was in force from 1.000 s to 2.000 s.":      {"failpoint:stall", history.Takes{}},
 		"The fault compact was in force from 1.000 s to 2.000 s.":              {"compact", history.Takes{}},
 	} {
-		require.Contains(t, FaultSentence(history.Fault{F: f.f, Took: f.takes, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second}), want)
+		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Took: f.takes, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
 	}
 	at := history.Fault{F: "failpoint:crash", Took: history.Takes{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
 	at.Evidence = json.RawMessage(`{"stood_at":{"n1":"before\u001bSave"}}`)
-	require.Equal(t, `n1 was killed at the failpoint "before\x1bSave" at 1.000 s and started again by 2.000 s.`, FaultSentence(at))
+	require.Equal(t, `n1 was killed at the failpoint "before\x1bSave" at 1.000 s and started again by 2.000 s.`, FaultSentence(recorded(t, at)))
 	at.F = "failpoint-power:torn"
-	require.Contains(t, FaultSentence(at), `n1 lost power at the failpoint "before`)
+	require.Contains(t, FaultSentence(recorded(t, at)), `n1 lost power at the failpoint "before`)
 	at.F, at.Took.Disk = "failpoint:error", at.Took.Down
-	require.Contains(t, FaultSentence(at), `n1 was killed after an error at the failpoint "before`)
+	require.Contains(t, FaultSentence(recorded(t, at)), `n1 was killed after an error at the failpoint "before`)
 	disk := history.Fault{
 		F: "disk-error:sync", Took: history.Takes{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
 	}
 	disk.Evidence = json.RawMessage(`{"disk_failed":["n1"]}`)
-	require.Equal(t, "n1 was killed after a disk error at 1.000 s and started again by 2.000 s.", FaultSentence(disk))
+	require.Equal(t, "n1 was killed after a disk error at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)))
 	disk.Evidence = json.RawMessage(`{"disk_failed":null}`)
-	require.Equal(t, "n1 lost power at 1.000 s and started again by 2.000 s.", FaultSentence(disk), "it had nothing to write")
+	require.Equal(t, "n1 lost power at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)), "it had nothing to write")
 	never := history.Fault{F: "pause", Took: history.Takes{Down: []string{"n1"}}, InForce: time.Second, Healed: history.Never}
-	require.Equal(t, "n1 was paused from 1.000 s until the end.", FaultSentence(never))
+	require.Equal(t, "n1 was paused from 1.000 s until the end.", FaultSentence(recorded(t, never)))
 	never.F = "kill"
-	require.Equal(t, "n1 was killed at 1.000 s.", FaultSentence(never))
+	require.Equal(t, "n1 was killed at 1.000 s.", FaultSentence(recorded(t, never)))
 }

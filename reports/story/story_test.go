@@ -100,15 +100,19 @@ func (r *run) guarded(at, process int, token, value uint64, accepted bool) *run 
 }
 
 func (r *run) history(names []string) *history.History {
+	return r.historyOf(history.Test{
+		Version: 1, Nodes: []string{"n1", "n2", "n3"}, Companions: []string{"guard", "c1", "c2"}, Checkers: names,
+	})
+}
+
+func (r *run) historyOf(test history.Test) *history.History {
 	var h history.History
 	add := func(at int, e history.Event) {
 		e.At = time.Duration(at) * time.Millisecond
 		require.NoError(r.t, h.Append(e))
 	}
 	head := &run{t: r.t}
-	head.note(0, history.Controller, history.FTest, "", history.Test{
-		Version: 1, Nodes: []string{"n1", "n2", "n3"}, Companions: []string{"guard", "c1", "c2"}, Checkers: names,
-	})
+	head.note(0, history.Controller, history.FTest, "", test)
 	head.note(0, history.Controller, history.FPhase, "", history.PhaseLaunch).note(0, history.Controller, history.FPhase, "", history.PhaseLoad)
 	slices.SortStableFunc(r.events, func(a, b timed) int { return a.at - b.at })
 	for _, e := range append(head.events, r.events...) {
@@ -270,6 +274,7 @@ func TestGallery(t *testing.T) {
 		require.NotNil(t, s, "%s: %s", c.class, results[0].Why)
 		require.Equal(t, c.class, s.Class, s.Headline)
 		require.Equal(t, c.checker, s.Checker)
+		requireFromProof(t, h, results, s)
 		fmt.Fprintf(&text, "%s\n", s.Headline)
 		require.LessOrEqual(t, len(s.Facts), most)
 		for i, f := range s.Facts {
@@ -306,7 +311,7 @@ func TestTheWorstIsTold(t *testing.T) {
 	require.NotEmpty(t, own.Facts)
 	dead := Of(h, []checkers.Result{{Checker: "recovery", Verdict: checkers.Invalid, Why: "the cluster does not recover: n1 has no leader"}})
 	require.Equal(t, NoRecovery, dead.Class)
-	require.Contains(t, dead.Facts[len(dead.Facts)-1].Text, "The cluster still did not serve at ")
+	require.Equal(t, "No recovery: the cluster does not recover: n1 has no leader.", dead.Headline)
 	slow := Of(h, []checkers.Result{{Checker: "recovery", Verdict: checkers.Invalid, Why: "the first call succeeded 12 s after the last heal"}})
 	require.Contains(t, slow.Facts[len(slow.Facts)-1].Text, "The violation was seen at ")
 	// What results say of another history breaks nothing.
@@ -326,14 +331,6 @@ func TestTheGuideShowsAStory(t *testing.T) {
 	require.True(t, ok)
 	shown, _, _ := strings.Cut(after, "```")
 	require.Contains(t, string(gallery), "Stale read: "+shown)
-}
-
-func TestDigitsOfALengthOfTime(t *testing.T) {
-	for want, d := range map[string]time.Duration{
-		"37 µs": 37_400, "0.4 ms": 400 * time.Microsecond, "395 ms": 395 * time.Millisecond, "4.67 s": 4666 * time.Millisecond,
-	} {
-		require.Equal(t, want, span(d))
-	}
 }
 
 // Where no fault can have had to do with a violation, that is said.

@@ -221,7 +221,7 @@ func Bugs() []harness.Bug {
 		{
 			Name: "no-step-down", Layer: "core", Source: "Raft §5.1",
 			About:    "a leader ignores higher terms",
-			Property: "linear",
+			Property: "linear or recovery",
 			Breaks:   []string{readFreshness},
 			Hunt:     "--nemesis pause@leader=1s/1s --time-limit 20s",
 		},
@@ -361,7 +361,7 @@ func Bugs() []harness.Bug {
 		{
 			Name: "vote-stale-log", Layer: "core", Source: "Raft §5.4.1",
 			About:    "elects candidates whose log is behind",
-			Property: "linear",
+			Property: "linear or state",
 			Breaks:   []string{leaderCompleteness},
 			Hunt:     "--nemesis partition:halves@leader=1s/0s --time-limit 30s",
 		},

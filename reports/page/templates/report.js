@@ -28,7 +28,7 @@
       where.textContent = ' ' + (at + 1) + ' of ' + all.length;
       if (remember) history.replaceState(null, '', '#' + all[at].id);
     };
-    controls.append(button('◀ Back', -1), ' ', button('On ▶', 1), where);
+    controls.append(button('◀ Back', -1), ' ', button('Forward ▶', 1), where);
     controls.hidden = false;
     steps.addEventListener('keydown', event => {
       const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
@@ -184,6 +184,11 @@
   }
 
   // A value is followed from its write to its reads.
+  // On a narrow screen, the picture of the story opens at the violation.
+  for (const blamed of $('#story rect.number.culprit:not(.legend)')) {
+    const wide = blamed.closest('.wide');
+    wide.scrollLeft += blamed.getBoundingClientRect().left - wide.getBoundingClientRect().left - wide.clientWidth / 2;
+  }
   for (const op of $('#story rect.op')) {
     const value = [...op.classList].find(c => /^v\d$/.test(c));
     if (!value) continue;

@@ -1,0 +1,125 @@
+package checkers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Finding is one violation as data. Reports are made from it, and never from the wording of [Result.Why].
+type Finding struct {
+	Anomaly Anomaly `json:"anomaly"`
+	// Key is the register, set or lock that the violation is about; empty if it is about none, or several.
+	Key string `json:"key,omitempty"`
+	// Term is the election term that the violation is about; 0 if it is about none.
+	Term uint64 `json:"term,omitempty"`
+	// Nodes are the nodes in the proof, beginning with the node of the culprit.
+	Nodes []string `json:"nodes,omitempty"`
+	// From is the start of the period in which the violation came about. At is its end: the violation had happened by
+	// then, so nothing that began later can be its cause.
+	From time.Duration `json:"from_ns"`
+	At   time.Duration `json:"at_ns"`
+	// Proof are the events that show the violation, ordered by time. It is empty if the violation is that something did
+	// not happen.
+	Proof []Evidence `json:"proof,omitempty"`
+}
+
+// Evidence is an operation or an observation in the proof of a [Finding].
+type Evidence struct {
+	// Index is that of an event in the history: usually the invocation of an operation, or a note.
+	Index int    `json:"index"`
+	Node  string `json:"node,omitempty"`
+	// At is when it happened. For an operation this is its completion or, if the proof does not rest on that, its
+	// invocation.
+	At time.Duration `json:"at_ns"`
+	// Text is a sentence about it, and Label a few words for a picture.
+	Text  string `json:"text"`
+	Label string `json:"label,omitempty"`
+	// Culprit marks the one event that the proof blames.
+	Culprit bool `json:"culprit,omitempty"`
+}
+
+// newFinding returns a finding that lasts from its first event to its culprit.
+func newFinding(a Anomaly, key string, proof ...Evidence) Finding {
+	slices.SortStableFunc(proof, func(a, b Evidence) int { return cmp.Compare(a.At, b.At) })
+	f := Finding{Anomaly: a, Key: clip(key, maxText), Proof: proof}
+	if len(proof) == 0 {
+		return f
+	}
+	f.From, f.At = proof[0].At, proof[len(proof)-1].At
+	involve := func(node string) {
+		if node != "" && !slices.Contains(f.Nodes, node) {
+			f.Nodes = append(f.Nodes, node)
+		}
+	}
+	if i := slices.IndexFunc(proof, func(e Evidence) bool { return e.Culprit }); i >= 0 {
+		f.At = proof[i].At
+		involve(proof[i].Node)
+	}
+	for _, e := range proof {
+		involve(e.Node)
+	}
+	return f
+}
+
+// events returns the indices of the proof's events, in ascending order.
+func (f Finding) events() []int {
+	indices := make([]int, len(f.Proof))
+	for i, e := range f.Proof {
+		indices[i] = e.Index
+	}
+	slices.Sort(indices)
+	return indices
+}
+
+// blamed returns the evidence as the culprit of a proof.
+func (e Evidence) blamed() Evidence {
+	e.Culprit = true
+	return e
+}
+
+// observation is the evidence of a note about a node: "n1 <did> at 1.000 s."
+func observation(index int, node string, at time.Duration, did string) Evidence {
+	return Evidence{
+		Index: index, Node: node, At: at, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, seconds(at)),
+	}
+}
+
+// actor names the node that an operation was called at or, if the history does not say, its client.
+func (o TimelineOp) actor() string {
+	if o.Node == "" {
+		return "process " + o.Client()
+	}
+	return quoted(o.Node)
+}
+
+// subject is the actor at the start of a sentence.
+func (o TimelineOp) subject() string {
+	if o.Node == "" {
+		return "Process " + o.Client()
+	}
+	return quoted(o.Node)
+}
+
+// evidence describes an operation of any workload.
+func (o TimelineOp) evidence() Evidence {
+	e := Evidence{Index: o.Index, Node: o.Node, At: o.Return, Label: o.Text, Culprit: o.Culprit}
+	verb := "answered"
+	if o.Return == history.Never {
+		e.At, verb = o.Call, "was asked for"
+	}
+	e.Text = fmt.Sprintf("%s %s \"%s\" at %s.", o.subject(), verb, o.Text, seconds(e.At))
+	return e
+}
+
+// finding returns the finding whose proof is the timeline's operations.
+func (t Timeline) finding(a Anomaly) Finding {
+	proof := make([]Evidence, len(t.Ops))
+	for i, o := range t.Ops {
+		proof[i] = o.evidence()
+	}
+	return newFinding(a, t.Key, proof...)
+}

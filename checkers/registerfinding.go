@@ -1,0 +1,239 @@
+package checkers
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/classify"
+	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// recorded returns the history of a key with all that is needed to classify its violation.
+func (k *keyed) recorded(h *history.History) classify.Key {
+	key := classify.Key{Final: register.Never, Ops: make([]classify.Op, len(k.ops))}
+	for i, o := range k.ops {
+		key.Ops[i] = classify.Op{Op: o, Node: h.Call(int(o.ID)).Node()}
+	}
+	id := h.Call(int(k.ops[0].ID)).KeyID()
+	for c := range h.Calls() {
+		if c.KeyID() != id || c.Kind() != history.Fail || c.F() != "write" && c.F() != "cas" {
+			continue
+		}
+		value := c.Asked()
+		if c.F() == "cas" {
+			_, value, _ = value.Pair()
+		}
+		key.Failed = append(key.Failed, classify.Op{Node: c.Node(), Op: register.Op{
+			ID: uint32(c.Index()), Call: int64(c.Begin()), Return: int64(c.End()), Action: register.Write, Value: k.id(value),
+		}})
+	}
+	notes := h.Notes()
+	if final, ok := notes.Phase(history.PhaseFinal); ok {
+		key.Final = int64(final.From)
+	}
+	key.Nodes = len(notes.MembersAt(0))
+	key.Restarts = make(map[string][]int64)
+	for _, f := range notes.Faults {
+		for _, n := range slices.Concat(f.Took.Killed, f.Took.Version) {
+			key.Restarts[n] = append(key.Restarts[n], int64(f.Began), int64(f.Healed))
+		}
+	}
+	for _, e := range notes.Exits {
+		key.Restarts[e.Node] = append(key.Restarts[e.Node], int64(e.At))
+	}
+	return key
+}
+
+// registerViolation is a key that is not linearizable, with its proof and the class of its anomaly.
+type registerViolation struct {
+	classify.Result
+	h    *history.History
+	key  *keyed
+	line Timeline
+}
+
+// newRegisterViolation classifies a proof, which the timeline shows.
+func newRegisterViolation(h *history.History, k *keyed, p register.Proof, line Timeline) registerViolation {
+	v := registerViolation{h: h, key: k, line: line}
+	if line.Left == 0 { // otherwise the report could name operations that it does not show
+		ordered := slices.ContainsFunc(line.Ops, func(o TimelineOp) bool { return o.Order > 0 })
+		v.Result = classify.Of(k.recorded(h), p, ordered)
+	}
+	return v
+}
+
+// finding returns the violation as data.
+func (v registerViolation) finding() Finding {
+	culprit := v.line.culprit()
+	var proof []Evidence
+	for _, o := range v.line.Ops {
+		// The proof does not rest on answers that came after the culprit's, but the name of the anomaly may.
+		proof = append(proof, v.evidence(o, o.Return <= culprit.Return || v.names(o.Index)))
+	}
+	if v.First != nil && !slices.ContainsFunc(proof, func(e Evidence) bool { return e.Index == int(v.First.ID) }) {
+		failed := v.h.Op(int(v.First.ID))
+		proof = append(proof, v.evidence(newTimelineOp(failed, quoted(describe(failed))), true))
+	}
+	f := newFinding(v.anomaly(), v.key.name, proof...)
+	// The write of the old value may be long ago: the trouble begins with the operation that the culprit contradicts.
+	if v.First != nil || v.Second != nil {
+		f.From = culprit.Call
+	}
+	for _, o := range []*classify.Op{v.First, v.Second} {
+		if o != nil {
+			f.From = min(f.From, time.Duration(o.Call))
+		}
+	}
+	return f
+}
+
+// names reports whether the sentence about the anomaly refers to an operation.
+func (v registerViolation) names(index int) bool {
+	return v.First != nil && int(v.First.ID) == index || v.Second != nil && int(v.Second.ID) == index
+}
+
+// culprit returns the operation that a timeline blames.
+func (t Timeline) culprit() TimelineOp {
+	for _, o := range t.Ops {
+		if o.Culprit {
+			return o
+		}
+	}
+	return TimelineOp{}
+}
+
+// evidence describes an operation by its answer or, if that is not known or does not matter, by its invocation.
+func (v registerViolation) evidence(o TimelineOp, answered bool) Evidence {
+	op := v.h.Op(o.Index)
+	e := Evidence{Index: o.Index, Node: o.Node, At: o.Return, Label: quoted(describe(op)), Culprit: o.Culprit}
+	if o.Return == history.Never || !answered {
+		e.At = o.Call
+		until := "did not answer"
+		if o.Return != history.Never {
+			until = "answered only at " + seconds(o.Return)
+		}
+		e.Text = fmt.Sprintf("%s was asked at %s for %s, and %s.", o.subject(), seconds(o.Call), request(op), until)
+		return e
+	}
+	version := ""
+	if n := op.Return.Stamp.Version; n != 0 {
+		version = fmt.Sprintf(" (version %d)", n)
+	}
+	if op.Return.Kind == history.Fail && op.Return.Err != history.Mismatch {
+		e.Label += " (failed)"
+	}
+	e.Label += version
+	e.Text = fmt.Sprintf("%s %s%s at %s.", o.subject(), outcome(op), version, seconds(o.Return))
+	return e
+}
+
+// request names what an operation asks for.
+func request(op history.Op) string {
+	switch op.Call.F {
+	case "write":
+		return "the write of " + holding(string(op.Call.Value))
+	case "cas":
+		old, value, _ := history.Pair(op.Call.Value)
+		return fmt.Sprintf("the compare-and-set from %s to %s", holding(string(old)), holding(string(value)))
+	}
+	return "the " + quoted(op.Call.F)
+}
+
+// outcome says what a node answered to an operation.
+func outcome(op history.Op) string {
+	switch {
+	case op.Call.F == "read":
+		return "returned " + holding(string(op.Return.Value))
+	case op.Return.Kind == history.OK:
+		return "acknowledged " + request(op)
+	case op.Return.Err != history.Mismatch:
+		return "reported the failure of " + request(op)
+	case len(op.Return.Value) > 0:
+		return fmt.Sprintf("rejected %s, having found %s", request(op), holding(string(op.Return.Value)))
+	}
+	return fmt.Sprintf("rejected %s, having found another value", request(op))
+}
+
+// maxValue bounds a value in a sentence that has several.
+const maxValue = 40
+
+// holding is the content of a register in a sentence.
+func holding(value string) string {
+	if value == "" || value == "null" {
+		return "nothing"
+	}
+	return quoted(clip(value, maxValue))
+}
+
+// anomaly names the violation, and describes it by the operations that satisfy the definition.
+func (v registerViolation) anomaly() Anomaly {
+	value := func(id register.Value) string { return holding(v.key.text(id)) }
+	who := func(o *classify.Op) string { return newTimelineOp(v.h.Op(int(o.ID)), "").actor() }
+	when := func(o *classify.Op) string { return seconds(time.Duration(o.Return)) }
+	is := func(name, format string, args ...any) Anomaly {
+		return Anomaly{Name: name, Why: fmt.Sprintf(format, args...)}
+	}
+	blamed := v.line.culprit()
+	if v.Kind == classify.Unnamed {
+		return is(NotLinearizable, "no order of %s on %s explains that %s %s at %s",
+			count(len(v.line.Ops)+v.line.Left, "operation"), named(v.key.name), blamed.actor(),
+			outcome(v.h.Op(blamed.Index)), seconds(blamed.Return))
+	}
+	old, first, second := value(v.Value), v.First, v.Second
+	returned := fmt.Sprintf("%s returned %s at %s", blamed.actor(), old, seconds(blamed.Return))
+	switch v.Kind {
+	case classify.Phantom:
+		return is(PhantomValue, "%s, which no operation wrote", returned)
+	case classify.Dirty:
+		return is(DirtyRead, "%s, although %s %s at %s", returned, who(first), outcome(v.h.Op(int(first.ID))), when(first))
+	case classify.SelfConflict:
+		return is(RepeatedWrite, "%s rejected %s at %s because it found %s, which only this operation writes", who(first),
+			request(v.h.Op(int(first.ID))), when(first), old)
+	case classify.RejectedLater:
+		return is(RejectedWrite, "%s, and at %s %s %s: the operation was applied and then evaluated again, or the read "+
+			"was dirty", returned, when(first), who(first), outcome(v.h.Op(int(first.ID))))
+	case classify.Reappeared:
+		return is(RepeatedWrite, "%s was written once, but was seen at %s, replaced by %s by %s, and seen again at %s", old,
+			when(first), value(second.Value), when(second), seconds(blamed.Return))
+	case classify.TwoVersions:
+		return is(RepeatedWrite, "%s was written once, but has version %d (%s, %s) and version %d (%s, %s)", old,
+			first.Version, who(first), when(first), second.Version, who(second), when(second))
+	case classify.LostUpdate:
+		return is(LostUpdate, "%s was replaced twice, by %s (%s, %s) and by %s (%s, %s)", old, value(first.Value),
+			who(first), when(first), value(second.Value), who(second), when(second))
+	case classify.StaleSwap:
+		return is(StaleCompare, "%s acknowledged %s at %s, but %s had replaced %s by %s", blamed.actor(),
+			request(v.h.Op(blamed.Index)), seconds(blamed.Return), value(second.Value), old, when(second))
+	case classify.Lost:
+		return is(LostWrite, "%s acknowledged %s at %s, and it is gone: %s, and no later read has %s", who(second),
+			value(second.Value), when(second), returned, value(second.Value))
+	case classify.Reverted:
+		cause := ""
+		if v.Value != register.Absent && v.Culprit.Version == 0 {
+			cause = ": it was rolled back, or the older write took effect again"
+		}
+		return is(RevertedValue, "%s %s %s at %s, then %s, and no later read has %s%s", who(second), verb(second),
+			value(second.Value), when(second), returned, value(second.Value), cause)
+	case classify.Inversion:
+		return is(ReadInversion, "%s returned %s at %s, before its write was acknowledged, and then %s: the first read "+
+			"was premature, or the second stale", who(second), value(second.Value), when(second), returned)
+	case classify.Conflict:
+		return is(ConflictingReads, "%s returned %s at %s and %s; both values had been written before, so one of the two "+
+			"reads is stale", who(first), value(first.Value), when(first), returned)
+	}
+	if second == nil {
+		return is(StaleRead, "%s, but that had been replaced before the read began", returned)
+	}
+	return is(StaleRead, "%s, but %s had %s the newer %s at %s", returned, who(second), verb(second), value(second.Value),
+		when(second))
+}
+
+// verb says how an operation showed its value.
+func verb(o *classify.Op) string {
+	if o.Action == register.Read {
+		return "returned"
+	}
+	return "acknowledged"
+}

@@ -1,0 +1,87 @@
+package checkers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// anomalyOf has the anomaly that any violation of a checker is, by the checker's definition alone.
+var anomalyOf = map[string]string{
+	"linear": NotLinearizable, "leader": DoubleLeader, "leader:single": LeadersAtOnce, "state": DivergedState,
+	"monotonic": ForgottenTerm, "kv": WrongAnswer, "watch": BrokenWatch, "wakeup": MissedWakeup,
+	"session": NonMonotonicRead, "lease": BrokenLease, "mutex": DoubleHolder, "log": Panic, "recovery": NoRecovery,
+}
+
+// Violations returns the findings of a result about a history; none unless the verdict is [Invalid]. Results that
+// earlier versions stored, and those of checkers that set no [Result.Findings], yield one finding that is made from
+// their sentence and their events. Events that the history does not have are left out.
+func (r Result) Violations(h *history.History) []Finding {
+	if r.Verdict != Invalid {
+		return nil
+	}
+	findings := slices.Clone(r.Findings)
+	if len(findings) == 0 {
+		findings = []Finding{r.untyped(h)}
+	}
+	for i := range findings {
+		f := &findings[i]
+		f.Proof = slices.DeleteFunc(slices.Clone(f.Proof), func(e Evidence) bool { return !has(h, e.Index) })
+	}
+	return findings
+}
+
+func has(h *history.History, index int) bool { return index >= 0 && index < h.Len() }
+
+// untyped makes a finding of a result that has none.
+func (r Result) untyped(h *history.History) Finding {
+	checker, _, _ := strings.Cut(r.Checker, ":")
+	a := Anomaly{Name: cmp.Or(anomalyOf[r.Checker], anomalyOf[checker], Unclassified), Why: r.Why}
+	for _, attached := range r.Attach {
+		if attached.Kind != KindTimeline {
+			continue
+		}
+		if t, err := Decode[Timeline](attached.Data); err == nil && len(t.Ops) > 0 {
+			if t.Anomaly != nil {
+				a = *t.Anomaly
+			}
+			return t.finding(a)
+		}
+	}
+	var proof []Evidence
+	last := 0
+	for _, index := range r.Ops {
+		if !has(h, index) {
+			continue
+		}
+		proof = append(proof, eventEvidence(h, index))
+		if proof[len(proof)-1].At >= proof[last].At {
+			last = len(proof) - 1
+		}
+	}
+	if len(proof) == 0 {
+		return Finding{Anomaly: a, From: h.End(), At: h.End()}
+	}
+	proof[last].Culprit = true
+	return newFinding(a, "", proof...)
+}
+
+// eventEvidence describes any event of a history.
+func eventEvidence(h *history.History, index int) Evidence {
+	e := h.Event(index)
+	if e.Process >= 0 {
+		op := h.Op(h.Invocation(index))
+		return newTimelineOp(op, quoted(describe(op))).evidence()
+	}
+	what := quoted(e.F)
+	if e.Node != "" {
+		what += " of " + quoted(e.Node)
+	}
+	return Evidence{
+		Index: index, Node: e.Node, At: e.At, Label: quoted(e.F),
+		Text: fmt.Sprintf("The %s was recorded at %s.", what, seconds(e.At)),
+	}
+}

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestUnrelatedCheckers(t *testing.T) {
+	for bugs, want := range map[string]string{
+		"":                     "",
+		"stale-read":           "leader monotonic state log recovery",
+		"two-votes":            "monotonic recovery",
+		"vote-stale-log":       "leader monotonic",
+		"ack-before-fsync":     "",
+		"no-step-down":         "leader monotonic state log",
+		"etcd-wal-not-synced":  "monotonic",
+		"etcd-read-local":      "leader monotonic recovery",
+		"stale-read two-votes": "monotonic recovery",
+	} {
+		require.Equal(t, want, strings.Join(Default().unrelatedTo(strings.Fields(bugs)), " "), bugs)
+	}
+}
+
+// The simulation shows which properties of Raft a bug breaks. The checkers of those properties must count.
+func TestNoTrueFindingIsUnrelated(t *testing.T) {
+	checkerOf := map[string]string{
+		"Election Safety": "leader", "Leader Append-Only": "state", "Leader Completeness": "state", "Log Matching": "state",
+		"State Machine Safety": "state", "Read Freshness": "linear", "Progress": "recovery",
+	}
+	for _, b := range Default().planted() {
+		related := finders(b.Bug)
+		for _, property := range b.Breaks {
+			require.Contains(t, checkerOf, property)
+			related = append(related, checkerOf[property])
+		}
+		for _, checker := range Default().unrelatedTo([]string{b.Name}) {
+			require.False(t, slices.Contains(related, checker), "%s can cause a violation of %s", b.Name, checker)
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// clue is an error in the consensus protocol that the history shows before a violation.
+type clue struct {
+	// period is when the error came about. It replaces the period of the violation as the context of the story.
+	period
+	sentence string // for the headline
+	facts    []Fact
+}
+
+// clueTo returns the most specific protocol error that can have led to a finding within its period.
+func clueTo(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
+	switch f.Anomaly.Name {
+	case checkers.ForgottenTerm:
+		return clue{}, false
+	case checkers.DoubleLeader:
+		if c, ok := fallenTerm(notes, p); ok { // a node that forgot its term has forgotten its vote too
+			return c, true
+		}
+		return doubleVote(notes, f, p)
+	}
+	fall, fell := fallenTerm(notes, p)
+	c, ok := winnerBehind(notes, p)
+	if !ok {
+		return fall, fell
+	}
+	if fell && fall.to <= c.to {
+		c.sentence += fmt.Sprintf(" %s had forgotten a term.", quoted(fall.nodes[0]))
+		c.facts = append(c.facts, fall.facts...)
+	}
+	return c, true
+}
+
+// doubleVote finds a node that voted for both winners of a term. A candidate votes for itself.
+func doubleVote(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
+	type vote struct {
+		candidate string
+		Fact
+	}
+	votes := make(map[string]vote) // the first of each node
+	for _, t := range notes.Told {
+		candidate := t.What.For
+		if t.What.What == history.ToldCandidate {
+			candidate = t.Node
+		} else if t.What.What != history.ToldVote {
+			continue
+		}
+		if t.What.Term != f.Term || !slices.Contains(f.Nodes, candidate) {
+			continue
+		}
+		// A vote may be read from its log a moment after the claim that it led to.
+		fact := noted(t.Index, t.Node, t.At, fmt.Sprintf("voted for %s in term %d", quoted(candidate), f.Term))
+		first, voted := votes[t.Node]
+		if !voted {
+			votes[t.Node] = vote{candidate, fact}
+		} else if first.candidate != candidate {
+			return clue{
+				period:   period{min(first.At, p.from), min(t.At, p.to), append([]string{t.Node}, p.nodes...)},
+				sentence: fmt.Sprintf("%s voted for both.", quoted(t.Node)), facts: []Fact{first.Fact, fact},
+			}, true
+		}
+	}
+	return clue{}, false
+}
+
+// fallenTerm finds the first node whose term fell in a period.
+func fallenTerm(notes *history.Notes, p period) (clue, bool) {
+	last := make(map[string]history.Said[history.Status])
+	for _, s := range notes.Statuses {
+		if s.At > p.to {
+			break
+		}
+		if s.What.Vague {
+			continue
+		}
+		previous := last[s.Node]
+		last[s.Node] = s
+		if s.At < p.from || s.What.Term >= previous.What.Term || erased(notes, previous, s) {
+			continue
+		}
+		fell := fmt.Sprintf("fell from term %d to term %d", previous.What.Term, s.What.Term)
+		return clue{
+			period:   period{previous.At, s.At, append([]string{s.Node}, p.nodes...)},
+			sentence: fmt.Sprintf("Before that, %s %s.", quoted(s.Node), fell),
+			facts:    []Fact{noted(s.Index, s.Node, s.At, fell)},
+		}, true
+	}
+	return clue{}, false
+}
+
+// erased reports whether a fault erased the data of a node between two of its answers, so that its term may fall.
+func erased(notes *history.Notes, from, to history.Said[history.Status]) bool {
+	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return slices.Contains(f.Took.Erased, to.Node) && f.Began <= to.At && f.Healed >= from.At
+	})
+}
+
+// winnerBehind finds the first election of a period whose winner had a log that was behind the log of one of its
+// voters, or that lacked committed entries (Raft, section 5.4.1).
+func winnerBehind(notes *history.Notes, p period) (clue, bool) {
+	for _, c := range elections(notes) {
+		if c.At < p.from-before || c.At > p.to {
+			continue
+		}
+		log, ok := candidacy(notes, c)
+		if !ok {
+			continue
+		}
+		ahead, what, ok := voterAhead(notes, c, log)
+		if !ok {
+			ahead, what, ok = commitAhead(notes, c, log)
+		}
+		if !ok {
+			continue
+		}
+		election := won(c)
+		election.Label += " with " + logEnd(log)
+		election.Text = fmt.Sprintf("%s won term %d at %s with %s.", quoted(c.Node), c.What.Term, seconds(c.At), logEnd(log))
+		return clue{
+			period:   period{min(ahead.At, c.At), c.At, []string{c.Node}},
+			sentence: fmt.Sprintf("Before that, %s won term %d with a log that %s.", quoted(c.Node), c.What.Term, what),
+			facts:    []Fact{ahead, election},
+		}, true
+	}
+	return clue{}, false
+}
+
+// candidacy returns the log that the winner of an election had as a candidate; false if the history does not say.
+func candidacy(notes *history.Notes, c history.Said[history.Claim]) (log history.Told, ok bool) {
+	recorded := false // an empty log looks like one that is not recorded
+	for _, t := range notes.Told {
+		recorded = recorded || t.What.LastIndex > 0
+		if t.Node == c.Node && t.What.What == history.ToldCandidate && t.What.Term == c.What.Term &&
+			(!ok || compareLogs(t.What, log) > 0) {
+			log, ok = t.What, true
+		}
+	}
+	return log, ok && recorded
+}
+
+// compareLogs says which log is more up to date.
+func compareLogs(a, b history.Told) int {
+	return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
+}
+
+func logEnd(log history.Told) string {
+	return fmt.Sprintf("a log up to index %d of term %d", log.LastIndex, log.LastTerm)
+}
+
+// voterAhead finds a vote for the winner by a node whose log was more up to date.
+func voterAhead(notes *history.Notes, c history.Said[history.Claim], log history.Told) (Fact, string, bool) {
+	for _, t := range notes.Told {
+		if v := t.What; v.What == history.ToldVote && v.Term == c.What.Term && v.For == c.Node && v.LastTerm < v.Term &&
+			compareLogs(v, log) > 0 {
+			fact := noted(t.Index, t.Node, t.At, fmt.Sprintf("voted for %s, having %s,", quoted(c.Node), logEnd(v)))
+			fact.Label = fmt.Sprintf("voted for %s, having %s", quoted(c.Node), logEnd(v))
+			return fact, "was behind that of its voter " + quoted(t.Node), true
+		}
+	}
+	return Fact{}, "", false
+}
+
+// commitAhead finds the first report, from an earlier term, of a commit index beyond the winner's log.
+func commitAhead(notes *history.Notes, c history.Said[history.Claim], log history.Told) (Fact, string, bool) {
+	for _, s := range notes.Statuses {
+		if s.At <= c.At && !s.What.Vague && s.What.Term < c.What.Term && s.What.Commit > log.LastIndex {
+			who := quoted(s.Node)
+			if s.Node == c.Node {
+				who += " itself"
+			}
+			return noted(s.Index, s.Node, s.At, fmt.Sprintf("had committed index %d", s.What.Commit)),
+				fmt.Sprintf("lacked entries which %s had committed", who), true
+		}
+	}
+	return Fact{}, "", false
+}

@@ -1,0 +1,169 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
+)
+
+// period is the part of a run in which something went wrong, and the nodes that were involved, the blamed one first.
+// Nothing that began after its end can be a cause.
+type period struct {
+	from, to time.Duration
+	nodes    []string
+}
+
+// before is how long before a period a fault or an election still counts as context.
+const before = time.Second
+
+// periodOf returns the period of a violation. Diverged states are often seen long after they came about, so their
+// period ends with the first violation of any kind since the states last agreed.
+func periodOf(v violation, all []violation) period {
+	p := period{v.From, v.At, v.Nodes}
+	if v.Anomaly.Name != checkers.DivergedState {
+		return p
+	}
+	for _, other := range all {
+		if other.At >= v.From && other.At < p.to {
+			p.to = other.At
+		}
+	}
+	return p
+}
+
+// The context of a story has at most so many faults, and so many elections beside that of the blamed node.
+const (
+	mostFaults    = 2
+	mostElections = 2
+)
+
+// addContext adds the faults and elections of a period, as far as the story has room for them.
+func (s *Story) addContext(notes *history.Notes, p period) {
+	elections := electionsIn(notes, p)
+	var leaders []string
+	for _, c := range elections {
+		leaders = append(leaders, c.Node)
+	}
+	var facts []Fact // the most important first
+	for _, f := range faultsIn(notes, p, leaders) {
+		facts = append(facts, Fact{At: f.Since(), Index: f.Index, Text: FaultSentence(f)})
+	}
+	for _, c := range slices.Backward(elections) {
+		facts = append(facts, won(c))
+	}
+	for _, f := range facts {
+		if len(s.Facts) < most && !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
+			s.Facts = append(s.Facts, f)
+		}
+	}
+}
+
+// won is the fact of an election.
+func won(c history.Said[history.Claim]) Fact {
+	return noted(c.Index, c.Node, c.At, fmt.Sprintf("won term %d", c.What.Term))
+}
+
+// noted is the fact that a node did something: "n1 <did> at 1.000 s."
+func noted(index int, node string, at time.Duration, did string) Fact {
+	return Fact{At: at, Index: index, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, seconds(at))}
+}
+
+// elections returns the first claim of each node to each term. A status may repeat what the log said.
+func elections(notes *history.Notes) (all []history.Said[history.Claim]) {
+	type reign struct {
+		node string
+		term uint64
+	}
+	seen := make(map[reign]bool)
+	for _, c := range notes.Claims {
+		if r := (reign{c.Node, c.What.Term}); !seen[r] {
+			seen[r], all = true, append(all, c)
+		}
+	}
+	return all
+}
+
+// electionsIn returns the last elections up to the end of a period: those in it, and the one before them if there is
+// room. If the blamed node won an earlier election and still believed that it led, that one is included too.
+func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
+	all := slices.DeleteFunc(elections(notes), func(c history.Said[history.Claim]) bool { return c.At > p.to })
+	first := max(0, len(all)-1)
+	for first > 0 && len(all)-first < mostElections && all[first].At > p.from-before {
+		first--
+	}
+	for i, c := range slices.Backward(all) {
+		if len(p.nodes) == 0 || c.Node != p.nodes[0] {
+			continue
+		}
+		if i < first && stillLeads(notes, c, p.from) {
+			return append([]history.Said[history.Claim]{c}, all[first:]...)
+		}
+		break
+	}
+	return all[first:]
+}
+
+// stillLeads reports whether the winner of an election had neither been killed nor reported another role by some time.
+func stillLeads(notes *history.Notes, c history.Said[history.Claim], by time.Duration) bool {
+	killed := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return slices.Contains(f.Took.Killed, c.Node) && f.Began > c.At && f.Began <= by
+	})
+	return !killed && !slices.ContainsFunc(notes.Statuses, func(s history.Said[history.Status]) bool {
+		return s.Node == c.Node && s.At > c.At && s.At <= by && s.What.Role != "leader"
+	})
+}
+
+// faultsIn returns the faults of a period that matter most: those that hit the involved nodes or the leaders hardest,
+// and of equal ones the last. If none hit them, it returns the last fault.
+func faultsIn(notes *history.Notes, p period, leaders []string) []history.Fault {
+	type scored struct {
+		history.Fault
+		score int
+	}
+	var all []scored
+	for _, f := range notes.Faults {
+		if f.Since() > p.to || f.Healed < p.from-before {
+			continue
+		}
+		score := 2 * max(severity(f.Took, p.nodes), severity(f.Took, leaders))
+		if len(p.nodes) > 0 && severity(f.Took, p.nodes[:1]) == stopped {
+			score++
+		}
+		if score > 0 && f.Healed >= p.from {
+			score += 2
+		}
+		all = append(all, scored{f, score})
+	}
+	slices.SortFunc(all, func(a, b scored) int { return cmp.Or(b.score-a.score, b.Index-a.Index) })
+	var faults []history.Fault
+	for i, f := range all[:min(len(all), mostFaults)] {
+		if i == 0 || f.score > 0 {
+			faults = append(faults, f.Fault)
+		}
+	}
+	return faults
+}
+
+// How hard a fault hits a node.
+const (
+	unaffected = 0
+	impaired   = 1 // its links, disk or clock work badly, or it is on the larger side of a partition
+	stopped    = 3 // it is down, or on the smaller side of a partition
+)
+
+// severity says how hard a fault hits the worst hit of some nodes.
+func severity(took history.Takes, nodes []string) int {
+	has := func(n string) bool { return slices.Contains(nodes, n) }
+	switch {
+	case slices.ContainsFunc(slices.Concat(took.Down, impact.Isolated(took.Cut)), has):
+		return stopped
+	case slices.ContainsFunc(impact.Nodes(took), has):
+		return impaired
+	}
+	return unaffected
+}
