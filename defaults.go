@@ -63,6 +63,9 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	if t.Target == nil {
 		return t, errors.New("a test needs a target")
 	}
+	if err := harness.CheckSize(t.Nodes, t.Clients); err != nil {
+		return t, err
+	}
 	set(&t.Nodes, DefaultNodes)
 	if t.Clients == 0 { // as the command line has it: a load that changes, by more clients than any bug needs
 		t.Clients = DefaultClients

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // Test is one run that is to be made: target, fleet, workload, nemesis and seed.
@@ -67,7 +68,19 @@ type Test struct {
 }
 
 // MaxClients is how many clients a test can have. Workloads rely on it to make values unique.
-const MaxClients = 10_000
+const MaxClients = limits.Clients
+
+// CheckSize returns an error if a test cannot have so many nodes or clients. [Test.Validate] includes it; call it first
+// if you allocate something for each node or client.
+func CheckSize(nodes, clients int) error {
+	switch {
+	case nodes > limits.Nodes:
+		return fmt.Errorf("a cluster can have at most %d nodes, got %d", limits.Nodes, nodes)
+	case clients > limits.Clients:
+		return fmt.Errorf("a test can have at most %d clients, got %d", limits.Clients, clients)
+	}
+	return nil
+}
 
 // Progress is how a run is going.
 type Progress struct {
@@ -87,6 +100,9 @@ func (t *Test) Validate() error {
 	if err := refuseInNode(); err != nil {
 		return err
 	}
+	if err := CheckSize(t.Nodes, t.Clients); err != nil {
+		return err
+	}
 	var errs []error
 	demand := func(ok bool, format string, args ...any) {
 		if !ok {
@@ -95,7 +111,7 @@ func (t *Test) Validate() error {
 	}
 	demand(t.Target != nil && t.Workload != nil, "a test needs a target and a workload")
 	demand(t.Nodes >= 1, "%d nodes: at least 1", t.Nodes)
-	demand(t.Clients >= 1 && t.Clients <= MaxClients, "%d clients: from 1 to %d", t.Clients, MaxClients)
+	demand(t.Clients >= 1, "%d clients: from 1 to %d", t.Clients, MaxClients)
 	demand(t.Rate >= 0, "a rate of %v calls a second: not below 0", t.Rate)
 	demand(t.MinRate >= 0, "a least rate of %v calls a second: not below 0", t.MinRate)
 	demand(t.TimeLimit > 0, "a time limit of %v: above 0", t.TimeLimit)
@@ -108,7 +124,7 @@ func (t *Test) Validate() error {
 		}
 	}
 	errs = append(errs, t.Sites.validate(t.Nodes, t.Target))
-	if t.Schedule != nil {
+	if t.Schedule != nil && t.Nodes >= 1 {
 		if err := t.Schedule.Check(t.Deeds, t.Layout(), t.TimeLimit-t.calm()); err != nil {
 			errs = append(errs, err)
 		}

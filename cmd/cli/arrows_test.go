@@ -14,11 +14,12 @@ import (
 func TestArrows(t *testing.T) {
 	const module = "github.com/sunder-dev/sunder/"
 	may := map[string][]string{
-		"harness/history":        {},
-		"harness/history/jepsen": {"harness/history"},
-		"harness":                {"harness/clock", "harness/failpoint", "harness/history", "harness/programs"},
-		"harness/waypoint":       {"harness/history"},
-		"harness/fleet/local":    {"harness", "harness/history", "harness/fleet/process"},
+		"harness/history":         {"harness/internal/limits"},
+		"harness/internal/limits": {},
+		"harness/history/jepsen":  {"harness/history", "harness/internal/limits"},
+		"harness":                 {"harness/clock", "harness/failpoint", "harness/history", "harness/internal/limits", "harness/programs"},
+		"harness/waypoint":        {"harness/history"},
+		"harness/fleet/local":     {"harness", "harness/history", "harness/fleet/process"},
 		"harness/fleet/netns": {
 			"harness", "harness/clock", "harness/failpoint", "harness/history", "harness/programs",
 			"harness/fleet/disk", "harness/fleet/packets", "harness/fleet/process",
@@ -34,7 +35,7 @@ func TestArrows(t *testing.T) {
 		"checkers/ddmin":          {},
 		"harness/programs":        {"harness/clock", "harness/failpoint"},
 		"harness/clock":           {},
-		"harness/yamlfile":        {},
+		"harness/yamlfile":        {"harness/internal/limits"},
 		"harness/failpoint":       {},
 		"targets/etcd":            {"harness", "harness/history", "harness/history/mvcc", "harness/programs"},
 		"targets/nats":            {"harness", "harness/history", "harness/programs"},

@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"bytes"
-	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,8 +13,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
@@ -154,32 +151,13 @@ func openHistory(path string, from inputFormat, warnings io.Writer) (*history.Hi
 
 // readHistory reads a history in any format, plain or compressed, with a byte order mark or without.
 func readHistory(f io.Reader, name string, from inputFormat, warnings io.Writer) (*history.History, error) {
-	r := bufio.NewReaderSize(f, 64<<10)
-	start, _ := r.Peek(4) // what cannot be read now cannot be read below
-	var inner io.Reader
-	switch {
-	case bytes.HasPrefix(start, []byte{0x1f, 0x8b}):
-		z, err := gzip.NewReader(r)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		inner = z
-	case history.Compressed(start):
-		z, err := zstd.NewReader(r)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		defer z.Close()
-		inner = z
+	text, err := history.Unpack(f)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if inner != nil {
-		r = bufio.NewReaderSize(inner, 64<<10)
-	}
-	if mark, _ := r.Peek(3); string(mark) == "\ufeff" {
-		_, _ = r.Discard(len(mark)) // they are there
-	}
+	r := bufio.NewReader(text)
 	if from == formatAuto {
-		start, _ := r.Peek(4 << 10)
+		start, _ := r.Peek(r.Size()) // the reader of the format meets the same error
 		from = detect(start)
 	}
 	h, warning, err := formats[from].read(r, name)

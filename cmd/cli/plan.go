@@ -73,6 +73,9 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 	if err := f.settleSites(flags); err != nil {
 		return nil, err
 	}
+	if err := harness.CheckSize(f.nodes, f.clients); err != nil {
+		return nil, err
+	}
 	chosen := f.profile
 	if len(entry.Workloads) == 1 && !flags.Changed("workload") { // the one that it has
 		if err := flags.Set("workload", entry.Workloads[0]); err != nil {
@@ -348,6 +351,9 @@ func advice(t harness.Target, of []harness.Capability) string {
 func (f *runFlags) settleSites(flags *pflag.FlagSet) error {
 	total := 0
 	for _, size := range f.sites {
+		if err := harness.CheckSize(size, 0); err != nil { // the sum could overflow
+			return fmt.Errorf("--sites: %w", err)
+		}
 		total += size
 	}
 	switch {

@@ -2,7 +2,7 @@
 // nemesis, and every observation of the cluster, in the order in which the controller saw them.
 //
 // A history is one file of JSON lines (docs/history.md describes it) and it is all that a checker
-// needs. The package imports nothing of ours, so that histories of any age and origin can be
+// needs. The package imports only the limits on input, so that histories of any age and origin can be
 // checked and rendered with no cluster in sight.
 //
 // The words are Jepsen's. A process is one logical client and never has two calls open at once.

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // History is a whole history in memory, in compact form: 40 bytes an event, so that a million operations fit in little
@@ -68,8 +70,8 @@ func (b *builder) build(r *raw) (rec record, err error) {
 	if r.at < 0 || time.Duration(r.at) >= Never {
 		return rec, fmt.Errorf("%d is no time of a run", r.at)
 	}
-	if len(r.value) > maxLine {
-		return rec, fmt.Errorf("a value of %d bytes: at most %d", len(r.value), maxLine)
+	if len(r.value) > limits.EventBytes {
+		return rec, fmt.Errorf("a value of %d bytes: at most %d", len(r.value), limits.EventBytes)
 	}
 	f, node := b.names.id(r.f), b.names.id(r.node)
 	if f > math.MaxUint16 || node > math.MaxUint16 {
@@ -131,11 +133,12 @@ type clients struct {
 	high map[int32]*client
 }
 
-func (c *clients) of(process int32) *client {
+// of returns the state of a process in a history of n events so far. The table grows only in proportion to n.
+func (c *clients) of(process int32, n int) *client {
 	if int(process) < len(c.low) {
 		return &c.low[process]
 	}
-	if int(process) < 2*len(c.low)+1024 {
+	if int(process) < n+1024 {
 		c.low = append(c.low, make([]client, max(int(process)+1, 2*len(c.low))-len(c.low))...)
 		for p := range c.high {
 			if int(p) < len(c.low) {
@@ -181,7 +184,7 @@ func (h *History) Append(e Event) error {
 
 // process names the process of a record in a message.
 func (h *History) process(rec *record) string {
-	return cmp.Or(h.processNames[rec.process], strconv.Itoa(int(rec.process)))
+	return fmt.Sprintf("%.*s", maxQuoted, cmp.Or(h.processNames[rec.process], strconv.Itoa(int(rec.process))))
 }
 
 // admit adds a record at the end, if it follows from those before.
@@ -214,7 +217,7 @@ func (h *History) admit(rec *record) error {
 }
 
 func (h *History) pair(rec *record) error {
-	c := h.clients.of(rec.process)
+	c := h.clients.of(rec.process, h.n)
 	switch {
 	case rec.kind == Note:
 		return fmt.Errorf("process %s is a client, and a note is no client's", h.process(rec))

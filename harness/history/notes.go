@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // Notes are what a history tells beside its clients' calls. They are read once, here and nowhere else, and strictly:
@@ -368,6 +370,10 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case t.Version != formatVersion:
 		return fmt.Errorf("the history is of version %d, and only version %d is known: it was written by another sunder",
 			t.Version, formatVersion)
+	case len(t.Nodes) > limits.Nodes || len(t.Companions) > limits.Clients+1: // one for each client, and the resource
+		r.Test = nil
+		return fmt.Errorf("the description of the run has more than %d nodes, or more companions than %d clients need",
+			limits.Nodes, limits.Clients)
 	case len(t.Checkers) == 0:
 		return errors.New("the description of the run names no checkers")
 	case t.MinRate < 0 || t.RecoverWithin < 0:

@@ -1,169 +1,150 @@
 package history
 
 import (
+	"encoding/binary"
 	"math"
-	"unicode/utf8"
+	"math/bits"
 )
 
-// decodeOwn parses a line as appendEvent writes it. It reports false for any other line; decodeAny then finds out
-// whether that is an event at all.
-func decodeOwn(line []byte, r *raw) bool {
-	*r = raw{has: fieldIndex | fieldsRequired}
-	d := own{buf: line, ok: true}
-	d.literal(`{"index":`)
-	r.index = d.number()
-	d.literal(`,"at":`)
-	r.at = d.number()
-	d.literal(`,"process":`)
-	negative := d.is('-')
-	if r.process = d.number(); negative {
-		r.process = -r.process
-	}
-	d.literal(`,"kind":`)
-	r.kind = d.kind()
-	d.literal(`,"f":`)
-	r.f = d.text()
-	if d.has(`,"node":`) {
-		r.node = d.text()
-	}
-	if d.has(`,"key":`) {
-		r.key = d.text()
-	}
-	if d.has(`,"value":`) {
-		d.value(r)
-	}
-	if d.has(`,"err":`) {
-		r.err = d.text()
-	}
-	if d.has(`,"version":`) {
-		r.stamp.Version = uint64(d.number())
-	}
-	if d.has(`,"revision":`) {
-		r.stamp.Revision = uint64(d.number())
-	}
-	if d.has(`,"term":`) {
-		r.stamp.Term = uint64(d.number())
-	}
-	d.literal(`}`)
-	return d.ok && d.pos == len(line) && r.kind != 0 && len(r.f) > 0 && r.process >= Controller &&
-		r.process <= math.MaxInt32 && r.index <= math.MaxInt32
-}
-
-// own is a decoder of what we write ourselves. After the first surprise ok is false, and nothing
-// that it returns is of any worth.
-type own struct {
-	buf []byte
-	pos int
-	ok  bool
-}
-
-func (d *own) has(text string) bool {
-	if end := d.pos + len(text); end <= len(d.buf) && string(d.buf[d.pos:end]) == text {
-		d.pos = end
-		return true
-	}
-	return false
-}
-
-func (d *own) literal(text string) { d.ok = d.has(text) && d.ok }
-
-func (d *own) is(c byte) bool {
-	if d.pos < len(d.buf) && d.buf[d.pos] == c {
-		d.pos++
-		return true
-	}
-	return false
-}
-
-// number returns a number from 0 of at most 18 digits.
-func (d *own) number() (n int64) {
-	start := d.pos
-	for d.pos < len(d.buf) && d.buf[d.pos]-'0' <= 9 {
-		n = n*10 + int64(d.buf[d.pos]-'0')
-		d.pos++
-	}
-	if digits := d.pos - start; digits == 0 || digits > 18 || digits > 1 && d.buf[start] == '0' {
-		d.ok = false
-	}
-	return n
-}
-
-// text returns a string without escapes.
-func (d *own) text() []byte {
-	if !d.is('"') {
-		d.ok = false
-		return nil
-	}
-	for i := d.pos; i < len(d.buf); i++ {
-		c := d.buf[i]
-		if plain[c] {
-			continue
+// decodeOwn parses a line as appendEvent writes it, with or without its index. It reports false for any other line;
+// decodeAny then finds out whether that is an event at all.
+//
+// The helpers take a position and return the next one, which keeps it in a register. After the first surprise the
+// position is the end of the line, where nothing matches.
+func decodeOwn(b []byte, r *raw) bool {
+	*r = raw{has: fieldsRequired}
+	var index, at, process uint64
+	var i int
+	switch {
+	case hasAt(b, 0, `{"index":`):
+		r.has |= fieldIndex
+		if index, i = ownNumber(b, len(`{"index":`)); !hasAt(b, i, `,"at":`) {
+			return false
 		}
-		if c != '"' {
+	case !hasAt(b, 0, `{"at":`):
+		return false
+	}
+	if at, i = ownNumber(b, i+len(`,"at":`)); !hasAt(b, i, `,"process":`) {
+		return false
+	}
+	if i += len(`,"process":`); hasAt(b, i, "-") {
+		process, i = ownNumber(b, i+1)
+		process = -process
+	} else {
+		process, i = ownNumber(b, i)
+	}
+	r.index, r.at, r.process = int64(index), int64(at), int64(process)
+	if !hasAt(b, i, `,"kind":`) {
+		return false
+	}
+	if r.kind, i = ownKind(b, i+len(`,"kind":`)); !hasAt(b, i, `,"f":"`) {
+		return false
+	}
+	r.f, i = ownText(b, i+len(`,"f":"`))
+	if hasAt(b, i, `,"node":"`) {
+		r.node, i = ownText(b, i+len(`,"node":"`))
+	}
+	if hasAt(b, i, `,"key":"`) {
+		r.key, i = ownText(b, i+len(`,"key":"`))
+	}
+	if hasAt(b, i, `,"value":`) {
+		i = ownValue(b, i+len(`,"value":`), r)
+	}
+	if i < len(b)-1 {
+		i = ownRest(b, i, r)
+	}
+	return i == len(b)-1 && b[i] == '}' && len(r.f) > 0 && r.process >= Controller && r.process <= math.MaxInt32 &&
+		r.index <= math.MaxInt32
+}
+
+// ownRest parses the fields that only some completions have.
+func ownRest(b []byte, i int, r *raw) int {
+	if hasAt(b, i, `,"err":"`) {
+		r.err, i = ownText(b, i+len(`,"err":"`))
+	}
+	if hasAt(b, i, `,"version":`) {
+		r.stamp.Version, i = ownNumber(b, i+len(`,"version":`))
+	}
+	if hasAt(b, i, `,"revision":`) {
+		r.stamp.Revision, i = ownNumber(b, i+len(`,"revision":`))
+	}
+	if hasAt(b, i, `,"term":`) {
+		r.stamp.Term, i = ownNumber(b, i+len(`,"term":`))
+	}
+	return i
+}
+
+// ownNumber parses a natural number of at most 18 digits.
+func ownNumber(b []byte, start int) (n uint64, i int) {
+	for i = start; i+8 <= len(b); i += 8 {
+		value, count := eightDigits(binary.LittleEndian.Uint64(b[i:]))
+		if n = n*powersOfTen[count] + value; count < 8 {
+			i += count
 			break
 		}
-		text := d.buf[d.pos:i]
-		d.pos = i + 1
-		return text
 	}
-	d.ok = false
-	return nil
+	for ; i < len(b) && b[i]-'0' <= 9; i++ {
+		n = n*10 + uint64(b[i]-'0')
+	}
+	if count := i - start; count == 0 || count > 18 || b[start] == '0' && count > 1 {
+		return 0, len(b)
+	}
+	return n, i
 }
 
-// plain are the bytes that stand for themselves in a string.
-var plain = func() (is [256]bool) {
-	for c := range utf8.RuneSelf {
-		is[c] = c >= ' ' && c != '"' && c != '\\'
-	}
-	return is
-}()
+var powersOfTen = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8}
 
-// value takes a number, or what the long way makes of anything else.
-func (d *own) value(r *raw) {
-	start := d.pos
-	var n uint64
-	for d.pos < len(d.buf) && d.buf[d.pos]-'0' <= 9 {
-		n = n*10 + uint64(d.buf[d.pos]-'0')
-		d.pos++
-	}
-	if digits := d.pos - start; digits > 0 && digits <= 18 && d.pos < len(d.buf) && (d.buf[d.pos] == '}' ||
-		d.buf[d.pos] == ',') && (digits == 1 || d.buf[start] != '0') {
-		r.value, r.number, r.form = d.buf[start:d.pos], n, numeral
-		return
-	}
-	long := decoder{buf: d.buf, pos: start}
-	v, err := long.any()
-	d.ok = d.ok && err == nil
-	d.pos = long.pos
-	r.value = v
-	r.number, r.form = pack(v)
+// eightDigits returns the value and the number of the digits with which eight bytes begin, without a branch.
+func eightDigits(word uint64) (value uint64, count int) {
+	word ^= 0x3030303030303030 // digits become 0 to 9
+	count = bits.TrailingZeros64((word+0x7676767676767676|word)&0x8080808080808080) >> 3
+	word <<= uint(64 - 8*count)
+	// Join neighbours: digits to pairs, pairs to fours, fours to the number.
+	word = word * (10<<8 + 1) >> 8 & 0x00ff00ff00ff00ff
+	word = word * (100<<16 + 1) >> 16 & 0x0000ffff0000ffff
+	return word * (10000<<32 + 1) >> 32, count
 }
 
-// kind returns a kind by its first letters, which are all different, if the rest is right too.
-func (d *own) kind() Kind {
-	if d.pos+2 < len(d.buf) {
-		switch d.buf[d.pos+2] {
-		case 'n':
-			if d.has(`"invoke"`) {
-				return Invoke
-			}
-			if d.has(`"info"`) {
-				return Info
-			}
-		case 'k':
-			if d.has(`"ok"`) {
-				return OK
-			}
-		case 'a':
-			if d.has(`"fail"`) {
-				return Fail
-			}
-		case 'o':
-			if d.has(`"note"`) {
-				return Note
-			}
+// ownText parses the rest of a string without escapes.
+func ownText(b []byte, start int) (text []byte, i int) {
+	for i = start; i < len(b) && plain[b[i]]; i++ {
+	}
+	if i == len(b) || b[i] != '"' {
+		return nil, len(b)
+	}
+	return b[start:i], i + 1
+}
+
+// ownValue parses a number, or takes the long way for anything else.
+func ownValue(b []byte, start int, r *raw) int {
+	if start < len(b) && b[start]-'0' <= 9 {
+		if n, i := ownNumber(b, start); i < len(b) && (b[i] == '}' || b[i] == ',') {
+			r.value, r.number, r.form = b[start:i], n, numeral
+			return i
 		}
 	}
-	d.ok = false
-	return 0
+	long := decoder{buf: b, pos: start}
+	v, err := long.any()
+	if err != nil {
+		return len(b)
+	}
+	r.value = v
+	r.number, r.form = pack(v)
+	return long.pos
+}
+
+func ownKind(b []byte, i int) (Kind, int) {
+	switch {
+	case hasAt(b, i, `"invoke"`):
+		return Invoke, i + len(`"invoke"`)
+	case hasAt(b, i, `"ok"`):
+		return OK, i + len(`"ok"`)
+	case hasAt(b, i, `"fail"`):
+		return Fail, i + len(`"fail"`)
+	case hasAt(b, i, `"info"`):
+		return Info, i + len(`"info"`)
+	case hasAt(b, i, `"note"`):
+		return Note, i + len(`"note"`)
+	}
+	return 0, len(b)
 }

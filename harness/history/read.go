@@ -1,7 +1,6 @@
 package history
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -11,18 +10,10 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/klauspost/compress/zstd"
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// maxLine bounds one line: what a target says is data, and data is bounded.
-const maxLine = 16<<20 - 1
-
-var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
-
-// Compressed reports whether a file that begins in this way is a compressed history.
-func Compressed(start []byte) bool { return bytes.HasPrefix(start, zstdMagic) }
-
-// ReadFile reads a history from a file, plain or compressed with zstd. A last line that was cut
+// ReadFile reads a history from a file, plain or compressed (see [Unpack]). A last line that was cut
 // off, as a killed controller leaves it, is dropped with a warning; anything else that is not a
 // history is an error that names the file, the line and the reason.
 func ReadFile(path string) (h *History, warning string, err error) {
@@ -38,16 +29,8 @@ func ReadFile(path string) (h *History, warning string, err error) {
 //
 // Lines are decoded side by side, a chunk at a time, and put in order by one goroutine.
 func Read(r io.Reader, name string) (h *History, warning string, err error) {
-	br := bufio.NewReaderSize(r, 4<<10)
-	if magic, _ := br.Peek(len(zstdMagic)); Compressed(magic) {
-		z, err := zstd.NewReader(br)
-		if err != nil {
-			return nil, "", fmt.Errorf("%s: %w", name, err)
-		}
-		defer z.Close()
-		r = z
-	} else {
-		r = br
+	if r, err = Unpack(r); err != nil {
+		return nil, "", fmt.Errorf("%s: %w", name, err)
 	}
 	chunks, stop := decodeChunks(r)
 	defer stop()
@@ -212,7 +195,7 @@ func decodeChunks(r io.Reader) (chunks <-chan *chunk, stop func()) {
 // fill reads whole lines behind what the chunk holds, and returns what was read of the next one.
 func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 	searched := 0
-	for size := max(chunkBytes, 2*len(c.text)); ; size *= 2 {
+	for size := max(chunkBytes, 2*len(c.text)); ; size = min(2*size, limits.EventBytes+1) {
 		if cap(c.text) < size {
 			c.text = append(make([]byte, 0, size), c.text...)
 		}
@@ -232,7 +215,7 @@ func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 			c.text = c.text[:end]
 			return next, false
 		}
-		if searched = len(c.text); searched > maxLine {
+		if searched = len(c.text); searched > limits.EventBytes {
 			return nil, true // decode says that it is too long
 		}
 	}
@@ -270,14 +253,14 @@ var errEmptyLine = fmt.Errorf("%w: the line is empty", errLine)
 
 // decodeLine decodes one line, or sets the chunk's error. It reports whether the line is blank.
 func (c *chunk) decodeLine(line []byte, whole bool, event *raw) (blank bool) {
-	if len(line) > maxLine {
-		c.err = fmt.Errorf("%w: the line is longer than %d bytes", errLine, maxLine)
+	if len(line) > limits.EventBytes {
+		c.err = fmt.Errorf("%w: %w", errLine, limits.ErrLineBytes)
 		return false
 	}
 	switch {
 	case decodeOwn(line, event):
 	case len(bytes.TrimSpace(line)) > 0:
-		if c.err = decodeAny(line, event); c.err != nil && !whole && isCut(line) {
+		if c.err = decodeAny(line, event); c.err != nil && !whole && !limits.TooDeep(line) && isCut(line) {
 			c.cutAt = len(c.records)
 		}
 	default:

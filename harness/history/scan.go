@@ -8,6 +8,8 @@ import (
 	"math"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // decoder scans one line of JSON.
@@ -71,9 +73,9 @@ func (d *decoder) digits() (uint64, error) {
 	case d.pos == start:
 		return 0, fmt.Errorf("expected an integer, found %s", d.here())
 	case d.buf[start] == '0' && d.pos-start > 1:
-		return 0, fmt.Errorf("%s has a leading zero", d.buf[start:d.pos])
+		return 0, fmt.Errorf("%.40s has a leading zero", d.buf[start:d.pos])
 	case d.pos < len(d.buf) && (d.buf[d.pos] == '.' || d.buf[d.pos]|0x20 == 'e'):
-		return 0, fmt.Errorf("expected an integer, found %s", d.buf[start:])
+		return 0, fmt.Errorf("expected an integer, found %.40s", d.buf[start:])
 	}
 	return n, nil
 }
@@ -150,20 +152,24 @@ func (d *decoder) name() ([]byte, error) {
 func (d *decoder) any() ([]byte, error) {
 	d.space()
 	start := d.pos
+	if end := plainValue(d.buf, start); end > start {
+		d.pos = end
+		return d.buf[start:end], nil
+	}
 	if d.pos < len(d.buf) && d.buf[d.pos] == '"' {
 		if _, err := d.str(); err != nil {
 			return nil, err
 		}
 		return d.buf[start:d.pos], nil
 	}
-	simple := true // digits only: by far the most common value, and valid as it is
 	depth := 0
 scan:
 	for d.pos < len(d.buf) {
-		switch c := d.buf[d.pos]; c {
+		switch d.buf[d.pos] {
 		case '{', '[':
-			depth++
-			simple = false
+			if depth++; depth > limits.ValueDepth {
+				return nil, limits.ErrValueDepth
+			}
 		case '}', ']':
 			if depth == 0 {
 				break scan
@@ -174,24 +180,16 @@ scan:
 				break scan
 			}
 		case '"':
-			simple = false
 			if _, err := d.str(); err != nil {
 				return nil, err
 			}
 			continue
-		default:
-			if c < '0' || c > '9' {
-				simple = false
-			}
 		}
 		d.pos++
 	}
 	v := bytes.TrimRight(d.buf[start:d.pos], " \t\r")
-	if simple && len(v) > 0 && (v[0] != '0' || len(v) == 1) {
-		return v, nil
-	}
 	if !json.Valid(v) {
-		return nil, fmt.Errorf("%q is not JSON", v)
+		return nil, fmt.Errorf("%s is not JSON", clipped(v))
 	}
 	return v, nil
 }

@@ -3,6 +3,8 @@ package history
 import (
 	"encoding/binary"
 	"encoding/json"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // symbols numbers strings: the same few node names, operations and keys come a million times.
@@ -42,7 +44,7 @@ func (s *symbols) id(name []byte) uint32 {
 		s.texts = append(s.texts, string(name))
 		s.ids[s.texts[id]] = id
 	}
-	if len(name) <= maxLine {
+	if len(name) <= limits.EventBytes {
 		*recent = recentSymbol{tail, uint32(len(name)), id}
 	}
 	return id
@@ -79,7 +81,7 @@ type arena struct{ chunks [][]byte }
 
 const (
 	arenaChunk = 1 << 20
-	// A place in an arena: chunk, offset and length. No line, and so no text, is longer than maxLine.
+	// A place in an arena: chunk, offset and length. No line, and so no text, is longer than limits.EventBytes.
 	lengthBits = 24
 	offsetBits = 24
 )

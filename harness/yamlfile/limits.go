@@ -5,16 +5,12 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// The limits, which docs/suites.md repeats.
-const (
-	maxFile     = 64 << 20  // bytes; the schedule of a long run is large, but is JSON and needs no YAML parser
-	maxYAML     = 512 << 10 // bytes
-	maxDepth    = 100       // levels; the parser's memory grows with the square of the depth
-	maxExpanded = 32 << 20  // bytes, with each alias replaced by its value
-	nodeSize    = 16        // bytes that each node counts for, beside its text
-)
+// nodeSize is the number of bytes that each node of an expanded document counts for, beside its text.
+const nodeSize = 16
 
 // checkDepth bounds the nesting that costs no indentation: brackets, and lists that begin on one line. The size of the
 // text bounds the rest.
@@ -32,8 +28,10 @@ func checkDepth(tokens token.Tokens) error {
 		case token.SequenceEntryType, token.MappingKeyType:
 			entries++
 		}
-		if brackets+entries > maxDepth {
-			return placedError{fmt.Errorf("%d:%d: values are nested more than %d deep", line, t.Position.Column, maxDepth)}
+		if brackets+entries > limits.YAMLDepth {
+			return placedError{
+				fmt.Errorf("%d:%d: values are nested more than %d deep", line, t.Position.Column, limits.YAMLDepth),
+			}
 		}
 	}
 	return nil
@@ -71,8 +69,8 @@ func (e *expansion) Visit(n ast.Node) ast.Visitor {
 		switch size, defined := e.anchors[name]; {
 		case !defined || size == incomplete:
 			e.err = errorAt(n, "the alias %.40q comes before the end of its anchor, or has none", name)
-		case e.size+size > maxExpanded:
-			e.err = errorAt(n, "aliases expand to more than the limit of %d MiB", maxExpanded>>20)
+		case e.size+size > limits.YAMLExpandedBytes:
+			e.err = errorAt(n, "aliases expand to more than the limit of %d MiB", limits.YAMLExpandedBytes>>20)
 		default:
 			e.size += size
 		}

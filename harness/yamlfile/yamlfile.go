@@ -16,6 +16,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // Read returns the content of a file, or an error if it is too large for any use.
@@ -25,9 +27,9 @@ func Read(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	if len(text) > maxFile {
-		return nil, fmt.Errorf("%s is larger than the limit of %d MiB", path, maxFile>>20)
+	text, err := io.ReadAll(io.LimitReader(f, limits.FileBytes+1))
+	if len(text) > limits.FileBytes {
+		return nil, fmt.Errorf("%s is larger than the limit of %d MiB", path, limits.FileBytes>>20)
 	}
 	return text, err
 }
@@ -61,8 +63,8 @@ func errorAt(n ast.Node, format string, args ...any) error {
 
 // normalize returns text as UTF-8 with Unix line ends. Windows PowerShell writes UTF-16.
 func normalize(text []byte) ([]byte, error) {
-	if len(text) > maxYAML {
-		return nil, fmt.Errorf("the text is larger than the limit of %d KiB", maxYAML>>10)
+	if len(text) > limits.YAMLBytes {
+		return nil, fmt.Errorf("the text is larger than the limit of %d KiB", limits.YAMLBytes>>10)
 	}
 	const mark = '\ufeff'
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {

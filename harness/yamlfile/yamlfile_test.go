@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 func TestOrdinaryFilesAreRead(t *testing.T) {
@@ -21,8 +23,8 @@ func TestOrdinaryFilesAreRead(t *testing.T) {
 		"document markers":     {text: "%YAML 1.2\n---\na: 1\n...\n"},
 		"a last separator":     {text: "a: 1\n---\n"},
 		"aliases and merges":   {text: "a: &x {b: 1}\nc: *x\nd: {<<: *x}\n"},
-		"brackets in a text":   {text: "a: |\n" + strings.Repeat("  [\n", 2*maxDepth)},
-		"a long and flat list": {text: strings.Repeat("- [a]\n", 2*maxDepth)},
+		"brackets in a text":   {text: "a: |\n" + strings.Repeat("  [\n", 2*limits.YAMLDepth)},
+		"a long and flat list": {text: strings.Repeat("- [a]\n", 2*limits.YAMLDepth)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := Check("f.yaml", []byte(c.text))
@@ -51,7 +53,7 @@ var refused = map[string]struct{ text, says string }{
 	"large aliases":     {doubling(strings.Repeat("x", 100_000), 9), "aliases expand"},
 	"a large block":     {doubling("|\n  "+strings.Repeat("x", 100_000), 9), "aliases expand"},
 	"an endless alias":  {"&a [*a]", `the alias "a" comes before the end of its anchor`},
-	"size":              {strings.Repeat("#", maxYAML+1), "f.yaml: the text is larger than the limit of 512 KiB"},
+	"size":              {strings.Repeat("#", limits.YAMLBytes+1), "f.yaml: the text is larger than the limit of 512 KiB"},
 	"half a character":  {"\xff\xfea", "in the middle of a UTF-16 character"},
 }
 

@@ -10,13 +10,13 @@ import (
 )
 
 // build makes a history of operations. Those of jepsen.independent have values [key value].
-func build(ops []operation, named processes, name string, text []byte) (*history.History, error) {
+func build(ops []operation, named processes, name string) (*history.History, error) {
 	h := &history.History{}
 	where := func(o *operation) string {
 		if o.pos < 0 {
 			return fmt.Sprintf("%s, operation %d", name, -1-o.pos)
 		}
-		return lineAt(name, text, o.pos)
+		return fmt.Sprintf("%s:%d", name, o.pos)
 	}
 	for _, fill := range []func([]operation) (*operation, error){assignProcesses, assignFunctions} {
 		if o, err := fill(ops); err != nil {

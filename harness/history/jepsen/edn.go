@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // scanner reads EDN (github.com/edn-format/edn) and makes JSON of it. It is written by hand since Jepsen's files
@@ -17,14 +19,13 @@ type scanner struct {
 	buf    []byte
 	pos    int
 	depth  int
+	keys   int               // depth of the keys of maps
+	fields []byte            // the values of the current operation
 	values []byte            // room for values that are kept
 	names  map[string]string // keywords that were met
 
 	processes processes
 }
-
-// maxDepth bounds how deep values may be nested.
-const maxDepth = 200
 
 // space skips what means nothing: blanks, commas, comments, and forms behind #_.
 func (s *scanner) space() error {
@@ -69,8 +70,8 @@ var errEnd = errors.New("the text ends in the middle of a form")
 
 // value appends the next form to dst as JSON.
 func (s *scanner) value(dst []byte) ([]byte, error) {
-	if s.depth++; s.depth > maxDepth {
-		return nil, fmt.Errorf("forms are nested more than %d deep", maxDepth)
+	if s.depth++; s.depth > limits.ValueDepth {
+		return nil, limits.ErrValueDepth
 	}
 	defer func() { s.depth-- }()
 	more, err := s.more()
@@ -89,7 +90,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 		return s.list(dst, ')')
 	case '{':
 		s.pos++
-		return s.object(dst)
+		return s.sorted(dst, '{', '}', s.entry)
 	case '"':
 		return s.text(dst)
 	case '\\':
@@ -102,7 +103,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 	case '#':
 		s.pos++
 		if set, _ := s.eat('{'); set {
-			return s.set(dst)
+			return s.sorted(dst, '[', ']', s.value)
 		}
 		if s.pos < len(s.buf) && s.buf[s.pos] == '#' { // ##Inf, ##NaN
 			s.pos++
@@ -180,51 +181,48 @@ func (s *scanner) list(dst []byte, end byte) ([]byte, error) {
 	}
 }
 
-// set appends the forms up to the closing brace, sorted, so that equal sets have the same text.
-func (s *scanner) set(dst []byte) ([]byte, error) {
-	var items []string
+// sorted appends the items of a set or a map up to the closing brace. They are sorted, so that equal collections have
+// the same text.
+func (s *scanner) sorted(dst []byte, begin, end byte, item func([]byte) ([]byte, error)) ([]byte, error) {
+	dst = append(dst, begin)
+	start := len(dst)
 	for {
 		done, err := s.eat('}')
 		if err != nil {
 			return nil, err
 		}
 		if done {
-			slices.Sort(items)
-			return append(append(append(dst, '['), strings.Join(items, ",")...), ']'), nil
+			break
 		}
-		item, err := s.value(nil)
-		if err != nil {
+		if len(dst) > start {
+			dst = append(dst, 0) // no JSON text has it
+		}
+		if dst, err = item(dst); err != nil {
 			return nil, err
 		}
-		items = append(items, string(item))
 	}
+	if bytes.IndexByte(dst[start:], 0) >= 0 {
+		items := bytes.Split(dst[start:], []byte{0})
+		slices.SortFunc(items, bytes.Compare)
+		copy(dst[start:], bytes.Join(items, []byte{','}))
+	}
+	return append(dst, end), nil
 }
 
-// object appends a map, sorted by its keys.
-func (s *scanner) object(dst []byte) ([]byte, error) {
-	var items []string
-	for {
-		done, err := s.eat('}')
-		if err != nil {
-			return nil, err
-		}
-		if done {
-			slices.Sort(items)
-			return append(append(append(dst, '{'), strings.Join(items, ",")...), '}'), nil
-		}
-		key, err := s.value(nil)
-		if err != nil {
-			return nil, err
-		}
-		if key[0] != '"' {
-			key = appendText(nil, string(key))
-		}
-		value, err := s.value(nil)
-		if err != nil {
-			return nil, err
-		}
-		items = append(items, string(key)+":"+string(value))
+// entry appends a key of a map and its value.
+func (s *scanner) entry(dst []byte) ([]byte, error) {
+	if s.keys++; s.keys > limits.KeyDepth {
+		return nil, fmt.Errorf("maps are nested in the keys of maps more than %d deep", limits.KeyDepth)
 	}
+	start := len(dst)
+	dst, err := s.value(dst)
+	if s.keys--; err != nil {
+		return nil, err
+	}
+	if dst[start] != '"' {
+		dst = appendText(dst[:start], string(dst[start:]))
+	}
+	return s.value(append(dst, ':'))
 }
 
 // text appends a string.
@@ -305,7 +303,7 @@ func appendAtom(dst []byte, token string) []byte {
 	if number == "-0" {
 		number = "0"
 	}
-	if json.Valid([]byte(number)) {
+	if number != "" && (number[0] == '-' || number[0]-'0' <= 9) && json.Valid([]byte(number)) {
 		return append(dst, number...)
 	}
 	return appendText(dst, token)

@@ -11,16 +11,18 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // ReadJSON reads operations as JSON objects, either in one array or one after the other:
 // [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN, and others are ignored.
 func ReadJSON(r io.Reader, name string) (*history.History, error) {
-	limited := &io.LimitedReader{R: r, N: maxFile + 1}
-	buffered := bufio.NewReader(limited)
+	buffered := bufio.NewReader(r)
 	start, _ := buffered.Peek(buffered.Size()) // the decoder meets the same error
 	array := bytes.HasPrefix(bytes.TrimSpace(start), []byte("["))
-	d := json.NewDecoder(buffered)
+	limited := &lookahead{r: buffered}
+	d := json.NewDecoder(limited)
+	limited.consumed = d.InputOffset
 	const wanted = "it begins as JSON operations, as " + `[{"process":0,"type":"invoke","f":"write","value":1}]`
 	if array {
 		_, _ = d.Token() // the bracket
@@ -29,6 +31,9 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	s := &scanner{}
 	for i := 0; d.More(); i++ {
 		o, client, err := s.decodeOperation(d)
+		if limited.broken != nil {
+			break
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s; operation %d is none: %w", name, wanted, i, err)
 		}
@@ -36,21 +41,45 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 			ops = append(ops, o)
 		}
 	}
-	if array {
+	if array && limited.broken == nil {
 		if _, err := d.Token(); err != nil {
 			return nil, fmt.Errorf("%s: %s, and is none: the array does not end: %w", name, wanted, err)
 		}
 	}
 	switch _, err := d.Token(); {
-	case limited.N == 0:
-		return nil, fmt.Errorf("%s: is larger than %d GiB", name, maxFile>>30)
+	case limited.broken != nil:
+		return nil, fmt.Errorf("%s: %w", name, limited.broken)
 	case errors.Is(err, io.EOF):
 	case array:
 		return nil, errors.Join(fmt.Errorf("%s: there is more after the array of operations", name), err)
 	default:
 		return nil, errors.Join(fmt.Errorf("%s: there is more after the operations", name), err)
 	}
-	return build(ops, s.processes, name, nil)
+	return build(ops, s.processes, name)
+}
+
+// lookahead keeps a JSON decoder from buffering more than one operation may take.
+type lookahead struct {
+	r        io.Reader
+	consumed func() int64
+	read     int64
+	broken   error
+}
+
+// Read fills p if it can, because the decoder scans blanks again after each call.
+func (l *lookahead) Read(p []byte) (n int, err error) {
+	room := l.consumed() + limits.EventBytes + 1 - l.read
+	if room <= 0 && l.broken == nil {
+		l.broken = limits.ErrEventBytes
+	}
+	if l.broken != nil {
+		return 0, l.broken
+	}
+	n, err = fill(l.r, p[:min(int64(len(p)), room)])
+	if l.read += int64(n); !errors.Is(err, io.EOF) {
+		l.broken = err
+	}
+	return n, err
 }
 
 // operationJSON is an operation as tools beside Jepsen write it.
@@ -118,14 +147,20 @@ func checkFields(text []byte) error {
 		if seen[name] {
 			return fmt.Errorf("field %.40q comes twice", name)
 		}
-		seen[name] = true
+		if seen[name] = true; len(seen) > limits.EventFields {
+			return limits.ErrEventFields
+		}
 		for _, known := range fieldsJSON {
 			if name != known && strings.EqualFold(name, known) {
 				return fmt.Errorf("field %q is unknown: write %q", name, known)
 			}
 		}
-		if err := d.Decode(new(json.RawMessage)); err != nil {
+		var value json.RawMessage
+		if err := d.Decode(&value); err != nil {
 			return err
+		}
+		if limits.TooDeep(value) {
+			return limits.ErrValueDepth
 		}
 	}
 	return nil

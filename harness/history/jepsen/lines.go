@@ -63,41 +63,48 @@ func begins(line []byte) bool {
 
 // readLines reads operations, one a line. The function part returns that part of a line which is one, if any is.
 func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte, bool)) (*history.History, error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxFile+1))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if len(text) > maxFile {
-		return nil, fmt.Errorf("%s: is larger than %d GiB", name, maxFile>>30)
-	}
 	var ops []operation
 	var named processes
-	pos := 0
-	for line := range bytes.Lines(text) {
-		rest, ours := part(line)
-		pos += len(line)
-		if !ours {
-			continue
+	w := &window{r: r, line: 1}
+	for ended := false; !ended; {
+		err := w.next(func() error {
+			line := w.buf[w.pos:]
+			if end := bytes.IndexByte(line, '\n'); end >= 0 {
+				line = line[:end+1]
+			}
+			w.pos += len(line)
+			if ended = len(line) == 0; ended {
+				return nil
+			}
+			rest, ours := part(line)
+			if !ours {
+				return nil
+			}
+			if rest[len(rest)-1] != '\n' {
+				return errors.New("the line does not end, so that its value may have been cut: end it if it is whole")
+			}
+			s := &scanner{buf: rest}
+			number, client := named.number(string(s.token()))
+			if !client {
+				return nil
+			}
+			o := operation{process: number, time: -1, pos: w.lineAt(w.pos - 1)}
+			var err error
+			o.err, err = o.fromLine(s)
+			ops = append(ops, o)
+			return err
+		})
+		if w.broken != nil {
+			return nil, fmt.Errorf("%s: %w", name, w.broken)
 		}
-		if rest[len(rest)-1] != '\n' {
-			return nil, fmt.Errorf("%s: the line does not end, so that its value may have been cut: end it if it is whole",
-				lineAt(name, text, pos-1))
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", name, w.lineAt(w.pos-1), err)
 		}
-		s := &scanner{buf: rest}
-		number, client := named.number(string(s.token()))
-		if !client {
-			continue
-		}
-		o := operation{process: number, time: -1, pos: pos - 1}
-		if o.err, err = o.fromLine(s); err != nil {
-			return nil, fmt.Errorf("%s: %w", lineAt(name, text, pos-1), err)
-		}
-		ops = append(ops, o)
 	}
 	if len(ops) == 0 {
 		return nil, fmt.Errorf("%s: there is no line of an operation, as %s", name, example)
 	}
-	return build(ops, named, name, text)
+	return build(ops, named, name)
 }
 
 // fromLine reads what follows the process. It returns the error that the line tells.

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // operation is an event as Jepsen has it.
@@ -28,7 +29,7 @@ type operation struct {
 	time    int64  // ns; before 0 if it is not known
 	err     string
 	found   []byte // by a compare-and-set that failed; ours
-	pos     int    // where it ends in the text
+	pos     int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
 }
 
 var kinds = map[string]history.Kind{
@@ -38,71 +39,64 @@ var kinds = map[string]history.Kind{
 	":info":   history.Info,
 }
 
-// maxFile bounds what is read into memory.
-const maxFile = 4 << 30
-
 // ReadEDN reads a history.edn: a vector or a list of maps, or one map after the other.
 func ReadEDN(r io.Reader, name string) (*history.History, error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxFile+1))
+	w := &window{r: r, line: 1}
+	ops, err := w.operations()
+	if w.broken != nil {
+		return nil, fmt.Errorf("%s: %w", name, w.broken)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s:%d: %w", name, w.lineAt(w.pos), err)
 	}
-	if len(text) > maxFile {
-		return nil, fmt.Errorf("%s: is larger than %d GiB", name, maxFile>>30)
-	}
-	s := &scanner{buf: text}
-	ops, err := s.operations()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.where(name), err)
-	}
-	return build(ops, s.processes, name, s.buf)
-}
-
-// where says in which line the scanner is.
-func (s *scanner) where(name string) string { return lineAt(name, s.buf, s.pos) }
-
-func lineAt(name string, text []byte, pos int) string {
-	return fmt.Sprintf("%s:%d", name, 1+bytes.Count(text[:min(pos, len(text))], []byte("\n")))
+	return build(ops, w.processes, name)
 }
 
 // operations reads maps, or a vector or a list of them, to the end of the text.
-func (s *scanner) operations() (ops []operation, err error) {
+func (w *window) operations() (ops []operation, err error) {
 	var end byte // of the collection, if it is one
-	for begin, close := range map[byte]byte{'[': ']', '(': ')'} {
-		begins, err := s.eat(begin)
-		if err != nil {
-			return nil, err
-		}
-		if begins {
-			end = close
-			break
-		}
-	}
-	for {
-		more, err := s.more()
-		switch {
-		case err != nil:
-			return nil, err
-		case !more && end != 0:
-			return nil, errEnd
-		case !more:
-			return ops, nil
-		}
-		if end != 0 && s.buf[s.pos] == end {
-			s.pos++
-			if more, err := s.more(); err != nil || more {
-				return nil, errors.Join(err, errors.New("there is more after the operations"))
+	err = w.next(func() error {
+		more, err := w.more()
+		if more && err == nil {
+			if end = map[byte]byte{'[': ']', '(': ')'}[w.buf[w.pos]]; end != 0 {
+				w.pos++
 			}
-			return ops, nil
 		}
-		o, client, err := s.operation()
-		if err != nil {
-			return nil, err
-		}
-		if client {
-			ops = append(ops, o)
-		}
+		return err
+	})
+	for done := false; err == nil && !done; {
+		err = w.next(func() error {
+			if done, err = w.ends(end); done || err != nil {
+				return err
+			}
+			o, client, err := w.operation()
+			if client {
+				o.pos = w.lineAt(w.pos - 1)
+				ops = append(ops, o)
+			}
+			return err
+		})
 	}
+	return ops, err
+}
+
+// ends reports whether the operations end here. The closing bracket of their collection is end, or 0 if there is none.
+func (s *scanner) ends(end byte) (bool, error) {
+	switch more, err := s.more(); {
+	case err != nil:
+		return false, err
+	case !more && end != 0:
+		return false, errEnd
+	case !more:
+		return true, nil
+	case end == 0 || s.buf[s.pos] != end:
+		return false, nil
+	}
+	s.pos++
+	if more, err := s.more(); err != nil || more {
+		return false, errors.Join(err, errors.New("there is more after the operations"))
+	}
+	return true, nil
 }
 
 // operation reads one map. It reports false if it is not a client's.
@@ -119,7 +113,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		)
 	}
 	has := make(map[string]bool, 8)
-	o.time = -1
+	o.time, s.fields = -1, s.fields[:0]
 	var process, kind, f []byte
 	for {
 		if end, err := s.eat('}'); err != nil || end {
@@ -138,11 +132,14 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		if has[field] {
 			return o, false, fmt.Errorf("%.40s comes twice", field)
 		}
-		has[field] = true
-		v, err := s.keep()
-		if err != nil {
+		if has[field] = true; len(has) > limits.EventFields {
+			return o, false, limits.ErrEventFields
+		}
+		start := len(s.fields)
+		if s.fields, err = s.value(s.fields); err != nil {
 			return o, false, err
 		}
+		v := s.fields[start:]
 		switch field {
 		case ":process":
 			process = v
@@ -151,7 +148,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		case ":f":
 			f = v
 		case ":value":
-			o.value = v
+			o.value = s.keep(v)
 		case ":time":
 			if at, err := strconv.ParseInt(string(v), 10, 64); err == nil {
 				o.time = at
@@ -159,7 +156,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		case ":error":
 			o.err = s.note(v)
 		case ":found":
-			o.found = v
+			o.found = s.keep(v)
 		}
 	}
 	if o.process, client = s.processes.of(process); !client {
@@ -168,7 +165,6 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 	if len(kind) == 0 {
 		return o, false, errors.New("an operation has no :type")
 	}
-	o.pos = s.pos - 1
 	o.kind, o.f = kinds[s.name(bytes.Trim(kind, `"`))], s.name(bytes.Trim(f, `"`))
 	if o.kind == 0 || !isNil(f) && (len(o.f) < 2 || o.f[0] != ':') {
 		return o, false, fmt.Errorf(
@@ -195,18 +191,14 @@ func (s *scanner) field() (string, error) {
 // isNil reports whether a value is missing or nil.
 func isNil(value []byte) bool { return len(value) == 0 || string(value) == "null" }
 
-// keep reads a value that stays.
-func (s *scanner) keep() ([]byte, error) {
-	if cap(s.values)-len(s.values) < 1<<10 {
-		s.values = make([]byte, 0, 1<<20)
+// keep returns a copy of a value that outlives its operation's text.
+func (s *scanner) keep(value []byte) []byte {
+	if cap(s.values)-len(s.values) < len(value) {
+		s.values = make([]byte, 0, max(len(value), min(2*cap(s.values), 1<<20), 1<<10))
 	}
 	start := len(s.values)
-	values, err := s.value(s.values)
-	if err != nil {
-		return nil, err
-	}
-	s.values = values
-	return values[start:len(values):len(values)], nil
+	s.values = append(s.values, value...)
+	return s.values[start:len(s.values):len(s.values)]
 }
 
 // name returns a text of which there are few.
