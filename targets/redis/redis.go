@@ -219,13 +219,18 @@ func info(ctx context.Context, addr, section string) (map[string]string, error) 
 	if err != nil {
 		return nil, err
 	}
+	return parseInfo(text), nil
+}
+
+// parseInfo returns the fields of an answer to INFO.
+func parseInfo(text string) map[string]string {
 	fields := make(map[string]string)
 	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
 			fields[name] = value
 		}
 	}
-	return fields, nil
+	return fields
 }
 
 // askSentinel asks a member's sentinel about the primary.

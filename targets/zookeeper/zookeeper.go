@@ -284,11 +284,16 @@ func ask(ctx context.Context, n harness.Node) (map[string]string, error) {
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), err)
 	}
-	if strings.Contains(string(text), "not currently serving requests") {
+	return parseSrvr(string(text))
+}
+
+// parseSrvr returns the fields of an answer to srvr.
+func parseSrvr(text string) (map[string]string, error) {
+	if strings.Contains(text, "not currently serving requests") {
 		return nil, errNotServing
 	}
 	said := make(map[string]string)
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), ": "); ok {
 			said[name] = value
 		}

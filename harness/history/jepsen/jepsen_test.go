@@ -172,20 +172,6 @@ func TestMismatches(t *testing.T) {
 	}
 }
 
-// Whatever the text, the readers end, and what they make is JSON.
-func FuzzReadEDN(f *testing.F) {
-	f.Add(register)
-	f.Add("[" + register + "]")
-	f.Fuzz(func(t *testing.T, text string) {
-		s := &scanner{buf: []byte(text)}
-		if v, err := s.value(nil); err == nil {
-			require.True(t, json.Valid(v), "%q became %q", text, v)
-		}
-		_, _ = ReadEDN(strings.NewReader(text), "x")
-		_, _ = ReadLog(strings.NewReader("jepsen.util "+text), "x")
-	})
-}
-
 func TestStringsSurvive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.String().Draw(t, "text")

@@ -30,7 +30,7 @@ const (
 const (
 	FreeExpansion = 4 << 20
 	GzipRatio     = 200
-	ZstdRatio     = 4000
+	ZstdRatio     = 2000
 	// ZstdWindow is the default limit of the zstd command.
 	ZstdWindow = 128 << 20
 	// Layers is how often a file may have been compressed.

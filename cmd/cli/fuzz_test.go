@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"bytes"
+	"io"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/consul"
+	"github.com/sunder-dev/sunder/targets/etcd"
+	"github.com/sunder-dev/sunder/targets/member"
+	"github.com/sunder-dev/sunder/targets/raft"
+	"github.com/sunder-dev/sunder/targets/zookeeper"
+)
+
+// Whatever format is detected, a file is read or is refused with a short message that names it.
+func FuzzDetect(f *testing.F) {
+	for _, seed := range []string{
+		`{"at":1,"process":0,"kind":"invoke","f":"read"}`, "\ufeff[{:process 0 :type :invoke :f :read}]", "0 :invoke :read nil\n",
+		`[{"process":0,"type":"invoke","f":"read"}]`, "INFO jepsen.util - 0 :invoke :read nil\n", "\x1f\x8b\x08", "\x28\xb5\x2f\xfd",
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, file []byte) {
+		h, err := readHistory(bytes.NewReader(file), "file", formatAuto, io.Discard)
+		if err == nil {
+			require.NotNil(t, h)
+			return
+		}
+		require.Regexp(t, `^file[:,]`, err.Error())
+		require.Less(t, len(err.Error()), 1000)
+	})
+}
+
+// The parsers of servers' logs take any line, leave it unchanged, and report only what their targets declare.
+func FuzzLogLine(f *testing.F) {
+	for _, seed := range []string{
+		`{"msg":"8e9e became leader at term 12","local-member-id":"8e9e"}`, `{"level":"fatal","caller":"mvcc/kv.go","msg":"crc mismatch"}`,
+		`{"msg":"8e [logterm: 1] cast MsgVote for 91 [index: 4] at term 2"}`, `{"msg":"became leader","term":7}`, `{"msg":"voted","term":7}`,
+		`{"@message":"election won","@module":"agent.server.raft","term":3}`, `{"@message":"entering follower state","@module":"a.raft"}`,
+		"Leader@1 - Have quorum of supporters, sids: [[1, 3]]; starting up and setting last processed zxid: 0x1a00000000",
+		"Learner - Getting a snapshot from leader 0x1", "thread 'main' panicked at a.rs", "panic: x",
+	} {
+		f.Add([]byte(seed))
+	}
+	targets := []harness.Witness{&etcd.Target{}, &consul.Target{}, &raft.Target{}, &member.Target{}, &zookeeper.Target{}}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		line := bytes.Clone(text)
+		what, ok := harness.Alarm(line)
+		require.Equal(t, ok, what != "")
+		for _, target := range targets {
+			_, claims := target.Claim(line)
+			if teller, ok := target.(harness.Teller); ok {
+				if told, ok := teller.Tell(line); ok {
+					require.Contains(t, teller.Tells(), told.What)
+				}
+			}
+			if alarmer, ok := target.(harness.Alarmer); ok {
+				what, ok := alarmer.Alarm(line)
+				require.Equal(t, ok, what != "")
+			}
+			if aliased, ok := target.(harness.Aliased); ok {
+				alias, _ := aliased.Alias(line)
+				require.Contains(t, string(line), alias)
+			}
+			require.True(t, !claims || bytes.Contains(line, []byte("eader")) || bytes.Contains(line, []byte("won")))
+		}
+		require.True(t, bytes.Equal(text, line))
+	})
+}

@@ -1,0 +1,236 @@
+package checkbench
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+var null = json.RawMessage("null")
+
+// registers reads half of the time, and otherwise writes or compares and sets unique values. Each group of keys is
+// replaced after perGroup calls, or never if that is 0.
+func registers(group, perGroup int, versions bool) workload {
+	return func(s *simulation, n int) {
+		type register struct{ value, version int }
+		held, revision := map[string]register{}, 0
+		show := func(r register) json.RawMessage {
+			if r.value == 0 {
+				return null
+			}
+			return text("%d", r.value)
+		}
+		s.concurrently(n, func() call {
+			key := fmt.Sprintf("r%d.%d", s.IntN(group), s.calls/cmp.Or(perGroup, n+1))
+			old, fresh := held[key], register{value: s.calls + 1}
+			c := call{Event: history.Event{F: []string{"read", "read", "write", "cas"}[s.IntN(4)], Key: key}}
+			switch c.F {
+			case "write":
+				c.Value = show(fresh)
+			case "cas":
+				c.Value = text("[%s,%s]", show(old), show(fresh))
+			}
+			c.apply = func(e *history.Event) {
+				switch {
+				case e.F == "cas" && held[key] != old:
+					e.Kind, e.Err = history.Fail, history.Mismatch
+				case e.F != "read":
+					revision++
+					held[key] = register{fresh.value, revision}
+				}
+				if e.Value = show(held[key]); versions {
+					e.Stamp.Version = uint64(held[key].version)
+				}
+			}
+			return c
+		})
+	}
+}
+
+// transactions has one to four micro-operations on ten keys, each of which is replaced after 32 writes, as in Elle.
+// The function write is "append" or "w".
+func transactions(write string, readFirst bool) workload {
+	return func(s *simulation, n int) {
+		const keys, writesPerKey = 10, 32
+		type micro struct{ key, value int } // a read has no value
+		var writes [keys]int
+		held, value := map[int][]byte{}, 0
+		show := func(ops []micro, read func(key int) []byte, written func(micro)) json.RawMessage {
+			var parts [][]byte
+			for _, m := range ops {
+				if m.value == 0 {
+					parts = append(parts, text(`["r",%d,%s]`, m.key, read(m.key)))
+					continue
+				}
+				parts = append(parts, text(`[%q,%d,%d]`, write, m.key, m.value))
+				written(m)
+			}
+			return text("[%s]", bytes.Join(parts, []byte(",")))
+		}
+		read := func(key int) []byte {
+			switch {
+			case write == "append":
+				return text("[%s]", held[key])
+			case held[key] == nil:
+				return null
+			}
+			return held[key]
+		}
+		written := func(m micro) {
+			if write == "w" {
+				held[m.key] = nil
+			} else if held[m.key] != nil {
+				held[m.key] = append(held[m.key], ',')
+			}
+			held[m.key] = strconv.AppendInt(held[m.key], int64(m.value), 10)
+			delete(held, m.key-100*keys) // no call is open for that long
+		}
+		s.concurrently(n, func() call {
+			var ops []micro
+			for range 1 + s.IntN(4) {
+				i := s.IntN(keys)
+				m := micro{key: i + keys*(writes[i]/writesPerKey)}
+				if s.IntN(2) == 0 {
+					if readFirst {
+						ops = append(ops, m)
+					}
+					writes[i]++
+					value++
+					m.value = value
+				}
+				ops = append(ops, m)
+			}
+			return call{
+				history.Event{F: "txn", Value: show(ops, func(int) []byte { return null }, func(micro) {})},
+				func(e *history.Event) { e.Value = show(ops, read, written) },
+			}
+		})
+	}
+}
+
+// sets adds to and reads a set, which is replaced after 200 calls.
+func sets(s *simulation, n int) {
+	held := map[string][]int{}
+	s.concurrently(n, func() call {
+		key, value := fmt.Sprint("s", s.calls/200), s.calls
+		delete(held, fmt.Sprint("s", s.calls/200-10))
+		if s.IntN(2) == 0 {
+			return call{
+				history.Event{F: "add", Key: key, Value: text("%d", value)},
+				func(*history.Event) { held[key] = append(held[key], value) },
+			}
+		}
+		return call{
+			history.Event{F: "read", Key: key},
+			func(e *history.Event) { e.Value = marshal(append([]int{}, held[key]...)) },
+		}
+	})
+}
+
+// revisions puts and reads ten keys of a store with revisions. A watch receives the changes of each 100 calls.
+func revisions(s *simulation, n int) {
+	store := mvcc.Holding(1, nil)
+	for s.calls < n {
+		watched := mvcc.Watched{Created: store.Revision}
+		watch := call{Event: history.Event{
+			F: "watch", Value: marshal(mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Prefix("k"), From: store.Revision + 1}}),
+		}}
+		s.invoke(&watch, clients)
+		began := s.now
+		for i := range 99 {
+			key := fmt.Sprint("k", s.IntN(10))
+			f, op := "range", mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}}
+			if s.IntN(2) == 0 {
+				f, op = "put", mvcc.Op{Put: &mvcc.Put{Key: key, Value: strconv.Itoa(s.calls)}}
+			}
+			s.do(i%clients, call{history.Event{F: f, Value: marshal(op)}, func(e *history.Event) {
+				result, err := store.Apply(op)
+				if err != nil {
+					panic(err)
+				}
+				e.Value, e.Stamp.Revision = marshal(result), uint64(store.Revision)
+			}})
+			if kv, _ := store.Get(key); op.Put != nil {
+				watched.Batches = append(watched.Batches,
+					mvcc.Batch{Revision: store.Revision, After: s.now - began, Events: mvcc.Events{{KV: kv}}})
+			}
+		}
+		watch.Value = marshal(mvcc.Result{Watched: &watched})
+		s.log.Append(watch.Event)
+	}
+}
+
+// waits has a client that waits for each write of a key, and then reads it. The key is replaced after 1,000 calls.
+func waits(s *simulation, n int) {
+	for version := uint64(1); s.calls < n; version++ {
+		key, value := fmt.Sprint("r", s.calls/1000), text("%d", version)
+		stamp := func(e *history.Event) { e.Value, e.Stamp.Version = value, version }
+		await := call{Event: history.Event{
+			F: "await", Key: key, Value: marshal(history.Awaited{Version: version - 1, Patience: 2000}),
+		}}
+		s.invoke(&await, 0)
+		s.do(1, call{history.Event{F: "write", Key: key, Value: value}, stamp})
+		await.Value = marshal(history.Woken{Woken: true})
+		s.log.Append(await.Event)
+		s.do(0, call{history.Event{F: "read", Key: key}, stamp})
+	}
+}
+
+// locks passes a lock between two clients, each of which writes once. One holder in a hundred is told that it has lost
+// the lock.
+func locks(s *simulation, n int) {
+	s.note(history.Controller, history.FTest, "", history.Test{
+		Version: 1, Nodes: nodes, Companions: []string{"c1", "guard"}, Checkers: []string{"mutex"},
+	})
+	s.phase(history.PhaseLoad)
+	event := func(f string, value json.RawMessage) call {
+		return call{Event: history.Event{F: f, Node: "c1", Key: "lock", Value: value}}
+	}
+	acquire := event("acquire", nil)
+	s.invoke(&acquire, 1)
+	for token := uint64(1); s.calls < n; token++ {
+		holder := int(token % 2)
+		acquire.Value = text(`{"token":%d}`, token)
+		s.log.Append(acquire.Event)
+		acquire = event("acquire", nil)
+		s.invoke(&acquire, 1-holder)
+		write := event("write", text("%d", token))
+		write.apply = func(*history.Event) {
+			s.note(history.Observer, history.FGuarded, "guard", history.Guarded{
+				Seq: token, Process: holder, Lock: "lock", Token: token, Highest: token - 1, Value: token, Accepted: true,
+			})
+		}
+		s.do(holder, write)
+		if token%100 == 0 {
+			s.note(history.Observer, history.FLost, "c1", history.Lost{Process: holder, Lock: "lock", Token: token, At: s.now})
+		}
+		s.do(holder, event("release", nil))
+	}
+}
+
+// leases grants a lease on each of 40 keys in turn, keeps it alive once, and reads the key until the lease has run out.
+func leases(s *simulation, n int) {
+	const ttl = 20 * time.Millisecond
+	for id := 1; s.calls < n; id++ {
+		key, value := fmt.Sprint("lease-", id%40), text("%d", id)
+		var end time.Duration
+		for _, f := range []string{"grant", "keepalive"} {
+			s.do(0, call{history.Event{F: f, Key: key, Value: value}, func(e *history.Event) {
+				e.Value, end = text(`{"lease":%d,"ttl_ms":%d}`, id, ttl.Milliseconds()), s.now+ttl
+			}})
+			for i := 0; f == "grant" && i < 10 || f == "keepalive" && value != nil; i++ {
+				s.do(1, call{history.Event{F: "read", Key: key}, func(e *history.Event) {
+					if e.Value = value; s.now > end {
+						e.Value, value = null, nil
+					}
+				}})
+			}
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package yamlfile
+
+import (
+	"testing"
+
+	"github.com/goccy/go-yaml"
+	"github.com/stretchr/testify/require"
+)
+
+// A text is refused with a short message, or else the library can decode it, or refuse it, without a crash.
+func FuzzCheck(f *testing.F) {
+	for _, seed := range []string{
+		"a: [1, {b: c}]\r\nd: |\n  text\n", "\ufeff%YAML 1.2\n---\na: &x [1]\nb: *x\n<<: {c: !!str 1}\n", "\xff\xfea\x00:\x00",
+		"a: 1\n---\nb: 2\n", "&a [*a]", "? - - a\n: b\n",
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		checked, err := Check("f.yaml", text)
+		if err != nil {
+			require.Less(t, len(err.Error()), 1100)
+			return
+		}
+		var value any
+		_ = yaml.Unmarshal(checked, &value)
+		Locate(checked, "a[1].b")
+	})
+}
