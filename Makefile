@@ -16,7 +16,7 @@ EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 
 .PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree mutations bugs soak \
-	lint api release bench bench-check gallery clean
+	fuzz lint api release bench bench-process bench-check gallery clean
 
 build: ## the binary, in bin/; static, so that it can go into containers as it is
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
@@ -58,6 +58,9 @@ mutations: ## each checker that has mutation tests against its oracle, over 100,
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
 	$(GO) test ./checkers -run Mutations -set.histories 100000 -lease.mutations 100000 -timeout 60m
 
+fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for a share of the tests
+	.ci/fuzz $(or $(FUZZTIME),10m) $(SHARD)
+
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
 	$(GO) test ./cmd/cli -count=1 -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h
 
@@ -83,9 +86,12 @@ release: ## archives and checksums, in dist/
 bench: ## benchmarks of what must be fast
 	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers ./reports/page
 
-bench-check: ## deciding linearizability, beside porcupine, the least of three rounds each; and from file to verdict
+bench-process: ## sunder check beside sha256sum, an earlier sunder, and a tenth of the input; BASELINE=path saves a build
+	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench -check.baseline '$(abspath $(BASELINE))'
+
+bench-check: bench-process ## that, the engines for linearizability beside porcupine, and the history's codec
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
-	$(GO) test -run '^$$' -bench 'FileToVerdict|Leader' ./checkers
+	$(GO) test -run '^$$' -bench Leader ./checkers
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
 gallery: ## runs what docs/gallery.md shows, and takes its pictures anew

@@ -3,6 +3,7 @@ package checkers
 import (
 	"encoding/json"
 	"fmt"
+	"math/bits"
 	"strconv"
 	"strings"
 
@@ -41,7 +42,8 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 		}
 		k := byID[c.KeyID()]
 		if k == nil {
-			k = &keyed{name: c.Key(), values: values{initial: start}, ops: make([]register.Op, 0, h.CallsOf(c.KeyID()))}
+			calls := h.CallsOf(c.KeyID())
+			k = &keyed{name: c.Key(), values: values{initial: start, calls: calls}, ops: make([]register.Op, 0, calls)}
 			byID[c.KeyID()] = k
 			keys = append(keys, k)
 		}
@@ -183,6 +185,7 @@ func describe(o history.Op) string {
 // the check.
 type values struct {
 	initial string   // canonical; empty for null
+	calls   int      // of the key, from which the tables are sized
 	known   []uint64 // by number: a natural number, or isText and an index of texts
 	texts   []string // canonical
 	// table is a hash table that maps natural numbers to their values. Its size is a power of 2. An empty place holds
@@ -236,7 +239,9 @@ func (v *values) start() {
 		n = isText
 		v.texts = append(v.texts, v.initial)
 	}
-	v.known = append(v.known, n)
+	// Half of the calls bring a new value in most histories. Growing to that size would take longer than filling it.
+	v.known = append(make([]uint64, 0, v.calls/2+1), n)
+	v.table = make([]register.Value, 1<<bits.Len(uint(v.calls)))
 }
 
 func (v *values) idOfText(text string) register.Value {
@@ -261,7 +266,7 @@ func (v *values) idOfText(text string) register.Value {
 
 func (v *values) grow() {
 	old := v.table
-	v.table = make([]register.Value, max(16, 2*len(old)))
+	v.table = make([]register.Value, 2*len(old))
 	for _, id := range old {
 		if id != register.Absent {
 			*v.find(v.known[id]) = id

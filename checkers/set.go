@@ -275,7 +275,7 @@ func (c *setCheck) scan(read history.Call, visit func(canonical.ID)) error {
 	s := canonical.Scan(text)
 	isList := s.Open()
 	for isList && s.More() {
-		value, err := c.values.ID(s.Value())
+		value, err := s.ID(&c.values)
 		if err != nil {
 			return fmt.Errorf("event %d: %w", c.h.Op(read.Index()).Return.Index, err)
 		}

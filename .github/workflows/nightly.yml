@@ -30,6 +30,29 @@ jobs:
           check-latest: true
       - name: All tiers of tests
         run: sudo --preserve-env=PATH,HOME .ci/run all
+  fuzz:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - name: Fuzz this share of the parsers, ten minutes each
+        run: make fuzz SHARD='${{ matrix.shard }}/4'
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with:
+          name: fuzz-${{ matrix.shard }}
+          path: "**/testdata/fuzz/"
+          retention-days: 14
   run:
     strategy:
       fail-fast: false

@@ -8,8 +8,8 @@ import (
 // order returns an order that explains the history, by indices of its operations: block by block, and in each block
 // value by value, what installed it and then the reads of it in the order of their calls.
 func (g *graph) order(z *zones) []uint32 {
-	next := make([]int32, len(g.ops)) // by read: the next one of the same value, one more than its index
-	first := make([]int32, len(g.clusters))
+	next := zeroed(&g.scratch.next, len(g.ops)) // by read: the next one of the same value, one more than its index
+	first := zeroed(&g.scratch.first, len(g.clusters))
 	for i := len(g.ops) - 1; i >= 0; i-- {
 		if o := &g.ops[i]; o.Action == Read {
 			next[i], first[o.Value] = first[o.Value], int32(i)+1

@@ -42,7 +42,9 @@ const (
 //
 // docs/checking.md has the whole argument.
 func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
-	g := graph{ops: ops, clusters: make([]cluster, values(ops)), versioned: versioned}
+	s := scratches.Get().(*scratch)
+	defer scratches.Put(s)
+	g := graph{ops: ops, clusters: zeroed(&s.clusters, values(ops)), versioned: versioned, scratch: s}
 	if !g.produce() {
 		return Decision{}, false
 	}
@@ -58,7 +60,7 @@ func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
 		}
 	case versioned:
 		out.ByValue = true
-		plain := graph{ops: ops, clusters: make([]cluster, len(g.clusters))}
+		plain := graph{ops: ops, clusters: g.clusters, scratch: s}
 		plain.produce()
 		if _, values := plain.arrange(); values != nil {
 			out.conflict = values
@@ -78,6 +80,7 @@ type graph struct {
 	versioned bool
 	inOrder   bool // the operations are in the order of their calls
 	effective int  // clusters that are
+	scratch   *scratch
 }
 
 // arrange returns the blocks in an order that explains the history, or values whose operations alone no order explains.
@@ -85,7 +88,7 @@ func (g *graph) arrange() (*zones, []Value) {
 	if bad := g.observe(); bad != nil {
 		return nil, bad
 	}
-	zones := &zones{all: make([]zone, g.effective), right: g.effective}
+	zones := &zones{all: zeroed(&g.scratch.zones, g.effective), right: g.effective}
 	var ranged []rangedZone
 	visited := 0
 	for v := range g.clusters {

@@ -65,16 +65,16 @@ type loader struct {
 	initial canonical.ID
 	appends bool
 
-	keyIDs     map[canonical.ID]int32
-	versionIDs []map[canonical.ID]int32 // by key; small maps of recent keys stay in the processor's cache
-	lastWrite  []int32                  // by key: the version written last
-	arena      []op
+	keyIDs    map[canonical.ID]int32
+	indexes   []versionIndex // by key
+	lastWrite []int32        // by key: the version written last
+	arena     []op
 }
 
 func (l *loader) invocations(h *history.History) error {
 	calls := 0
-	for range h.Calls() {
-		calls++
+	for key := range h.KeyIDs() {
+		calls += h.CallsOf(key)
 	}
 	if !l.budget.Reserve(calls * txnBytes) {
 		return l.budget.Err()
@@ -185,25 +185,28 @@ func (l *loader) key(name canonical.ID) int32 {
 		l.keyIDs[name] = k
 		l.keys = append(l.keys, key{name: name, initial: l.newVersion(k, l.initial), main: int32(len(l.lists))})
 		l.lists = append(l.lists, list{key: k, reader: none})
-		l.versionIDs, l.lastWrite = append(l.versionIDs, nil), append(l.lastWrite, none)
+		l.indexes, l.lastWrite = append(l.indexes, versionIndex{}), append(l.lastWrite, none)
 	}
 	return k
 }
 
 func (l *loader) version(k int32, value canonical.ID) int32 {
-	v, ok := l.versionIDs[k][value]
-	if !ok {
-		if l.versionIDs[k] == nil {
-			l.versionIDs[k] = map[canonical.ID]int32{}
-		}
-		v = l.newVersion(k, value)
-		l.versionIDs[k][value] = v
+	index := &l.indexes[k]
+	slot := index.slot(l.versions, value)
+	if *slot == none {
+		*slot = l.newVersion(k, value)
+		index.used++
 	}
-	return v
+	return *slot
 }
 
 func (l *loader) newVersion(k int32, value canonical.ID) int32 {
 	l.budget.Reserve(versionBytes)
+	if n := len(l.versions); n == cap(l.versions) {
+		// Aim at the final size, which the share of transactions so far predicts: append would copy five times as much.
+		predicted := n * (cap(l.All) + cap(l.All)/16) / max(1, len(l.All))
+		l.versions = append(make([]version, 0, min(max(predicted, n+n/4), 3*n)+16), l.versions...)
+	}
 	l.versions = append(l.versions, version{value: value, key: k, writer: none, previous: none, position: none})
 	return int32(len(l.versions) - 1)
 }
@@ -285,7 +288,7 @@ func (l *loader) readList(n int32, o *op, text []byte) error {
 		return fmt.Errorf("key %s is a list, but the read returned %.40q", l.keyText(o.key), text)
 	}
 	for ; s.More(); o.length++ {
-		value, err := l.values.ID(s.Value())
+		value, err := s.ID(&l.values)
 		if err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ func (t *Transactions) parse(text []byte, ops []microOp) ([]microOp, error) {
 			return nil, errForm
 		}
 		var err error
-		if m.key, err = t.values.ID(s.Value()); err != nil {
+		if m.key, err = s.ID(&t.values); err != nil {
 			return nil, err
 		}
 		if s.More() {

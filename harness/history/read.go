@@ -107,8 +107,8 @@ func (h *History) take(c *chunk, ids *translation) (line int, err error) {
 	return len(c.records), nil
 }
 
-// chunkBytes is how much text is decoded at a time.
-const chunkBytes = 1 << 20
+// chunkBytes is how much text is decoded at a time. It stays in the processor's cache from reading to decoding.
+const chunkBytes = 1 << 18
 
 // chunk is some whole lines of a file, and what was decoded of them up to the first that is no event.
 type chunk struct {

@@ -43,7 +43,7 @@ func FuzzOf(f *testing.F) {
 
 // The scanner ends on any text, and splits an array as encoding/json does.
 func FuzzScanner(f *testing.F) {
-	for _, seed := range []string{`[]`, `[1, "a,]\"" ,[2,[3]],{"b":[]}]`, `[1,]`, `["\`, `7`, `[[1]`} {
+	for _, seed := range []string{`[]`, `[1, "a,]\"" ,[2,[3]],{"b":[]}]`, `[1,]`, `[12,1.0,1e1,1234567890123456789,0]`, `["\`, `7`, `[[1]`} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -57,6 +57,15 @@ func FuzzScanner(f *testing.F) {
 		if json.Unmarshal(text, &want) == nil && want != nil {
 			require.True(t, isArray && s.Done())
 			require.Equal(t, want, got)
+			var table Table
+			s = Scan(text)
+			s.Open()
+			for _, element := range want {
+				require.True(t, s.More())
+				scanned, _ := s.ID(&table)
+				id, _ := table.ID(element)
+				require.Equal(t, id, scanned)
+			}
 		}
 	})
 }

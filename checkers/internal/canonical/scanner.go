@@ -12,7 +12,7 @@ type Scanner struct {
 // Scan returns a scanner at the start of text.
 func Scan(text []byte) Scanner { return Scanner{text: text} }
 
-func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
+func isSpace(c byte) bool { return c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r') }
 
 func (s *Scanner) take(c byte) bool {
 	s.skipSpace()
@@ -39,6 +39,10 @@ func (s *Scanner) Open() bool {
 func (s *Scanner) More() bool {
 	first := s.opened
 	s.opened = false
+	if !first && !s.bad && s.pos < len(s.text) && s.text[s.pos] == ',' {
+		s.pos++
+		return true
+	}
 	if s.bad || s.take(']') {
 		return false
 	}
@@ -61,6 +65,9 @@ scan:
 			}
 		case '[', '{':
 			depth++
+			for i+1 < len(text) && text[i+1]-',' <= '9'-',' { // numbers and commas, of which most lists consist
+				i++
+			}
 		case ']', '}':
 			if depth == 0 {
 				break scan
@@ -79,6 +86,20 @@ scan:
 	value := text[s.pos:i]
 	s.pos = i
 	return value
+}
+
+// ID returns the ID of the next value in a table. It reads a natural number in one pass.
+func (s *Scanner) ID(t *Table) (ID, error) {
+	var n ID
+	text, i := s.text, s.pos
+	for ; i < len(text) && text[i]-'0' <= 9; i++ {
+		n = n*10 + ID(text[i]-'0')
+	}
+	if i == s.pos || i-s.pos > maxPlainZeros || i == len(text) || text[i] != ',' && text[i] != ']' {
+		return t.ID(s.Value())
+	}
+	s.pos = i
+	return n, nil
 }
 
 // Done reports whether the whole text was read and was well formed.

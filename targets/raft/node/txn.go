@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,8 +24,12 @@ const (
 
 // parseTxn reads a transaction, a JSON array of steps.
 func parseTxn(text string) ([]step, error) {
+	var compact bytes.Buffer // transact recognizes an empty list by its length
+	if err := json.Compact(&compact, []byte(text)); err != nil {
+		return nil, err
+	}
 	var parts [][]json.RawMessage
-	if err := json.Unmarshal([]byte(text), &parts); err != nil {
+	if err := json.Unmarshal(compact.Bytes(), &parts); err != nil {
 		return nil, err
 	}
 	steps := make([]step, len(parts))
