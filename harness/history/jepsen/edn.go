@@ -74,6 +74,9 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 		return nil, limits.ErrValueDepth
 	}
 	defer func() { s.depth-- }()
+	if len(dst) > limits.EventBytes {
+		return nil, limits.ErrEventBytes
+	}
 	more, err := s.more()
 	if err != nil {
 		return nil, err
@@ -236,13 +239,13 @@ func (s *scanner) text(dst []byte) ([]byte, error) {
 			raw := string(s.buf[start:s.pos])
 			s.pos++
 			if strings.IndexByte(raw, '\\') < 0 {
-				return appendText(dst, raw), nil
+				return appendLongText(dst, raw)
 			}
 			plain, err := unescape(raw)
 			if err != nil {
 				return nil, err
 			}
-			return appendText(dst, plain), nil
+			return appendLongText(dst, plain)
 		}
 	}
 	return nil, errEnd
@@ -277,6 +280,24 @@ func unescape(raw string) (string, error) {
 		}
 	}
 	return b.String(), nil
+}
+
+// appendLongText is appendText within the limit of an event. Escapes can make a text six times as long, so it is
+// converted in pieces.
+func appendLongText(dst []byte, text string) ([]byte, error) {
+	for first := true; first || text != ""; first = false {
+		n, start := min(len(text), 64<<10), len(dst)
+		for i := 1; i < utf8.UTFMax && n < len(text) && !utf8.RuneStart(text[n]); i++ {
+			n++
+		}
+		if dst, text = appendText(dst, text[:n]), text[n:]; !first {
+			dst = slices.Delete(dst, start-1, start+1) // the quotes between two pieces
+		}
+		if len(dst) > limits.EventBytes {
+			return nil, limits.ErrEventBytes
+		}
+	}
+	return dst, nil
 }
 
 func appendText(dst []byte, text string) []byte {

@@ -1,7 +1,6 @@
 package jepsen
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -17,10 +16,9 @@ import (
 // ReadJSON reads operations as JSON objects, either in one array or one after the other:
 // [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN, and others are ignored.
 func ReadJSON(r io.Reader, name string) (*history.History, error) {
-	buffered := bufio.NewReader(r)
-	start, _ := buffered.Peek(buffered.Size()) // the decoder meets the same error
-	array := bytes.HasPrefix(bytes.TrimSpace(start), []byte("["))
-	limited := &lookahead{r: buffered}
+	limited := &lookahead{window: window{r: r}}
+	limited.refill()
+	array := bytes.HasPrefix(bytes.TrimSpace(limited.text), []byte("["))
 	d := json.NewDecoder(limited)
 	limited.consumed = d.InputOffset
 	const wanted = "it begins as JSON operations, as " + `[{"process":0,"type":"invoke","f":"write","value":1}]`
@@ -41,8 +39,8 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 			ops = append(ops, o)
 		}
 	}
-	if array && limited.broken == nil {
-		if _, err := d.Token(); err != nil {
+	if array {
+		if _, err := d.Token(); err != nil && limited.broken == nil {
 			return nil, fmt.Errorf("%s: %s, and is none: the array does not end: %w", name, wanted, err)
 		}
 	}
@@ -58,27 +56,26 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	return build(ops, s.processes, name)
 }
 
-// lookahead keeps a JSON decoder from buffering more than one operation may take.
+// lookahead feeds a JSON decoder from a window, and keeps it from buffering more than one operation may take.
 type lookahead struct {
-	r        io.Reader
-	consumed func() int64
+	window
+	consumed func() int64 // by the decoder
 	read     int64
-	broken   error
 }
 
-// Read fills p if it can, because the decoder scans blanks again after each call.
 func (l *lookahead) Read(p []byte) (n int, err error) {
 	room := l.consumed() + limits.EventBytes + 1 - l.read
 	if room <= 0 && l.broken == nil {
 		l.broken = limits.ErrEventBytes
 	}
-	if l.broken != nil {
-		return 0, l.broken
-	}
-	n, err = fill(l.r, p[:min(int64(len(p)), room)])
-	if l.read += int64(n); !errors.Is(err, io.EOF) {
-		l.broken = err
-	}
+	err = l.next(func() error {
+		if l.pos == len(l.buf) {
+			return io.EOF
+		}
+		n = copy(p[:min(int64(len(p)), room)], l.buf[l.pos:])
+		l.pos, l.read = l.pos+n, l.read+int64(n)
+		return nil
+	})
 	return n, err
 }
 

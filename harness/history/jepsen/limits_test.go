@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -40,6 +41,7 @@ func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
 	}{
 		"an EDN string":      {ReadEDN, endless("{:type :invoke :f :read}\n\n{:value\n\"", "a"), "h:3: " + tooLong},
 		"an EDN comment":     {ReadEDN, endless(";", "a"), "h:1: " + tooLong},
+		"escapes":            {ReadEDN, strings.NewReader(`{:value "` + strings.Repeat("\x01", 3<<20) + `"}`), tooLong},
 		"a JSON string":      {ReadJSON, endless(`[{"value":"`, "a"), "h: " + tooLong},
 		"a line":             {ReadText, endless("0 :invoke :read nil\n", "a"), "h:2: " + tooLong},
 		"deep EDN":           {ReadEDN, strings.NewReader("{:value " + deep + "}"), "nested more than 200 deep"},
@@ -59,6 +61,16 @@ func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
 			require.Less(t, len(err.Error()), 250)
 		})
 	}
+}
+
+// A long string is converted in pieces, which must not split a character.
+func TestLongStringsSurvive(t *testing.T) {
+	want := strings.Repeat("€\n", 50_000) + strings.Repeat("€", 50_000)
+	value, err := (&scanner{buf: []byte(`"` + want + `"`)}).value(nil)
+	require.NoError(t, err)
+	var got string
+	require.NoError(t, json.Unmarshal(value, &got))
+	require.Equal(t, want, got)
 }
 
 // A file may be longer than the window, and an error still names its line.

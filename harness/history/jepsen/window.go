@@ -20,31 +20,31 @@ type window struct {
 	line, counted int // text[counted] is on this line
 }
 
+// maxStep is the size of an operation with the end of its line.
+const maxStep = limits.EventBytes + 1
+
 // next calls read, which consumes one operation or line. The scanner sees one byte more than that may take.
 func (w *window) next(read func() error) error {
-	const most = limits.EventBytes + 1 // with the end of its line
-	if !w.ended && len(w.text)-w.pos <= most {
-		w.refill(most + most/4)
+	if !w.ended && len(w.text)-w.pos <= maxStep {
+		w.refill()
 	}
 	if w.broken != nil {
 		return w.broken
 	}
 	start := w.pos
-	w.buf = w.text[:min(len(w.text), start+most+1)]
+	w.buf = w.text[:min(len(w.text), start+maxStep+1)]
 	err := read()
-	if w.pos-start > most {
-		w.pos = start
-		w.skipBlanks()
-		w.pos++ // so that the error names the line on which the operation begins
+	if w.pos-start > maxStep {
+		// The error is to name the line on which the operation begins.
+		w.pos = len(w.buf) - len(bytes.TrimLeft(w.buf[start:], " ,\t\r\n")) + 1
 		return limits.ErrEventBytes
 	}
 	return err
 }
 
-func (w *window) skipBlanks() { w.pos = len(w.buf) - len(bytes.TrimLeft(w.buf[w.pos:], " ,\t\r\n")) }
-
-// refill drops what has been consumed, and reads until size bytes are buffered or the stream ends.
-func (w *window) refill(size int) {
+// refill drops what has been consumed, and reads until the buffer is full or the stream ends.
+func (w *window) refill() {
+	const size = maxStep + maxStep/4
 	w.lineAt(w.pos)
 	w.text = w.text[:copy(w.text, w.text[w.pos:])]
 	w.pos, w.counted = 0, 0
@@ -52,7 +52,7 @@ func (w *window) refill(size int) {
 		if len(w.text) == cap(w.text) {
 			w.text = append(make([]byte, 0, min(max(8*len(w.text), 4<<10), size)), w.text...)
 		}
-		n, err := fill(w.r, w.text[len(w.text):cap(w.text)])
+		n, err := w.r.Read(w.text[len(w.text):cap(w.text)])
 		w.text, w.ended = w.text[:len(w.text)+n], err != nil
 		if !errors.Is(err, io.EOF) {
 			w.broken = err
@@ -67,14 +67,4 @@ func (w *window) lineAt(pos int) int {
 		w.counted = pos
 	}
 	return w.line
-}
-
-// fill is [io.ReadFull], but returns the reader's own error, so that a truncated archive is not taken for its end.
-func fill(r io.Reader, p []byte) (n int, err error) {
-	for n < len(p) && err == nil {
-		var more int
-		more, err = r.Read(p[n:])
-		n += more
-	}
-	return n, err
 }
