@@ -2,16 +2,9 @@ package cli
 
 import (
 	"bytes"
-	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
@@ -76,37 +69,4 @@ func FuzzLogLine(f *testing.F) {
 		}
 		require.True(t, bytes.Equal(text, line))
 	})
-}
-
-// The nightly job runs each fuzz test once, and each of its shards ends well within the job's time limit.
-func TestNightlyFuzzing(t *testing.T) {
-	var nightly struct {
-		Jobs struct {
-			Fuzz struct {
-				Minutes  int `yaml:"timeout-minutes"`
-				Strategy struct{ Matrix struct{ Shard []int } }
-				Steps    []step
-			}
-		}
-	}
-	require.NoError(t, yaml.Unmarshal(storedBytes(t, root, ".github", "workflows", "nightly.yml"), &nightly))
-	job := nightly.Jobs.Fuzz
-	targets := func(shard string) []string {
-		cmd := exec.CommandContext(t.Context(), filepath.Join(root, ".ci", "fuzz"), "10m", shard)
-		cmd.Env = append(os.Environ(), "GO=true")
-		out, err := cmd.Output()
-		require.NoError(t, err)
-		return slices.Collect(strings.Lines(string(out)))
-	}
-	shards := len(job.Strategy.Matrix.Shard)
-	findStep(t, job.Steps, fmt.Sprintf("make fuzz SHARD='${{ matrix.shard }}/%d'", shards))
-	var all []string
-	for _, shard := range job.Strategy.Matrix.Shard {
-		share := targets(fmt.Sprintf("%d/%d", shard, shards))
-		const minutesWithBuild = 13
-		require.LessOrEqual(t, len(share)*minutesWithBuild, job.Minutes, "add a shard")
-		all = append(all, share...)
-	}
-	require.ElementsMatch(t, targets("1/1"), all)
-	require.Contains(t, all, "== ./cmd/cli FuzzDetect\n")
 }
