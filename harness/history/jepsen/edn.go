@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // scanner reads EDN (github.com/edn-format/edn) and makes JSON of it. It is written by hand since Jepsen's files
@@ -17,14 +19,13 @@ type scanner struct {
 	buf    []byte
 	pos    int
 	depth  int
+	keys   int               // depth of the keys of maps
+	fields []byte            // the values of the current operation
 	values []byte            // room for values that are kept
 	names  map[string]string // keywords that were met
 
 	processes processes
 }
-
-// maxDepth bounds how deep values may be nested.
-const maxDepth = 200
 
 // space skips what means nothing: blanks, commas, comments, and forms behind #_.
 func (s *scanner) space() error {
@@ -69,10 +70,13 @@ var errEnd = errors.New("the text ends in the middle of a form")
 
 // value appends the next form to dst as JSON.
 func (s *scanner) value(dst []byte) ([]byte, error) {
-	if s.depth++; s.depth > maxDepth {
-		return nil, fmt.Errorf("forms are nested more than %d deep", maxDepth)
+	if s.depth++; s.depth > limits.ValueDepth {
+		return nil, limits.ErrValueDepth
 	}
 	defer func() { s.depth-- }()
+	if len(dst) > limits.EventBytes {
+		return nil, limits.ErrEventBytes
+	}
 	more, err := s.more()
 	if err != nil {
 		return nil, err
@@ -89,7 +93,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 		return s.list(dst, ')')
 	case '{':
 		s.pos++
-		return s.object(dst)
+		return s.sorted(dst, '{', '}', s.entry)
 	case '"':
 		return s.text(dst)
 	case '\\':
@@ -102,7 +106,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 	case '#':
 		s.pos++
 		if set, _ := s.eat('{'); set {
-			return s.set(dst)
+			return s.sorted(dst, '[', ']', s.value)
 		}
 		if s.pos < len(s.buf) && s.buf[s.pos] == '#' { // ##Inf, ##NaN
 			s.pos++
@@ -180,51 +184,48 @@ func (s *scanner) list(dst []byte, end byte) ([]byte, error) {
 	}
 }
 
-// set appends the forms up to the closing brace, sorted, so that equal sets have the same text.
-func (s *scanner) set(dst []byte) ([]byte, error) {
-	var items []string
+// sorted appends the items of a set or a map up to the closing brace. They are sorted, so that equal collections have
+// the same text.
+func (s *scanner) sorted(dst []byte, begin, end byte, item func([]byte) ([]byte, error)) ([]byte, error) {
+	dst = append(dst, begin)
+	start := len(dst)
 	for {
 		done, err := s.eat('}')
 		if err != nil {
 			return nil, err
 		}
 		if done {
-			slices.Sort(items)
-			return append(append(append(dst, '['), strings.Join(items, ",")...), ']'), nil
+			break
 		}
-		item, err := s.value(nil)
-		if err != nil {
+		if len(dst) > start {
+			dst = append(dst, 0) // no JSON text has it
+		}
+		if dst, err = item(dst); err != nil {
 			return nil, err
 		}
-		items = append(items, string(item))
 	}
+	if bytes.IndexByte(dst[start:], 0) >= 0 {
+		items := bytes.Split(dst[start:], []byte{0})
+		slices.SortFunc(items, bytes.Compare)
+		copy(dst[start:], bytes.Join(items, []byte{','}))
+	}
+	return append(dst, end), nil
 }
 
-// object appends a map, sorted by its keys.
-func (s *scanner) object(dst []byte) ([]byte, error) {
-	var items []string
-	for {
-		done, err := s.eat('}')
-		if err != nil {
-			return nil, err
-		}
-		if done {
-			slices.Sort(items)
-			return append(append(append(dst, '{'), strings.Join(items, ",")...), '}'), nil
-		}
-		key, err := s.value(nil)
-		if err != nil {
-			return nil, err
-		}
-		if key[0] != '"' {
-			key = appendText(nil, string(key))
-		}
-		value, err := s.value(nil)
-		if err != nil {
-			return nil, err
-		}
-		items = append(items, string(key)+":"+string(value))
+// entry appends a key of a map and its value.
+func (s *scanner) entry(dst []byte) ([]byte, error) {
+	if s.keys++; s.keys > limits.KeyDepth {
+		return nil, fmt.Errorf("maps are nested in the keys of maps more than %d deep", limits.KeyDepth)
 	}
+	start := len(dst)
+	dst, err := s.value(dst)
+	if s.keys--; err != nil {
+		return nil, err
+	}
+	if dst[start] != '"' {
+		dst = appendText(dst[:start], string(dst[start:]))
+	}
+	return s.value(append(dst, ':'))
 }
 
 // text appends a string.
@@ -238,13 +239,13 @@ func (s *scanner) text(dst []byte) ([]byte, error) {
 			raw := string(s.buf[start:s.pos])
 			s.pos++
 			if strings.IndexByte(raw, '\\') < 0 {
-				return appendText(dst, raw), nil
+				return appendLongText(dst, raw)
 			}
 			plain, err := unescape(raw)
 			if err != nil {
 				return nil, err
 			}
-			return appendText(dst, plain), nil
+			return appendLongText(dst, plain)
 		}
 	}
 	return nil, errEnd
@@ -281,6 +282,24 @@ func unescape(raw string) (string, error) {
 	return b.String(), nil
 }
 
+// appendLongText is appendText within the limit of an event. Escapes can make a text six times as long, so it is
+// converted in pieces.
+func appendLongText(dst []byte, text string) ([]byte, error) {
+	for first := true; first || text != ""; first = false {
+		n, start := min(len(text), 64<<10), len(dst)
+		for i := 1; i < utf8.UTFMax && n < len(text) && !utf8.RuneStart(text[n]); i++ {
+			n++
+		}
+		if dst, text = appendText(dst, text[:n]), text[n:]; !first {
+			dst = slices.Delete(dst, start-1, start+1) // the quotes between two pieces
+		}
+		if len(dst) > limits.EventBytes {
+			return nil, limits.ErrEventBytes
+		}
+	}
+	return dst, nil
+}
+
 func appendText(dst []byte, text string) []byte {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) {
 		return append(append(append(dst, '"'), text...), '"')
@@ -305,7 +324,7 @@ func appendAtom(dst []byte, token string) []byte {
 	if number == "-0" {
 		number = "0"
 	}
-	if json.Valid([]byte(number)) {
+	if number != "" && (number[0] == '-' || number[0]-'0' <= 9) && json.Valid([]byte(number)) {
 		return append(dst, number...)
 	}
 	return appendText(dst, token)
