@@ -53,10 +53,10 @@ sim: ## the Raft simulation, over many more seeds than in test
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n for others
 	$(GO) test -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m ./checkers/register
 
-mutations: ## each checker that has mutation tests against its oracle, over 100,000 histories
+mutations: ## each checker of a safety property against its oracle, over 100,000 histories
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
-	$(GO) test ./checkers -run Mutations -set.histories 100000 -lease.mutations 100000 -timeout 60m
+	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -set.histories 100000 -lease.mutations 100000 -timeout 60m
 
 fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for a share of the tests
 	.ci/fuzz $(or $(FUZZTIME),10m) $(SHARD)

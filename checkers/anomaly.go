@@ -64,6 +64,7 @@ const (
 	ForgottenTerm = "forgotten term"  // the term of a node fell
 	Panic         = "panic"           // a node logged a panic, a data race or corrupted data
 	NoRecovery    = "no recovery"     // the healed cluster did not serve in time
+	NoRestart     = "no restart"      // a member of the healed cluster exited at every start
 )
 
 // Unclassified is the anomaly of a violation whose checker returns no finding.

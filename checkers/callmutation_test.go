@@ -125,6 +125,9 @@ func TestMutationsOfRegisters(t *testing.T) {
 	mutationTest[registerOp]{
 		checker: "linear", legal: legalRegisterOps, mutate: mutateRegisterOp, events: registerEvents,
 		violated: func(ops []registerOp) bool { return !orderExists(ops, map[string]int{}) },
+		malformed: func(ops []registerOp) bool {
+			return slices.ContainsFunc(ops, func(o registerOp) bool { return o.refused() && o.reports && o.found == o.expected })
+		},
 	}.run(t)
 }
 

@@ -190,36 +190,36 @@ func Default() Registry {
 			About:  "a term has at most one leader; leader:single: at most one node leads at a time, whatever the term",
 			Models: []string{modelSingle},
 			Live:   LiveNotes,
-			New: func(_ Options, model string) Checker {
+			New: func(o Options, model string) Checker {
 				if model == modelSingle {
-					return single{}
+					return single{o}
 				}
-				return leader{}
+				return leader{o}
 			},
 		},
 		"state": {
 			About: "nodes that applied the same log index are in the same state", Members: 2,
 			Live: LiveNotes,
-			New:  func(Options, string) Checker { return state{} },
+			New:  func(o Options, _ string) Checker { return state{o} },
 		},
 		"wakeup": {
 			About: "clients that wait for a key to change are told when it does, as long as nothing is broken",
-			New:   func(Options, string) Checker { return wakeup{} },
+			New:   func(o Options, _ string) Checker { return wakeup{o} },
 		},
 		"mutex": {
 			About: "no two clients hold a lock, or lead, at once, as they and the resource see it",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return mutex{} },
+			New:   func(o Options, _ string) Checker { return mutex{o} },
 		},
 		"fencing": {
 			About: "tokens grow with each holder of a lock, and the guarded resource never accepts an older one after a newer",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return fencing{} },
+			New:   func(o Options, _ string) Checker { return fencing{o} },
 		},
 		"lease": {
 			About: "a key with a lease is there until its time, and gone in bounded time after it",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return lease{} },
+			New:   func(o Options, _ string) Checker { return lease{o} },
 		},
 		"kv": {
 			About: "all answers of a store with revisions fit one order of its changes, which keeps real time",
@@ -238,11 +238,11 @@ func Default() Registry {
 		},
 		"session": {
 			About: "of reads that may be stale: what one node answers a client never goes back; how stale they were",
-			New:   func(Options, string) Checker { return session{} },
+			New:   func(o Options, _ string) Checker { return session{o} },
 		},
 		"monotonic": {
 			About: "the terms that a node tells of never go back, unless its disk was lost",
-			New:   func(Options, string) Checker { return monotonic{} },
+			New:   func(o Options, _ string) Checker { return monotonic{o} },
 		},
 		"log": {
 			About: "no node logs that it panicked, found data corrupted, or raced",

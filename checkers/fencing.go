@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -13,11 +14,15 @@ import (
 // one that it accepted before. No two tenures have the same token. A client that asks for the lock after another one
 // got it receives a higher token. Two clients may believe that they hold the lock at the same time: no lock with a
 // lease can prevent that if a client is paused (see mutex).
-type fencing struct{}
+type fencing struct{ Options }
 
 // Check implements [Checker].
-func (fencing) Check(_ context.Context, h *history.History) Result {
-	t, err := tenuresOf(h)
+func (c fencing) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (fencing) check(b *budget.Budget, h *history.History) Result {
+	t, err := tenuresOf(b, h)
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
@@ -63,9 +68,10 @@ func (fencing) Check(_ context.Context, h *history.History) Result {
 
 // acceptedStale finds a write that was accepted after one with a higher token.
 func acceptedStale(t Tenures) (why string, late lateWrite) {
+	accepted := t.accepted()
 	for _, lock := range t.locks() {
 		var highest *GuardedWrite
-		for _, w := range t.accepted(lock) {
+		for _, w := range accepted[lock] {
 			if highest != nil && w.Token < highest.Token {
 				return fmt.Sprintf("the resource accepted a stale write: %s wrote to %s with token %d at %s, after %s had written "+
 					"with token %d", t.All[w.Tenure].who(), quoted(lock), w.Token, seconds(w.At), t.All[highest.Tenure].who(),
@@ -99,13 +105,12 @@ func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 
 // tokenLower finds a tenure that was asked for after another one had begun, and has a lower token.
 func tokenLower(t Tenures) (why string, earlier, later Tenure) {
+	byLock := make(map[string][]Tenure)
+	for _, one := range t.All {
+		byLock[one.Lock] = append(byLock[one.Lock], one)
+	}
 	for _, lock := range t.locks() {
-		var all []Tenure
-		for _, one := range t.All {
-			if one.Lock == lock {
-				all = append(all, one)
-			}
-		}
+		all := byLock[lock]
 		asked := slices.SortedStableFunc(slices.Values(all), func(a, b Tenure) int { return cmp.Compare(a.Asked, b.Asked) })
 		began, highest := 0, -1 // of all, in the order of their beginnings
 		for _, one := range asked {

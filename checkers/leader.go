@@ -8,12 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // leader checks Election Safety (Raft, Figure 3): at most one leader in a term. Leaders of
 // different terms at the same time are no violation; that is what terms are for.
-type leader struct{}
+type leader struct{ Options }
 
 // Claim is a node's claim to a term, as the checker attaches it.
 type Claim struct {
@@ -28,11 +29,17 @@ type Claim struct {
 const KindClaims = "claims"
 
 // Check implements [Checker].
-func (leader) Check(_ context.Context, h *history.History) Result {
+func (c leader) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (leader) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	terms := make(map[uint64][]Claim) // there are few leaders in a term, and one where all is well
-	claims(terms, notes.Claims)
-	claims(terms, byStatus(notes.Statuses))
+	if said := len(notes.Claims) + len(notes.Statuses); b.Step(said) && b.Reserve(said*noteBytes) {
+		claims(terms, notes.Claims)
+		claims(terms, byStatus(notes.Statuses))
+	}
 	if len(terms) == 0 {
 		return Result{Verdict: Unknown, Why: "no node ever claimed to lead, so that there is nothing to " +
 			"check: use a longer run, or check that the claims are read as the nodes log them"}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/handover"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -28,13 +29,17 @@ import (
 // All times are measured by the clients, on one clock: a client makes its call before the server begins to count, and
 // has the answer after that. The checker relies on reads that are not stale: a stale read can show a key that is
 // gone.
-type lease struct{}
+type lease struct{ Options }
 
 // Check implements [Checker].
-func (lease) Check(_ context.Context, h *history.History) (r Result) {
+func (c lease) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (lease) check(b *budget.Budget, h *history.History) (r Result) {
 	defer func() { r = caveated(h, r) }()
 	handovers := handover.Of(h.Notes())
-	all, err := leasesOf(h, handovers)
+	all, err := leasesOf(b, h, handovers)
 	if odd := (thinAir{}); errors.As(err, &odd) {
 		return odd.invalid()
 	}
@@ -48,10 +53,11 @@ func (lease) Check(_ context.Context, h *history.History) (r Result) {
 		}
 		return l.overdue(final.From)
 	}
-	keys := tenanciesOf(h, all)
+	keys := tenanciesOf(b, h, all)
 	// A refused grant is judged last: an error about any lease of its key can make it look wrong.
 	for _, refused := range []bool{false, true} {
-		for _, l := range all {
+		for l := range budgeted(b, 0, slices.Values(all)) {
+			b.Step(len(l.gone) * (len(l.extends) + len(l.revokes)))
 			if refused != (l.grant.Return.Kind == history.Fail && l.there == history.Never) {
 				continue
 			}
@@ -124,13 +130,14 @@ type extension struct {
 func (e extension) until() time.Duration { return e.Call.At + e.ttl }
 
 // leasesOf reads the leases of a history, by when they were asked for.
-func leasesOf(h *history.History, handovers handover.Periods) ([]*granted, error) {
+func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) ([]*granted, error) {
 	byValue := make(map[uint64]*granted)
 	var all []*granted
-	for op := range h.Ops() {
+	for op := range budgeted(b, 0, h.Ops()) {
 		if op.Call.F != "grant" && op.Call.F != "keepalive" && op.Call.F != "revoke" {
 			continue
 		}
+		b.Reserve(opBytes)
 		value, err := strconv.ParseUint(string(op.Call.Value), 10, 64)
 		if err != nil {
 			return nil, fmt.Errorf("event %d: %s of what is no number", op.Call.Index, op.Call.F)
@@ -141,6 +148,7 @@ func leasesOf(h *history.History, handovers handover.Periods) ([]*granted, error
 			return nil, fmt.Errorf("event %d: the lease of %d is asked for twice", op.Call.Index, value)
 		case op.Call.F == "grant":
 			l = &granted{key: op.Call.Key, value: value, grant: op, there: history.Never}
+			b.Reserve(2 * opBytes)
 			byValue[value] = l
 			all = append(all, l)
 		case l == nil || l.key != op.Call.Key:
@@ -178,7 +186,7 @@ func leasesOf(h *history.History, handovers handover.Periods) ([]*granted, error
 			l.foundBy(op)
 		}
 	}
-	return all, look(h, all, byValue)
+	return all, look(b, h, all, byValue)
 }
 
 // foundBy notes a call that found the lease.
@@ -189,14 +197,16 @@ func (l *granted) foundBy(op history.Op) {
 }
 
 // look assigns to each lease the reads that found its value, or found it gone.
-func look(h *history.History, all []*granted, byValue map[uint64]*granted) error {
+func look(b *budget.Budget, h *history.History, all []*granted, byValue map[uint64]*granted) error {
 	open := make(map[string][]*granted) // by key: those that were there, and of which more is to be known
-	for _, l := range all {
-		if l.there != history.Never {
-			open[l.key] = append(open[l.key], l)
+	opened := make(map[*granted]bool)
+	watch := func(l *granted) {
+		if !opened[l] {
+			opened[l], open[l.key] = true, append(open[l.key], l)
 		}
 	}
-	for op := range h.Ops() {
+	coming := slices.SortedFunc(slices.Values(all), func(a, b *granted) int { return cmp.Compare(a.there, b.there) })
+	for op := range budgeted(b, 0, h.Ops()) {
 		if op.Call.F != "read" || op.Return.Kind != history.OK {
 			continue
 		}
@@ -208,10 +218,12 @@ func look(h *history.History, all []*granted, byValue map[uint64]*granted) error
 		if err == nil && (found == nil || found.key != op.Call.Key || found.grant.Call.At > op.Return.At) {
 			return thinAir{op}
 		}
+		for ; len(coming) > 0 && (opened[coming[0]] || coming[0].there < op.Call.At); coming = coming[1:] {
+			watch(coming[0])
+		}
+		b.Step(len(open[op.Call.Key]))
 		if err == nil {
-			if found.there == history.Never {
-				open[found.key] = append(open[found.key], found)
-			}
+			watch(found)
 			found.foundBy(op)
 			found.last, found.once = op, true // they come by their calls
 		}
@@ -222,6 +234,7 @@ func look(h *history.History, all []*granted, byValue map[uint64]*granted) error
 			if len(l.gone) > 0 && op.Call.At > max(l.gone[0].Return.At, l.latest()) {
 				return true
 			}
+			b.Reserve(opBytes)
 			l.gone = append(l.gone, op)
 			return false
 		})

@@ -89,6 +89,10 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 	case len(open) > 0:
 		return Result{Verdict: Unknown, Why: undecided(keys, decisions, open)}
 	}
+	if i := slices.IndexFunc(keys, func(k *keyed) bool { return k.absurd > 0 }); i >= 0 {
+		return Result{Verdict: Unknown, Why: fmt.Sprintf("event %d: a compare-and-set failed as a mismatch, and reports the "+
+			"value that it expected; the store or its client is wrong about one of the two", keys[i].absurd-1)}
+	}
 	switch {
 	case definite == 0:
 		return Result{Verdict: Unknown, Why: "no operation is known to have happened, so that nothing was " +

@@ -26,7 +26,7 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 		}
 	}
 	if len(bad) == 0 {
-		why := "no node logged that anything is badly wrong with it"
+		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
 			why += fmt.Sprintf(", but for %s of nodes whose disk failed", count(n, "line"))
 		}
@@ -48,6 +48,8 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 		lines = append(lines, Exit{Node: a.Node, At: a.At, Index: a.Index, Log: []string{a.What.Line}})
 	}
 	r.Attach = attach(KindAlarms, lines)
+	r.Findings = []Finding{newFinding(Anomaly{Name: Panic, Why: r.Why}, "",
+		observation(first.Index, first.Node, first.At, "logged a "+quoted(first.What.What)).blamed())}
 	return r
 }
 

@@ -5,25 +5,33 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // monotonic checks that the term of a node never goes back: it is on disk before the node says it (Raft, Figure 2). A
 // node whose disk was lost, or that another one replaced, begins anew.
-type monotonic struct{}
+type monotonic struct{ Options }
 
 // Check implements [Checker].
-func (monotonic) Check(_ context.Context, h *history.History) Result {
+func (c monotonic) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (monotonic) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	last := map[string]history.Said[history.Status]{}
+	erased := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
+		return f.Took.Erased, stretch{f.Began, f.Healed}
+	})
 	compared := 0
-	for _, s := range notes.Statuses {
+	for s := range budgeted(b, 0, slices.Values(notes.Statuses)) {
 		if s.What.Vague {
 			continue
 		}
 		before, known := last[s.Node]
 		last[s.Node] = s
-		if !known || anew(notes, s.Node, before, s) {
+		if !known || overlapsAny(erased[s.Node], stretch{before.At, s.At}) {
 			continue
 		}
 		if compared++; s.What.Term < before.What.Term {
@@ -46,11 +54,4 @@ func forgotten(before, after history.Said[history.Status]) Result {
 	f := newFinding(Anomaly{Name: ForgottenTerm, Why: why}, "", inTerm(before), inTerm(after).blamed())
 	f.Term = before.What.Term
 	return Result{Verdict: Invalid, Why: why + ": it has forgotten a term", Ops: f.events(), Findings: []Finding{f}}
-}
-
-// anew reports whether a node lost its disk between two answers.
-func anew(notes *history.Notes, node string, from, to history.Said[history.Status]) bool {
-	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Erased, node) && f.Began <= to.At && f.Healed >= from.At
-	})
 }

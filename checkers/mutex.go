@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -12,11 +13,15 @@ import (
 // not end that. Where the exact times are not known, the shorter interval counts, so an overlap that is found is a
 // real one. The resource that the lock guards is a second witness: it must not accept a write of a holder after a
 // write of a later holder.
-type mutex struct{}
+type mutex struct{ Options }
 
 // Check implements [Checker].
-func (mutex) Check(_ context.Context, h *history.History) Result {
-	t, err := tenuresOf(h)
+func (c mutex) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (mutex) check(b *budget.Budget, h *history.History) Result {
+	t, err := tenuresOf(b, h)
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
@@ -67,9 +72,10 @@ type lateWrite struct{ after, write GuardedWrite }
 // late returns the first write that was accepted after one of a later holder. Whose tenure is later is told by the
 // clients' answers: who holds a lock and writes has been answered before anybody else can be, if only one holds it.
 func (t Tenures) late() (lateWrite, bool) {
+	accepted := t.accepted()
 	for _, lock := range t.locks() {
 		var latest *GuardedWrite // of the tenure that began last, among those that have written
-		for _, w := range t.accepted(lock) {
+		for _, w := range accepted[lock] {
 			if latest != nil && w.Tenure < latest.Tenure {
 				return lateWrite{*latest, w}, true
 			}

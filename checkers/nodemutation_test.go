@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// observation is one thing that was seen of a node, or done to it.
-type observation struct {
+// nodeStep is one thing that was seen of a node, or done to it.
+type nodeStep struct {
 	what     string // a kind of note, or a fault: "kill", "erase", "disk error"
 	node     string
 	at       time.Duration
@@ -23,19 +23,19 @@ type observation struct {
 	hash     string
 }
 
-func (o observation) isFault() bool { return o.length > 0 }
+func (o nodeStep) isFault() bool { return o.length > 0 }
 
 // covers reports whether o is one of some faults of a node, and was under way at some time in an interval.
-func (o observation) covers(node string, from, to time.Duration, faults ...string) bool {
+func (o nodeStep) covers(node string, from, to time.Duration, faults ...string) bool {
 	return slices.Contains(faults, o.what) && o.node == node && o.at <= to && from <= o.at+o.length
 }
 
 // legalObservations simulates a cluster that elects leaders and replicates a log, under faults.
-func legalObservations(r *rand.Rand) (all []observation) {
+func legalObservations(r *rand.Rand) (all []nodeStep) {
 	term, leader, position := uint64(1), "n1", uint64(1)
 	terms := make(map[string]uint64)
 	for at := time.Second; at < 8*time.Second; at += time.Duration(100+r.IntN(500)) * time.Millisecond {
-		o := observation{what: history.FStatus, node: oneOf(r, nodesUnderTest...), at: at, role: "follower"}
+		o := nodeStep{what: history.FStatus, node: oneOf(r, nodesUnderTest...), at: at, role: "follower"}
 		o.node = oneOf(r, o.node, leader)
 		position += r.Uint64N(4) / 3
 		switch r.IntN(18) {
@@ -50,7 +50,7 @@ func legalObservations(r *rand.Rand) (all []observation) {
 				terms[o.node] = 0
 			}
 			if o.what == "disk error" {
-				all = append(all, observation{what: history.FAlarm, node: o.node, at: at + time.Millisecond, term: 1})
+				all = append(all, nodeStep{what: history.FAlarm, node: o.node, at: at + time.Millisecond, term: 1})
 			}
 		}
 		if o.what != "erase" && (o.node == leader || r.IntN(2) == 0) {
@@ -63,7 +63,7 @@ func legalObservations(r *rand.Rand) (all []observation) {
 		all = append(all, o)
 	}
 	for _, node := range nodesUnderTest {
-		all = append(all, observation{
+		all = append(all, nodeStep{
 			what: history.FStatus, node: node, at: 10 * time.Second, role: "follower", term: term,
 			position: position + 1, hash: "last",
 		})
@@ -71,7 +71,7 @@ func legalObservations(r *rand.Rand) (all []observation) {
 	return all
 }
 
-func mutateObservation(r *rand.Rand, o *observation) {
+func mutateObservation(r *rand.Rand, o *nodeStep) {
 	switch r.IntN(9) {
 	case 0, 8:
 		o.node = oneOf(r, nodesUnderTest...)
@@ -91,12 +91,12 @@ func mutateObservation(r *rand.Rand, o *observation) {
 		if o.isFault() {
 			o.what = oneOf(r, "kill", "erase", "disk error")
 		} else {
-			o.what = oneOf(r, history.FStatus, history.FClaim, history.FHash, history.FAlarm)
+			o.what = oneOf(r, history.FStatus, history.FClaim, history.FHash, history.FAlarm, history.FAlarm)
 		}
 	}
 }
 
-func observationEvents(i int, o observation) []history.Event {
+func observationEvents(i int, o nodeStep) []history.Event {
 	node := []string{o.node}
 	var e history.Event
 	switch o.what {
@@ -120,34 +120,34 @@ func observationEvents(i int, o observation) []history.Event {
 }
 
 // inOrder sorts observations as their history has them.
-func inOrder(all []observation) []observation {
+func inOrder(all []nodeStep) []nodeStep {
 	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b observation) int { return int(a.at - b.at) })
+	slices.SortStableFunc(all, func(a, b nodeStep) int { return int(a.at - b.at) })
 	return all
 }
 
-func twoLeadersOfATerm(all []observation) bool {
-	claims := func(o observation) bool {
+func twoLeadersOfATerm(all []nodeStep) bool {
+	claims := func(o nodeStep) bool {
 		return o.what == history.FClaim || o.what == history.FStatus && o.role == "leader" && !o.vague
 	}
-	return anyPair(all, func(a, b observation) bool { return claims(a) && claims(b) && a.term == b.term && a.node != b.node })
+	return anyPair(all, func(a, b nodeStep) bool { return claims(a) && claims(b) && a.term == b.term && a.node != b.node })
 }
 
-func twoLeadersAtOnce(all []observation) bool {
+func twoLeadersAtOnce(all []nodeStep) bool {
 	all = inOrder(all)
-	leads := func(o observation) bool { return o.what == history.FStatus && o.role == "leader" }
+	leads := func(o nodeStep) bool { return o.what == history.FStatus && o.role == "leader" }
 	for i, first := range all {
 		for k := i + 1; k < len(all) && leads(first); k++ {
 			last := all[k]
 			if !leads(last) || last.node != first.node {
 				continue
 			}
-			interrupted := slices.ContainsFunc(all[i:k+1], func(o observation) bool {
+			interrupted := slices.ContainsFunc(all[i:k+1], func(o nodeStep) bool {
 				return o.node == first.node && o.what == history.FStatus && (o.role != "leader" || o.term != first.term)
-			}) || slices.ContainsFunc(all, func(o observation) bool {
+			}) || slices.ContainsFunc(all, func(o nodeStep) bool {
 				return o.node == first.node && o.isFault() && first.at < o.at && o.at <= last.at
 			})
-			if !interrupted && slices.ContainsFunc(all, func(o observation) bool {
+			if !interrupted && slices.ContainsFunc(all, func(o nodeStep) bool {
 				return leads(o) && o.node != first.node && first.at+answerWithin <= o.at && o.at <= last.at-answerWithin
 			}) {
 				return true
@@ -157,12 +157,12 @@ func twoLeadersAtOnce(all []observation) bool {
 	return false
 }
 
-func termFalls(all []observation) bool {
+func termFalls(all []nodeStep) bool {
 	all = inOrder(all)
 	for i, a := range all {
 		for _, b := range all[i+1:] {
 			if a.what == history.FStatus && b.what == a.what && a.node == b.node && !a.vague && !b.vague && b.term < a.term &&
-				!slices.ContainsFunc(all, func(o observation) bool { return o.covers(a.node, a.at, b.at, "erase") }) {
+				!slices.ContainsFunc(all, func(o nodeStep) bool { return o.covers(a.node, a.at, b.at, "erase") }) {
 				return true
 			}
 		}
@@ -170,26 +170,26 @@ func termFalls(all []observation) bool {
 	return false
 }
 
-func statesDiffer(all []observation) bool {
-	return anyPair(all, func(a, b observation) bool {
+func statesDiffer(all []nodeStep) bool {
+	return anyPair(all, func(a, b nodeStep) bool {
 		return (a.what == history.FStatus && a.hash != "" && b.hash != "" || a.what == history.FHash) && a.what == b.what &&
 			a.position > 0 && a.position == b.position && a.hash != b.hash
 	})
 }
 
-func unexcusedAlarm(all []observation) bool {
-	return slices.ContainsFunc(all, func(a observation) bool {
+func unexcusedAlarm(all []nodeStep) bool {
+	return slices.ContainsFunc(all, func(a nodeStep) bool {
 		return a.what == history.FAlarm &&
-			!slices.ContainsFunc(all, func(o observation) bool { return o.covers(a.node, a.at, a.at, "disk error") })
+			!slices.ContainsFunc(all, func(o nodeStep) bool { return o.covers(a.node, a.at, a.at, "disk error") })
 	})
 }
 
 func TestMutationsOfObservations(t *testing.T) {
-	for checker, oracle := range map[string]func([]observation) bool{
+	for checker, oracle := range map[string]func([]nodeStep) bool{
 		"leader": twoLeadersOfATerm, "leader:single": twoLeadersAtOnce, "monotonic": termFalls, "state": statesDiffer,
 		"log": unexcusedAlarm,
 	} {
-		t.Run(checker, mutationTest[observation]{
+		t.Run(checker, mutationTest[nodeStep]{
 			checker: checker, legal: legalObservations, mutate: mutateObservation, events: observationEvents, violated: oracle,
 		}.run)
 	}

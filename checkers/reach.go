@@ -3,6 +3,7 @@ package checkers
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -91,4 +92,25 @@ func length(parts []stretch, span stretch) (sum time.Duration) {
 		}
 	}
 	return sum
+}
+
+// periodsByNode returns the merged periods that faults have for each node.
+func periodsByNode(faults []history.Fault, of func(history.Fault) ([]string, stretch)) map[string][]stretch {
+	periods := make(map[string][]stretch)
+	for _, f := range faults {
+		nodes, period := of(f)
+		for _, node := range nodes {
+			periods[node] = append(periods[node], period)
+		}
+	}
+	for node, parts := range periods {
+		periods[node] = merged(parts)
+	}
+	return periods
+}
+
+// overlapsAny reports whether a stretch has a moment in common with any of some merged parts.
+func overlapsAny(parts []stretch, s stretch) bool {
+	i := sort.Search(len(parts), func(i int) bool { return parts[i].to >= s.from })
+	return i < len(parts) && parts[i].from <= s.to
 }

@@ -110,7 +110,8 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 		if excuse != "" {
 			return unknown("%s, but %s", why, excuse)
 		}
-		return Result{Verdict: Invalid, Why: why}
+		outage := Finding{Anomaly: Anomaly{Name: NoRecovery, Why: why}, From: whole, At: whole + bound}
+		return Result{Verdict: Invalid, Why: why, Findings: []Finding{outage}}
 	}
 	late := func(format string, args ...any) Result { return unless(Starved(h), fmt.Sprintf(format, args...)) }
 	dead := func(format string, args ...any) Result { return unless(starvedOut(h), fmt.Sprintf(format, args...)) }

@@ -17,6 +17,8 @@ import (
 type keyed struct {
 	name string
 	ops  []register.Op
+	// absurd is one more than the index of a compare-and-set that was refused although it found the expected value.
+	absurd int
 	values
 }
 
@@ -113,11 +115,12 @@ func (k *keyed) add(c history.Call) error {
 		op.Action, op.Old, op.Value = register.Swap, k.id(old), k.id(value)
 		if kind == history.Fail {
 			op.Action, op.Value = register.Differ, register.Absent
-			// A value that was found counts like one that was read. It is ignored if it is the expected one, because
-			// then the target contradicts itself.
+			// A value that was found counts like one that was read, unless the target contradicts itself.
 			if answer := c.Answer(); !answer.Empty() {
 				if found := k.id(answer); found != op.Old {
 					op.Action, op.Value, op.Old, op.Version = register.Read, found, register.Absent, c.Stamp().Version
+				} else {
+					k.absurd = c.Index() + 1
 				}
 			}
 		}

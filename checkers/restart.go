@@ -41,10 +41,13 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		if excuse := excuseExit(h, last); excuse != "" {
 			return Result{Why: r.Why + "; but " + excuse} // other members may exit because this one is missing
 		}
-		r.Verdict, r.Ops = Invalid, nil
-		for _, e := range exits {
-			r.Ops = append(r.Ops, e.Index)
+		var proof []Evidence
+		for _, e := range exits[:leastStarts] {
+			proof = append(proof, observation(e.Index, node, e.At, "exited"))
 		}
+		proof[0].Culprit = true
+		f := newFinding(Anomaly{Name: NoRestart, Why: r.Why}, "", proof...)
+		r.Verdict, r.Ops, r.Findings = Invalid, f.events(), []Finding{f}
 	}
 	return r
 }

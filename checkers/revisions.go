@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/replay"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -24,7 +25,7 @@ type revisions struct {
 func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
-	r, err := c.stores.take(ctx, h)
+	r, err := c.stores.take(ctx, h, c.Memory)
 	switch {
 	case err != nil:
 		return Result{Verdict: Unknown, Why: err.Error()}
@@ -80,7 +81,7 @@ type watches struct {
 func (c watches) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
-	r, err := c.stores.take(ctx, h)
+	r, err := c.stores.take(ctx, h, c.Memory)
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
@@ -137,13 +138,21 @@ type replays struct {
 }
 
 // take returns the replay of a history. The first who asks for it leaves it to the next one, who leaves none.
-func (s *replays) take(ctx context.Context, h *history.History) (*replay.Replay, error) {
+func (s *replays) take(ctx context.Context, h *history.History, memory uint64) (*replay.Replay, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left, same := s.replay, s.of == h && s.events == h.Len()
 	s.replay, s.of = nil, nil
 	if left != nil && same {
 		return left, nil
+	}
+	// A replay holds each call and each change, decoded. Its searches have fixed bounds.
+	b := budget.New(ctx, memory)
+	for c := range budgeted(b, 2*opBytes, h.Calls()) {
+		b.Reserve(3 * (len(c.Asked().Text()) + len(c.Answer().Text())))
+	}
+	if err := b.Err(); err != nil {
+		return nil, err
 	}
 	made, err := replay.Of(ctx, h)
 	if err == nil && ctx.Err() == nil {

@@ -59,7 +59,7 @@ func TestReplaysAreOfTheirHistory(t *testing.T) {
 	put := call{f: "put", ask: `{"put":{"key":"a","value":"1"}}`, tell: `{}`, start: 0, end: 1, kind: ok, revision: 2}
 	s := &replays{}
 	take := func(h *history.History) *replay.Replay {
-		r, err := s.take(t.Context(), h)
+		r, err := s.take(t.Context(), h, 0)
 		require.NoError(t, err)
 		return r
 	}

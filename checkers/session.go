@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // session checks what a target still promises if it documents that reads may be stale: the answers of one node to one
 // client never go back in time. It also says how stale reads were. The age of an answer is known from the revision of
 // the store that it carries or, if it carries none, from the version of the key that was read.
-type session struct{}
+type session struct{ Options }
 
 // dated is what an answer tells of its time: a revision of the store, or a version of a key.
 type dated struct {
@@ -21,43 +22,47 @@ type dated struct {
 	at  uint64
 }
 
-func datedBy(op history.Op) (d dated, ok bool) {
-	if s := op.Return.Stamp; s.Revision > 0 {
+func datedBy(op history.Call) (d dated, ok bool) {
+	if s := op.Stamp(); s.Revision > 0 {
 		d.at = s.Revision
-	} else if op.Call.Key != "" {
-		d = dated{op.Call.Key, s.Version}
+	} else if op.Key() != "" {
+		d = dated{op.Key(), s.Version}
 	}
 	return d, d.at > 0
 }
 
 // Check implements [Checker].
-func (session) Check(_ context.Context, h *history.History) Result {
+func (c session) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (session) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	type client struct {
 		process   int
 		node, key string
 	}
-	last := map[client]history.Op{}
-	compared := 0
+	last := map[client]history.Call{}
+	restarted, compared := restarts(notes), 0
 	type sight struct {
 		revision uint64
 		at       time.Duration
 	}
 	seen := map[string][]sight{} // by key
-	var reads []history.Op
-	for op := range h.Ops() {
+	var reads []history.Call
+	for op := range budgeted(b, 2*callBytes, h.Calls()) {
 		now, told := datedBy(op)
-		if op.Return.Kind != history.OK || !told || notes.Lasts(op.Call.F) {
+		if op.Kind() != history.OK || !told || notes.Lasts(op.F()) {
 			continue
 		}
-		seen[now.key] = append(seen[now.key], sight{now.at, op.Return.At})
-		if notes.ReadOnly(op.Call.F) {
+		seen[now.key] = append(seen[now.key], sight{now.at, op.End()})
+		if notes.ReadOnly(op.F()) {
 			reads = append(reads, op)
 		}
-		who := client{op.Call.Process, op.Call.Node, now.key}
+		who := client{op.Process(), op.Node(), now.key}
 		before, known := last[who]
 		last[who] = op
-		if !known || begun(notes, who.node, before.Call.At, op.Return.At) {
+		if !known || overlapsAny(restarted[who.node], stretch{before.Begin(), op.End()}) {
 			continue
 		}
 		compared++
@@ -67,9 +72,9 @@ func (session) Check(_ context.Context, h *history.History) Result {
 				of = "version of key " + quoted(now.key)
 			}
 			why := fmt.Sprintf("%s answered process %d from %s %d at %s, and from %d at %s: that client went back in time",
-				quoted(who.node), who.process, of, was.at, seconds(before.Return.At), now.at, seconds(op.Return.At))
-			answer := func(o history.Op, from dated) Evidence {
-				return observation(o.Call.Index, who.node, o.Return.At, fmt.Sprintf("answered from %s %d", of, from.at))
+				quoted(who.node), who.process, of, was.at, seconds(before.End()), now.at, seconds(op.End()))
+			answer := func(o history.Call, from dated) Evidence {
+				return observation(o.Index(), who.node, o.End(), fmt.Sprintf("answered from %s %d", of, from.at))
 			}
 			f := newFinding(Anomaly{Name: NonMonotonicRead, Why: why}, now.key, answer(before, was), answer(op, now).blamed())
 			return Result{Verdict: Invalid, Why: why, Ops: f.events(), Findings: []Finding{f}}
@@ -90,9 +95,9 @@ func (session) Check(_ context.Context, h *history.History) Result {
 		now, _ := datedBy(op)
 		seen := seen[now.key]
 		i, _ := slices.BinarySearchFunc(seen, now.at+1, func(s sight, r uint64) int { return cmp.Compare(s.revision, r) })
-		if i < len(seen) && seen[i].at < op.Call.At {
+		if i < len(seen) && seen[i].at < op.Begin() {
 			stale++
-			most = max(most, op.Call.At-seen[i].at)
+			most = max(most, op.Begin()-seen[i].at)
 		}
 	}
 	why := fmt.Sprintf("no client went back in time at a node; none of %s was stale", count(len(reads), "read"))
@@ -103,11 +108,14 @@ func (session) Check(_ context.Context, h *history.History) Result {
 	return Result{Verdict: Valid, Why: why}
 }
 
-// begun reports whether a node was started again in a part of the run, or shortly before: it may know less then than it
-// had answered, or than others had answered for it.
-func begun(notes *history.Notes, node string, from, to time.Duration) bool {
-	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= to && f.Healed >= from-recovered &&
-			slices.Contains(slices.Concat(f.Took.Down, f.Took.Version), node)
-	}) || slices.ContainsFunc(notes.Exits, func(e history.Said[history.Exit]) bool { return e.Node == node && e.At <= to })
+// restarts returns the periods in which each node was started again, or had been shortly before: it may know less then
+// than it had answered, or than others had answered for it.
+func restarts(notes *history.Notes) map[string][]stretch {
+	periods := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
+		return slices.Concat(f.Took.Down, f.Took.Version), stretch{f.Began, min(f.Healed, history.Never-recovered) + recovered}
+	})
+	for _, e := range notes.Exits {
+		periods[e.Node] = merged(append(periods[e.Node], stretch{e.At, history.Never}))
+	}
+	return periods
 }

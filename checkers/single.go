@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -19,18 +21,18 @@ const modelSingle = "single"
 // The check rests on what nodes say about themselves. Two nodes lead at once if the first says that it leads, then
 // the second says so, and then the first says so again, for the same term. The answers must be far enough apart to be
 // sure that they were given in this order.
-type single struct{}
+type single struct{ Options }
 
-// outages returns when each node ended by itself, or was killed, or paused.
-func outages(notes *history.Notes) map[string][]time.Duration {
-	at := make(map[string][]time.Duration)
-	for _, f := range notes.Faults {
-		for _, n := range f.Took.Down {
-			at[n] = append(at[n], f.Began)
-		}
-	}
+// outages returns the moments at which each node exited, or was killed, or paused, in order.
+func outages(notes *history.Notes) map[string][]stretch {
+	at := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
+		return f.Took.Down, stretch{f.Began, f.Began}
+	})
 	for _, e := range notes.Exits {
-		at[e.Node] = append(at[e.Node], e.At)
+		at[e.Node] = append(at[e.Node], stretch{e.At, e.At})
+	}
+	for node, moments := range at {
+		at[node] = merged(moments)
 	}
 	return at
 }
@@ -39,7 +41,11 @@ func outages(notes *history.Notes) map[string][]time.Duration {
 const answerWithin = 500 * time.Millisecond
 
 // Check implements [Checker].
-func (single) Check(_ context.Context, h *history.History) Result {
+func (c single) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (single) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	load, loaded := notes.Phase(history.PhaseLoad)
 	if !loaded && notes.Test != nil {
@@ -50,11 +56,9 @@ func (single) Check(_ context.Context, h *history.History) Result {
 	open := make(map[string]int) // by node: its reign that has not ended
 	var leads []history.Said[history.Status]
 	downs := outages(notes)
-	for _, s := range notes.Statuses {
+	for s := range budgeted(b, 2*noteBytes, slices.Values(notes.Statuses)) {
 		i, reigning := open[s.Node]
-		if reigning && slices.ContainsFunc(downs[s.Node], func(t time.Duration) bool {
-			return t > reigns[i].last.At && t <= s.At
-		}) {
+		if reigning && overlapsAny(downs[s.Node], stretch{reigns[i].last.At + 1, s.At}) {
 			reigning = false // it may have begun anew
 		}
 		if s.What.Role != "leader" {
@@ -73,8 +77,12 @@ func (single) Check(_ context.Context, h *history.History) Result {
 		reigns = append(reigns, reign{s, s})
 	}
 	for _, r := range reigns {
-		for _, s := range leads {
-			if s.Node == r.first.Node || s.At < r.first.At+answerWithin || s.At > r.last.At-answerWithin {
+		from := sort.Search(len(leads), func(i int) bool { return leads[i].At >= r.first.At+answerWithin })
+		for _, s := range leads[from:] {
+			if s.At > r.last.At-answerWithin {
+				break
+			}
+			if s.Node == r.first.Node {
 				continue
 			}
 			return Result{

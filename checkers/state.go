@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // state checks State Machine Safety (Raft, Figure 3) as far as it shows from outside: nodes that
 // have applied the same log index, or are at the same revision, must report the same hash of their
 // state. It knows no more than what was looked at, and says when that was.
-type state struct{}
+type state struct{ Options }
 
 // place is where in the target's order of things a state was hashed.
 type place struct {
@@ -37,7 +38,11 @@ type Sighting struct {
 }
 
 // Check implements [Checker].
-func (state) Check(_ context.Context, h *history.History) Result {
+func (c state) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (state) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	settled := h.End()
 	if span, ok := notes.Phase(history.PhaseRecover); ok {
@@ -47,12 +52,12 @@ func (state) Check(_ context.Context, h *history.History) Result {
 	see := func(p place, index int, at time.Duration, node, hash string) {
 		seen[p] = append(seen[p], Sighting{node, fmt.Sprintf("%s %d", p.of, p.at), hash, at, index})
 	}
-	for _, s := range notes.Statuses {
+	for s := range budgeted(b, noteBytes, slices.Values(notes.Statuses)) {
 		if s.What.Hash != "" && s.What.Applied > 0 { // nodes that have done nothing do not differ
 			see(place{of: "index", at: s.What.Applied}, s.Index, s.At, s.Node, s.What.Hash)
 		}
 	}
-	for _, s := range notes.Hashes {
+	for s := range budgeted(b, noteBytes, slices.Values(notes.Hashes)) {
 		if s.What.Revision == 0 {
 			continue // nothing was done yet, or nobody said how much
 		}

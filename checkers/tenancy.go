@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -65,6 +66,7 @@ func (l *granted) endedDuring(t tenancy) (history.Op, bool) {
 
 // tenancies are all of one key.
 type tenancies struct {
+	budget *budget.Budget
 	leases []*granted // whose grants were not refused, in the order of their calls
 	all    []tenancy  // by from
 	// longest[i] are the two of all[:i+1] that end last.
@@ -72,18 +74,18 @@ type tenancies struct {
 }
 
 // tenanciesOf returns those of each key.
-func tenanciesOf(h *history.History, leases []*granted) map[string]*tenancies {
+func tenanciesOf(b *budget.Budget, h *history.History, leases []*granted) map[string]*tenancies {
 	byKey := map[string]*tenancies{}
 	for _, l := range leases {
 		if byKey[l.key] == nil {
-			byKey[l.key] = &tenancies{}
+			byKey[l.key] = &tenancies{budget: b}
 		}
 		if k := byKey[l.key]; l.grant.Return.Kind != history.Fail {
 			t, _ := l.tenancy()
 			k.leases, k.all = append(k.leases, l), append(k.all, t)
 		}
 	}
-	for op := range h.Ops() {
+	for op := range budgeted(b, callBytes, h.Ops()) {
 		if k := byKey[op.Call.Key]; k != nil && op.Call.F == "read" && op.Return.Kind == history.OK &&
 			string(op.Return.Value) == "null" {
 			k.all = append(k.all, tenancy{from: op.Return.At, to: op.Call.At})
@@ -168,6 +170,7 @@ func (k *tenancies) contradicted(l *granted) *finding {
 func (k *tenancies) mayBeHeld(op history.Op) bool {
 	asked := sort.Search(len(k.leases), func(i int) bool { return k.leases[i].grant.Call.At > op.Return.At })
 	for _, l := range slices.Backward(k.leases[:asked]) {
+		k.budget.Step(1)
 		t, _ := l.tenancy()
 		t.from, t.to = min(t.from, op.Return.At), max(t.to, op.Call.At)
 		_, ended := l.endedDuring(t)

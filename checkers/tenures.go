@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -106,7 +107,7 @@ type openTenure struct {
 }
 
 // tenuresOf reads the tenures of a history. An error says what in it cannot be.
-func tenuresOf(h *history.History) (t Tenures, err error) {
+func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 	notes := h.Notes()
 	type held struct {
 		process int
@@ -115,7 +116,7 @@ func tenuresOf(h *history.History) (t Tenures, err error) {
 	open := make(map[held]*openTenure)
 	under := make(map[uint64]write) // by value, which is unique
 	var done []*openTenure
-	for op := range h.Ops() {
+	for op := range budgeted(b, opBytes, h.Ops()) {
 		at := held{op.Call.Process, op.Call.Key}
 		now := open[at]
 		if slices.Contains(writes, op.Call.F) {
@@ -165,11 +166,21 @@ func tenuresOf(h *history.History) (t Tenures, err error) {
 			delete(open, at)
 		}
 	}
-	for _, l := range notes.Lost {
+	type grant struct {
+		held
+		token uint64
+	}
+	granted := make(map[grant][]*openTenure)
+	for _, one := range done {
+		g := grant{held{one.Process, one.Lock}, one.Token}
+		granted[g] = append(granted[g], one)
+	}
+	for l := range budgeted(b, 0, slices.Values(notes.Lost)) {
 		var o *openTenure // the last of those that it can be of
-		for _, one := range done {
-			if !one.lost && one.Process == l.What.Process && one.Lock == l.What.Lock && one.Token == l.What.Token &&
-				one.Asked <= l.What.At && (o == nil || one.From > o.From) {
+		candidates := granted[grant{held{l.What.Process, l.What.Lock}, l.What.Token}]
+		b.Step(len(candidates))
+		for _, one := range candidates {
+			if !one.lost && one.Asked <= l.What.At && (o == nil || one.From > o.From) {
 				o = one
 			}
 		}
@@ -269,9 +280,15 @@ func (t Tenures) competed() string {
 		"for: use more clients (--clients), or a longer run"
 }
 
-// accepted are the writes to one lock's resource that it accepted, in its order.
-func (t Tenures) accepted(lock string) []GuardedWrite {
-	return slices.DeleteFunc(slices.Clone(t.Writes), func(w GuardedWrite) bool { return w.Lock != lock || !w.Accepted })
+// accepted returns the writes that the resource accepted, by lock and in its order.
+func (t Tenures) accepted() map[string][]GuardedWrite {
+	byLock := make(map[string][]GuardedWrite)
+	for _, w := range t.Writes {
+		if w.Accepted {
+			byLock[w.Lock] = append(byLock[w.Lock], w)
+		}
+	}
+	return byLock
 }
 
 // locks returns the names of all locks that were held, sorted.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -124,7 +125,7 @@ func TestTenures(t *testing.T) {
 		acquire(5, "b", 0, 10, 1).call(5, "release", "b", 20, 21, history.Info, "", "").
 		acquire(7, "b", 22, 30, 2).write(7, "b", 40, 41, 42, 2, false).
 		history()
-	got, err := tenuresOf(h)
+	got, err := tenuresOf(budget.New(t.Context(), 0), h)
 	require.NoError(t, err)
 	ends := map[int]string{}
 	for _, one := range got.All {
@@ -146,7 +147,7 @@ func TestTenures(t *testing.T) {
 		`each another one`:                   locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, "9", "9").call(1, "write", "a", 4, 5, history.OK, "9", "9"),
 		`guarded writes have numbers`:        locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, `"x"`, "9"),
 	} {
-		_, err := tenuresOf(h.history())
+		_, err := tenuresOf(budget.New(t.Context(), 0), h.history())
 		require.ErrorContains(t, err, want)
 		require.Equal(t, Unknown, mutex{}.Check(t.Context(), h.history()).Verdict)
 		require.Equal(t, Unknown, fencing{}.Check(t.Context(), h.history()).Verdict)
@@ -160,7 +161,7 @@ func TestTenuresAgainstAnOracle(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		l := randomLocks(t, r)
 		h := l.history()
-		got, err := tenuresOf(h)
+		got, err := tenuresOf(budget.New(t.Context(), 0), h)
 		require.NoError(t, err)
 		overlap := false
 		for i, a := range got.All {

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -15,7 +17,7 @@ import (
 // and a node that is cut off does not know of the change. So a change counts as missed only if a client was told that
 // there was none, although its node had shown the change to others long before, under the same leader, and no fault
 // explains the delay. If there was no fault for long, it is enough that any node had shown the change.
-type wakeup struct{}
+type wakeup struct{ Options }
 
 // await is the operation of a client that waits for a change of a key.
 const await = "await"
@@ -30,52 +32,43 @@ const (
 )
 
 // Check implements [Checker].
-func (wakeup) Check(_ context.Context, h *history.History) Result {
-	changes := map[string][]history.Op{} // by key: the answers that tell of a version, by their times
-	for op := range h.Ops() {
-		if op.Return.Kind == history.OK && op.Return.Stamp.Version > 0 {
-			changes[op.Call.Key] = append(changes[op.Call.Key], op)
-		}
-	}
-	for _, all := range changes {
-		slices.SortFunc(all, func(a, b history.Op) int { return cmp.Compare(a.Return.At, b.Return.At) })
-	}
+func (c wakeup) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (wakeup) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
+	changes, restarted := shownChangesOf(b, h), restarts(notes)
 	woken, excused := 0, 0
-	for op := range h.Ops() {
+	for op := range budgeted(b, 0, h.Calls()) {
 		var asked history.Awaited
 		var said history.Woken
-		if op.Call.F != await || op.Return.Kind != history.OK || json.Unmarshal(op.Call.Value, &asked) != nil ||
-			json.Unmarshal(op.Return.Value, &said) != nil {
+		if op.F() != await || op.Kind() != history.OK || json.Unmarshal(op.Asked().Text(), &asked) != nil ||
+			json.Unmarshal(op.Answer().Text(), &said) != nil {
 			continue
 		}
-		// shown returns the first answer that tells of a change, of a node that has known of it ever since, or of any.
-		shown := func(by string) (first history.Op, ok bool) {
-			all := changes[op.Call.Key]
-			i := slices.IndexFunc(all, func(o history.Op) bool {
-				return o.Return.Stamp.Version > asked.Version &&
-					(by == "" || o.Call.Node == by && !begun(notes, by, o.Call.At, op.Return.At))
-			})
-			if i < 0 || all[i].Return.At >= op.Return.At {
-				return first, false
-			}
-			return all[i], true
-		}
-		first, changed := shown("")
-		if said.Woken && (!changed || first.Return.At > op.Call.At) {
+		shown := changes[op.Key()].after(asked.Version, op.End())
+		if said.Woken && (len(shown) == 0 || shown[0].End() > op.Begin()) {
 			woken++
 		}
-		if said.Woken || !changed {
+		if said.Woken || len(shown) == 0 {
 			continue
 		}
-		gaveUp := min(op.Call.At+time.Duration(asked.Patience)*time.Millisecond, op.Return.At)
-		here, known := shown(op.Call.Node)
-		if from := op.Call.At - recovered; !known && calm(notes, from, gaveUp) == gaveUp-from {
-			here, known = first, true // nothing can have kept the change from the node
+		b.Step(len(shown) + len(notes.Faults) + len(notes.Claims))
+		gaveUp := min(op.Begin()+time.Duration(asked.Patience)*time.Millisecond, op.End())
+		first := 0 // if there was no fault, nothing can have kept the change from the client's node
+		if from := op.Begin() - recovered; calm(notes, from, gaveUp) < gaveUp-from {
+			first = slices.IndexFunc(shown, func(c shownChange) bool {
+				return c.Stamp().Version > asked.Version && c.Node() == op.Node() &&
+					!overlapsAny(restarted[op.Node()], stretch{c.Begin(), op.End()})
+			})
 		}
-		since := max(here.Return.At, op.Call.At)
-		switch late := calm(notes, since, gaveUp); {
-		case !known || late < promptly || elected(notes, op.Call.At-deposed, gaveUp):
+		if first < 0 {
+			excused++
+			continue
+		}
+		switch late := calm(notes, max(shown[first].End(), op.Begin()), gaveUp); {
+		case late < promptly || elected(notes, op.Begin()-deposed, gaveUp):
 			excused++
 		case Starved(h) != "":
 			return Result{Verdict: Unknown, Why: "a client was not told of a change, and " + Starved(h)}
@@ -83,7 +76,7 @@ func (wakeup) Check(_ context.Context, h *history.History) Result {
 			return Result{Verdict: Unknown, Why: fmt.Sprintf("a client was not told of a change, and the machine stood still "+
 				"for %s at one time", seconds(notes.Machine.LateMax))}
 		default:
-			return untold(h, op, here, late)
+			return untold(h, h.Op(op.Index()), h.Op(shown[first].Index()), late)
 		}
 	}
 	if woken == 0 {
@@ -91,6 +84,37 @@ func (wakeup) Check(_ context.Context, h *history.History) Result {
 	}
 	return Result{Verdict: Valid, Why: fmt.Sprintf("clients were told of %s while they waited; %d more were missed "+
 		"during faults, or as a client gave up, when nothing is promised", count(woken, "change"), excused)}
+}
+
+// shownChange is an answer that shows a version of a key, and the highest version that any answer had shown by then.
+type shownChange struct {
+	history.Call
+	highest uint64
+}
+
+// shownChanges are those of one key, in the order of their answers.
+type shownChanges []shownChange
+
+func shownChangesOf(b *budget.Budget, h *history.History) map[string]shownChanges {
+	byKey := make(map[string]shownChanges)
+	for c := range budgeted(b, callBytes, h.Calls()) {
+		if c.Kind() == history.OK && c.Stamp().Version > 0 {
+			byKey[c.Key()] = append(byKey[c.Key()], shownChange{c, c.Stamp().Version})
+		}
+	}
+	for _, all := range byKey {
+		slices.SortFunc(all, func(a, b shownChange) int { return cmp.Compare(a.End(), b.End()) })
+		for i := 1; i < len(all); i++ {
+			all[i].highest = max(all[i].highest, all[i-1].highest)
+		}
+	}
+	return byKey
+}
+
+// after returns the answers before a time, from the first one on that shows a higher version than the given one.
+func (all shownChanges) after(version uint64, before time.Duration) shownChanges {
+	all = all[sort.Search(len(all), func(i int) bool { return all[i].highest > version }):]
+	return all[:sort.Search(len(all), func(i int) bool { return all[i].End() >= before })]
 }
 
 // untold makes a result of a client that waited in vain, and the answer that shows the change.

@@ -36,6 +36,9 @@ func (h *History) Call(i int) Call {
 // Index returns the index of the invocation.
 func (c Call) Index() int { return c.index }
 
+// Process is the client that called.
+func (c Call) Process() int { return int(c.call.process) }
+
 // F names what was called.
 func (c Call) F() string { return c.h.names.text(uint32(c.call.f)) }
 

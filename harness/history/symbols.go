@@ -89,7 +89,8 @@ const (
 func (a *arena) add(text []byte) (place uint64) {
 	last := len(a.chunks) - 1
 	if last < 0 || cap(a.chunks[last])-len(a.chunks[last]) < len(text) {
-		a.chunks = append(a.chunks, make([]byte, 0, max(arenaChunk, len(text))))
+		size := arenaChunk >> max(0, 8-2*len(a.chunks)) // many histories are tiny
+		a.chunks = append(a.chunks, make([]byte, 0, max(size, len(text))))
 		last++
 	}
 	place = uint64(last)<<(offsetBits+lengthBits) | uint64(len(a.chunks[last]))<<lengthBits | uint64(len(text))

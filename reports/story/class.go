@@ -79,6 +79,7 @@ var kinds = []kind{
 	{checkers.ForgottenTerm, ForgottenTerm, "Forgotten term"},
 	{checkers.Panic, Panic, "Panic"},
 	{checkers.NoRecovery, NoRecovery, "No recovery"},
+	{checkers.NoRestart, NoRecovery, "No restart"},
 	{checkers.Unclassified, Violation, "Violation"},
 }
 

@@ -6,6 +6,7 @@ package handover
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -46,10 +47,11 @@ func deposed(n *history.Notes, leader, successor history.Said[history.Claim]) ti
 		return successor.At
 	}
 	at := history.Never
-	if i := slices.IndexFunc(n.Statuses, func(s history.Said[history.Status]) bool {
+	since := n.Statuses[sort.Search(len(n.Statuses), func(i int) bool { return n.Statuses[i].At >= leader.At }):]
+	if i := slices.IndexFunc(since, func(s history.Said[history.Status]) bool {
 		return s.Node == leader.Node && s.What.Term >= successor.What.Term
 	}); i >= 0 {
-		at = n.Statuses[i].At
+		at = since[i].At
 	}
 	if i := slices.IndexFunc(n.Exits, func(e history.Said[history.Exit]) bool {
 		return e.Node == leader.Node && e.At > leader.At

@@ -1,0 +1,60 @@
+package checkers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Each checker that holds or searches anything says unknown at its limits, and names the flag.
+func TestCheckersKeepTheirLimits(t *testing.T) {
+	const n = 5000
+	repeated := func(one func(i int) []history.Event) *history.History {
+		h := &history.History{}
+		for i := range n {
+			for _, e := range one(i) {
+				require.NoError(t, h.Append(e))
+			}
+		}
+		return h
+	}
+	calls := func(f, ask, tell string) *history.History {
+		return repeated(func(i int) []history.Event {
+			numbered := func(text string) string { return strings.ReplaceAll(text, "#", fmt.Sprint(i+2)) }
+			return callEvents(i, call{
+				f: f, key: "k", node: "n1", ask: numbered(ask), tell: numbered(tell), start: i, end: i, kind: ok,
+				version: uint64(i + 2), revision: uint64(i + 2),
+			})
+		})
+	}
+	statuses := repeated(func(i int) []history.Event {
+		status := history.Status{Role: "leader", Term: 1, Applied: uint64(i + 1), Hash: "h"}
+		return []history.Event{noted(ms(i), history.Observer, history.FStatus, "n1", status)}
+	})
+	writes, locks := calls("write", "#", "#"), calls("acquire", "", `{"token":#}`)
+	puts := calls("put", `{"put":{"key":"k","value":"#"}}`, "{}")
+	for name, h := range map[string]*history.History{
+		"leader": statuses, "leader:single": statuses, "state": statuses, "monotonic": statuses, "session": writes,
+		"wakeup": writes, "mutex": locks, "fencing": locks, "lease": calls("grant", "#", `{"lease":#,"ttl_ms":0}`),
+		"kv": puts, "watch": puts,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for flag, o := range map[string]Options{"--check-timeout": {Time: time.Nanosecond}, "--check-memory": {Memory: 1 << 16}} {
+				if name == "monotonic" && o.Memory > 0 {
+					continue // it holds one status of each node
+				}
+				results, err := Default().Run(t.Context(), h, []string{name}, o)
+				require.NoError(t, err)
+				r := results[slices.IndexFunc(results, func(r Result) bool { return r.Checker == name })]
+				require.Equal(t, Unknown, r.Verdict, r.Why)
+				require.Contains(t, r.Why, flag)
+			}
+		})
+	}
+}
