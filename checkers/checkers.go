@@ -79,9 +79,12 @@ type Result struct {
 	// Why is one sentence that says what was found, or why nothing could be.
 	Why string `json:"why"`
 	// Ops are the indices of the events that the finding rests on.
-	Ops    []int         `json:"ops,omitempty"`
-	Attach []Attachment  `json:"attach,omitempty"`
-	Took   time.Duration `json:"took_ns"`
+	Ops []int `json:"ops,omitempty"`
+	// Findings are the violations as data, if the verdict is [Invalid]. Read them with [Result.Violations], which also
+	// handles results that have none.
+	Findings []Finding     `json:"findings,omitempty"`
+	Attach   []Attachment  `json:"attach,omitempty"`
+	Took     time.Duration `json:"took_ns"`
 }
 
 // Attachment is evidence of a kind that a report knows how to draw.
@@ -187,36 +190,36 @@ func Default() Registry {
 			About:  "a term has at most one leader; leader:single: at most one node leads at a time, whatever the term",
 			Models: []string{modelSingle},
 			Live:   LiveNotes,
-			New: func(_ Options, model string) Checker {
+			New: func(o Options, model string) Checker {
 				if model == modelSingle {
-					return single{}
+					return single{o}
 				}
-				return leader{}
+				return leader{o}
 			},
 		},
 		"state": {
 			About: "nodes that applied the same log index are in the same state", Members: 2,
 			Live: LiveNotes,
-			New:  func(Options, string) Checker { return state{} },
+			New:  func(o Options, _ string) Checker { return state{o} },
 		},
 		"wakeup": {
 			About: "clients that wait for a key to change are told when it does, as long as nothing is broken",
-			New:   func(Options, string) Checker { return wakeup{} },
+			New:   func(o Options, _ string) Checker { return wakeup{o} },
 		},
 		"mutex": {
 			About: "no two clients hold a lock, or lead, at once, as they and the resource see it",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return mutex{} },
+			New:   func(o Options, _ string) Checker { return mutex{o} },
 		},
 		"fencing": {
 			About: "tokens grow with each holder of a lock, and the guarded resource never accepts an older one after a newer",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return fencing{} },
+			New:   func(o Options, _ string) Checker { return fencing{o} },
 		},
 		"lease": {
 			About: "a key with a lease is there until its time, and gone in bounded time after it",
 			Live:  LiveWhole,
-			New:   func(Options, string) Checker { return lease{} },
+			New:   func(o Options, _ string) Checker { return lease{o} },
 		},
 		"kv": {
 			About: "all answers of a store with revisions fit one order of its changes, which keeps real time",
@@ -235,11 +238,11 @@ func Default() Registry {
 		},
 		"session": {
 			About: "of reads that may be stale: what one node answers a client never goes back; how stale they were",
-			New:   func(Options, string) Checker { return session{} },
+			New:   func(o Options, _ string) Checker { return session{o} },
 		},
 		"monotonic": {
 			About: "the terms that a node tells of never go back, unless its disk was lost",
-			New:   func(Options, string) Checker { return monotonic{} },
+			New:   func(o Options, _ string) Checker { return monotonic{o} },
 		},
 		"log": {
 			About: "no node logs that it panicked, found data corrupted, or raced",
@@ -318,7 +321,7 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 		results = append(results, r)
 	}
 	if t, ok := h.Test(); ok && t.Bug != "" {
-		results = append(results, planted(t, Worst(results)))
+		results = append(results, planted(t, results))
 	}
 	return results, nil
 }
@@ -336,32 +339,6 @@ func unconfirmed(findings []history.Finding, results []Result) (Result, bool) {
 		}
 	}
 	return Result{}, false
-}
-
-// Missed reports whether the only thing wrong with a run is that its planted bug was not found.
-func Missed(results []Result) bool {
-	missed := false
-	for _, r := range results {
-		switch {
-		case r.Checker == ofBug && r.Verdict == Unknown:
-			missed = true
-		case r.Verdict != Valid:
-			return false
-		}
-	}
-	return missed
-}
-
-// planted says whether a planted bug was found. A run that does not find it proves nothing of what it was to show.
-func planted(t history.Test, worst Verdict) Result {
-	if worst == Invalid {
-		return Result{Checker: ofBug, Verdict: Valid, Why: fmt.Sprintf("the planted bug %s was found", quoted(t.Bug))}
-	}
-	why := fmt.Sprintf("the planted bug %s was not found", quoted(t.Bug))
-	if t.Hunt != "" {
-		why += ": this run is made to find it: " + t.Hunt
-	}
-	return Result{Checker: ofBug, Verdict: Unknown, Why: why}
 }
 
 // guard runs one checker; a checker that crashes has found nothing out.

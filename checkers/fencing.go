@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -13,18 +14,31 @@ import (
 // one that it accepted before. No two tenures have the same token. A client that asks for the lock after another one
 // got it receives a higher token. Two clients may believe that they hold the lock at the same time: no lock with a
 // lease can prevent that if a client is paused (see mutex).
-type fencing struct{}
+type fencing struct{ Options }
 
 // Check implements [Checker].
-func (fencing) Check(_ context.Context, h *history.History) Result {
-	t, err := tenuresOf(h)
+func (c fencing) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (fencing) check(b *budget.Budget, h *history.History) Result {
+	t, err := tenuresOf(b, h)
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
 	r := Result{Attach: attach(KindTenures, t)}
-	for _, find := range []func(Tenures) (string, []int){acceptedStale, tokenTwice, tokenLower} {
-		if why, ops := find(t); why != "" {
-			r.Verdict, r.Why, r.Ops = Invalid, why, ops
+	if why, late := acceptedStale(t); why != "" {
+		holder, next := t.All[late.write.Tenure], t.All[late.after.Tenure]
+		r.Verdict, r.Why, r.Ops = Invalid, why, []int{holder.Index, next.Index, late.after.Index, late.write.Index}
+		r.Findings = []Finding{t.lateFinding(h, Anomaly{Name: StaleToken, Why: fmt.Sprintf(
+			"the resource accepted a write of %s with token %d at %s, after one with token %d", holder.who(),
+			late.write.Token, seconds(late.write.At), late.after.Token)}, late)}
+		return r
+	}
+	for _, find := range []func(Tenures) (string, Tenure, Tenure){tokenTwice, tokenLower} {
+		if why, first, next := find(t); why != "" {
+			r.Verdict, r.Why, r.Ops = Invalid, why, []int{first.Index, next.Index}
+			r.Findings = []Finding{tokenFinding(first, next)}
 			return r
 		}
 	}
@@ -53,25 +67,26 @@ func (fencing) Check(_ context.Context, h *history.History) Result {
 }
 
 // acceptedStale finds a write that was accepted after one with a higher token.
-func acceptedStale(t Tenures) (why string, ops []int) {
+func acceptedStale(t Tenures) (why string, late lateWrite) {
+	accepted := t.accepted()
 	for _, lock := range t.locks() {
 		var highest *GuardedWrite
-		for _, w := range t.accepted(lock) {
+		for _, w := range accepted[lock] {
 			if highest != nil && w.Token < highest.Token {
 				return fmt.Sprintf("the resource accepted a stale write: %s wrote to %s with token %d at %s, after %s had written "+
 					"with token %d", t.All[w.Tenure].who(), quoted(lock), w.Token, seconds(w.At), t.All[highest.Tenure].who(),
-					highest.Token), []int{t.All[w.Tenure].Index, t.All[highest.Tenure].Index, highest.Index, w.Index}
+					highest.Token), lateWrite{*highest, w}
 			}
 			if highest == nil || w.Token > highest.Token {
 				highest = &w
 			}
 		}
 	}
-	return "", nil
+	return "", late
 }
 
 // tokenTwice finds two tenures with the same token.
-func tokenTwice(t Tenures) (why string, ops []int) {
+func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 	type key struct {
 		lock  string
 		token uint64
@@ -81,22 +96,21 @@ func tokenTwice(t Tenures) (why string, ops []int) {
 		k := key{one.Lock, one.Token}
 		if first, ok := seen[k]; ok {
 			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so that the resource cannot tell them apart",
-				first.since(), one.who(), seconds(one.From)), []int{first.Index, one.Index}
+				first.since(), one.who(), seconds(one.From)), first, one
 		}
 		seen[k] = one
 	}
-	return "", nil
+	return "", earlier, later
 }
 
 // tokenLower finds a tenure that was asked for after another one had begun, and has a lower token.
-func tokenLower(t Tenures) (why string, ops []int) {
+func tokenLower(t Tenures) (why string, earlier, later Tenure) {
+	byLock := make(map[string][]Tenure)
+	for _, one := range t.All {
+		byLock[one.Lock] = append(byLock[one.Lock], one)
+	}
 	for _, lock := range t.locks() {
-		var all []Tenure
-		for _, one := range t.All {
-			if one.Lock == lock {
-				all = append(all, one)
-			}
-		}
+		all := byLock[lock]
 		asked := slices.SortedStableFunc(slices.Values(all), func(a, b Tenure) int { return cmp.Compare(a.Asked, b.Asked) })
 		began, highest := 0, -1 // of all, in the order of their beginnings
 		for _, one := range asked {
@@ -109,9 +123,9 @@ func tokenLower(t Tenures) (why string, ops []int) {
 				first := all[highest]
 				return fmt.Sprintf("a later holder has a lower token: %s; %s asked for it at %s and got token %d, with which the "+
 						"resource refuses its writes", first.since(), one.who(), seconds(one.Asked), one.Token),
-					[]int{first.Index, one.Index}
+					first, one
 			}
 		}
 	}
-	return "", nil
+	return "", earlier, later
 }

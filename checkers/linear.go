@@ -89,6 +89,10 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 	case len(open) > 0:
 		return Result{Verdict: Unknown, Why: undecided(keys, decisions, open)}
 	}
+	if i := slices.IndexFunc(keys, func(k *keyed) bool { return k.absurd > 0 }); i >= 0 {
+		return Result{Verdict: Unknown, Why: fmt.Sprintf("event %d: a compare-and-set failed as a mismatch, and reports the "+
+			"value that it expected; the store or its client is wrong about one of the two", keys[i].absurd-1)}
+	}
 	switch {
 	case definite == 0:
 		return Result{Verdict: Unknown, Why: "no operation is known to have happened, so that nothing was " +
@@ -272,14 +276,16 @@ func (l linear) explain(
 			)
 			continue
 		}
-		line := newTimeline(ctx, h, k, d, proof)
-		line.Confirmed = judged == porcupine.Illegal
+		v := newRegisterViolation(h, k, proof, newTimeline(ctx, h, k, d, proof))
+		v.line.Confirmed = judged == porcupine.Illegal
+		v = l.clarify(ctx, w, v, d, limits)
+		line, finding := v.line, v.finding()
+		line.Anomaly = &finding.Anomaly
 		if shown++; shown == 1 {
 			r.Why = line.sentence()
 		}
-		for _, o := range line.Ops {
-			r.Ops = append(r.Ops, o.Index)
-		}
+		r.Ops = append(r.Ops, finding.events()...)
+		r.Findings = append(r.Findings, finding)
 		r.Attach = append(r.Attach, attach(KindTimeline, line)...)
 	}
 	if shown == 0 {

@@ -4,33 +4,38 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // monotonic checks that the term of a node never goes back: it is on disk before the node says it (Raft, Figure 2). A
 // node whose disk was lost, or that another one replaced, begins anew.
-type monotonic struct{}
+type monotonic struct{ Options }
 
 // Check implements [Checker].
-func (monotonic) Check(_ context.Context, h *history.History) Result {
+func (c monotonic) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (monotonic) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	last := map[string]history.Said[history.Status]{}
+	erased := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
+		return f.Took.Erased, stretch{f.Began, f.Healed}
+	})
 	compared := 0
-	for _, s := range notes.Statuses {
+	for s := range budgeted(b, 0, slices.Values(notes.Statuses)) {
 		if s.What.Vague {
 			continue
 		}
 		before, known := last[s.Node]
 		last[s.Node] = s
-		if !known || anew(notes, s.Node, before, s) {
+		if !known || overlapsAny(erased[s.Node], stretch{before.At, s.At}) {
 			continue
 		}
 		if compared++; s.What.Term < before.What.Term {
-			return Result{Verdict: Invalid, Ops: []int{before.Index, s.Index}, Why: fmt.Sprintf(
-				"%s was in term %d at %s, and in term %d at %s: it has forgotten a term", quoted(s.Node), before.What.Term,
-				seconds(before.At), s.What.Term, seconds(s.At))}
+			return forgotten(before, s)
 		}
 	}
 	if compared == 0 {
@@ -39,19 +44,14 @@ func (monotonic) Check(_ context.Context, h *history.History) Result {
 	return Result{Verdict: Valid, Why: fmt.Sprintf("no term went back, of %s", count(compared, "answer"))}
 }
 
-// anew reports whether a node lost its disk between two answers.
-func anew(notes *history.Notes, node string, from, to history.Said[history.Status]) bool {
-	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(erased(f), node) && f.Began <= to.At && f.Healed >= from.At
-	})
-}
-
-// erased returns the nodes whose synced data a fault erased. Histories of 8b19a79 and earlier do not record them, and
-// have only the names of the built-in faults that do that.
-func erased(f history.Fault) []string {
-	named := func(family string) bool { return strings.HasPrefix(f.F, family) }
-	if len(f.Took.Erased) == 0 && slices.ContainsFunc([]string{"amnesia", "bitrot", "replace"}, named) {
-		return f.Took.Down
+// forgotten is the result that a node's term fell between two of its answers.
+func forgotten(before, after history.Said[history.Status]) Result {
+	inTerm := func(s history.Said[history.Status]) Evidence {
+		return observation(s.Index, s.Node, s.At, fmt.Sprintf("was in term %d", s.What.Term))
 	}
-	return f.Took.Erased
+	why := fmt.Sprintf("%s was in term %d at %s, and in term %d at %s", quoted(after.Node), before.What.Term,
+		seconds(before.At), after.What.Term, seconds(after.At))
+	f := newFinding(Anomaly{Name: ForgottenTerm, Why: why}, "", inTerm(before), inTerm(after).blamed())
+	f.Term = before.What.Term
+	return Result{Verdict: Invalid, Why: why + ": it has forgotten a term", Ops: f.events(), Findings: []Finding{f}}
 }

@@ -73,6 +73,9 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 	if err := f.settleSites(flags); err != nil {
 		return nil, err
 	}
+	if err := harness.CheckSize(f.nodes, f.clients); err != nil {
+		return nil, err
+	}
 	chosen := f.profile
 	if len(entry.Workloads) == 1 && !flags.Changed("workload") { // the one that it has
 		if err := flags.Set("workload", entry.Workloads[0]); err != nil {
@@ -120,7 +123,7 @@ func (f *runFlags) around(
 			Started: time.Now(), Target: strings.TrimSuffix(name+"@"+strings.Join(versions, ","), "@"),
 			Workload: f.workload, Nemesis: f.nemesis,
 			Bug: strings.Join(f.bugs, ","), Hunt: f.huntOf(f.bugs), Command: f.command(flags), Options: optionsOf(flags),
-			Build: sunder.BuildInfo(),
+			Build: sunder.BuildInfo(), Unrelated: f.unrelatedTo(f.bugs),
 		},
 	}
 	if len(chosen) == 1 {
@@ -321,6 +324,9 @@ func advice(t harness.Target, of []harness.Capability) string {
 func (f *runFlags) settleSites(flags *pflag.FlagSet) error {
 	total := 0
 	for _, size := range f.sites {
+		if err := harness.CheckSize(size, 0); err != nil { // the sum could overflow
+			return fmt.Errorf("--sites: %w", err)
+		}
 		total += size
 	}
 	switch {

@@ -3,6 +3,8 @@ package history
 import (
 	"encoding/binary"
 	"encoding/json"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
 // symbols numbers strings: the same few node names, operations and keys come a million times.
@@ -42,7 +44,7 @@ func (s *symbols) id(name []byte) uint32 {
 		s.texts = append(s.texts, string(name))
 		s.ids[s.texts[id]] = id
 	}
-	if len(name) <= maxLine {
+	if len(name) <= limits.EventBytes {
 		*recent = recentSymbol{tail, uint32(len(name)), id}
 	}
 	return id
@@ -79,7 +81,7 @@ type arena struct{ chunks [][]byte }
 
 const (
 	arenaChunk = 1 << 20
-	// A place in an arena: chunk, offset and length. No line, and so no text, is longer than maxLine.
+	// A place in an arena: chunk, offset and length. No line, and so no text, is longer than limits.EventBytes.
 	lengthBits = 24
 	offsetBits = 24
 )
@@ -87,7 +89,8 @@ const (
 func (a *arena) add(text []byte) (place uint64) {
 	last := len(a.chunks) - 1
 	if last < 0 || cap(a.chunks[last])-len(a.chunks[last]) < len(text) {
-		a.chunks = append(a.chunks, make([]byte, 0, max(arenaChunk, len(text))))
+		size := arenaChunk >> max(0, 8-2*len(a.chunks)) // many histories are tiny
+		a.chunks = append(a.chunks, make([]byte, 0, max(size, len(text))))
 		last++
 	}
 	place = uint64(last)<<(offsetBits+lengthBits) | uint64(len(a.chunks[last]))<<lengthBits | uint64(len(text))
