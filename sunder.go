@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness"
@@ -63,6 +64,8 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	if model := r.Options.ConsistencyModel; model != "" {
 		t.About.ConsistencyModel = string(model) // so that a later check of the history uses it too
 	}
+	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted) // likewise
+	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
 	stop := func() {}
 	if t.Judge == nil {
 		live := r.registry().Watch(t.About.Checkers, r.Options)

@@ -74,8 +74,10 @@ func Worst(results []Result) Verdict {
 
 // Result is what one checker found.
 type Result struct {
-	Checker string  `json:"checker"`
-	Verdict Verdict `json:"verdict"`
+	Checker string `json:"checker"`
+	// Workload names the workload whose calls were judged, in a run that has several.
+	Workload string  `json:"workload,omitempty"`
+	Verdict  Verdict `json:"verdict"`
 	// Why is one sentence that says what was found, or why nothing could be.
 	Why string `json:"why"`
 	// Ops are the indices of the events that the finding rests on.
@@ -85,6 +87,21 @@ type Result struct {
 	Findings []Finding     `json:"findings,omitempty"`
 	Attach   []Attachment  `json:"attach,omitempty"`
 	Took     time.Duration `json:"took_ns"`
+	// Tolerated are violations that do not count for the verdict, because they are of known bugs.
+	Tolerated []Finding `json:"tolerated,omitempty"`
+
+	// parts are the distinct violations of a checker that continues after the first, and rest is its result without
+	// them; see [combined].
+	parts []violation
+	rest  *Result
+}
+
+// Name names the checker and, in a run with several workloads, the workload: "linear (register)".
+func (r Result) Name() string {
+	if r.Workload == "" {
+		return r.Checker
+	}
+	return r.Checker + " (" + r.Workload + ")"
 }
 
 // Attachment is evidence of a kind that a report knows how to draw.
@@ -120,6 +137,10 @@ type Options struct {
 	// ConsistencyModel is the model that cycles checks. Empty is the model that the history records, or else
 	// [serial.StrictSerializable].
 	ConsistencyModel serial.Model
+	// Accepted are findings to tolerate, beside those that the history lists. FailOnKnownBugs tolerates only findings
+	// that a user has accepted, and no upstream bugs.
+	Accepted        []history.KnownBug
+	FailOnKnownBugs bool
 	// Progress, if there is one, is told how far a checker is, by whatever goroutine.
 	Progress func(checker string, done, of int)
 }
@@ -132,10 +153,8 @@ func Defaults() Options {
 // orDefaults sets what is left out.
 func (o Options) orDefaults() Options {
 	d := Defaults()
-	return Options{
-		Time: cmp.Or(o.Time, d.Time), Memory: cmp.Or(o.Memory, d.Memory), Engine: cmp.Or(o.Engine, d.Engine),
-		Initial: o.Initial, ConsistencyModel: o.ConsistencyModel, Progress: o.Progress,
-	}
+	o.Time, o.Memory, o.Engine = cmp.Or(o.Time, d.Time), cmp.Or(o.Memory, d.Memory), cmp.Or(o.Engine, d.Engine)
+	return o
 }
 
 func (o Options) progress(checker string, done, of int) {
@@ -310,14 +329,21 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 			Result{Checker: ofHistory, Verdict: Unknown, Why: fmt.Sprintf("it cannot be read as a whole: %v", err)},
 		)
 	}
+	views := h.ByWorkload()
 	for _, name := range names {
 		entry, model, err := all.Find(name)
 		if err != nil {
 			return nil, err
 		}
-		results = append(results, guard(ctx, name, entry.New(o, model), h))
+		for _, part := range partsFor(name, h, views) {
+			r := o.judge(ctx, name, entry.New(o, model), part)
+			if part != h {
+				r.Workload = part.Notes().Test.Workload
+			}
+			results = append(results, r)
+		}
 	}
-	if r, ok := unconfirmed(h.Notes().Findings, results); ok {
+	if r, ok := unconfirmed(h.Notes().Findings, results); ok && !h.IsView() {
 		results = append(results, r)
 	}
 	if t, ok := h.Test(); ok && t.Bug != "" {
@@ -326,16 +352,30 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 	return results, nil
 }
 
+// partsFor returns what a checker judges: the view of each workload that lists it, or else the whole history.
+func partsFor(checker string, h *history.History, views []*history.History) (parts []*history.History) {
+	if t, _ := h.Test(); len(views) > 1 {
+		for i, w := range t.Workloads {
+			if slices.Contains(w.Checkers, checker) {
+				parts = append(parts, views[i])
+			}
+		}
+	}
+	if parts == nil {
+		return []*history.History{h}
+	}
+	return parts
+}
+
 // unconfirmed returns a result if a checker found a violation during the run, but finds none in the whole history.
 // That is a mistake of sunder.
 func unconfirmed(findings []history.Finding, results []Result) (Result, bool) {
 	for _, f := range findings {
-		for _, r := range results {
-			if r.Checker == f.Checker && r.Verdict == Valid {
-				return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("while the run was under way, %s found a "+
-					"violation (%s), and of the whole history it finds none: that is a mistake of sunder; please report it with "+
-					"this history", f.Checker, quoted(f.Why))}, true
-			}
+		own := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Checker != f.Checker })
+		if Worst(own) == Valid && !slices.ContainsFunc(own, func(r Result) bool { return len(r.Tolerated) > 0 }) {
+			return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("while the run was under way, %s found a "+
+				"violation (%s), and of the whole history it finds none: that is a mistake of sunder; please report it with "+
+				"this history", f.Checker, quoted(f.Why))}, true
 		}
 	}
 	return Result{}, false

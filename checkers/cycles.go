@@ -72,8 +72,8 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	return Result{Verdict: Valid, Why: fmt.Sprintf("%s holds for %s", model.Noun(), count(done, "transaction"))}
 }
 
-// violation says which models a finding rules out.
-func violation(f *serial.Finding) string {
+// cycleViolation says which models a finding rules out.
+func cycleViolation(f *serial.Finding) string {
 	switch weakest := f.Violates[0]; weakest {
 	case serial.ReadUncommitted:
 		return "no isolation level holds"
@@ -89,7 +89,7 @@ func violation(f *serial.Finding) string {
 // anomalous turns a finding into a result.
 func anomalous(h *history.History, txns *serial.Transactions, f *serial.Finding) Result {
 	why := printable(f.Why)
-	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (%s); %s", why, f.Name, violation(f))}
+	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (%s); %s", why, f.Name, cycleViolation(f))}
 	name, _, _ := strings.Cut(f.Name, ":") // without the informal name
 	t := Timeline{
 		Of: "the transactions", About: "which violate " + f.Violates[0].Noun(), Whole: len(txns.All),

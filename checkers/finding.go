@@ -12,6 +12,15 @@ import (
 // Finding is one violation as data. Reports are made from it, and never from the wording of [Result.Why].
 type Finding struct {
 	Anomaly Anomaly `json:"anomaly"`
+	// Signature identifies the kind of violation across runs and releases: the checker, the anomaly and, if the checker
+	// tells variants apart, the variant, as in "lease/broken-lease/early-expiry". [Registry.Run] sets it.
+	Signature string `json:"signature,omitempty"`
+	// Variant is the last part of the signature.
+	Variant string `json:"variant,omitempty"`
+	// Repeats is how many more violations with this signature the checker has counted.
+	Repeats int `json:"repeats,omitempty"`
+	// Known is the known bug that has this signature; nil if there is none.
+	Known *history.KnownBug `json:"known,omitempty"`
 	// Key is the register, set or lock that the violation is about; empty if it is about none, or several.
 	Key string `json:"key,omitempty"`
 	// Term is the election term that the violation is about; 0 if it is about none.

@@ -36,12 +36,11 @@ func (c lease) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
 
-func (lease) check(b *budget.Budget, h *history.History) (r Result) {
-	defer func() { r = caveated(h, r) }()
+func (lease) check(b *budget.Budget, h *history.History) Result {
 	handovers := handover.Of(h.Notes())
 	all, err := leasesOf(b, h, handovers)
 	if odd := (thinAir{}); errors.As(err, &odd) {
-		return odd.invalid()
+		return caveated(h, odd.invalid())
 	}
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
@@ -54,6 +53,7 @@ func (lease) check(b *budget.Budget, h *history.History) (r Result) {
 		return l.overdue(final.From)
 	}
 	keys := tenanciesOf(b, h, all)
+	var found []violation
 	// A refused grant is judged last: an error about any lease of its key can make it look wrong.
 	for _, refused := range []bool{false, true} {
 		for l := range budgeted(b, 0, slices.Values(all)) {
@@ -67,13 +67,19 @@ func (lease) check(b *budget.Budget, h *history.History) (r Result) {
 			}
 			if find.early && handovers.Overlap(find.ops[0].Call.At, find.ops[1].Return.At) {
 				find.why += "; " + handover.EarlyExpiry
+				find.variant += "-in-handover"
 				if t, _ := h.Test(); strings.HasPrefix(t.Target, "etcd@") {
 					find.why += handover.EtcdIssue
 				}
 			}
-			return l.invalid(find)
+			found = grouped(found, violation{caveated(h, l.invalid(find)), true})
 		}
 	}
+	return combined(exercised(all), found...)
+}
+
+// exercised is the result of leases without violations: valid if some ran out, and some were kept alive.
+func exercised(all []*granted) Result {
 	ended, kept := 0, 0
 	for _, l := range all {
 		if l.ranOut() {
@@ -265,8 +271,9 @@ func (l *granted) revoked(by time.Duration) (history.Op, bool) {
 
 // finding is what is wrong with a lease: a sentence, and the calls that show it, the impossible one last.
 type finding struct {
-	why string
-	ops []history.Op
+	variant string // see [Finding]
+	why     string
+	ops     []history.Op
 	// early says that the lease ended before its TTL was over: ops are the call that promised it, and the evidence.
 	early bool
 }
@@ -274,7 +281,8 @@ type finding struct {
 // broken looks for what cannot be, whatever state the cluster is in.
 func (l *granted) broken() *finding {
 	if l.grant.Return.Kind == history.Fail && l.once {
-		return &finding{why: fmt.Sprintf("was set although that was refused at %s: its value was read at %s",
+		return &finding{variant: "refused-grant-applied", why: fmt.Sprintf(
+			"was set although that was refused at %s: its value was read at %s",
 			seconds(l.grant.Return.At), seconds(l.last.Return.At)), ops: []history.Op{l.grant, l.last}}
 	}
 	for _, op := range l.gone { // by their ends: the first says most
@@ -283,8 +291,9 @@ func (l *granted) broken() *finding {
 		}
 		for _, e := range slices.Backward(l.extends) {
 			if e.Call.At < op.Return.At && e.until() > op.Return.At {
-				return &finding{why: fmt.Sprintf("was gone before its lease had run out: %s at %s gave it %s, and at %s it was "+
-					"gone, %s too early", e.Call.F, seconds(e.Call.At), seconds(e.ttl), seconds(op.Return.At),
+				return &finding{variant: "early-expiry", why: fmt.Sprintf(
+					"was gone before its lease had run out: %s at %s gave it %s, and at %s it was "+
+						"gone, %s too early", e.Call.F, seconds(e.Call.At), seconds(e.ttl), seconds(op.Return.At),
 					seconds(e.until()-op.Return.At)), ops: []history.Op{e.Op, op}, early: true}
 			}
 		}
@@ -292,13 +301,15 @@ func (l *granted) broken() *finding {
 	if len(l.gone) > 0 {
 		first := l.gone[0]
 		if l.once && l.last.Call.At > first.Return.At {
-			return &finding{why: fmt.Sprintf("came back: at %s it was gone, and at %s its value was read again",
+			return &finding{variant: "came-back", why: fmt.Sprintf(
+				"came back: at %s it was gone, and at %s its value was read again",
 				seconds(first.Return.At), seconds(l.last.Return.At)), ops: []history.Op{first, l.last}}
 		}
 		for _, e := range l.extends {
 			if e.Call.At > first.Return.At {
-				return &finding{why: fmt.Sprintf("was kept alive after it was gone: at %s it was gone, and the keep-alive of %s "+
-					"succeeded", seconds(first.Return.At), seconds(e.Call.At)), ops: []history.Op{first, e.Op}}
+				return &finding{variant: "renewed-after-end", why: fmt.Sprintf(
+					"was kept alive after it was gone: at %s it was gone, and the keep-alive of %s "+
+						"succeeded", seconds(first.Return.At), seconds(e.Call.At)), ops: []history.Op{first, e.Op}}
 			}
 		}
 	}
@@ -307,7 +318,8 @@ func (l *granted) broken() *finding {
 			continue
 		}
 		if l.once && l.last.Call.At > r.Return.At {
-			return &finding{why: fmt.Sprintf("outlived its lease, which was revoked at %s: its value was read at %s",
+			return &finding{variant: "outlived-revoke", why: fmt.Sprintf(
+				"outlived its lease, which was revoked at %s: its value was read at %s",
 				seconds(r.Return.At), seconds(l.last.Return.At)), ops: []history.Op{r, l.last}}
 		}
 	}
@@ -331,8 +343,9 @@ func (l *granted) overdue(served time.Duration) *finding {
 	}
 	over += history.LeaseOver(ttl)
 	if op := l.last; l.once && op.Call.At > over {
-		return &finding{why: fmt.Sprintf("did not run out: its lease of %s was kept alive last at %s, the cluster "+
-			"served from %s on, and its value was read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
+		return &finding{variant: "never-expired", why: fmt.Sprintf(
+			"did not run out: its lease of %s was kept alive last at %s, the cluster "+
+				"served from %s on, and its value was read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
 			seconds(op.Return.At)), ops: append(shown, op)}
 	}
 	return nil
@@ -390,6 +403,7 @@ func (l *granted) invalid(f *finding) Result {
 	}
 	slices.SortFunc(t.Ops, byIndex)
 	r.Findings = []Finding{t.finding(Anomaly{Name: BrokenLease, Why: r.Why})}
+	r.Findings[0].Variant = f.variant
 	r.Attach = attach(KindTimeline, t)
 	return r
 }

@@ -19,7 +19,9 @@ import (
 // other do so whatever follows. The same is true of clients that held a lock at the same moment, and of writes that a
 // resource has accepted. Live may miss violations: the verdict is that of the whole history.
 type Live struct {
-	checkers []liveChecker
+	registry Registry
+	options  Options
+	names    []string
 	findings chan history.Finding
 	quit     chan struct{}
 	stopped  sync.WaitGroup
@@ -28,6 +30,15 @@ type Live struct {
 	queue []history.Event
 
 	// Of the goroutine.
+	streams  []*liveStream // nil before the first event
+	reported []string      // checkers
+}
+
+// liveStream is the calls of one workload, or of all, with all other events, and the checkers that judge them.
+type liveStream struct {
+	checkers []liveChecker
+	owns     func(process int) bool
+
 	test    *history.Event // the description of the run
 	notes   liveSoFar
 	whole   *liveSoFar // nil if nobody asks for it
@@ -92,19 +103,40 @@ func (all Registry) Watch(names []string, o Options) *Live {
 	o = o.orDefaults()
 	o.Time, o.Memory, o.Progress = min(o.Time, liveTime), min(o.Memory, liveMemory), nil
 	l := &Live{
+		registry: all, options: o, names: names,
 		findings: make(chan history.Finding, len(names)), quit: make(chan struct{}),
-		keys: make(map[string]*liveKey), retired: make(map[string]bool), open: make(map[int]string),
-	}
-	for _, name := range names {
-		if entry, model, err := all.Find(name); err == nil && entry.Live != NotLive {
-			l.checkers = append(l.checkers, liveChecker{name: name, checker: entry.New(o, model), entry: entry})
-			if entry.Live == LiveWhole && l.whole == nil {
-				l.whole = &liveSoFar{}
-			}
-		}
 	}
 	l.stopped.Go(l.work)
 	return l
+}
+
+// begin makes the streams, given the first event: one for each workload if it describes a run with several, and one for
+// the remaining checkers.
+func (l *Live) begin(first history.Event) {
+	var t history.Test
+	if first.Process == history.Controller && first.F == history.FTest {
+		t, _ = Decode[history.Test](first.Value) // what cannot be read is found at the end
+	}
+	others := slices.Clone(l.names)
+	for _, w := range t.Workloads {
+		own := slices.DeleteFunc(slices.Clone(l.names), func(name string) bool { return !slices.Contains(w.Checkers, name) })
+		others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(own, name) })
+		l.addStream(own, func(process int) bool { return t.WorkloadOf(process) == w.Name })
+	}
+	l.addStream(others, func(int) bool { return true })
+}
+
+func (l *Live) addStream(names []string, owns func(process int) bool) {
+	s := &liveStream{owns: owns, keys: map[string]*liveKey{}, retired: map[string]bool{}, open: map[int]string{}}
+	for _, name := range names {
+		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != NotLive {
+			s.checkers = append(s.checkers, liveChecker{name: name, checker: entry.New(l.options, model), entry: entry})
+			if entry.Live == LiveWhole && s.whole == nil {
+				s.whole = &liveSoFar{}
+			}
+		}
+	}
+	l.streams = append(l.streams, s)
 }
 
 // See takes an event in. It does not wait for anything.
@@ -143,9 +175,26 @@ func (l *Live) pass() {
 	events := l.queue
 	l.queue = nil
 	l.mu.Unlock()
-	for _, e := range events {
-		l.take(e)
+	if l.streams == nil && len(events) > 0 {
+		l.begin(events[0])
 	}
+	for _, s := range l.streams {
+		for _, e := range events {
+			if e.Process < 0 || s.owns(e.Process) {
+				s.take(e)
+			}
+		}
+		for _, f := range s.judge(l.options) {
+			if !slices.Contains(l.reported, f.Checker) { // the channel has room for one of each
+				l.reported = append(l.reported, f.Checker)
+				l.findings <- f
+			}
+		}
+	}
+}
+
+// judge runs the checkers on what has grown, and returns their first findings.
+func (l *liveStream) judge(o Options) (findings []history.Finding) {
 	calls, judged := l.grown()
 	parts := map[LivePart]*history.History{
 		LiveCalls: calls, LiveNotes: l.notes.due(l.now), LiveWhole: l.whole.due(l.now),
@@ -160,10 +209,10 @@ func (l *Live) pass() {
 		if h == nil {
 			continue
 		}
-		r := guard(context.Background(), c.name, c.checker, h)
+		r := o.judge(context.Background(), c.name, c.checker, h)
 		took[c.entry.Live] += r.Took
 		if c.found = r.Verdict == Invalid; c.found {
-			l.findings <- history.Finding{Checker: c.name, Why: r.Why, At: r.Complete(h)}
+			findings = append(findings, history.Finding{Checker: c.name, Why: r.Why, At: r.Complete(h)})
 		}
 	}
 	if parts[LiveNotes] != nil {
@@ -182,10 +231,11 @@ func (l *Live) pass() {
 			delete(l.keys, name)
 		}
 	}
+	return findings
 }
 
 // take sorts an event.
-func (l *Live) take(e history.Event) {
+func (l *liveStream) take(e history.Event) {
 	l.now, l.index = e.At, e.Index
 	switch {
 	case e.Process == history.Controller && e.F == history.FTest:
@@ -202,6 +252,9 @@ func (l *Live) take(e history.Event) {
 	}
 	if e.Process < 0 {
 		_ = l.notes.Append(e) // what cannot be read is found at the end
+		return
+	}
+	if !slices.ContainsFunc(l.checkers, func(c liveChecker) bool { return c.entry.Live == LiveCalls }) {
 		return
 	}
 	name := e.Key
@@ -229,7 +282,7 @@ func (l *Live) take(e history.Event) {
 
 // grown makes a history of the keys that have grown by a quarter since they were judged, or are at rest; nil if there
 // are none. Keys that are called all the time are thus judged a few times for each tenfold growth.
-func (l *Live) grown() (h *history.History, keys []*liveKey) {
+func (l *liveStream) grown() (h *history.History, keys []*liveKey) {
 	var events []history.Event
 	for _, k := range l.keys {
 		fresh := len(k.events) - k.judged

@@ -3,7 +3,9 @@ package checkers
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -38,19 +40,39 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 			"and the cluster never served: %s; look at what it is started with", quoted(first.Node), quoted(first.What.What),
 			quoted(first.What.Line))}
 	}
-	r := Result{Verdict: Invalid, Ops: []int{first.Index}, Why: fmt.Sprintf("%s logged a %s at %s: %s", quoted(first.Node),
-		quoted(first.What.What), seconds(first.At), quoted(first.What.Line))}
-	if more := len(bad) - 1; more > 0 {
-		r.Why += fmt.Sprintf("; and %s more", count(more, "line"))
-	}
 	var lines []Exit
 	for _, a := range bad[:min(len(bad), 3)] {
 		lines = append(lines, Exit{Node: a.Node, At: a.At, Index: a.Index, Log: []string{a.What.Line}})
 	}
-	r.Attach = attach(KindAlarms, lines)
-	r.Findings = []Finding{newFinding(Anomaly{Name: Panic, Why: r.Why}, "",
-		observation(first.Index, first.Node, first.At, "logged a "+quoted(first.What.What)).blamed())}
-	return r
+	var found []violation
+	for _, a := range bad {
+		r := Result{Verdict: Invalid, Ops: []int{a.Index}, Attach: attach(KindAlarms, lines), Why: fmt.Sprintf(
+			"%s logged a %s at %s: %s", quoted(a.Node), quoted(a.What.What), seconds(a.At), quoted(a.What.Line))}
+		if more := len(bad) - 1; more > 0 {
+			r.Why += fmt.Sprintf("; and %s more", count(more, "line"))
+		}
+		r.Findings = []Finding{newFinding(Anomaly{Name: Panic, Why: r.Why}, "",
+			observation(a.Index, a.Node, a.At, "logged a "+quoted(a.What.What)).blamed())}
+		r.Findings[0].Variant = gist(a.What.Line)
+		found = grouped(found, violation{r, true})
+	}
+	return combined(Result{Verdict: Valid, Why: "no other panics or corruption alarms in the logs"}, found...)
+}
+
+var (
+	// message matches the message of a JSON log line, which may be cut off.
+	message = regexp.MustCompile(`"(?:msg|message|@message)":"((?:[^"\\]|\\.)*)`)
+	// varying matches words with digits, which differ from run to run: times, indices, addresses and node names.
+	varying = regexp.MustCompile(`\w*\d\w*`)
+)
+
+// gist returns the first words of a log line that are the same in every run, for a signature.
+func gist(line string) string {
+	if m := message.FindStringSubmatch(line); m != nil {
+		line = m[1]
+	}
+	words := strings.Split(slug(varying.ReplaceAllString(line, " ")), "-")
+	return strings.Join(words[:min(len(words), 12)], "-")
 }
 
 // KindAlarms attaches lines by which nodes said that something is badly wrong with them: []Exit.

@@ -47,8 +47,13 @@ func (p progress) Check(_ context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: why}
 	}
 	why, said := load(h, notes)
-	if why == "" {
-		why = vetoLast(h, notes)
+	for _, view := range h.ByWorkload() {
+		if why != "" {
+			break
+		}
+		if why = vetoLast(view, view.Notes()); why != "" && view != h {
+			why = "workload " + quoted(view.Notes().Test.Workload) + ": " + why
+		}
 	}
 	if why != "" {
 		return Result{Verdict: Unknown, Why: why}

@@ -143,8 +143,10 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 			seconds(loadEnd-whole), seconds(whole), count(tried, "call"), bound)
 	}
 	recovering, _ := notes.Phase(history.PhaseRecover)
-	if why := neverFree(h, notes, final, bound); why != "" {
-		return dead("%s", why)
+	for _, view := range h.ByWorkload() {
+		if why := neverFree(view, view.Notes(), final, bound); why != "" {
+			return dead("%s", why)
+		}
 	}
 	switch {
 	case served && notes.Recovery != nil && !notes.Recovery.Served:

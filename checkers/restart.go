@@ -47,6 +47,9 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		}
 		proof[0].Culprit = true
 		f := newFinding(Anomaly{Name: NoRestart, Why: r.Why}, "", proof...)
+		if log := last.What.Log; len(log) > 0 {
+			f.Variant = gist(log[len(log)-1])
+		}
 		r.Verdict, r.Ops, r.Findings = Invalid, f.events(), []Finding{f}
 	}
 	return r

@@ -26,25 +26,36 @@ func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
 	r, err := c.stores.take(ctx, h, c.Memory)
-	switch {
-	case err != nil:
+	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
-	case r.Found != nil:
+	}
+	var found []violation
+	if f := r.Found; f != nil {
 		anomaly := WrongAnswer
-		if r.Found.Stale {
+		if f.Stale {
 			anomaly = StaleRead
 		}
-		result := contradicted(h, anomaly, r.Found, len(r.Calls), "which no order of changes explains")
-		if r.KeysOnly != nil {
-			result.Why += "; keys-only answers also omit leases (etcd#22209)"
-		}
-		return caveated(h, result)
-	case r.KeysOnly != nil && finished(h): // a known, mild bug must not end a run that may find worse
+		result := contradicted(h, anomaly, f, len(r.Calls), "which no order of changes explains")
+		found = append(found, violation{Result: caveated(h, result)})
+	}
+	switch {
+	case r.KeysOnly == nil:
+	case found != nil || finished(h): // a mild bug must not end a run that may find worse
 		result := contradicted(h, WrongAnswer, r.KeysOnly, len(r.Calls), "whose answer omits a lease")
-		result.Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
-		return result
-	case r.KeysOnly != nil:
+		result.Findings[0].Variant = "keys-only-without-lease"
+		if found == nil {
+			result.Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
+		}
+		found = append(found, violation{result, true})
+	default:
 		return Result{Verdict: Unknown, Why: "the run has not ended; so far, " + printable(r.KeysOnly.Why)}
+	}
+	return combined(replayed(r), found...)
+}
+
+// replayed is the result of a replay without contradictions.
+func replayed(r *replay.Replay) Result {
+	switch {
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
 	case len(r.Changes) == 0:
@@ -85,28 +96,40 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 	if err != nil {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
-	found, broken, events := r.Watches()
-	if found == nil && r.Found == nil && finished(h) { // these are the mildest, and must not hide worse
-		if found, broken = r.Silent, replay.Reliable; found == nil {
-			found, broken = r.Early, replay.Bookmarkable
-		}
+	_, _, events := r.Watches()
+	rest := watched(r, events)
+	var found []violation
+	add := func(f *replay.Finding, g replay.Guarantee, variant string, passed bool) {
+		result := contradicted(h, BrokenWatch, f, len(r.Calls), "of a watch that was not sent what happened")
+		result.Why += fmt.Sprintf(" (%s)", g)
+		result.Findings[0].Variant = variant
+		found = append(found, violation{result, passed})
 	}
+	var more []string
+	for _, g := range r.Broken {
+		add(r.FirstBreak[g], g, string(g), false)
+		more = append(more, string(g))
+	}
+	if len(more) > 1 {
+		found[0].Why += "; other watches broke " + strings.Join(more[1:], ", ")
+	}
+	if r.Found != nil || !finished(h) { // the remaining two are the mildest, and must not end a run that may find worse
+		return combined(rest, found...)
+	}
+	if r.Silent != nil && Starved(h) != "" {
+		rest = Result{Verdict: Unknown, Why: r.Silent.Why + "; but " + Starved(h)}
+	} else if r.Silent != nil {
+		add(r.Silent, replay.Reliable, "silent", true)
+	}
+	if r.Early != nil {
+		add(r.Early, replay.Bookmarkable, "progress-before-start", true)
+	}
+	return combined(rest, found...)
+}
+
+// watched is the result of watches that broke no guarantee, of which so many events were compared.
+func watched(r *replay.Replay, events int) Result {
 	switch {
-	case found != nil && found == r.Silent && Starved(h) != "":
-		return Result{Verdict: Unknown, Why: found.Why + "; but " + Starved(h)}
-	case found != nil:
-		result := contradicted(h, BrokenWatch, found, len(r.Calls), "of a watch that was not sent what happened")
-		result.Why += fmt.Sprintf(" (%s)", broken)
-		var more []string
-		for _, g := range r.Broken {
-			if g != broken {
-				more = append(more, string(g))
-			}
-		}
-		if len(more) > 0 {
-			result.Why += "; other watches broke " + strings.Join(more, ", ")
-		}
-		return result
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
 	case events == 0:
@@ -176,7 +199,7 @@ func contradicted(h *history.History, anomaly string, f *replay.Finding, calls i
 	slices.SortFunc(t.Ops, byIndex)
 	slices.Sort(r.Ops)
 	finding := t.finding(Anomaly{Name: anomaly, Why: r.Why})
-	if len(f.Calls) == 0 {
+	if finding.Variant = f.Variant; len(f.Calls) == 0 {
 		finding.From, finding.At = h.End(), h.End()
 	}
 	r.Findings = []Finding{finding}

@@ -123,11 +123,13 @@ func (k *tenancies) contradicted(l *granted) *finding {
 	t, shown := l.tenancy()
 	if l.grant.Return.Kind == history.Fail {
 		if l.there != history.Never {
-			return &finding{why: fmt.Sprintf("was refused its lease at %s, and yet the %s of %s succeeded",
+			return &finding{variant: "refused-grant-applied", why: fmt.Sprintf(
+				"was refused its lease at %s, and yet the %s of %s succeeded",
 				seconds(l.grant.Return.At), l.first.Call.F, seconds(l.first.Call.At)), ops: []history.Op{l.grant, l.first}}
 		}
 		if l.grant.Return.Err == history.Taken && !k.mayBeHeld(l.grant) {
-			return &finding{why: fmt.Sprintf("was refused as taken at %s, when no lease can have held the key",
+			return &finding{variant: "wrongly-taken", why: fmt.Sprintf(
+				"was refused as taken at %s, when no lease can have held the key",
 				seconds(l.grant.Return.At)), ops: []history.Op{l.grant}}
 		}
 		return nil
@@ -135,15 +137,18 @@ func (k *tenancies) contradicted(l *granted) *finding {
 	if op, ok := l.endedDuring(t); ok {
 		switch {
 		case op.Return.Kind == history.OK:
-			return &finding{why: fmt.Sprintf("outlived its lease, which was revoked at %s: the %s of %s found the lease",
+			return &finding{variant: "outlived-revoke", why: fmt.Sprintf(
+				"outlived its lease, which was revoked at %s: the %s of %s found the lease",
 				seconds(op.Return.At), shown.Call.F, seconds(shown.Call.At)), ops: []history.Op{op, shown}}
 		case shown.Call.At > op.Return.At:
-			return &finding{why: fmt.Sprintf("was reported gone while it existed: the %s at %s was refused, and the %s of "+
-				"%s found the lease", op.Call.F, seconds(op.Return.At), shown.Call.F, seconds(shown.Call.At)),
+			return &finding{variant: "wrongly-gone", why: fmt.Sprintf(
+				"was reported gone while it existed: the %s at %s was refused, and the %s of "+
+					"%s found the lease", op.Call.F, seconds(op.Return.At), shown.Call.F, seconds(shown.Call.At)),
 				ops: []history.Op{op, shown}}
 		}
-		return &finding{why: fmt.Sprintf("was reported gone before its lease had run out: the %s of %s made it last "+
-			"until %s, and the %s at %s was refused", shown.Call.F, seconds(shown.Call.At), seconds(t.to), op.Call.F,
+		return &finding{variant: "early-expiry", why: fmt.Sprintf(
+			"was reported gone before its lease had run out: the %s of %s made it last "+
+				"until %s, and the %s at %s was refused", shown.Call.F, seconds(shown.Call.At), seconds(t.to), op.Call.F,
 			seconds(op.Return.At)), ops: []history.Op{shown, op}, early: true}
 	}
 	other, ok := k.rival(t)
@@ -153,15 +158,17 @@ func (k *tenancies) contradicted(l *granted) *finding {
 	case other.lease == nil:
 		for _, op := range l.gone {
 			if op.Return.At < t.to {
-				return &finding{why: fmt.Sprintf("was gone at %s, and the %s of %s found its lease", seconds(op.Return.At),
+				return &finding{variant: "came-back", why: fmt.Sprintf(
+					"was gone at %s, and the %s of %s found its lease", seconds(op.Return.At),
 					shown.Call.F, seconds(shown.Call.At)), ops: []history.Op{op, shown}}
 			}
 		}
 		return nil
 	}
 	first := other.lease.first
-	return &finding{why: fmt.Sprintf("was held by two leases at once: by the %s of %s its lease lasted until %s, and the "+
-		"%s at %s shows value %d", shown.Call.F, seconds(shown.Call.At), seconds(t.to), first.Call.F,
+	return &finding{variant: "two-leases", why: fmt.Sprintf(
+		"was held by two leases at once: by the %s of %s its lease lasted until %s, and the "+
+			"%s at %s shows value %d", shown.Call.F, seconds(shown.Call.At), seconds(t.to), first.Call.F,
 		seconds(first.Return.At), other.lease.value), ops: []history.Op{shown, first},
 		early: shown.Call.At < first.Return.At}
 }

@@ -226,6 +226,7 @@ func (r *run) describe() error {
 	}
 	about.Timing = timingOf(r.Target)
 	r.describeWorkloads(&about)
+	about.KnownBugs = slices.Concat(about.KnownBugs, r.knownBugs())
 	about.Seed, about.Nodes, about.Clients = r.Seed, NodeNames(r.Nodes), r.Clients
 	about.Canaries = nil
 	for _, c := range newCanaries(r) {

@@ -68,6 +68,8 @@ type Test struct {
 	// is healed, read, and judged as always.
 	Judge    Judge
 	FailFast bool
+	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see [Tracked].
+	FailOnKnownBugs bool
 }
 
 // MaxClients is how many clients a test can have. Workloads rely on it to make values unique.

@@ -40,6 +40,10 @@ type Summary struct {
 	// Found is the violation whose evidence was complete first; nil if there is none. Violations that a planted bug
 	// cannot cause are left out.
 	Found *Finding `json:"found,omitempty"`
+	// Signatures are those of the distinct violations that count, and KnownBugs says which known bugs the run has found,
+	// tolerated or avoided.
+	Signatures []string `json:"signatures,omitempty"`
+	KnownBugs  []string `json:"known_bugs,omitempty"`
 	// Story is what happened; nil if nothing broke.
 	Story *story.Story `json:"story,omitempty"`
 	// Coverage are the situations that a run can come to, and how often this one did; nil if it has no faults.
@@ -133,9 +137,17 @@ func (r Run) Summarize() Summary {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + starved + "."
 	}
 	for _, result := range r.Results {
-		if result.Verdict == checkers.Invalid {
+		if result.Verdict == checkers.Invalid && !slices.Contains(s.Violated, result.Checker) {
 			s.Violated = append(s.Violated, result.Checker)
 		}
+		for _, f := range result.Findings {
+			if f.Signature != "" && !slices.Contains(s.Signatures, f.Signature) {
+				s.Signatures = append(s.Signatures, f.Signature)
+			}
+		}
+	}
+	if s.KnownBugs = checkers.KnownBugs(r.History, r.Results); len(s.KnownBugs) > 0 {
+		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(s.KnownBugs, "; ") + "."
 	}
 	if r.Trouble != "" {
 		s.Why = "The run ended early: " + r.Trouble
@@ -194,7 +206,7 @@ func (r Run) Sentence() string {
 	}
 	for _, r := range results {
 		if r.Verdict == v && v != checkers.Valid {
-			return r.Checker + ": " + r.Why
+			return r.Name() + ": " + r.Why
 		}
 	}
 	if v == checkers.Valid {

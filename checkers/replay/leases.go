@@ -241,7 +241,9 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 		f.Why = fmt.Sprintf("lease %d ended or was reported missing %s early: %s, but \"%s\" of %s made it last until %s, "+
 			"and no revoke explains it", id, seconds(state.expiry-step.last.at), what, state.cause.Op,
 			seconds(state.cause.Begin), seconds(state.expiry))
+		f.Variant = "early-expiry"
 		if s.handovers.Overlap(state.cause.Begin, step.last.at) {
+			f.Variant += "-in-handover"
 			f.Why += "; " + handover.EarlyExpiry + handover.EtcdIssue
 		}
 	default:

@@ -46,6 +46,8 @@ type Finding struct {
 	At time.Duration
 	// Stale says that the impossible call is a read from an older revision than one that was answered before it began.
 	Stale bool
+	// Variant tells this kind of contradiction from others, in a few words joined by hyphens; it may be empty.
+	Variant string
 }
 
 // Change is what one revision changed.
@@ -76,6 +78,8 @@ type Replay struct {
 	// Broken are the guarantees that watches show to be broken, the worst to lose first. It is known after
 	// [Replay.Watches].
 	Broken []Guarantee
+	// FirstBreak has the first violation of each of them.
+	FirstBreak map[Guarantee]*Finding
 	// Early is the first watch that was told, before its first revision, to be up to date (etcd-io/etcd#20221). It is
 	// known after [Replay.Watches].
 	Early *Finding

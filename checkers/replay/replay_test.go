@@ -67,6 +67,8 @@ type simulated struct {
 	ended map[int64]time.Duration // by lease that there is: when its time is over
 	// outlived is a mistake: keys stay when their lease is revoked.
 	outlived bool
+	// foreign is the chance that another workload makes a revision before a call, and then yet another one.
+	foreign float64
 }
 
 func simulate(seed uint64, keys, calls int, doubt float64) *simulated {
@@ -88,6 +90,10 @@ func (s *simulated) run(calls int, doubt float64) {
 		for len(lost) > 0 && lost[0].at <= s.now {
 			s.apply(lost[0].op)
 			lost = lost[1:]
+		}
+		for s.foreign > 0 && s.Float64() < s.foreign {
+			s.store.Revision++
+			s.remember()
 		}
 		if s.IntN(40) == 0 {
 			s.endLease()

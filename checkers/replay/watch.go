@@ -53,6 +53,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 		}
 		events += w.compared
 	}
+	r.FirstBreak = first
 	r.Broken = slices.DeleteFunc(slices.Clone(guarantees), func(g Guarantee) bool { return first[g] == nil })
 	if len(r.Broken) == 0 {
 		return nil, "", events

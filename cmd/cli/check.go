@@ -174,6 +174,7 @@ func (a app) judge(
 	}
 	verdict := checkers.Worst(results)
 	printStory(cmd.OutOrStdout(), story.Of(h, results))
+	printFindings(cmd.OutOrStdout(), h, results)
 	fmt.Fprintln(cmd.OutOrStdout(), summary(cmd.OutOrStdout(), h, verdict))
 	if err := cmd.Context().Err(); err != nil {
 		return results, err

@@ -22,6 +22,8 @@ type checkFlags struct {
 	memory mebibytes
 	engine engineFlag
 	model  modelFlag
+	known  knownBugsFlag
+	accept acceptFlag
 }
 
 func (f *checkFlags) add(flags *pflag.FlagSet) {
@@ -33,6 +35,10 @@ func (f *checkFlags) add(flags *pflag.FlagSet) {
 		"algorithm of checker linear: "+engineNames()+"; auto takes the fastest exact one for each key")
 	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy (default: the one that the history "+
 		"records, or "+string(serial.StrictSerializable)+"): "+modelNames())
+	f.known = tolerateKnownBugs
+	flags.Var(&f.known, "known-bugs", "upstream bugs that have no fix in the target's release series: "+
+		"tolerate (or avoid) them, or fail on them")
+	flags.Var(&f.accept, "accept", "YAML file of findings that do not fail a run, each with a signature and a reason")
 }
 
 // appliesTo returns an error if a flag was given that none of the named checkers would use.
@@ -53,6 +59,8 @@ func (f *checkFlags) options(w io.Writer) checkers.Options {
 		Progress: checkProgress(w),
 
 		ConsistencyModel: serial.Model(f.model),
+		Accepted:         f.accept.findings,
+		FailOnKnownBugs:  f.known == failOnKnownBugs,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,15 +59,45 @@ func writeJSON(w io.Writer, document any) error {
 
 // printResults prints a line for each checker, and the pictures that have a text.
 func printResults(w io.Writer, results []checkers.Result) {
+	width := 9
+	for _, r := range results {
+		width = max(width, len(r.Name()))
+	}
 	for _, r := range results {
 		verdict := coloured(w, r.Verdict, fmt.Sprintf("%-8s", r.Verdict))
-		fmt.Fprintf(w, "%-9s %s %s (%.2f s)\n", r.Checker, verdict, inertLine(r.Why), r.Took.Seconds())
+		fmt.Fprintf(w, "%-*s %s %s (%.2f s)\n", width, inertLine(r.Name()), verdict, inertLine(r.Why), r.Took.Seconds())
 		for _, a := range r.Attach {
 			var t checkers.Timeline
 			if a.Kind == checkers.KindTimeline && json.Unmarshal(a.Data, &t) == nil {
 				fmt.Fprintf(w, "\n%s\n", strings.TrimRight(indent(inert(t.Text())), "\n "))
 			}
 		}
+	}
+}
+
+// printFindings lists the distinct findings by their signatures, and the known bugs that bear on the verdict.
+func printFindings(w io.Writer, h *history.History, results []checkers.Result) {
+	var lines []string
+	list := func(kind string, findings []checkers.Finding) {
+		for _, f := range findings {
+			line := kind + " " + f.Signature
+			if f.Repeats > 0 {
+				line += fmt.Sprintf(" (%d times)", f.Repeats+1)
+			}
+			if !slices.Contains(lines, line) {
+				lines = append(lines, line)
+			}
+		}
+	}
+	for _, r := range results {
+		list("finding:", r.Findings)
+		list("tolerated finding:", r.Tolerated)
+	}
+	for _, sentence := range checkers.KnownBugs(h, results) {
+		lines = append(lines, "known bug: "+sentence)
+	}
+	for _, line := range lines {
+		fmt.Fprintln(w, inertLine(line))
 	}
 }
 

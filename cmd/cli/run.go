@@ -229,7 +229,11 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		letGo := f.letHandsAct(cmd, say, test, fleet)
 		defer letGo()
 	}
-	runner := f.runner(f.check.options(cmd.ErrOrStderr()), cmd.ErrOrStderr())
+	options := f.check.options(cmd.ErrOrStderr())
+	if f.expect.Violation() && len(f.bugs) == 0 && !cmd.Flags().Changed("known-bugs") {
+		options.FailOnKnownBugs = true
+	}
+	runner := f.runner(options, cmd.ErrOrStderr())
 	runner.Judged = func(o sunder.Outcome) {
 		show.end()
 		f.say(say, o)
@@ -269,6 +273,7 @@ func (f *runFlags) say(w io.Writer, o sunder.Outcome) {
 		fmt.Fprintln(w, text)
 	}
 	printStory(w, o.Summary.Story)
+	printFindings(w, o.History, o.Results)
 	fmt.Fprintln(w, summary(w, o.History, o.Verdict))
 }
 

@@ -52,6 +52,19 @@ runs:
 	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--workload=register", "--nemesis=mix", "--seed=1", "--bug=stale-read", "--nodes=3", "--time-limit=5s"}, last.Args())
 }
 
+// With `defaults: run`, a cell leaves to `sunder run` what its entry does not choose.
+func TestDefaultsOfARun(t *testing.T) {
+	s, err := Parse("s.yaml", []byte("defaults: run\nruns:\n  - target: etcd\n  - {workload: 'kv,lease', nemesis: kill}"), anything)
+	require.NoError(t, err)
+	require.Equal(t, []string{"--target=etcd", "--fleet=auto", "--seed=1"}, s.Cells[0].Args())
+	require.Equal(t, "etcd/auto/(default)/(default) seed 1", s.Cells[0].Name())
+	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--workload=kv,lease", "--nemesis=kill", "--seed=1"},
+		s.Cells[1].Args())
+
+	_, err = Parse("s.yaml", []byte("defaults: all\nruns: [{}]"), anything)
+	require.ErrorContains(t, err, `s.yaml:1:11: the only value of defaults is "run"`)
+}
+
 // What is wrong is said with its line and column.
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{

@@ -72,6 +72,8 @@ type Test struct {
 	Hunt string `json:"hunt,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
 	Unrelated []string `json:"unrelated,omitempty"`
+	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.
+	KnownBugs []KnownBug `json:"known_bugs,omitempty"`
 	// Tells are what nodes tell in their logs beside claims; see [Told].
 	Tells []string `json:"tells,omitempty"`
 	// Timing is how the target's members are set, if it tells.

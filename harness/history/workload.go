@@ -81,3 +81,6 @@ func (h *History) ByWorkload() []*History {
 func (h *History) hides(r *record) bool {
 	return h.workload != "" && r.process >= 0 && h.notes.Test.WorkloadOf(int(r.process)) != h.workload
 }
+
+// IsView reports whether h has the calls of only one of its run's workloads; see [History.ByWorkload].
+func (h *History) IsView() bool { return h.workload != "" }

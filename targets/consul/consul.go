@@ -50,7 +50,7 @@ func Entry() harness.TargetEntry {
 		Version:   DefaultVersion,
 		Image:     func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
 		Recipe:    Recipe,
-		Workloads: []string{"register", "wait", "append"},
+		Workloads: []string{"register,wait,append,lease,lock", "register,wait,append,lease,election"},
 		Bugs:      Bugs(),
 		Shell:     func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {

@@ -58,7 +58,7 @@ func Entry() harness.TargetEntry {
 		},
 		Draw:      draw,
 		Bugs:      Bugs(),
-		Workloads: []string{"kv", "kv", "kv", "register"}, // the latter asks for less, of fewer keys, and more often
+		Workloads: []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			serializable := flags.Bool("serializable", false,
 				"read from the state of the node that is asked, which may be stale")

@@ -60,7 +60,7 @@ func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About:     "ZooKeeper, as installed on this machine",
 		Installed: true,
-		Workloads: []string{"register", "wait"},
+		Workloads: []string{"register,wait", "wait,register"},
 		Files: func() ([]string, error) {
 			p, err := find()
 			if err != nil {

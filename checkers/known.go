@@ -1,0 +1,127 @@
+package checkers
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// violation is one kind of violation that a checker has found, as a result of its own.
+type violation struct {
+	Result
+	// passed says that the checker has checked everything else, so that this violation hides no other.
+	passed bool
+}
+
+// combined returns the result of a checker that has found some distinct violations, the most important first. rest is
+// its result if none of them counts.
+func combined(rest Result, found ...violation) Result {
+	if len(found) == 0 {
+		return rest
+	}
+	r := found[0].Result
+	r.Findings, r.parts, r.rest = nil, found, &rest
+	for _, v := range found {
+		r.Findings = append(r.Findings, v.Findings...)
+	}
+	return r
+}
+
+// grouped adds a violation to those that were found, or counts it if one of them has the same anomaly and variant.
+func grouped(found []violation, v violation) []violation {
+	f := v.Findings[0]
+	for _, earlier := range found {
+		if same := &earlier.Findings[0]; same.Anomaly.Name == f.Anomaly.Name && same.Variant == f.Variant {
+			same.Repeats++
+			return found
+		}
+	}
+	return append(found, v)
+}
+
+var notInSlug = regexp.MustCompile(`[^a-z0-9]+`)
+
+// slug returns the words of a text in lower case, joined by hyphens.
+func slug(text string) string {
+	return strings.Trim(notInSlug.ReplaceAllString(strings.ToLower(text), "-"), "-")
+}
+
+// judge runs one checker, gives its findings their signatures, and takes those of tolerated bugs out of the verdict.
+func (o Options) judge(ctx context.Context, name string, c Checker, h *history.History) Result {
+	r := guard(ctx, name, c, h)
+	if r.Verdict != Invalid {
+		return r
+	}
+	if r.rest == nil {
+		r.Findings = r.Violations(h)
+		r = combined(Result{}, violation{Result: r})
+	}
+	t, _ := h.Test()
+	known := slices.Concat(o.Accepted, t.KnownBugs)
+	rest := *r.rest
+	var counted []violation
+	var tolerated []Finding
+	for _, v := range r.parts {
+		counts := false
+		for i := range v.Findings {
+			f := &v.Findings[i]
+			f.identify(name, known)
+			counts = counts || f.Known == nil || !f.Known.Tolerated || o.FailOnKnownBugs && f.Known.Ref != ""
+		}
+		if counts {
+			counted = append(counted, v)
+			continue
+		}
+		if tolerated = append(tolerated, v.Findings...); !v.passed {
+			rest = Result{Why: "checking stopped at a tolerated finding, which may hide others: " + v.Why}
+		}
+	}
+	out := combined(rest, counted...)
+	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
+	return out
+}
+
+// identify sets the signature of a finding, and the known bug that has it.
+func (f *Finding) identify(checker string, known []history.KnownBug) {
+	f.Signature = strings.TrimSuffix(checker+"/"+slug(f.Anomaly.Name)+"/"+f.Variant, "/")
+	if i := slices.IndexFunc(known, func(b history.KnownBug) bool {
+		return b.Avoided == "" && slices.Contains(b.Signatures, f.Signature)
+	}); i >= 0 {
+		f.Known = &known[i]
+	}
+}
+
+// KnownBugs says which known bugs bear on the verdict of a run: those that it found, whether they count or were
+// tolerated, and those that it avoided. It is empty if there are none.
+func KnownBugs(h *history.History, results []Result) (sentences []string) {
+	add := func(format string, bug fmt.Stringer, more string) {
+		if s := printable(fmt.Sprintf(format, bug) + more); !slices.Contains(sentences, s) {
+			sentences = append(sentences, s)
+		}
+	}
+	for _, r := range results {
+		for _, f := range r.Findings {
+			switch {
+			case f.Known == nil:
+			case f.Known.FixedIn != "":
+				add("this matches %s", f.Known, ": upgrade to "+f.Known.FixedIn+" or later")
+			default:
+				add("this matches %s", f.Known, "")
+			}
+		}
+		for _, f := range r.Tolerated {
+			add("tolerated %s", f.Known, "")
+		}
+	}
+	t, _ := h.Test()
+	for _, b := range t.KnownBugs {
+		if b.Avoided != "" {
+			add("avoided %s", b, "")
+		}
+	}
+	return sentences
+}

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
+)
+
+// knownBugsFlag says how to treat known upstream bugs; it implements [pflag.Value].
+type knownBugsFlag string
+
+const (
+	tolerateKnownBugs knownBugsFlag = "tolerate"
+	failOnKnownBugs   knownBugsFlag = "fail"
+)
+
+func (k *knownBugsFlag) String() string { return string(*k) }
+func (k *knownBugsFlag) Type() string   { return "string" }
+
+func (k *knownBugsFlag) Set(text string) error {
+	if value := knownBugsFlag(text); value == tolerateKnownBugs || value == failOnKnownBugs {
+		*k = value
+		return nil
+	}
+	return fmt.Errorf("use %s or %s", tolerateKnownBugs, failOnKnownBugs)
+}
+
+// acceptFlag is a file of accepted findings; it implements [pflag.Value].
+type acceptFlag struct {
+	path     string
+	findings []history.KnownBug
+}
+
+func (a *acceptFlag) String() string { return a.path }
+func (a *acceptFlag) Type() string   { return "file" }
+
+func (a *acceptFlag) Set(path string) error {
+	if *a = (acceptFlag{path: path}); path == "" { // the default, which a run records like any other value
+		return nil
+	}
+	text, err := yamlfile.Read(path)
+	if err == nil {
+		text, err = yamlfile.Check(path, text)
+	}
+	if err != nil {
+		return err
+	}
+	var file struct {
+		Findings []struct {
+			Signature string `yaml:"signature"`
+			Reason    string `yaml:"reason"`
+		} `yaml:"findings"`
+	}
+	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
+		return fmt.Errorf("%s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, true)))
+	}
+	for i, e := range file.Findings {
+		line, _ := yamlfile.Locate(text, fmt.Sprintf("findings[%d]", i))
+		switch reason := strings.Join(strings.Fields(e.Reason), " "); {
+		case !strings.Contains(e.Signature, "/"):
+			return fmt.Errorf("%s:%d: a finding needs its signature as a run prints it, such as "+
+				"lease/broken-lease/early-expiry, got %q", path, line, e.Signature)
+		case reason == "":
+			return fmt.Errorf("%s:%d: give a reason for accepting %q", path, line, e.Signature)
+		default:
+			a.findings = append(a.findings, history.KnownBug{About: reason, Signatures: []string{e.Signature}, Tolerated: true})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package harness
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+type trackedTarget struct {
+	Target
+	bug      UpstreamBug
+	versions []string
+}
+
+func (t trackedTarget) UpstreamBugs() ([]UpstreamBug, []string) { return []UpstreamBug{t.bug}, t.versions }
+
+type avoidingWorkload struct{ Workload }
+
+func (avoidingWorkload) Avoid(trigger string) bool { return trigger == "request" }
+
+func TestKnownBugs(t *testing.T) {
+	// It came in 3.4.2, and was fixed in two series and all after them.
+	bug := UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true, Planted: "again"}
+	for _, tt := range []struct {
+		name     string
+		versions []string
+		change   func(*Test, *UpstreamBug)
+		want     *history.KnownBug
+	}{
+		{name: "before it came", versions: []string{"v3.4.1"}},
+		{name: "fixed", versions: []string{"v3.5.4"}},
+		{name: "a later series", versions: []string{"v3.7.0"}},
+		{name: "no release", versions: []string{"main"}},
+		{name: "a patch fixes it", versions: []string{"v3.5.3"}, want: &history.KnownBug{FixedIn: "v3.5.4"}},
+		{name: "no fix in the series", versions: []string{"v3.4.9"}, want: &history.KnownBug{Tolerated: true}},
+		{name: "one of two has no fix", versions: []string{"v3.4.9", "v3.5.3"}, want: &history.KnownBug{Tolerated: true}},
+		{"asked to fail", []string{"v3.4.9"}, func(t *Test, _ *UpstreamBug) { t.FailOnKnownBugs = true }, &history.KnownBug{}},
+		{"a broad signature", []string{"v3.4.9"}, func(_ *Test, b *UpstreamBug) { b.Narrow = false }, &history.KnownBug{}},
+		{"avoided", []string{"v3.4.9"}, func(_ *Test, b *UpstreamBug) { b.Trigger = "request" },
+			&history.KnownBug{Avoided: "request"}},
+		{"provoked, since a patch fixes it", []string{"v3.5.3"}, func(_ *Test, b *UpstreamBug) { b.Trigger = "request" },
+			&history.KnownBug{FixedIn: "v3.5.4"}},
+		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *UpstreamBug) { t.About.Bug = "other" },
+			&history.KnownBug{FixedIn: "v3.5.4", Tolerated: true}},
+		{"the same bug is planted", []string{"v3.4.9"}, func(t *Test, _ *UpstreamBug) { t.About.Bug = "other,again" }, nil},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			test, b := &Test{Workload: avoidingWorkload{}}, bug
+			if tt.change != nil {
+				tt.change(test, &b)
+			}
+			test.Target = trackedTarget{bug: b, versions: tt.versions}
+			if tt.want == nil {
+				require.Empty(t, test.knownBugs())
+				return
+			}
+			tt.want.Ref = bug.Ref
+			require.Equal(t, []history.KnownBug{*tt.want}, test.knownBugs())
+		})
+	}
+}
