@@ -98,7 +98,7 @@ type Result struct {
 
 // Name names the checker and, in a run with several workloads, the workload: "linear (register)".
 func (r Result) Name() string {
-	if r.Workload == "" {
+	if r.Workload == "" || r.Workload == r.Checker {
 		return r.Checker
 	}
 	return r.Checker + " (" + r.Workload + ")"

@@ -86,7 +86,9 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 			found, after = append(found, <-l.findings), e.Index
 		}
 	}
-	l.now += retireAfter // what came last is judged once nobody calls any more
+	for _, s := range l.streams {
+		s.now += retireAfter // what came last is judged once nobody calls any more
+	}
 	l.pass()
 	for len(l.findings) > 0 {
 		found, after = append(found, <-l.findings), h.Len()
@@ -127,7 +129,7 @@ func TestLiveRemembersKeysThroughAnOutage(t *testing.T) {
 
 // A key that the load has left behind is forgotten, and what is read of it later is left to the end.
 func TestLiveForgetsKeys(t *testing.T) {
-	l := Default().Watch(nil, Options{})
+	l := Default().Watch([]string{"linear"}, Options{})
 	l.Stop()
 	h := historyOf(t, wrote("k", 1, 0, 1), wrote("other", 2, 30_000, 30_001), read("k", "1", 31_000, 31_001))
 	for e := range h.Events() {
@@ -137,8 +139,8 @@ func TestLiveForgetsKeys(t *testing.T) {
 		l.See(e)
 		l.pass()
 	}
-	require.Contains(t, l.keys, "other")
-	require.NotContains(t, l.keys, "k")
+	require.Contains(t, l.streams[0].keys, "other")
+	require.NotContains(t, l.streams[0].keys, "k")
 }
 
 func TestLiveOfNotes(t *testing.T) {
@@ -209,8 +211,13 @@ func TestLiveOfLocks(t *testing.T) {
 
 // A run that is too long to be looked at from its beginning each time is left to the end.
 func TestLiveForgetsAWholeThatIsTooLong(t *testing.T) {
-	l := Default().Watch([]string{"mutex"}, Options{})
-	l.Stop()
+	stream := func(checker string) *liveStream {
+		l := Default().Watch([]string{checker}, Options{})
+		l.Stop()
+		l.begin(history.Event{})
+		return l.streams[0]
+	}
+	l := stream("mutex")
 	l.whole.judged(time.Second, time.Second)
 	l.take(history.Event{At: 2 * time.Second, Process: 1, Kind: history.Invoke, F: "acquire", Key: "a"})
 	require.Nil(t, l.whole.due(20*time.Second), "a pass took a second: the next one waits for twenty")
@@ -220,8 +227,6 @@ func TestLiveForgetsAWholeThatIsTooLong(t *testing.T) {
 		l.take(history.Event{Index: i + 1, At: 3 * time.Second, Process: -2, Kind: history.Info})
 	}
 	require.Nil(t, l.whole)
-	l.pass()
-	l = Default().Watch([]string{"linear"}, Options{})
-	l.Stop()
-	require.Nil(t, l.whole, "nobody asks for it")
+	require.Empty(t, l.judge(Defaults()))
+	require.Nil(t, stream("linear").whole, "nobody asks for it")
 }

@@ -106,7 +106,8 @@ func TestKeysOnlyWithoutLeases(t *testing.T) {
 		r := check(t, "kv", historyOf(t, slices.Concat(leased, c.calls)...))
 		require.Equal(t, Invalid, r.Verdict, name)
 		require.Contains(t, r.Why, c.why, name)
-		require.Equal(t, c.named, strings.Contains(r.Why, "etcd#22209"), "%s: %s", name, r.Why)
+		named := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Variant == "keys-only-without-lease" })
+		require.Equal(t, c.named, named, "%s: %s", name, r.Why)
 	}
 	running := historyOf(t, append(leased, omitted)...)
 	note(t, running, 6, history.Controller, history.FPhase, "", history.PhaseLoad)

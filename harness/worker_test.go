@@ -115,7 +115,8 @@ func TestAWorkersCalls(t *testing.T) {
 				return Answer{Value: json.RawMessage(`"n2"`)}, Refusal{Reason: "held"}
 			},
 		}
-		w := newWorker(r, 0, 0)
+		r.groups = newClientGroups(r.Test)
+		w := newWorker(r, r.groups[0], 0, 0)
 		loading, stop := context.WithTimeout(t.Context(), 8*time.Second)
 		defer stop()
 		w.work(loading, t.Context())

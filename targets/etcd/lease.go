@@ -12,9 +12,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Grant sets a key, if it is not there, under a lease of its own, whose number is the value.
+// leaseID returns the ID of the lease of a value. It is far above the IDs that the workload kv asks for.
+func leaseID(value uint64) int64 { return 1<<48 + int64(value) }
+
+// Grant sets a key, if it is not there, under a lease of its own.
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
-	lease, err := c.lease.LeaseGrant(ctx, &etcdserverpb.LeaseGrantRequest{ID: int64(value), TTL: int64(ttl / time.Second)})
+	request := &etcdserverpb.LeaseGrantRequest{ID: leaseID(value), TTL: int64(ttl / time.Second)}
+	lease, err := c.lease.LeaseGrant(ctx, request)
 	if err != nil {
 		return 0, judge(err)
 	}
@@ -24,7 +28,7 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 			TargetUnion: &etcdserverpb.Compare_CreateRevision{CreateRevision: 0},
 		}},
 		Success: []*etcdserverpb.RequestOp{{Request: &etcdserverpb.RequestOp_RequestPut{RequestPut: &etcdserverpb.PutRequest{
-			Key: []byte(key), Value: []byte(strconv.FormatUint(value, 10)), Lease: int64(value),
+			Key: []byte(key), Value: []byte(strconv.FormatUint(value, 10)), Lease: leaseID(value),
 		}}}},
 	})
 	switch {
@@ -41,11 +45,16 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 
 // KeepAlive gives a lease its time again.
 func (c *Client) KeepAlive(ctx context.Context, _ string, value uint64, _ time.Duration) (time.Duration, error) {
+	return c.renew(ctx, leaseID(value))
+}
+
+// renew sends one keep-alive for a lease, and returns its TTL.
+func (c *Client) renew(ctx context.Context, id int64) (time.Duration, error) {
 	stream, err := c.lease.LeaseKeepAlive(ctx)
 	if err != nil {
 		return 0, judge(err)
 	}
-	if err := stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: int64(value)}); err != nil {
+	if err := stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}); err != nil {
 		return 0, judge(err)
 	}
 	r, err := stream.Recv()
@@ -61,7 +70,7 @@ func (c *Client) KeepAlive(ctx context.Context, _ string, value uint64, _ time.D
 
 // Revoke ends a lease.
 func (c *Client) Revoke(ctx context.Context, _ string, value uint64) error {
-	_, err := c.lease.LeaseRevoke(ctx, &etcdserverpb.LeaseRevokeRequest{ID: int64(value)})
+	_, err := c.lease.LeaseRevoke(ctx, &etcdserverpb.LeaseRevokeRequest{ID: leaseID(value)})
 	switch {
 	case err == nil:
 		return nil

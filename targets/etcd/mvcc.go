@@ -80,7 +80,7 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 		}
 	case op.KeepAlive != nil:
 		var ttl time.Duration
-		ttl, err = c.KeepAlive(ctx, "", uint64(op.KeepAlive.ID), 0)
+		ttl, err = c.renew(ctx, op.KeepAlive.ID)
 		r.TTL = int64(ttl / time.Second)
 		return r, at, err
 	case op.Watch != nil:

@@ -1,4 +1,5 @@
 about: more than four hours of every target under every family of faults; the seed of the night is added to each
+defaults: run
 flags: {time-limit: 90s}
 runs:
   - fleet: local

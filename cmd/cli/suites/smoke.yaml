@@ -1,4 +1,5 @@
 about: ten minutes that show whether sunder and the machine work; --only local needs no containers
+defaults: run
 flags: {time-limit: 15s, profile: fixed}
 runs:
   - fleet: local
