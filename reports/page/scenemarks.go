@@ -149,7 +149,8 @@ func (c *scene) factMark(f story.Fact, name string) mark {
 
 // faultMark returns the bar and the label of a fault in a lane.
 func (c *scene) faultMark(f history.Fault, name string) mark {
-	m := mark{from: c.x(f.Since()), to: c.x(impact.Until(f)), class: classImpaired, label: f.F, title: story.FaultSentence(f)}
+	m := mark{from: c.x(f.Since()), to: c.x(impact.Until(f)), title: story.FaultSentence(f)}
+	m.class, m.label = classImpaired, f.F
 	switch t := f.Took; {
 	case slices.Contains(t.Killed, name):
 		m.class, m.label = classDead, impact.State(t, name)
