@@ -16,18 +16,19 @@ type Anomaly struct {
 
 // The anomalies of a register. StaleRead is also one of transactions and of a store with revisions.
 const (
-	StaleRead        = "stale read"            // a read returned a value that had been replaced before it began
-	ConflictingReads = "conflicting reads"     // one of two reads is stale, and the history does not show which
-	ReadInversion    = "read inversion"        // a pending write was read, and then the value before it
-	StaleCompare     = "stale compare-and-set" // it succeeded on a value that had been replaced before it began
-	LostWrite        = "lost write"            // the register went on without an acknowledged write
-	RevertedValue    = "reverted value"        // a value was seen, then its predecessor, and the value never again
-	RepeatedWrite    = "repeated write"        // one write took effect twice
-	LostUpdate       = "lost update"           // two compare-and-sets replaced a value that was written once
-	DirtyRead        = "dirty read"            // a read returned the value of a write that was reported as failed
-	RejectedWrite    = "rejected write"        // a compare-and-set was rejected after its value had been read
-	PhantomValue     = "phantom value"         // a read returned a value that no operation writes
-	NotLinearizable  = "not linearizable"      // no order explains the proof, and no other definition holds
+	StaleRead        = "stale read"               // a read returned a value that had been replaced before it began
+	ConflictingReads = "conflicting reads"        // one of two reads is stale, and the history does not show which
+	ReadInversion    = "read inversion"           // a pending write was read, and then the value before it
+	StaleCompare     = "stale compare-and-set"    // it succeeded on a value that had been replaced before it began
+	LostWrite        = "lost write"               // the register went on without an acknowledged write
+	StaleOrLost      = "stale read or lost write" // after an election, a read missed a write that no read saw
+	RevertedValue    = "reverted value"           // a value was seen, then its predecessor, and the value never again
+	RepeatedWrite    = "repeated write"           // one write took effect twice
+	LostUpdate       = "lost update"              // two compare-and-sets replaced a value that was written once
+	DirtyRead        = "dirty read"               // a read returned the value of a write that was reported as failed
+	RejectedWrite    = "rejected write"           // a compare-and-set was rejected after its value had been read
+	PhantomValue     = "phantom value"            // a read returned a value that no operation writes
+	NotLinearizable  = "not linearizable"         // no order explains the proof, and no other definition holds
 )
 
 // The anomalies of a set.

@@ -43,6 +43,12 @@ func (k *keyed) recorded(h *history.History) classify.Key {
 	for _, e := range notes.Exits {
 		key.Restarts[e.Node] = append(key.Restarts[e.Node], int64(e.At))
 	}
+	term := uint64(0)
+	for _, c := range notes.Claims {
+		if c.What.Term > term {
+			term, key.Elections = c.What.Term, append(key.Elections, int64(c.At))
+		}
+	}
 	return key
 }
 
@@ -216,6 +222,9 @@ func (v registerViolation) anomaly() Anomaly {
 		}
 		return is(RevertedValue, "%s %s %s at %s, then %s, and no later read has %s%s", who(second), verb(second),
 			value(second.Value), when(second), returned, value(second.Value), cause)
+	case classify.StaleOrLost:
+		return is(StaleOrLost, "%s acknowledged %s at %s, the leader changed, and %s; no read ever returned %s", who(second),
+			value(second.Value), when(second), returned, value(second.Value))
 	case classify.Inversion:
 		return is(ReadInversion, "%s returned %s at %s, before its write was acknowledged, and then %s: the first read "+
 			"was premature, or the second stale", who(second), value(second.Value), when(second), returned)

@@ -66,6 +66,7 @@ var kinds = []kind{
 	{transactional, NotSerializable, "Not serializable"},
 	{checkers.RejectedWrite, NotLinearizable, "Rejected write was read"},
 	{checkers.RevertedValue, NotLinearizable, "Reverted value"},
+	{checkers.StaleOrLost, StaleRead, "Stale read or lost write"},
 	{checkers.StaleRead, StaleRead, "Stale read"},
 	{checkers.StaleElement, StaleRead, "Stale read"},
 	{checkers.NonMonotonicRead, StaleRead, "Non-monotonic read"},

@@ -98,6 +98,17 @@ func TestContext(t *testing.T) {
 		"a term that fell with an erased disk": {
 			stale(r()).status(50, "n2", "follower", 14).breaks("replace", 100, 200, down).status(300, "n2", "follower", 1), "lost synced data", "fell",
 		},
+		"a write that a majority lacks after an election": {
+			stale(r()).claim(5, "n1", 1).claim(100, "n2", 2).read("n2", 520, 530, "1").read("n3", 520, 530, "1").write("n2", 540, 550, "3").read("n2", 560, 570, "3"),
+			"Lost write: n1 acknowledged 2", "Stale",
+		},
+		"a write that one read misses after an election": {
+			stale(r()).claim(5, "n1", 1).claim(100, "n2", 2).write("n2", 540, 550, "3"), "Stale read or lost write: ", "gone",
+		},
+		"a write that followers lack without an election": {
+			stale(r()).claim(5, "n1", 1).read("n2", 520, 530, "1").read("n3", 520, 530, "1").write("n2", 540, 550, "3").read("n2", 560, 570, "3"),
+			"Stale read: ", "ost write",
+		},
 		"two votes": {
 			r().told(10, "n3", vote("n1", 1)).claim(20, "n1", 2).told(30, "n3", vote("n2", 1)).claim(40, "n2", 2), "n3 voted for both", "fell",
 		},

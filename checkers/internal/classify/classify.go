@@ -42,6 +42,8 @@ const (
 	// Inversion: a read returned the value of a pending write, and then the culprit returned the older v. The history
 	// does not show whether the first read was premature, or the second one stale.
 	Inversion
+	// StaleOrLost: an acknowledged write replaced v, the leader changed, and no operation ever saw that write.
+	StaleOrLost
 	// Stale: v had been replaced before the culprit began.
 	Stale
 	// Conflict: two reads returned different values, both written before either read began. One of the two is stale,
@@ -67,6 +69,8 @@ type Key struct {
 	Nodes int
 	// Restarts are the times at which the process of each node ended.
 	Restarts map[string][]int64
+	// Elections are the times at which a node won a new term.
+	Elections []int64
 }
 
 // Result is a classified violation. Operations that do not apply to its kind are nil.

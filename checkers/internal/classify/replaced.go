@@ -144,13 +144,17 @@ func (c *classifier) fate(v register.Value, successor *Op, settled int64) Kind {
 	}
 	if !c.seenAfter(w.Value) {
 		seen := c.exists(func(o *Op) bool { return o.found(w.Value) })
-		swapped, majority := c.continuesFrom(v, successor)
-		final, lasting := c.endsWith(v), swapped || majority
+		swapped, nodes := c.continuesFrom(v, successor.Return)
+		final, lasting := c.endsWith(v), swapped || nodes[successor.Node] && c.majority(nodes)
+		orphan := successor == w && !seen && c.elected(w.Call, c.culprit.Return)
+		_, later := c.continuesFrom(v, c.culprit.Return)
 		switch {
-		case successor == w && (final || lasting && !seen || swapped && !c.rewritable(v)):
+		case successor == w && (final || lasting && !seen || swapped && !c.rewritable(v)), orphan && c.majority(later):
 			return Lost
 		case final || lasting || c.wentBack(settled):
 			return Reverted
+		case orphan:
+			return StaleOrLost
 		}
 	}
 	if w.Return >= c.culprit.Call {
@@ -196,19 +200,28 @@ func (c *classifier) endsWith(v register.Value) bool {
 	return confirmed
 }
 
-// continuesFrom reports whether the whole store held v after the successor had ended: whether a compare-and-set of v
-// succeeded, and whether a majority of the nodes returned v, among them the node that had answered the successor.
-func (c *classifier) continuesFrom(v register.Value, successor *Op) (swapped, majority bool) {
+// continuesFrom looks at the operations that began after a time and found v. It reports whether a compare-and-set is
+// among them, and their nodes.
+func (c *classifier) continuesFrom(v register.Value, after int64) (swapped bool, nodes map[string]bool) {
 	if !c.once(v) {
-		return false, false
+		return false, nil
 	}
-	nodes := make(map[string]bool)
+	nodes = make(map[string]bool)
 	for i := range c.Ops {
-		if o := &c.Ops[i]; o.Call > successor.Return && o.found(v) {
+		if o := &c.Ops[i]; o.Call > after && o.found(v) {
 			swapped, nodes[o.Node] = swapped || o.Action == register.Swap, true
 		}
 	}
-	return swapped, c.Nodes > 0 && nodes[successor.Node] && len(nodes) > c.Nodes/2
+	return swapped, nodes
+}
+
+func (c *classifier) majority(nodes map[string]bool) bool {
+	return c.Nodes > 0 && len(nodes) > c.Nodes/2
+}
+
+// elected reports whether a node won a new term in a period.
+func (c *classifier) elected(from, to int64) bool {
+	return slices.ContainsFunc(c.Elections, func(at int64) bool { return from < at && at <= to })
 }
 
 // rival returns a read of the proof that contradicts the culprit and may just as well be the stale one.
