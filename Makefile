@@ -89,7 +89,7 @@ bench: ## benchmarks of what must be fast
 bench-process: ## sunder check beside sha256sum, an earlier sunder, and a tenth of the input; BASELINE=path saves a build
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench -check.baseline '$(abspath $(BASELINE))'
 
-bench-check: bench-process ## that, the engines for linearizability beside porcupine, and the history's codec
+bench-check: bench-process ## bench-process, the engines for linearizability beside porcupine, and the history's codec
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
 	$(GO) test -run '^$$' -bench Leader ./checkers
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history

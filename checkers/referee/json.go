@@ -12,15 +12,17 @@ import (
 // number is written do not matter. Nothing is null. What is no JSON equals only itself.
 func SameJSON(a, b json.RawMessage) bool {
 	switch {
-	case bytes.Equal(a, b):
+	case bytes.Equal(a, b), isNull(a) && isNull(b):
 		return true
-	case isNumeral(a) && isNumeral(b):
+	case (isNumeral(a) || isNull(a)) && (isNumeral(b) || isNull(b)):
 		return false
 	}
 	x, okX := decodeJSON(a)
 	y, okY := decodeJSON(b)
 	return okX && okY && sameValue(x, y)
 }
+
+func isNull(text json.RawMessage) bool { return len(text) == 0 || string(text) == "null" }
 
 // isNumeral says whether a text is a natural number in the one way to write it without a dot or an exponent.
 func isNumeral(text json.RawMessage) bool {

@@ -36,6 +36,7 @@ func (c *cost) least(round int, other cost) {
 func measure(f func()) cost {
 	var before, after runtime.MemStats
 	runtime.GC()
+	runtime.GC() // the second one empties the pool of working memory
 	runtime.ReadMemStats(&before)
 	start := cpuTime()
 	f()
