@@ -86,8 +86,9 @@ release: ## archives and checksums, in dist/
 bench: ## benchmarks of what must be fast
 	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers ./reports/page
 
-bench-process: ## sunder check beside sha256sum, an earlier sunder, and a tenth of the input; BASELINE=path saves a build
-	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench -check.baseline '$(abspath $(BASELINE))'
+bench-process: ## sunder check as a whole process, beside references; BASELINE=path of the earlier sunder saves a build
+	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench \
+		-check.baseline '$(abspath $(BASELINE))'
 
 bench-check: bench-process ## bench-process, the engines for linearizability beside porcupine, and the history's codec
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register

@@ -6,8 +6,8 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 )
 
-// versionIndex finds the versions of one key by value. It is a hash table with open addressing, which takes a fraction of
-// the memory of a map because it stores no values. The tables of recent keys stay in the processor's cache.
+// versionIndex finds the versions of one key by value. It is a hash table with open addressing, which stores no values
+// and so is much smaller than a map. The tables of recent keys stay in the processor's cache.
 type versionIndex struct {
 	slots []int32 // versions, or none; the length is a power of two
 	used  int
