@@ -48,6 +48,8 @@ type TargetEntry struct {
 	// twice is chosen twice as often. If Workloads is nil, the command line's default is used. The choice matters
 	// because a run can find bugs only in operations that its clients call.
 	Workloads []string
+	// BugsVersion is the version that Bugs are planted in if a run names none. If it is empty, that is Version.
+	BugsVersion string
 	// Bugs lists the bugs that can be planted in the target. If sunder builds the target's program from source, only
 	// the version's "+bugs" edition contains them; see [TargetEntry.Built].
 	Bugs []Bug

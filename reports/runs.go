@@ -206,7 +206,8 @@ func readRun(dir, name string, s Suite) (Found, error) {
 // was found; if not, its verdict is unknown.
 func statusOf(s Summary, trouble bool, expect Expectation) Status {
 	planted := expect == "" && s.Bug != ""
-	wanted := expect.Violation() || planted && s.Verdict != checkers.Unknown
+	wanted := expect.Violation() || s.Verdict == checkers.Invalid && expect.AllowsViolation() ||
+		planted && s.Verdict != checkers.Unknown
 	switch {
 	case s.Verdict == checkers.Invalid && expect.Violation() && trouble:
 		return Broken

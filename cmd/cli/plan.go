@@ -70,6 +70,9 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 	if len(f.bugs) > 0 && len(entry.Bugs) == 0 {
 		return nil, fmt.Errorf("--bug: no bugs can be planted in %s; 'sunder list bugs' shows those that there are", name)
 	}
+	if len(f.bugs) > 0 && entry.BugsVersion != "" && !strings.Contains(f.target, "@") {
+		versions = []string{entry.BugsVersion}
+	}
 	if err := f.settleSites(flags); err != nil {
 		return nil, err
 	}

@@ -170,8 +170,9 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "directory for run directories")
 	f.check.add(flags)
 	flags.StringVar((*string)(&f.expect), "expect", "",
-		`verdict that you expect: valid, invalid, or invalid:CHECKER,... if exactly these checkers must `+
-			`find a violation; the exit code is 0 if the run ends so, 1 if not, and 2 if that is unknown`)
+		`verdict that you expect: valid, invalid, invalid:CHECKER,... if exactly these checkers must `+
+			`find a violation, or finds:SIGNATURE,... or lacks:SIGNATURE,...; `+
+			`the exit code is 0 if the run ends so, 1 if not, and 2 if that is unknown`)
 	flags.BoolVar(&f.failFast, "fail-fast", false,
 		"end the load at the first violation; heal, read, judge and report as always")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "no progress")
@@ -230,7 +231,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		defer letGo()
 	}
 	options := f.check.options(cmd.ErrOrStderr())
-	if f.expect.Violation() && len(f.bugs) == 0 && !cmd.Flags().Changed("known-bugs") {
+	if f.expect.AllowsViolation() && len(f.bugs) == 0 && !cmd.Flags().Changed("known-bugs") {
 		options.FailOnKnownBugs = true
 	}
 	runner := f.runner(options, cmd.ErrOrStderr())
@@ -292,9 +293,9 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		}
 	}
 	switch {
-	case f.expect.Violation() && err != nil: // whatever was found, the run did not come to its end
+	case f.expect.AllowsViolation() && err != nil: // whatever was found, the run did not come to its end
 		return err
-	case f.expect.Violation() && o.Results != nil:
+	case f.expect.AllowsViolation() && o.Results != nil:
 		if unmet := f.expect.Unmet(o.Summary); unmet != "" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: not as expected (%s): %s\n", f.expect, unmet)
 			if o.Verdict == checkers.Unknown {

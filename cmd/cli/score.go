@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -129,7 +130,7 @@ func (f *scoreFlags) build(cmd *cobra.Command) error {
 	if entry.Recipe == nil {
 		return nil
 	}
-	for _, version := range []string{entry.Version, entry.Version + "+" + harness.BugsEdition} {
+	for _, version := range []string{entry.Version, cmp.Or(entry.BugsVersion, entry.Version) + "+" + harness.BugsEdition} {
 		_, err := programs.Program(cmd.Context(), entry.Source(version), runtime.GOARCH, false, cmd.ErrOrStderr())
 		if err != nil {
 			return err

@@ -63,6 +63,9 @@ func (c Cell) Args() []string {
 	for _, flag := range slices.Sorted(maps.Keys(c.Flags)) {
 		args = append(args, "--"+flag+"="+c.Flags[flag])
 	}
+	if c.Expect.AllowsViolation() && c.Flags["bug"] == "" && c.Flags["known-bugs"] == "" { // as --expect implies
+		args = append(args, "--known-bugs=fail")
+	}
 	return args
 }
 

@@ -36,7 +36,7 @@ const (
 const program = "/usr/local/bin/etcd"
 
 // DefaultVersion is what is tested if no version is named.
-const DefaultVersion = "v3.6.16"
+const DefaultVersion = "v3.7.5"
 
 // Recipe says how a version of the server is built.
 func Recipe(version string) programs.Recipe {
@@ -56,9 +56,10 @@ func Entry() harness.TargetEntry {
 		Shell: func(clients []string) string {
 			return "etcdctl --endpoints=" + strings.Join(clients, ",") + " endpoint status"
 		},
-		Draw:      draw,
-		Bugs:      Bugs(),
-		Workloads: []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
+		Draw:        draw,
+		Bugs:        Bugs(),
+		BugsVersion: "v3.6.16",
+		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			serializable := flags.Bool("serializable", false,
 				"read from the state of the node that is asked, which may be stale")
