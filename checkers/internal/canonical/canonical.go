@@ -58,6 +58,7 @@ func (c *canon) here() byte {
 func (c *canon) value() {
 	switch c.here() {
 	case 0:
+		c.pos = len(c.in) // the end, or a NUL, which is no JSON
 	case '{':
 		c.object()
 	case '[':
@@ -199,7 +200,10 @@ func (c *canon) number(text string) {
 	power := 0
 	if scaled {
 		n, err := strconv.Atoi(exponent)
-		c.extreme = c.extreme || err != nil || n > maxExponent || n < -maxExponent
+		if err != nil || n > maxExponent || n < -maxExponent { // the sums below could overflow
+			c.extreme, c.out = true, append(c.out, text...)
+			return
+		}
 		power = n
 	}
 	power -= len(fraction)
