@@ -44,6 +44,7 @@ const (
 const (
 	WrongAnswer      = "wrong answer"       // no order of the store's changes explains an answer
 	NonMonotonicRead = "non-monotonic read" // a node answered a client from an older state than before
+	IndexRegression  = "index regression"   // a listing had a lower index than an earlier one of the same prefix
 	BrokenWatch      = "broken watch"       // a watch was not sent the changes that happened
 	MissedWakeup     = "missed wakeup"      // a client that waited for a change was not notified of it
 	BrokenLease      = "broken lease"       // a key and its lease did not last as long as promised, or lasted longer

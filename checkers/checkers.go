@@ -250,6 +250,10 @@ func Default() Registry {
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return watches{o, stores} },
 		},
+		"tree": {
+			About: "all answers of a store like Consul's, refusals and indices included, are linearizable in each tree of keys",
+			New:   func(o Options, _ string) Checker { return tree{o} },
+		},
 		"set": {
 			About: "what was added to a set is in every read after that, once",
 			Live:  LiveCalls,

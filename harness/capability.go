@@ -58,6 +58,8 @@ const (
 	TxnRegister Capability = "kv.txn.register"
 	// Await: clients wait for a key to change, and are told by the store.
 	Await Capability = "kv.await"
+	// KVTree: clients use a hierarchical store with transactions and sessions, as Consul's (package kvtree).
+	KVTree Capability = "kv.tree"
 	// Lock: clients take locks; targets that can do [CAS] need not say it.
 	Lock Capability = "lock"
 	// Lease: clients set keys under leases, which they keep alive, revoke, or let run out.

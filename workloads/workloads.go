@@ -21,6 +21,7 @@ func Default() map[string]harness.WorkloadEntry {
 		"kv":       kvEntry(),
 		"append":   appendEntry(),
 		"set":      setEntry(),
+		"tree":     treeEntry(),
 		"wait":     waitEntry(),
 		"wr":       wrEntry(),
 	}

@@ -17,6 +17,15 @@ const (
 func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{
+			Name: "consul-check-session-any", Layer: "store", Source: "Consul's API, /v1/txn: check-session",
+			About: "check-session passes if any session holds the key", Property: "tree", Hunt: "--workload tree",
+			Edits: []programs.Edit{{
+				Module: consulModule, File: "agent/consul/state/kvs.go",
+				Old: "	if e.Session != session {\n",
+				New: "	if e.Session != session && (e.Session == \"\" || !sunderSwitch(\"consul-check-session-any\")) {\n",
+			}},
+		},
+		{
 			Name: "consul-commit-old-term", Layer: "raft", Source: "Raft §5.4.2, Figure 8",
 			About: "a leader commits entries of former terms by counting replicas", Property: "linear or state",
 			Edits: []programs.Edit{{
@@ -65,6 +74,17 @@ func Bugs() []harness.Bug {
 				Old: "	ttl = ttl * structs.SessionTTLMultiplier\n",
 				New: "	if s.sessionTimers.Get(id) != nil && sunderSwitch(\"consul-session-not-renewed\") {\n		return\n	}\n" +
 					"	ttl = ttl * structs.SessionTTLMultiplier\n",
+			}},
+		},
+		{
+			Name: "consul-tombstone-missing", Layer: "store", Source: "Consul's blocking queries: a delete raises the index",
+			About: "a delete leaves no tombstone, so the index of a listing goes back", Property: "tree",
+			Hunt: "--workload tree",
+			Edits: []programs.Edit{{
+				Module: consulModule, File: "agent/consul/state/kvs.go",
+				Old: "	// Create a tombstone.\n",
+				New: "	if sunderSwitch(\"consul-tombstone-missing\") {\n" +
+					"		return kvsDeleteWithEntry(tx, entry.(*structs.DirEntry), idx)\n	}\n",
 			}},
 		},
 		{

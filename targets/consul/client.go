@@ -37,7 +37,7 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 // of it was written, or if it is a GET.
 func newHTTP() *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		MaxIdleConnsPerHost: 1, DisableCompression: true,
+		MaxIdleConnsPerHost: 1, DisableCompression: true, ExpectContinueTimeout: time.Second,
 		DialContext: (&net.Dialer{Timeout: time.Second}).DialContext,
 	}}
 }
@@ -50,9 +50,9 @@ func (c *Client) Close() error {
 
 // entry is a key as Consul tells of it.
 type entry struct {
-	Key                      string
-	CreateIndex, ModifyIndex uint64
-	Value                    []byte // of base64
+	Key, Session                               string
+	CreateIndex, ModifyIndex, LockIndex, Flags uint64
+	Value                                      []byte // of base64
 }
 
 func path(key string) string { return "/v1/kv/" + url.PathEscape(key) }
@@ -75,13 +75,34 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 func (c *Client) Await(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (woken bool, err error) {
-	query := url.Values{"index": {strconv.FormatUint(version, 10)}, "wait": {patience.String()}}
+	_, at, err := c.AwaitValue(ctx, key, version, patience)
+	return at.Version > version, err
+}
+
+// AwaitValue makes a blocking query and returns its value. The version is the query's index, even if there is no value.
+func (c *Client) AwaitValue(
+	ctx context.Context, key string, version uint64, patience time.Duration,
+) (*string, history.Stamp, error) {
+	var entries []entry
+	index, err := get(ctx, c.http, c.base, path(key)+"?"+c.readQuery(version, patience).Encode(), &entries)
+	if err != nil || len(entries) == 0 {
+		return nil, history.Stamp{Version: index}, err
+	}
+	value := string(entries[0].Value)
+	return &value, history.Stamp{Version: index}, nil
+}
+
+// readQuery returns the options of a read. It blocks until its index is above the given one, unless that is 0.
+func (c *Client) readQuery(index uint64, patience time.Duration) url.Values {
+	query := url.Values{}
+	if index > 0 {
+		query.Set("index", strconv.FormatUint(index, 10))
+		query.Set("wait", patience.String())
+	}
 	if c.read != "" {
 		query.Set(strings.TrimPrefix(c.read, "?"), "")
 	}
-	var entries []entry
-	index, err := get(ctx, c.http, c.base, path(key)+"?"+query.Encode(), &entries)
-	return index != version, err
+	return query
 }
 
 // Write sets a key.
@@ -122,6 +143,23 @@ func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
 		return false, err
 	}
 	return strconv.ParseBool(strings.TrimSpace(string(said)))
+}
+
+// send makes one PUT and returns what it was answered.
+func (c *Client) send(ctx context.Context, path, body string) ([]byte, error) {
+	return c.request(ctx, http.MethodPut, path, body)
+}
+
+func (c *Client) request(ctx context.Context, method, path, body string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.base+path, strings.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+	}
+	if len(body) > maxValueBytes { // or the server closes the connection on the body, and its answer is lost
+		r.Header.Set("Expect", "100-continue")
+	}
+	said, _, err := do(c.http, r)
+	return said, err
 }
 
 // get reads JSON. A key that is not there leaves answer as it is.

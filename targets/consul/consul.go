@@ -50,7 +50,7 @@ func Entry() harness.TargetEntry {
 		Version:   DefaultVersion,
 		Image:     func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
 		Recipe:    Recipe,
-		Workloads: []string{"register,wait,append,lease,lock", "register,wait,append,lease,election"},
+		Workloads: []string{"register,tree,wait,append,lease,lock", "register,tree,wait,append,lease,election"},
 		Bugs:      Bugs(),
 		Shell:     func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
@@ -110,8 +110,9 @@ type Target struct {
 	// Flags are passed to the agent, beside what the placement says.
 	Flags []string
 
-	env    []string // of servers
-	status *http.Client
+	version string
+	env     []string // of servers
+	status  *http.Client
 
 	mu    sync.Mutex
 	names map[string]string // of servers, by the address that Raft knows them by, as far as is known
@@ -135,7 +136,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 	}
 	return &Target{
 		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(), names: map[string]string{},
-		removed: map[string]string{},
+		removed: map[string]string{}, version: version,
 	}, nil
 }
 
@@ -333,6 +334,7 @@ func (t *Target) Can() []harness.Capability {
 	can := []harness.Capability{
 		harness.KV, harness.CAS, harness.Await, harness.Txn, harness.TxnRegister, harness.Lock, harness.Lease,
 		harness.Leader, harness.MoveLeader, harness.SaveSnapshot, harness.ReplaceMember, harness.Clock, harness.TimeOfDay,
+		harness.KVTree,
 	}
 	if len(t.Others) > 0 {
 		can = append(can, harness.MixVersions)

@@ -62,9 +62,18 @@ var outcomes = []outcome{
 	{http.StatusInternalServerError, "raft is already shutdown", false, "it may have proposed before it stopped"},
 }
 
+// statusError is an answer whose status is not a success.
+type statusError struct {
+	code    int
+	message string
+}
+
+// Error implements error.
+func (e statusError) Error() string { return fmt.Sprintf("%d: %.200s", e.code, e.message) }
+
 // judge says of an answer whether it proves that nothing has happened.
 func judge(code int, message string) error {
-	err := fmt.Errorf("%d: %.200s", code, message)
+	err := statusError{code, message}
 	for _, o := range outcomes {
 		if o.code == code && strings.HasPrefix(message, o.message) {
 			if o.proof {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -16,14 +15,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// sessionNode is the catalog node that the sessions of leases belong to. A session ends when its node is deregistered,
+// sessionNode is the catalog node that the workloads' sessions belong to. A session ends when its node is deregistered,
 // whatever its TTL, and a new leader deregisters the servers that gossip has not told it about. It leaves a node
 // without a serf check alone (agent/consul/leader.go, reconcileReaped).
 const sessionNode = "sunder-leases"
 
-// leaseSession is the request for a session. When the session ends, the keys that it holds are deleted. It uses no
-// health checks, so that only its TTL ends it.
-type leaseSession struct {
+// sessionRequest is the request for a session. It uses no health checks, so that only its TTL or a client ends it.
+type sessionRequest struct {
 	Node, TTL, Behavior, LockDelay string
 	NodeChecks                     []string
 }
@@ -65,7 +63,7 @@ func (s *sessionIDs) forget(l leaseName) {
 // Grant sets a key, if no session holds it, by a session of its own. That is lost between its TTL and twice its TTL
 // after it was renewed last, as Consul documents.
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
-	id, err := c.createSession(ctx, ttl)
+	id, err := c.createSession(ctx, sessionRequest{TTL: ttl.String(), Behavior: "delete", LockDelay: "0s"})
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // a session alone sets no key
 	}
@@ -73,7 +71,7 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	c.sessions.set(name, id) // before another client can read the key
 	set, err := c.put(ctx, path(key)+"?acquire="+url.QueryEscape(id), strconv.FormatUint(value, 10))
 	switch {
-	case err != nil && strings.Contains(err.Error(), "invalid session"):
+	case err != nil && isInvalidSession(err):
 		// Proof: it is said when nothing is set (kvs_endpoint.go, state/kvs.go).
 		err = harness.Refusal{Reason: history.Gone}
 	case err == nil && !set:
@@ -89,10 +87,9 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 }
 
 // createSession returns the ID of a new session. It registers [sessionNode] if the cluster does not have it yet.
-func (c *Client) createSession(ctx context.Context, ttl time.Duration) (string, error) {
-	body, err := json.Marshal(leaseSession{
-		Node: sessionNode, TTL: ttl.String(), Behavior: "delete", LockDelay: "0s", NodeChecks: []string{},
-	})
+func (c *Client) createSession(ctx context.Context, s sessionRequest) (string, error) {
+	s.Node, s.NodeChecks = sessionNode, []string{}
+	body, err := json.Marshal(s)
 	if err != nil {
 		return "", fmt.Errorf("request for a session: %w", err)
 	}
@@ -162,12 +159,5 @@ func (c *Client) session(ctx context.Context, key string, value uint64) (string,
 // isNoSession reports whether an error says that there is no such session: so says the leader, which has looked.
 func isNoSession(err error) bool { return strings.Contains(err.Error(), "Session id '") }
 
-// send makes one PUT and returns what it was answered.
-func (c *Client) send(ctx context.Context, path, body string) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPut, "http://"+c.base+path, strings.NewReader(body))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
-	}
-	said, _, err := do(c.http, r)
-	return said, err
-}
+// isInvalidSession reports whether an error says that a lock was refused because its session does not exist.
+func isInvalidSession(err error) bool { return strings.Contains(err.Error(), "invalid session") }

@@ -21,6 +21,8 @@ type kvOperation struct {
 	Verb, Key string
 	Value     []byte `json:",omitempty"` // as base64
 	Index     uint64 `json:",omitempty"`
+	Flags     uint64 `json:",omitempty"`
+	Session   string `json:",omitempty"`
 }
 
 // ReadAll returns what keys hold at one moment.

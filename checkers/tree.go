@@ -1,0 +1,162 @@
+package checkers
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/treecheck"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/kvtree"
+)
+
+// tree checks that the calls on each tree of keys are linearizable, refusals included; see package kvtree.
+type tree struct{ Options }
+
+// tombstoneLife is for how long a tombstone certainly exists: Consul keeps it for 15 minutes, by a clock that a fault
+// can make ten times as fast. The index of a listing may go back when it is removed.
+const tombstoneLife = 90 * time.Second
+
+// Check implements [Checker].
+func (c tree) Check(ctx context.Context, h *history.History) Result {
+	return c.limited(ctx, h, c.check)
+}
+
+func (tree) check(b *budget.Budget, h *history.History) Result {
+	trees, err := treesOf(b, h)
+	if err != nil {
+		return Result{Verdict: Unknown, Why: err.Error()}
+	}
+	notes := h.Notes()
+	steady := func(from, to time.Duration) bool {
+		return calm(notes, from, to) == to-from && !elected(notes, from-deposed, to+deposed)
+	}
+	var found []violation
+	for _, root := range slices.Sorted(maps.Keys(trees)) {
+		if v := treecheck.Check(b, trees[root], steady); v != nil {
+			found = grouped(found, violation{Result: caveated(h, unexplained(h, root, len(trees[root]), v))})
+		} else if proof := treecheck.Regression(trees[root]); proof != nil {
+			found = grouped(found, violation{indexWentBack(h, root, len(trees[root]), proof), true})
+		}
+	}
+	// A known bug must not be the headline of a result that has other violations.
+	slices.SortStableFunc(found, func(a, b violation) int {
+		return strings.Compare(b.Findings[0].Anomaly.Name, a.Findings[0].Anomaly.Name)
+	})
+	return combined(treeCoverage(trees), found...)
+}
+
+// treesOf returns the calls that were answered or may have had an effect, by the root of their tree.
+func treesOf(b *budget.Budget, h *history.History) (map[string][]*treecheck.Call, error) {
+	trees := make(map[string][]*treecheck.Call)
+	prompt := Starved(h) == "" && (h.Notes().Machine == nil || h.Notes().Machine.LateMax < promptly/2)
+	for op := range budgeted(b, opBytes, h.Calls()) {
+		if !slices.Contains([]string{kvtree.FRead, kvtree.FWait, kvtree.FWrite, kvtree.FTxn, kvtree.FSession}, op.F()) {
+			continue
+		}
+		asked, answered := op.Asked().Text(), op.Answer().Text()
+		b.Reserve(8 * (len(asked) + len(answered))) // as structs
+		c := &treecheck.Call{ID: op.Index(), Begin: op.Begin(), End: op.End()}
+		if json.Unmarshal(asked, &c.Request) != nil || !wellFormed(c.Request) {
+			return nil, fmt.Errorf("event %d is not a valid request of the workload tree", op.Index())
+		}
+		switch {
+		case op.Kind() == history.OK || op.Kind() == history.Fail && op.Err() == history.Conflict:
+			if json.Unmarshal(answered, &c.Answer) != nil || c.Answer == nil ||
+				c.Answer.Refused() != (op.Kind() == history.Fail) {
+				return nil, fmt.Errorf("the call at event %d has no valid answer", op.Index())
+			}
+		case op.Kind() == history.Fail || !c.Request.Writes() || c.Request.Ops[0].Verb == kvtree.CreateSession:
+			continue // it had no effect, or made a session whose ID no client knows
+		}
+		root := kvtree.Root(op.Key())
+		trees[root] = append(trees[root], c)
+		c.IgnoreIndex = c.End-trees[root][0].Begin > tombstoneLife
+		if prompt {
+			requireWakeup(h.Notes(), c)
+		}
+	}
+	return trees, nil
+}
+
+func wellFormed(r kvtree.Request) bool {
+	verbs := kvtree.SingleVerbs()
+	if r.Txn {
+		verbs = kvtree.TxnVerbs()
+	}
+	return (len(r.Ops) == 1 || r.Txn && len(r.Ops) > 1) && (r.After == 0 || !r.Txn && !r.Writes()) &&
+		!slices.ContainsFunc(r.Ops, func(op kvtree.Op) bool { return !slices.Contains(verbs, op.Verb) })
+}
+
+// requireWakeup shortens the interval of a blocking query that timed out while there was no fault: its answer must
+// still have been current shortly before the timeout. The index of the whole store is exempt, as it wakes no query.
+func requireWakeup(notes *history.Notes, c *treecheck.Call) {
+	patience := time.Duration(c.Request.Patience) * time.Millisecond
+	from := c.Begin - recovered
+	if c.Request.After == 0 || patience <= promptly || c.End-c.Begin < patience || c.Answer.Index > c.Request.After ||
+		calm(notes, from, c.End) < c.End-from || elected(notes, from, c.End+deposed) {
+		return
+	}
+	c.Begin += patience - promptly
+	c.IgnoreIndex = c.IgnoreIndex || len(c.Answer.Entries)+len(c.Answer.Keys) == 0
+}
+
+// treeCoverage is the result if there is no violation. It says which verbs have succeeded.
+func treeCoverage(trees map[string][]*treecheck.Call) Result {
+	type use struct {
+		verb kvtree.Verb
+		txn  bool
+	}
+	succeeded := make(map[use]bool)
+	var answers, refusals, blocking int
+	var wrote, read bool
+	for _, calls := range trees {
+		for _, c := range calls {
+			if c.Answer == nil {
+				continue
+			}
+			if answers++; c.Answer.Refused() {
+				refusals++
+				continue
+			}
+			if c.Request.After > 0 {
+				blocking++
+			}
+			wrote, read = wrote || c.Request.Writes(), read || len(c.Answer.Entries) > 0
+			for _, op := range c.Request.Ops {
+				succeeded[use{op.Verb, c.Request.Txn}] = true
+			}
+		}
+	}
+	if !wrote || !read {
+		return Result{Verdict: Unknown, Why: "no key of a tree was both written and read: use --workload tree, or a longer run"}
+	}
+	verbs := func(all []kvtree.Verb, txn bool) string {
+		var did, never []string
+		for _, v := range all {
+			if succeeded[use{v, txn}] {
+				did = append(did, string(v))
+			} else {
+				never = append(never, string(v))
+			}
+		}
+		switch {
+		case never == nil:
+			return fmt.Sprintf("all %d verbs", len(all))
+		case did == nil:
+			return "no verb"
+		case len(did) <= len(never):
+			return "only " + list(did)
+		}
+		return "all verbs but " + list(never)
+	}
+	return Result{Verdict: Valid, Why: fmt.Sprintf(
+		"%s in %s are linearizable (%d refused, %d to blocking queries); %s succeeded alone, and %s in transactions",
+		count(answers, "answer"), count(len(trees), "tree"), refusals, blocking,
+		verbs(kvtree.SingleVerbs(), false), verbs(kvtree.TxnVerbs(), true))}
+}

@@ -1,0 +1,114 @@
+package checkers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/internal/treecheck"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/kvtree"
+)
+
+// unexplained makes a result of an answer that no order of a tree's calls explains. The variant is the kind of request.
+func unexplained(h *history.History, root string, whole int, v *treecheck.Violation) Result {
+	r := v.Culprit.Request
+	variant := string(r.Ops[0].Verb)
+	switch {
+	case r.Flaw != "":
+		variant = "malformed-request"
+	case r.Txn:
+		variant = "txn"
+	case r.After > 0:
+		variant = "blocking-" + variant
+	}
+	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; after the longest legal order, its keys are %s",
+		quoted(root), describeTreeCall(v.Culprit), seconds(v.Culprit.End), describeEntries(v.Entries))
+	return treeResult(h, root, whole, Anomaly{Name: WrongAnswer, Why: printable(why)}, variant,
+		append(v.Changes, v.Culprit))
+}
+
+// indexWentBack makes a result of the proof that [treecheck.Regression] returns.
+func indexWentBack(h *history.History, root string, whole int, proof []*treecheck.Call) Result {
+	earlier, later := proof[0], proof[2]
+	why := fmt.Sprintf("the index of listing %s went back from %d to %d at %s, after a shorter prefix was deleted",
+		quoted(root+later.Request.Ops[0].Key), earlier.Answer.Index, later.Answer.Index, seconds(later.End))
+	return treeResult(h, root, whole, Anomaly{Name: IndexRegression, Why: why}, "after-parent-delete", proof)
+}
+
+// treeResult makes a result of a proof that ends with its culprit.
+func treeResult(h *history.History, root string, whole int, a Anomaly, variant string, proof []*treecheck.Call) Result {
+	r := Result{Verdict: Invalid, Why: a.Why}
+	t := Timeline{
+		Key: clip(root, maxText), Of: "tree " + quoted(root), About: "that lead up to the answer", Whole: whole,
+	}
+	proof = proof[max(0, len(proof)-maxTimeline):]
+	for i, c := range proof {
+		line := newTimelineOp(h.Op(c.ID), printable(describeTreeCall(c)))
+		line.Culprit = i == len(proof)-1
+		t.Ops, r.Ops = append(t.Ops, line), append(r.Ops, c.ID)
+	}
+	slices.SortFunc(t.Ops, byIndex)
+	slices.Sort(r.Ops)
+	f := t.finding(a)
+	f.Variant = variant
+	r.Findings, r.Attach = []Finding{f}, attach(KindTimeline, t)
+	return r
+}
+
+// describeTreeCall returns a call in a few words: "cas a=1.7 if 31 -> refused".
+func describeTreeCall(c *treecheck.Call) string {
+	var ops []string
+	for _, op := range c.Request.Ops {
+		text := string(op.Verb)
+		switch {
+		case op.Verb.OnPrefix():
+			text += " " + op.Key + "*"
+		case op.Key != "":
+			text += " " + op.Key
+		}
+		ops = append(ops, text+ifSet("=%s", op.Value)+ifSet(" if %d", op.Index)+ifSet(" session %.8s", op.Session)+
+			ifSet(" up to %s", op.Separator))
+	}
+	text := strings.Join(ops, ", ")
+	if c.Request.Txn {
+		text = "txn [" + text + "]"
+	}
+	text += ifSet(" after %d", c.Request.After) + ifSet(" with %s", c.Request.Flaw)
+	switch a := c.Answer; {
+	case a == nil:
+		return text
+	case a.Rejected:
+		return text + " -> rejected"
+	case a.Delayed:
+		return text + " -> lock-delay"
+	case a.Refused() && c.Request.Txn:
+		return fmt.Sprintf("%s -> refused at %v", text, a.Failed)
+	case a.Refused():
+		return text + " -> refused"
+	case len(a.Keys) > 0:
+		return fmt.Sprintf("%s -> %v at index %d", text, a.Keys, a.Index)
+	case len(a.Entries) > 0 || a.Index > 0:
+		return text + " -> " + describeEntries(a.Entries) + ifSet(" at index %d", a.Index)
+	default:
+		return text + " -> ok" + ifSet(" %.8s", a.Session)
+	}
+}
+
+func describeEntries(entries []kvtree.Entry) string {
+	var all []string
+	for _, e := range entries {
+		all = append(all, e.Key+ifSet("=%s", e.Value)+ifSet(" flags %d", e.Flags)+ifSet(" session %.8s", e.Session)+
+			ifSet(" locks %d", e.Locks)+ifSet(" created %d", e.Create)+ifSet(" modified %d", e.Modify))
+	}
+	return "[" + strings.Join(all, ", ") + "]"
+}
+
+// ifSet formats a value, unless it is zero.
+func ifSet[T comparable](format string, value T) string {
+	var zero T
+	if value == zero {
+		return ""
+	}
+	return fmt.Sprintf(format, value)
+}

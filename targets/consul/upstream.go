@@ -1,0 +1,17 @@
+package consul
+
+import "github.com/sunder-dev/sunder/harness"
+
+// UpstreamBugs implements [harness.Tracked].
+func (t *Target) UpstreamBugs() ([]harness.UpstreamBug, []string) {
+	return upstreamBugs, append([]string{t.version}, t.Others...)
+}
+
+// upstreamBugs are the known bugs of Consul's releases that sunder can observe. They have no upstream issue, so Ref
+// names their section in docs/consul-bugs.md.
+var upstreamBugs = []harness.UpstreamBug{
+	{
+		Ref: "consul/parent-tombstone", About: "the index of a listing goes back when a shorter prefix is deleted",
+		Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
+	},
+}
