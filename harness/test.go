@@ -75,6 +75,12 @@ type Test struct {
 // MaxClients is how many clients a test can have. Workloads rely on it to make values unique.
 const MaxClients = limits.Clients
 
+// MaxKeys is how many keys a workload can use at a time, and MaxFaults how many faults a schedule can have.
+const (
+	MaxKeys   = limits.Keys
+	MaxFaults = limits.Faults
+)
+
 // CheckSize returns an error if a test cannot have so many nodes or clients. [Test.Validate] includes it; call it first
 // if you allocate something for each node or client.
 func CheckSize(nodes, clients int) error {

@@ -70,6 +70,9 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 		return nil, err
 	}
 	document := compact.Bytes()
+	if err := checkLengths(document); err != nil {
+		return nil, err
+	}
 	var raw struct {
 		Version *int              `json:"version"`
 		Nodes   []string          `json:"nodes"`
@@ -96,6 +99,21 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 		s.Faults = append(s.Faults, one)
 	}
 	return s, nil
+}
+
+// unread is a JSON value that takes no memory.
+type unread struct{}
+
+func (*unread) UnmarshalJSON([]byte) error { return nil }
+
+// checkLengths refuses a schedule with too many nodes or faults, before any of them is held in memory.
+func checkLengths(document []byte) error {
+	var lists struct{ Nodes, Faults []unread }
+	_ = json.Unmarshal(document, &lists) // decoding the schedule reports what else is wrong
+	if n := len(lists.Faults); n > harness.MaxFaults {
+		return fmt.Errorf("a schedule can have at most %d faults, got %d", harness.MaxFaults, n)
+	}
+	return harness.CheckSize(len(lists.Nodes), 0)
 }
 
 // missingUnit returns an error if a time of a fault is a bare number.

@@ -32,6 +32,9 @@ func NewAppend(keys, length int) (harness.Workload, error) {
 	if keys < 1 || length < 1 {
 		return nil, fmt.Errorf("%d lists of a length of %d: at least 1 each", keys, length)
 	}
+	if err := checkKeys(keys, "lists"); err != nil {
+		return nil, err
+	}
 	return &lists{transactions{listObject{}, keys, length}}, nil
 }
 

@@ -54,10 +54,10 @@ func leaseEntry() harness.WorkloadEntry {
 
 // NewLeases returns the workload lease, with so many keys.
 func NewLeases(keys int, ttl time.Duration) (harness.Workload, error) {
-	switch {
-	case keys < 1:
-		return nil, fmt.Errorf("%d keys with leases: at least 1", keys)
-	case ttl < time.Second || ttl%time.Second != 0:
+	if err := checkKeys(keys, "keys with leases"); err != nil {
+		return nil, err
+	}
+	if ttl < time.Second || ttl%time.Second != 0 {
 		return nil, fmt.Errorf("a TTL of %v: whole seconds, at least one; servers count in them", ttl)
 	}
 	return &leases{keys, ttl}, nil

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -92,9 +93,10 @@ func NewLock(o TenureOptions) (harness.Workload, error) { return newTenures(o, l
 func NewElection(o TenureOptions) (harness.Workload, error) { return newTenures(o, electionWords) }
 
 func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
+	if err := cmp.Or(checkKeys(o.Names, words.name+"s"), harness.CheckSize(0, o.Holders)); err != nil {
+		return nil, err
+	}
 	switch {
-	case o.Names < 1:
-		return nil, fmt.Errorf("%d %ss: at least 1", o.Names, words.name)
 	case o.Holders < 2:
 		return nil, fmt.Errorf("%d processes: at least 2, or nobody competes", o.Holders)
 	case o.Writes < 1:

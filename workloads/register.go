@@ -98,10 +98,10 @@ func registerEntry() harness.WorkloadEntry {
 
 // NewRegister returns the workload register.
 func NewRegister(o RegisterOptions) (harness.Workload, error) {
-	switch {
-	case o.Keys < 1:
-		return nil, fmt.Errorf("%d keys: at least 1", o.Keys)
-	case o.OpsPerKey < 1:
+	if err := checkKeys(o.Keys, "keys"); err != nil {
+		return nil, err
+	}
+	if o.OpsPerKey < 1 {
 		return nil, fmt.Errorf("%d operations a key: at least 1", o.OpsPerKey)
 	}
 	mix, err := newWeights(o.Mix, read, write, cas)

@@ -95,3 +95,11 @@ func (w weights) pick(n int) string {
 	}
 	return w.names[i]
 }
+
+// checkKeys returns an error if a workload cannot use so many keys, which it calls by a name of its own.
+func checkKeys(n int, name string) error {
+	if n < 1 || n > harness.MaxKeys {
+		return fmt.Errorf("%d %s: at least 1, and at most %d", n, name, harness.MaxKeys)
+	}
+	return nil
+}

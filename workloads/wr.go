@@ -3,7 +3,6 @@ package workloads
 import (
 	"encoding/json"
 	"flag"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -31,8 +30,8 @@ const registerWrites = 64
 
 // NewWR returns the workload wr, with so many registers at a time.
 func NewWR(keys int) (harness.Workload, error) {
-	if keys < 1 {
-		return nil, fmt.Errorf("%d registers: at least 1", keys)
+	if err := checkKeys(keys, "registers"); err != nil {
+		return nil, err
 	}
 	return &registers{transactions{registerObject{}, keys, registerWrites}}, nil
 }

@@ -57,6 +57,9 @@ func settingsOf(t *testing.T, args []string) map[string]string {
 	require.NoError(t, flags.Parse(args))
 	all := make(map[string]string)
 	flags.VisitAll(func(f *pflag.Flag) { all[f.Name] = f.Value.String() })
+	if !strings.HasPrefix(all["target"], "etcd") || all["bug"] != "[]" {
+		delete(all, "known-bugs") // it has no effect
+	}
 	return all
 }
 

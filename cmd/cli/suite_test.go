@@ -188,5 +188,5 @@ func TestSuiteBudget(t *testing.T) {
 	}
 	code, stdout, _ = typed(t, "suite", "smoke", "--list", "--seed", "41", "--only", "stale-read")
 	require.Equal(t, child.Valid, code)
-	require.Equal(t, "invalid  raft/local/register/none bug=stale-read time-limit=5s seed 42\n", stdout)
+	require.Equal(t, "invalid  raft/local/(default)/none bug=stale-read time-limit=5s seed 42\n", stdout)
 }

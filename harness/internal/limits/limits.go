@@ -8,6 +8,9 @@ import "fmt"
 const (
 	Nodes   = 1000
 	Clients = 10_000
+	// Keys are those that a workload uses at a time, and Faults those of a schedule.
+	Keys   = 1_000_000
+	Faults = 500_000
 )
 
 // Limits of a history, in any format.

@@ -1,0 +1,32 @@
+package reports
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+)
+
+func TestExpectationsOfSignatures(t *testing.T) {
+	const stale, other = "linear/stale-read", "leader:single/leaders-at-once"
+	found := func(signatures ...string) Summary { return Summary{Verdict: checkers.Invalid, Signatures: signatures} }
+	for _, tt := range []struct {
+		expect Expectation
+		run    Summary
+		want   Status
+	}{
+		{"finds:" + stale, found(other, stale), Passed},
+		{"finds:log/panic," + other, found(other), Passed},
+		{"finds:" + stale, found(other), Failed},
+		{"finds:" + stale, Summary{Verdict: checkers.Valid}, Failed},
+		{"lacks:" + stale, found(other), Passed},
+		{"lacks:" + stale, Summary{Verdict: checkers.Valid}, Passed},
+		{"lacks:" + stale, found(other, stale), Failed},
+		{"lacks:" + stale, Summary{Why: "too few calls"}, Unknown},
+	} {
+		require.NoError(t, tt.expect.Check(checkers.Default()))
+		require.Equal(t, tt.want, statusOf(tt.run, false, tt.expect), "%s of %v", tt.expect, tt.run.Signatures)
+		require.Equal(t, tt.want == Passed, tt.expect.Unmet(tt.run) == "", "%s of %v", tt.expect, tt.run.Signatures)
+	}
+}
