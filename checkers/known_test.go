@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,7 +29,7 @@ func signatures(findings []Finding) (all []string) {
 
 func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	const (
-		oldLine, old = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
+		oldLine, old   = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
 		newLine, other = "panic: nil map at 0x4f", "log/panic/panic-nil-map-at"
 	)
 	tolerated := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{old}, Tolerated: true}
@@ -82,4 +83,26 @@ func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 	require.Equal(t, Unknown, results[0].Verdict)
 	require.Contains(t, results[0].Why, "checking stopped at a tolerated finding")
 	require.Len(t, results[0].Tolerated, 1)
+}
+
+// After a lease has ended early, lease goes on to other leases, and does not report what follows from the first.
+func TestLeaseListsDistinctFindings(t *testing.T) {
+	grant := func(key string, value, at int) call {
+		return call{
+			f: "grant", key: key, ask: fmt.Sprint(value), tell: fmt.Sprintf(`{"lease":%d,"ttl_ms":100}`, value),
+			start: at, end: at + 1, kind: ok,
+		}
+	}
+	taken := grant("a", 3, 40)
+	taken.kind, taken.tell, taken.err = history.Fail, "", history.Taken
+	h := historyOf(t, grant("a", 1, 0), read("a", "null", 20, 21), grant("a", 2, 30), taken,
+		grant("b", 4, 0), read("b", "null", 20, 21),
+		grant("c", 5, 0), read("c", "null", 200, 201), read("c", "5", 210, 211))
+	early := history.KnownBug{Signatures: []string{"lease/broken-lease/early-expiry"}, Tolerated: true}
+	results, err := Default().Run(t.Context(), h, []string{"lease"}, Options{Accepted: []history.KnownBug{early}})
+	require.NoError(t, err)
+	require.Equal(t, Invalid, results[0].Verdict)
+	require.Equal(t, []string{"lease/broken-lease/came-back"}, signatures(results[0].Findings))
+	require.Equal(t, early.Signatures, signatures(results[0].Tolerated))
+	require.Equal(t, 1, results[0].Tolerated[0].Repeats)
 }

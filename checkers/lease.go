@@ -54,11 +54,12 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 	}
 	keys := tenanciesOf(b, h, all)
 	var found []violation
-	// A refused grant is judged last: an error about any lease of its key can make it look wrong.
+	// A refused grant is judged last, and only if no lease of its key is broken, which can make it look wrong.
+	broken := make(map[string]bool)
 	for _, refused := range []bool{false, true} {
 		for l := range budgeted(b, 0, slices.Values(all)) {
 			b.Step(len(l.gone) * (len(l.extends) + len(l.revokes)))
-			if refused != (l.grant.Return.Kind == history.Fail && l.there == history.Never) {
+			if refused != (l.grant.Return.Kind == history.Fail && l.there == history.Never) || refused && broken[l.key] {
 				continue
 			}
 			find := cmp.Or(l.broken(), overdue(l), keys[l.key].contradicted(l))
@@ -72,6 +73,7 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 					find.why += handover.EtcdIssue
 				}
 			}
+			broken[l.key] = true
 			found = grouped(found, violation{caveated(h, l.invalid(find)), true})
 		}
 	}

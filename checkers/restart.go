@@ -35,8 +35,9 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		}
 		r.Why = fmt.Sprintf("%s cannot restart: it exited at each of %d starts after the last heal (%s)", quoted(node),
 			len(exits), seconds(healed))
-		if log := last.What.Log; len(log) > 0 {
-			r.Why += "; its last log line is " + quoted(log[len(log)-1])
+		line := lastWords(notes, exits[len(exits)-2], last)
+		if line != "" {
+			r.Why += "; it logged " + quoted(line)
 		}
 		if excuse := excuseExit(h, last); excuse != "" {
 			return Result{Why: r.Why + "; but " + excuse} // other members may exit because this one is missing
@@ -47,12 +48,24 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		}
 		proof[0].Culprit = true
 		f := newFinding(Anomaly{Name: NoRestart, Why: r.Why}, "", proof...)
-		if log := last.What.Log; len(log) > 0 {
-			f.Variant = gist(log[len(log)-1])
-		}
+		f.Variant = gist(line)
 		r.Verdict, r.Ops, r.Findings = Invalid, f.events(), []Finding{f}
 	}
 	return r
+}
+
+// lastWords returns the log line that best says why a node exited, given its exit before that: its first alarm in
+// between, since a stack trace follows a panic, or else its last line.
+func lastWords(notes *history.Notes, before, exit history.Said[history.Exit]) string {
+	for _, a := range notes.Alarms {
+		if a.Node == exit.Node && before.At < a.At && a.At <= exit.At {
+			return a.What.Line
+		}
+	}
+	if log := exit.What.Log; len(log) > 0 {
+		return log[len(log)-1]
+	}
+	return ""
 }
 
 // exhausted matches the C library's messages for errors that the machine causes, whatever the program does.

@@ -355,7 +355,7 @@ func TestAMemberThatCannotRestart(t *testing.T) {
 		why   string
 	}{
 		{"after a kill", func(*run) {}, Invalid,
-			"n2 cannot restart: it exited at each of 5 starts after the last heal (6.000 s); its last log line is bad WAL"},
+			"n2 cannot restart: it exited at each of 5 starts after the last heal (6.000 s); it logged bad WAL"},
 		{"after a slow disk", fault(`{"disk":["n2"]}`), Invalid, "n2 cannot restart"},
 		{"after damage to another node", fault(`{"down":["n1"],"disk":["n1"]}`), Invalid, "n2 cannot restart"},
 		{"after damage", fault(`{"down":["n2"],"disk":["n2"]}`), Unknown, "may have damaged its data"},

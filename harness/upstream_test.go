@@ -14,7 +14,9 @@ type trackedTarget struct {
 	versions []string
 }
 
-func (t trackedTarget) UpstreamBugs() ([]UpstreamBug, []string) { return []UpstreamBug{t.bug}, t.versions }
+func (t trackedTarget) UpstreamBugs() ([]UpstreamBug, []string) {
+	return []UpstreamBug{t.bug}, t.versions
+}
 
 type avoidingWorkload struct{ Workload }
 
