@@ -20,6 +20,7 @@ type state struct{ Options }
 
 // place is where in the target's order of things a state was hashed.
 type place struct {
+	part  string // of the state; empty for the keys
 	of    string // what is counted
 	at    uint64
 	since int64 // how far the past is forgotten
@@ -61,11 +62,16 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		if s.What.Revision == 0 {
 			continue // nothing was done yet, or nobody said how much
 		}
-		see(place{of: "revision", at: s.What.Revision, since: s.What.Since}, s.Index, s.At, s.Node, s.What.Sum)
+		p := place{of: "revision", at: s.What.Revision, since: s.What.Since}
+		if s.What.Part != "" {
+			p.part, p.of = quoted(s.What.Part), quoted(s.What.Part)+" index"
+		}
+		see(p, s.Index, s.At, s.Node, s.What.Sum)
 	}
 	var compared, before int // places at which nodes were compared, and those of them before the end
 	var differ []place
 	agree := make(map[string]bool)
+	parts := make(map[string]int) // how many nodes agree in each part
 	for p, all := range seen {
 		same, others, late := true, false, make(map[string]bool)
 		for _, s := range all {
@@ -78,6 +84,8 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		switch {
 		case !same:
 			differ = append(differ, p)
+		case p.part != "":
+			parts[p.part] = max(parts[p.part], len(late))
 		case others:
 			if compared++; len(late) == 0 {
 				before++
@@ -113,15 +121,35 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 			count(compared, "place"),
 			before,
 			len(agree),
-		),
+		) + comparedParts(parts, len(agree)),
 	}
+}
+
+// comparedParts says in which other parts of their state the nodes agree, and which were not compared on all of them.
+func comparedParts(parts map[string]int, nodes int) (clause string) {
+	var all, some []string
+	for _, part := range slices.Sorted(maps.Keys(parts)) {
+		if parts[part] >= nodes {
+			all = append(all, part)
+		} else {
+			some = append(some, part)
+		}
+	}
+	if all != nil {
+		clause += ", also in their " + list(all)
+	}
+	if some != nil {
+		clause += "; their " + list(some) + " were not all seen at one index"
+	}
+	return clause
 }
 
 // diverged says which nodes differ from the others, from where on, and when that was seen.
 func diverged(h *history.History, seen map[place][]Sighting, differ []place) Result {
 	// The first place at which they differ, of one kind; hashes of different parts of the past say nothing of each other.
 	slices.SortFunc(differ, func(a, b place) int {
-		return cmp.Or(strings.Compare(b.of, a.of), cmp.Compare(a.at, b.at), cmp.Compare(a.since, b.since))
+		return cmp.Or(strings.Compare(a.part, b.part), strings.Compare(b.of, a.of), cmp.Compare(a.at, b.at),
+			cmp.Compare(a.since, b.since))
 	})
 	first := differ[0]
 	byHash := make(map[string][]Sighting)
@@ -182,7 +210,7 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 		why += fmt.Sprintf("; at %s %d they agreed", first.of, last)
 	}
 	f := divergence(inOrder[0], at, byHash, hashes)
-	f.From = agreed
+	f.From, f.Variant = agreed, slug(first.part)
 	if since, ok := reached(h, first); ok && since < at.At {
 		why += fmt.Sprintf("; %s %d was reached by %s, %s before this was seen", first.of, first.at, seconds(since),
 			seconds(at.At-since))

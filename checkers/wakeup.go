@@ -39,6 +39,7 @@ func (c wakeup) Check(ctx context.Context, h *history.History) Result {
 func (wakeup) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	changes, restarted := shownChangesOf(b, h), restarts(notes)
+	values := awaitedValuesOf(b, h, changes)
 	woken, excused := 0, 0
 	for op := range budgeted(b, 0, h.Calls()) {
 		var asked history.Awaited
@@ -46,6 +47,9 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		if op.F() != await || op.Kind() != history.OK || json.Unmarshal(op.Asked().Text(), &asked) != nil ||
 			json.Unmarshal(op.Answer().Text(), &said) != nil {
 			continue
+		}
+		if r, wrong := values.check(op, said); wrong {
+			return r
 		}
 		shown := changes[op.Key()].after(asked.Version, op.End())
 		if said.Woken && (len(shown) == 0 || shown[0].End() > op.Begin()) {

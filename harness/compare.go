@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 	"sync"
 	"time"
@@ -138,5 +139,53 @@ func apart(all []said) (a, b string, differ bool) {
 func (c *comparer) note(all []said) {
 	for _, s := range all {
 		c.observe.note(s.node, history.FHash, s.Hash)
+	}
+}
+
+// PartHasher is a target whose members replicate more than a [Hasher] covers, such as sessions or the member list.
+// These parts are compared at the end of a run.
+type PartHasher interface {
+	// HashParts returns a hash of each part of a member's own state, with its name in Part. Its Revision is an index at
+	// which all members must have the same hash. It fails if the member cannot tell that index now.
+	HashParts(ctx context.Context, n Node) ([]history.Hash, error)
+}
+
+// partsTimeout bounds the wait for a moment at which all members are at the same index.
+const partsTimeout = 2 * time.Second
+
+// parts records the hashes of a [PartHasher], from the round in which most members were at the same indices.
+func (o *observer) parts(ctx context.Context, c *Cluster) {
+	hasher, ok := o.target.(PartHasher)
+	if !ok {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, partsTimeout)
+	defer cancel()
+	var best []said
+	for most := 0; ; {
+		var round []said
+		alike := make(map[string]int) // members, by their indices
+		for _, name := range c.Members() {
+			hashes, err := hasher.HashParts(ctx, c.Node(name))
+			if err != nil {
+				continue // the checker says which parts were compared
+			}
+			var indices []byte
+			for _, h := range hashes {
+				round, indices = append(round, said{name, h}), binary.AppendUvarint(indices, h.Revision)
+			}
+			alike[string(indices)]++
+		}
+		for _, n := range alike {
+			if n > most {
+				best, most = round, n
+			}
+		}
+		if most == len(c.Members()) || !sleep(ctx, pollInterval) {
+			break
+		}
+	}
+	for _, s := range best {
+		o.note(s.node, history.FHash, s.Hash)
 	}
 }

@@ -195,6 +195,7 @@ func (r *run) phases(ctx, loading context.Context, logs nodeLogs) (err error) {
 	}
 	r.observe.last(ctx, r.cluster, settle)
 	r.observe.hashes(ctx, r.cluster, settle)
+	r.observe.parts(ctx, r.cluster)
 	r.enter(history.PhaseEnd)
 	return context.Cause(ctx)
 }

@@ -19,6 +19,12 @@ type Waiter interface {
 	Await(ctx context.Context, key string, version uint64, patience time.Duration) (woken bool, err error)
 }
 
+// ValueWaiter is a [Waiter] whose store answers with the value of the key, which is then checked too.
+type ValueWaiter interface {
+	// AwaitValue waits as Await does, and returns what the key holds. The client was woken if its version is higher.
+	AwaitValue(ctx context.Context, key string, version uint64, patience time.Duration) (*string, history.Stamp, error)
+}
+
 // waits is the workload register, in which some clients read a key whenever the store tells that it has changed, as
 // Consul's blocking queries and ZooKeeper's watches do it. What they read must be as right as all that others read, and
 // no change may be kept from them.
@@ -104,10 +110,25 @@ func (w *waits) Invoke(ctx context.Context, c harness.Client, call harness.Call)
 	if err := json.Unmarshal(call.Value, &a); err != nil {
 		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
 	}
-	woken, err := store.Await(ctx, call.Key, a.Version, time.Duration(a.Patience)*time.Millisecond)
+	woken, err := awaitChange(ctx, store, call.Key, a)
 	if err != nil {
 		return answer, err
 	}
-	answer.Value, err = json.Marshal(history.Woken{Woken: woken})
+	answer.Value, err = json.Marshal(woken)
 	return answer, err
+}
+
+func awaitChange(ctx context.Context, store Waiter, key string, a history.Awaited) (history.Woken, error) {
+	patience := time.Duration(a.Patience) * time.Millisecond
+	valued, ok := store.(ValueWaiter)
+	if !ok {
+		woken, err := store.Await(ctx, key, a.Version, patience)
+		return history.Woken{Woken: woken}, err
+	}
+	value, at, err := valued.AwaitValue(ctx, key, a.Version, patience)
+	if err != nil {
+		return history.Woken{}, err
+	}
+	text, err := recorded(value)
+	return history.Woken{Woken: at.Version > a.Version, Value: string(text), Version: at.Version}, err
 }

@@ -137,6 +137,8 @@ type Hash struct {
 	// hashes are compared only if it is the same.
 	Since int64  `json:"since,omitempty"`
 	Sum   string `json:"sum"`
+	// Part names what is hashed, if not the keys: "sessions". Revision is then an index of the log.
+	Part string `json:"part,omitempty"`
 }
 
 // FaultEvent is the value of the nemesis' events. The id pairs the events of one fault.
@@ -263,4 +265,8 @@ type Awaited struct {
 // Woken is the answer to await: whether the store told of a change before the client gave up.
 type Woken struct {
 	Woken bool `json:"woken"`
+	// Value and Version are what the store returned with its answer, if it does. Value is the JSON text that a read
+	// would have recorded.
+	Value   string `json:"value,omitempty"`
+	Version uint64 `json:"version,omitempty"`
 }

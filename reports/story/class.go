@@ -74,6 +74,7 @@ var kinds = []kind{
 	{checkers.ConflictingReads, StaleRead, "Stale read"},
 	{checkers.BrokenWatch, BrokenWatch, "Broken watch"},
 	{checkers.MissedWakeup, BrokenWatch, "Missed wake-up"},
+	{checkers.IndexRegression, BrokenWatch, "Index went back"},
 	{checkers.StaleCompare, NotLinearizable, "Not linearizable"},
 	{checkers.NotLinearizable, NotLinearizable, "Not linearizable"},
 	{checkers.BrokenLease, BrokenLease, "Broken lease"},

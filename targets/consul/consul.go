@@ -43,6 +43,9 @@ const DefaultVersion = "v1.21.0"
 // oldest is the first version that can be tested.
 const oldest = "v1.16.0"
 
+// firstPreVote is the first series that may have hashicorp/raft 1.7, which added pre-votes.
+const firstPreVote = "v1.20.0"
+
 // Entry is Consul in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
@@ -118,6 +121,8 @@ type Target struct {
 	names map[string]string // of servers, by the address that Raft knows them by, as far as is known
 	// removed are the ids of servers that were removed, by the node's name.
 	removed map[string]string
+	// rewritten are the parts of the log that some server has truncated, or has replaced with a snapshot.
+	rewritten []indexRange
 
 	sessions sessionIDs
 }
@@ -185,8 +190,8 @@ func (t *Target) Timing() history.Timing {
 func (t *Target) Ports() []string { return []string{portRPC, portGossip, portHTTP} }
 
 // settings let a cluster survive that several servers are down at a time, take snapshots in a short
-// run, and elect as fast as Consul can. With dead servers cleaned up by autopilot, rolling kills can lose the
-// quorum for good (consul issue 8118).
+// run, verify their logs, and elect as fast as Consul can. With dead servers cleaned up by autopilot, rolling kills
+// can lose the quorum for good (consul issue 8118).
 const settings = `
 performance { raft_multiplier = 1 }
 autopilot {
@@ -197,6 +202,12 @@ autopilot {
 raft_snapshot_threshold = 1000
 raft_snapshot_interval = "2s"
 raft_trailing_logs = 500
+raft_logstore {
+  verification {
+    enabled = true
+    interval = "1s"
+  }
+}
 session_ttl_min = "1s"
 limits {
   http_max_conns_per_client = 2000
@@ -303,7 +314,19 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 		return told, false
 	}
 	told = history.Told{What: tells[strings.ToLower(said.Message)], Term: said.Term}
+	switch {
+	case said.Message == "pre-vote successful, starting election":
+		told.What = history.ToldCandidate
+	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, with a term that may never be
+		return history.Told{}, false
+	}
 	return told, told.What != ""
+}
+
+// preVotes reports whether some server of the run may hold a pre-vote before it stands for election.
+func (t *Target) preVotes() bool {
+	has := func(version string) bool { return semver.Compare(version, firstPreVote) >= 0 }
+	return has(t.version) || slices.ContainsFunc(t.Others, has)
 }
 
 // self is what an agent says of itself, as far as it matters here.
@@ -318,10 +341,12 @@ type self struct {
 			LeaderAddr string `json:"leader_addr"`
 		}
 		Raft struct {
-			State        string
-			Term         string
-			CommitIndex  string `json:"commit_index"`
-			AppliedIndex string `json:"applied_index"`
+			State         string
+			Term          string
+			CommitIndex   string `json:"commit_index"`
+			AppliedIndex  string `json:"applied_index"`
+			LastLogIndex  string `json:"last_log_index"`
+			Configuration string `json:"latest_configuration"`
 		}
 	}
 }
@@ -403,31 +428,4 @@ func (t *Target) name(self, name, other string) string {
 		return known
 	}
 	return other
-}
-
-// Hash implements [harness.Hasher] by a hash of all keys, with their indices, as the server itself has
-// them now. Consul cannot tell of the past.
-func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
-	var entries []entry
-	index, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/kv/?recurse&stale", &entries)
-	if err != nil {
-		return history.Hash{}, err
-	}
-	// A server that has heard nothing from the leader since it started answers with what the leader says.
-	var s self
-	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s); err != nil {
-		return history.Hash{}, err
-	}
-	if applied, err := strconv.ParseUint(s.Stats.Raft.AppliedIndex, 10, 64); err != nil || applied < index {
-		return history.Hash{}, fmt.Errorf(
-			"the state at index %d is not that of the server itself, which has applied %q",
-			index,
-			s.Stats.Raft.AppliedIndex,
-		)
-	}
-	h := sha256.New()
-	for _, e := range entries { // in the order of the keys
-		fmt.Fprintf(h, "%q %d %d %q\n", e.Key, e.CreateIndex, e.ModifyIndex, e.Value)
-	}
-	return history.Hash{Revision: index, Sum: fmt.Sprintf("%x of %d keys", h.Sum(nil)[:8], len(entries))}, nil
 }

@@ -36,12 +36,17 @@ func TestWhichAnswersAreProofs(t *testing.T) {
 		{500, "rpc error making call: EOF", false},
 		{500, "Raft leader not found in server lookup mapping", true},
 		{500, "raft is already shutdown", false},
+		{500, "raft apply failed: node is not the leader", true},
+		{500, "rpc error making call: raft apply failed: leadership transfer in progress", true},
+		{500, "rpc error making call: apply failed: node is not the leader", true},
+		{500, "raft apply failed: leadership lost while committing log", false},
+		{500, "rpc error making call: raft apply failed: raft is already shutdown", false},
 		{502, "No cluster leader", false},
 		{503, "", false},
 	} {
 		require.Equal(t, c.proof, errors.Is(judge(c.code, c.message), harness.ErrNotApplied), "%d %s", c.code, c.message)
 	}
-	for _, o := range outcomes {
+	for _, o := range proofs {
 		require.Greater(t, len(o.why), 20, o.message)
 	}
 }
@@ -176,18 +181,24 @@ func TestClaims(t *testing.T) {
 }
 
 func TestTell(t *testing.T) {
-	target, err := New(DefaultVersion, "", nil)
-	require.NoError(t, err)
-	for line, want := range map[string]history.Told{
-		`{"@message":"entering candidate state","@module":"agent.server.raft","node":{},"term":7}`: {What: history.ToldCandidate, Term: 7},
-		`{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`:                   {What: history.ToldInstalledSnapshot},
-		`{"@message":"entering candidate state","@module":"agent.http","term":7}`:                  {},
-		`entering candidate state: term=7`:                                                         {},
+	const entering = `{"@message":"entering candidate state","@module":"agent.server.raft","node":{},"term":7}`
+	candidate := history.Told{What: history.ToldCandidate, Term: 7}
+	for _, c := range []struct {
+		version, line string
+		want          history.Told
+	}{
+		{"v1.16.3", entering, candidate},
+		{DefaultVersion, entering, history.Told{}},
+		{DefaultVersion, `{"@message":"pre-vote successful, starting election","@module":"agent.server.raft","term":7}`, candidate},
+		{DefaultVersion, `{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`, history.Told{What: history.ToldInstalledSnapshot}},
+		{"v1.16.3", `{"@message":"entering candidate state","@module":"agent.http","term":7}`, history.Told{}},
+		{"v1.16.3", `entering candidate state: term=7`, history.Told{}},
 	} {
-		told, ok := target.Tell([]byte(line))
-		require.Equal(t, want.What, told.What, line)
-		require.Equal(t, want.Term, told.Term, line)
-		require.Equal(t, want.What != "", ok, line)
+		target, err := New(c.version, "", nil)
+		require.NoError(t, err)
+		told, ok := target.Tell([]byte(c.line))
+		require.Equal(t, c.want, told, c.line)
+		require.Equal(t, c.want.What != "", ok, c.line)
 	}
 }
 

@@ -14,4 +14,12 @@ var upstreamBugs = []harness.UpstreamBug{
 		Ref: "consul/parent-tombstone", About: "the index of a listing goes back when a shorter prefix is deleted",
 		Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
 	},
+	{
+		Ref: "consul/retried-expiry", About: "a server that leads again ends sessions that were renewed meanwhile",
+		Narrow: true, Planted: "consul-session-not-renewed",
+		Signatures: []string{
+			"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
+			"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry",
+		},
+	},
 }

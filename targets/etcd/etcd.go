@@ -198,7 +198,9 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	}
 	v, _ := parse(cmp.Or(p.Version, t.Version)) // New and mix have checked them
 	command = append(command, versionFlags(v)...)
-	return harness.NodeSpec{Name: p.Node, Command: append(command, t.Flags...), Env: t.env, DataDir: p.DataDir}
+	// From v3.6 on, a member then panics if it breaks one of its own invariants (client/pkg/verify).
+	env := append([]string{"ETCD_VERIFY=assert"}, t.env...)
+	return harness.NodeSpec{Name: p.Node, Command: append(command, t.Flags...), Env: env, DataDir: p.DataDir}
 }
 
 // LogKept implements [harness.Trimmed].
@@ -326,13 +328,13 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	if !grave && !corruptions.Match(line) {
 		return "", false
 	}
-	var said struct{ Level, Caller, Msg string }
+	var said struct{ Level, Caller, Msg, Error string }
 	switch {
 	case json.Unmarshal(line, &said) != nil:
 		return "", false
 	case said.Level == "panic":
 		return "panic", true
-	case corruptions.MatchString(said.Msg):
+	case corruptions.MatchString(said.Msg), said.Level == "fatal" && corruptions.MatchString(said.Error):
 		return "corruption", true
 	case said.Level == "fatal" && strings.HasPrefix(said.Caller, "mvcc/"):
 		return "fatal error", true

@@ -238,6 +238,8 @@ func TestAlarms(t *testing.T) {
 		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                  "panic",
 		`{"level":"error","caller":"etcdserver/corrupt.go:1","msg":"found data inconsistency"}`:           "corruption",
 		`{"level":"fatal","caller":"mvcc/kvstore_txn.go:110","msg":"range failed to find revision pair"}`: "fatal error",
+		`{"level":"fatal","msg":"failed to read WAL","error":"walpb: crc mismatch"}`:                      "corruption",
+		`{"level":"warn","msg":"failed to read a snap file","error":"snap: crc mismatch"}`:                "",
 		`{"level":"fatal","caller":"etcdmain/etcd.go:183","msg":"discovery failed"}`:                      "",
 		`{"level":"warn","caller":"mvcc/kvstore.go:1","msg":"slow","request":{"level":"fatal"}}`:          "",
 	} {

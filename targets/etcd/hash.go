@@ -2,7 +2,10 @@ package etcd
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
+	"slices"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -50,3 +53,59 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (his
 
 // HashesPast implements [harness.PastHasher]: HashKV takes any revision that is not compacted.
 func (t *Target) HashesPast() bool { return true }
+
+// HashParts implements [harness.PartHasher] for the IDs of leases, the members and the alarms. etcd has no past of
+// these, so a member must have applied all that it knows to be committed, and nothing more while it is asked.
+//
+// The keys of a lease are in [Target.Hash], as each key has its lease. Its TTL can only be asked of the leader.
+func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash, error) {
+	conn, err := t.conn(n)
+	if err != nil {
+		return nil, err
+	}
+	maintenance := etcdserverpb.NewMaintenanceClient(conn)
+	before, err := maintenance.Status(ctx, &etcdserverpb.StatusRequest{})
+	if err != nil {
+		return nil, err
+	}
+	granted, err := etcdserverpb.NewLeaseClient(conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
+	if err != nil {
+		return nil, err
+	}
+	list, err := etcdserverpb.NewClusterClient(conn).MemberList(ctx, &etcdserverpb.MemberListRequest{})
+	if err != nil {
+		return nil, err
+	}
+	after, err := maintenance.Status(ctx, &etcdserverpb.StatusRequest{})
+	if err != nil {
+		return nil, err
+	}
+	index := before.RaftAppliedIndex
+	if after.RaftIndex != index {
+		return nil, fmt.Errorf("it had applied index %d, and has committed %d", index, after.RaftIndex)
+	}
+	var leases, members []string
+	for _, l := range granted.Leases {
+		leases = append(leases, fmt.Sprint(l.ID))
+	}
+	for _, m := range list.Members {
+		members = append(members, fmt.Sprint(m.ID, m.IsLearner, m.PeerURLs))
+	}
+	// A status has the member's own alarms as text, among other errors. The Alarm call would add to the log.
+	var alarms []string
+	for _, text := range after.Errors {
+		if strings.Contains(text, "alarm:") {
+			alarms = append(alarms, strings.Join(strings.Fields(text), " ")) // the spaces differ between versions
+		}
+	}
+	return []history.Hash{
+		hashPart("leases", index, leases), hashPart("members", index, members), hashPart("alarms", index, alarms),
+	}, nil
+}
+
+// hashPart hashes a set.
+func hashPart(part string, index uint64, items []string) history.Hash {
+	slices.Sort(items)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", items))
+	return history.Hash{Part: part, Revision: index, Sum: fmt.Sprintf("%x of %d %s", sum[:8], len(items), part)}
+}

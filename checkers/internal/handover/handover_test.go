@@ -39,3 +39,23 @@ func TestOf(t *testing.T) {
 	require.True(t, Periods{{2 * s, 3 * s}}.Overlap(s, 2*s))
 	require.False(t, Periods{{2 * s, 3 * s}}.Overlap(4*s, 5*s))
 }
+
+func TestRetries(t *testing.T) {
+	const s = time.Second
+	type claims = []history.Said[history.Claim]
+	statuses := []history.Said[history.Status]{
+		{Node: "n1", At: s, What: history.Status{Role: "leader"}}, {Node: "n1", At: 5 * s, What: history.Status{Role: "follower"}},
+	}
+	again := claims{{Node: "n1", At: s}, {Node: "n2", At: 4 * s}, {Node: "n1", At: 8 * s}, {Node: "n3", At: 20 * s}}
+	for name, c := range map[string]struct {
+		notes history.Notes
+		want  Periods
+	}{
+		"leads at the first retry": {history.Notes{Claims: again}, Periods{{15*s - reportLag, 15*s + margin}}},
+		"never leads again":        {history.Notes{Claims: again[:2]}, nil},
+		"restarted":                {history.Notes{Claims: again, Exits: []history.Said[history.Exit]{{Node: "n1", At: 6 * s}}}, nil},
+	} {
+		c.notes.Statuses = statuses
+		require.Equal(t, c.want, Retries(&c.notes), name)
+	}
+}

@@ -1,0 +1,95 @@
+package checkers
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// awaitedValues checks the values that stores return with a wake-up. Such an answer is a read: a version has one value,
+// that value was written, and the version is not older than one that was seen before the wait began.
+type awaitedValues struct {
+	h       *history.History
+	changes map[string]shownChanges
+	// versions has the first answer that showed each version of a key, and writes the first write of each value.
+	versions map[keyVersion]shownValue
+	writes   map[keyValue]history.Call
+}
+
+type (
+	keyVersion struct {
+		key     string
+		version uint64
+	}
+	keyValue   struct{ key, value string }
+	shownValue struct {
+		by    history.Call
+		value string
+	}
+)
+
+func awaitedValuesOf(b *budget.Budget, h *history.History, changes map[string]shownChanges) awaitedValues {
+	all := awaitedValues{h, changes, map[keyVersion]shownValue{}, map[keyValue]history.Call{}}
+	for c := range budgeted(b, 2*callBytes, h.Calls()) {
+		value := c.Asked().Text()
+		var swap [2]json.RawMessage
+		if c.F() == "cas" && json.Unmarshal(value, &swap) == nil {
+			value = swap[1]
+		}
+		switch version := (keyVersion{c.Key(), c.Stamp().Version}); {
+		case c.Kind() == history.Fail:
+		case c.F() == "write" || c.F() == "cas":
+			id := keyValue{c.Key(), string(value)}
+			all.writes[id] = cmp.Or(all.writes[id], c)
+		case c.F() == "read" && c.Kind() == history.OK && version.version > 0:
+			all.versions[version] = cmp.Or(all.versions[version], shownValue{c, string(c.Answer().Text())})
+		}
+	}
+	return all
+}
+
+// check returns a result if the value of a wait is wrong.
+func (all awaitedValues) check(wait history.Call, said history.Woken) (r Result, wrong bool) {
+	if said.Value == "" {
+		return r, false
+	}
+	id := keyVersion{wait.Key(), said.Version}
+	first := cmp.Or(all.versions[id], shownValue{wait, said.Value})
+	all.versions[id] = first
+	write, written := all.writes[keyValue{wait.Key(), said.Value}]
+	shown := all.changes[wait.Key()]
+	newer := sort.Search(len(shown), func(i int) bool { return shown[i].highest > said.Version })
+	switch {
+	case newer < len(shown) && shown[newer].End() < wait.Begin():
+		return all.invalid(StaleRead, fmt.Sprintf("version %d had been seen at %s", shown[newer].highest,
+			seconds(shown[newer].End())), said, shown[newer].Call, wait), true
+	case first.value != said.Value:
+		return all.invalid(WrongAnswer, "another answer has "+quoted(first.value)+" at that version", said, first.by,
+			wait), true
+	case !written || write.Begin() > wait.End(): // also if it is null: clients wait for keys that exist, and delete none
+		return all.invalid(PhantomValue, "no write of that value can have taken effect by then", said, wait), true
+	}
+	return r, false
+}
+
+// invalid makes a result of a proof that ends with the wait.
+func (all awaitedValues) invalid(anomaly, but string, said history.Woken, proof ...history.Call) Result {
+	wait := proof[len(proof)-1]
+	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s answered a wait for %s with %s at version %d at %s, but %s",
+		quoted(wait.Node()), named(wait.Key()), quoted(said.Value), said.Version, seconds(wait.End()), but)}
+	t := Timeline{Key: clip(wait.Key(), maxText), About: "of a wait that returned a wrong value", Whole: all.h.Len()}
+	for _, c := range proof {
+		line := newTimelineOp(all.h.Op(c.Index()), c.F())
+		line.Culprit = c == wait
+		t.Ops, r.Ops = append(t.Ops, line), append(r.Ops, c.Index())
+	}
+	slices.SortFunc(t.Ops, byIndex)
+	slices.Sort(r.Ops)
+	r.Findings, r.Attach = []Finding{t.finding(Anomaly{Name: anomaly, Why: r.Why})}, attach(KindTimeline, t)
+	return caveated(all.h, r)
+}

@@ -1,0 +1,50 @@
+package handover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// retries are the times after a failed expiry of a session at which a Consul server tries it again
+// (agent/consul/session_ttl.go, invalidateSession). It does not check whether the session was renewed since.
+var retries = []time.Duration{
+	10 * time.Second, 30 * time.Second, 70 * time.Second, 150 * time.Second, 310 * time.Second,
+}
+
+// reportLag is by how much a node's status may follow its loss of leadership.
+const reportLag = time.Second
+
+// Retries returns the periods in which a Consul server that leads again repeats the expiries that failed when it lost
+// leadership.
+func Retries(n *history.Notes) (all Periods) {
+	led := make(map[string]bool)
+	for _, s := range n.Statuses {
+		leads := s.What.Role == "leader"
+		if led[s.Node] && !leads {
+			for _, after := range retries {
+				if p := (Period{s.At + after - reportLag, s.At + after + margin}); leadsAgain(n, s.Node, s.At, p) {
+					all = append(all, p)
+				}
+			}
+		}
+		led[s.Node] = leads
+	}
+	return all
+}
+
+// leadsAgain reports whether a node leads at some time in a period, in the process in which it was deposed.
+func leadsAgain(n *history.Notes, node string, deposed time.Duration, p Period) (leads bool) {
+	for _, claim := range n.Claims {
+		if claim.At > deposed && claim.At <= p.To {
+			leads = claim.Node == node || leads && claim.At >= p.From
+		}
+	}
+	return leads && !slices.ContainsFunc(n.Exits, func(e history.Said[history.Exit]) bool {
+		return e.Node == node && e.At > deposed && e.At < p.From
+	})
+}
+
+// RetriedExpiry is added to a report of a lease that ended early in one of the [Retries].
+const RetriedExpiry = "the leader had been deposed before, and retries the expiries that failed then"

@@ -1,0 +1,89 @@
+package consul
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Hash implements [harness.Hasher] by a hash of all keys, with their indices, flags and locks, as the server itself has
+// them now. Consul cannot tell of the past.
+func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
+	var entries []entry
+	index, err := t.local(ctx, n, "/v1/kv/?recurse&stale", &entries)
+	if err != nil {
+		return history.Hash{}, err
+	}
+	h := sha256.New()
+	for _, e := range entries { // in the order of the keys
+		fmt.Fprintf(h, "%q %d %d %q %d %q %d\n", e.Key, e.CreateIndex, e.ModifyIndex, e.Value, e.Flags, e.Session,
+			e.LockIndex)
+	}
+	return history.Hash{Revision: index, Sum: fmt.Sprintf("%x of %d keys", h.Sum(nil)[:8], len(entries))}, nil
+}
+
+// HashParts implements [harness.PartHasher] for the sessions and the members of Raft.
+func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash, error) {
+	var sessions []struct {
+		ID, Name, Node, Behavior, TTL string
+		LockDelay                     int64
+		CreateIndex                   uint64
+	}
+	index, err := t.local(ctx, n, "/v1/session/list?stale", &sessions)
+	if err != nil {
+		return nil, err
+	}
+	members, err := t.hashMembers(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", sessions)) // in the order of their IDs
+	return []history.Hash{
+		{Part: "sessions", Revision: index, Sum: fmt.Sprintf("%x of %d sessions", sum[:8], len(sessions))}, members,
+	}, nil
+}
+
+// hashMembers hashes Raft's configuration. A server reports the newest one in its log, committed or not, so that counts
+// only while all of its log is committed. The figures of one answer are not of one moment, hence the second answer.
+func (t *Target) hashMembers(ctx context.Context, n harness.Node) (history.Hash, error) {
+	var before, after self
+	for _, s := range []*self{&before, &after} {
+		if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", s); err != nil {
+			return history.Hash{}, err
+		}
+	}
+	raft := before.Stats.Raft
+	index, err := strconv.ParseUint(raft.CommitIndex, 10, 64)
+	if err != nil || raft.LastLogIndex != raft.CommitIndex || after.Stats.Raft.LastLogIndex != raft.CommitIndex {
+		return history.Hash{}, fmt.Errorf("the log goes on after commit index %q", raft.CommitIndex)
+	}
+	// Each server bootstraps with the members in an order of its own. The text is "[{Suffrage:Voter ID:...} {...}]".
+	members := strings.Split(strings.Trim(raft.Configuration, "[{}]"), "} {")
+	slices.Sort(members)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", members))
+	return history.Hash{Part: "members", Revision: index, Sum: fmt.Sprintf("%x of %d members", sum[:8], len(members))}, nil
+}
+
+// local makes a stale read, and returns its index if the answer is from the server's own state.
+func (t *Target) local(ctx context.Context, n harness.Node, path string, answer any) (uint64, error) {
+	index, err := get(ctx, t.status, n.Addr(portHTTP), path, answer)
+	if err != nil {
+		return 0, err
+	}
+	// A server that has heard nothing from the leader since it started answers with what the leader says.
+	var s self
+	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s); err != nil {
+		return 0, err
+	}
+	if applied, err := strconv.ParseUint(s.Stats.Raft.AppliedIndex, 10, 64); err != nil || applied < index {
+		return 0, fmt.Errorf("the state at index %d is not that of the server itself, which has applied %q", index,
+			s.Stats.Raft.AppliedIndex)
+	}
+	return index, nil
+}
