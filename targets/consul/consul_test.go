@@ -70,7 +70,7 @@ func (s *script) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	parts := strings.SplitN(s.answers[0], " ", 3)
 	s.answers = s.answers[1:]
 	w.Header().Set("X-Consul-Index", parts[1])
-	w.WriteHeader(map[string]int{"200": 200, "404": 404, "500": 500}[parts[0]])
+	w.WriteHeader(map[string]int{"200": 200, "400": 400, "404": 404, "409": 409, "500": 500}[parts[0]])
 	_, _ = w.Write([]byte(parts[2]))
 }
 

@@ -65,3 +65,55 @@ func TestTheHashOfAnEmptyStore(t *testing.T) {
 		require.Equal(t, history.Hash{Revision: 10, Since: 7, Sum: emptyStore}, h)
 	}
 }
+
+// replica is a member that has applied index 9.
+type replica struct {
+	etcdserverpb.UnimplementedMaintenanceServer
+	etcdserverpb.UnimplementedLeaseServer
+	etcdserverpb.UnimplementedClusterServer
+	committed uint64
+	leases    []*etcdserverpb.LeaseStatus
+	learner   bool
+	errors    []string
+}
+
+func (m *replica) Status(context.Context, *etcdserverpb.StatusRequest) (*etcdserverpb.StatusResponse, error) {
+	return &etcdserverpb.StatusResponse{RaftIndex: m.committed, RaftAppliedIndex: 9, Errors: m.errors}, nil
+}
+
+func (m *replica) LeaseLeases(context.Context, *etcdserverpb.LeaseLeasesRequest) (*etcdserverpb.LeaseLeasesResponse, error) {
+	return &etcdserverpb.LeaseLeasesResponse{Leases: m.leases}, nil
+}
+
+func (m *replica) MemberList(context.Context, *etcdserverpb.MemberListRequest) (*etcdserverpb.MemberListResponse, error) {
+	return &etcdserverpb.MemberListResponse{Members: []*etcdserverpb.Member{{ID: 1, IsLearner: m.learner}}}, nil
+}
+
+func TestHashParts(t *testing.T) {
+	parts := func(m *replica) ([]history.Hash, error) {
+		target, err := New(DefaultVersion, false, nil)
+		require.NoError(t, err)
+		defer func() { require.NoError(t, target.Close()) }()
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		server := grpc.NewServer()
+		etcdserverpb.RegisterMaintenanceServer(server, m)
+		etcdserverpb.RegisterLeaseServer(server, m)
+		etcdserverpb.RegisterClusterServer(server, m)
+		go func() { _ = server.Serve(listener) }()
+		defer server.Stop()
+		return target.HashParts(t.Context(), aNode{addr: listener.Addr().String()})
+	}
+	first, err := parts(&replica{committed: 9, leases: []*etcdserverpb.LeaseStatus{{ID: 1}, {ID: 2}}})
+	require.NoError(t, err)
+	same, err := parts(&replica{committed: 9, leases: []*etcdserverpb.LeaseStatus{{ID: 2}, {ID: 1}}, errors: []string{"etcdserver: no leader"}})
+	require.NoError(t, err)
+	require.Equal(t, first, same)
+	other, err := parts(&replica{committed: 9, learner: true, errors: []string{"memberID:1 alarm:NOSPACE "}})
+	require.NoError(t, err)
+	for i, h := range first {
+		require.NotEqual(t, h.Sum, other[i].Sum, h.Part)
+	}
+	_, err = parts(&replica{committed: 10})
+	require.ErrorContains(t, err, "has committed 10")
+}

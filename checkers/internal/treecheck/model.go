@@ -145,6 +145,9 @@ func (t *trial) applyOther(op kvtree.Op, k *key) bool {
 			t.remove(t.key(below.name), k)
 		}
 	case kvtree.CreateSession:
+		if t.session(t.call.Answer.Session) >= 0 || t.call.Answer.Refused() {
+			t.impossible = true
+		}
 		t.sessions = append(t.sessions, t.call)
 		slices.SortFunc(t.sessions, func(a, b *Call) int { return a.ID - b.ID })
 	case kvtree.DestroySession:

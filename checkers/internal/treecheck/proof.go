@@ -80,8 +80,8 @@ func Regression(calls []*Call) []*Call {
 		if earlier == nil || earlier.Answer.Index <= later.Answer.Index {
 			continue
 		}
-		for _, c := range calls {
-			if c.Begin <= later.End && c.End >= earlier.Begin && c.deletesParentOf(prefix) {
+		for _, c := range slices.Backward(calls) {
+			if c.Begin <= later.End && c.deletesParentOf(prefix) {
 				return []*Call{earlier, c, later}
 			}
 		}
