@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
@@ -52,10 +53,7 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 		}
 		return l.overdue(final.From)
 	}
-	var retries handover.Periods
-	if t, _ := h.Test(); strings.HasPrefix(t.Target, "consul@") {
-		retries = handover.Retries(h.Notes())
-	}
+	retries := sync.OnceValue(func() handover.Periods { return handover.Retries(h.Notes()) })
 	keys := tenanciesOf(b, h, all)
 	var found []violation
 	// A refused grant is judged last, and only if no lease of its key is broken, which can make it look wrong.
@@ -76,9 +74,8 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 				if t, _ := h.Test(); strings.HasPrefix(t.Target, "etcd@") {
 					find.why += handover.EtcdIssue
 				}
-			} else if find.early && retries.Overlap(find.ops[0].Call.At, find.ops[1].Return.At) {
-				find.why += "; " + handover.RetriedExpiry
-				find.variant += "-on-retry"
+			} else if t, _ := h.Test(); find.early && strings.HasPrefix(t.Target, "consul@") {
+				find.attributeToConsul(l, retries())
 			}
 			broken[l.key] = true
 			found = grouped(found, violation{caveated(h, l.invalid(find)), true})

@@ -42,7 +42,7 @@ func TestCheckersKeepTheirLimits(t *testing.T) {
 	for name, h := range map[string]*history.History{
 		"leader": statuses, "leader:single": statuses, "state": statuses, "monotonic": statuses, "session": writes,
 		"wakeup": writes, "mutex": locks, "fencing": locks, "lease": calls("grant", "#", `{"lease":#,"ttl_ms":0}`),
-		"kv": puts, "watch": puts,
+		"kv": puts, "watch": puts, "tree": calls("tree-write", `{"ops":[{"verb":"set","key":"k","value":"#"}]}`, "{}"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			for flag, o := range map[string]Options{"--check-timeout": {Time: time.Nanosecond}, "--check-memory": {Memory: 1 << 16}} {

@@ -1,12 +1,15 @@
 package harness_test
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // States that had diverged, and were the same again at the end, are found all the same; so is the revision at which
@@ -34,5 +37,32 @@ func TestStatesAreComparedAroundHeals(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, checkers.Valid, results["state"].Verdict, results["state"].Why)
 		require.NotContains(t, results["state"].Why, " 0 of them before the last heal")
+	})
+}
+
+// parted is a target whose last node has other sessions, and is behind when it is first asked.
+type parted struct {
+	*harnesstest.Fake
+	asked int
+}
+
+func (p *parted) HashParts(_ context.Context, n harness.Node) ([]history.Hash, error) {
+	h := history.Hash{Part: "sessions", Revision: 9, Sum: "a"}
+	if n.Name() == "n3" {
+		p.asked++
+		h.Revision, h.Sum = min(9, 7+uint64(p.asked)), "b"
+	}
+	return []history.Hash{h}, nil
+}
+
+func TestPartsAreComparedAtOneIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := aTest(t, fake, "none")
+		test.Target = &parted{Fake: fake}
+		_, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, "state/diverged-state/sessions", results["state"].Findings[0].Signature)
 	})
 }

@@ -21,7 +21,7 @@ func TestEveryVerbOfTheAPI(t *testing.T) {
 	const catalog = "the catalog is not part of the key-value store"
 	leftOut := map[string]string{
 		"NodeOp": catalog, "ServiceOp": catalog, "CheckOp": catalog,
-		"CensusOp":  "it is internal to the usage reports of Consul Enterprise",
+		"CensusOp":  "it does not concern keys or sessions",
 		"SessionOp": "/v1/txn ignores it; sessions end through /v1/session/destroy",
 	}
 	dir, err := exec.Command("go", "list", "-f", "{{.Dir}}", "github.com/hashicorp/consul/api").Output()

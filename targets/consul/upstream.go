@@ -22,4 +22,10 @@ var upstreamBugs = []harness.UpstreamBug{
 			"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry",
 		},
 	},
+	{
+		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed", Narrow: true,
+		Signatures: []string{
+			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",
+		},
+	},
 }

@@ -45,6 +45,3 @@ func leadsAgain(n *history.Notes, node string, deposed time.Duration, p Period) 
 		return e.Node == node && e.At > deposed && e.At < p.From
 	})
 }
-
-// RetriedExpiry is added to a report of a lease that ended early in one of the [Retries].
-const RetriedExpiry = "the leader had been deposed before, and retries the expiries that failed then"

@@ -1,0 +1,35 @@
+package checkers
+
+import (
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// consulTimer is after how many TTLs without a renewal Consul's leader proposes the end of a session.
+const consulTimer = 2
+
+// attributeToConsul gives an early end of a lease a variant of its own if a known bug of Consul explains it.
+func (f *finding) attributeToConsul(l *granted, retries handover.Periods) {
+	promise, end := f.ops[0], f.ops[1]
+	switch {
+	case retries.Overlap(promise.Call.At, end.Return.At):
+		f.why += "; the leader had been deposed before, and retries the expiries that failed then"
+		f.variant += "-on-retry"
+	case l.lapsedJustBefore(promise):
+		f.why += "; the renewal came when the session's end may have been proposed already"
+		f.variant += "-after-late-renewal"
+	}
+}
+
+// lapsedJustBefore reports whether Consul's timer for the lease may have fired within a TTL before a keep-alive.
+func (l *granted) lapsedJustBefore(keepalive history.Op) bool {
+	return slices.ContainsFunc(l.extends, func(e extension) bool {
+		fired := e.Call.At + consulTimer*e.ttl
+		return fired <= keepalive.Return.At && keepalive.Call.At <= e.Return.At+(consulTimer+1)*e.ttl &&
+			!slices.ContainsFunc(l.extends, func(reset extension) bool {
+				return reset.Call.At > e.Return.At && reset.Return.At < fired
+			})
+	})
+}
