@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
@@ -22,33 +21,41 @@ type tree struct{ Options }
 // can make ten times as fast. The index of a listing may go back when it is removed.
 const tombstoneLife = 90 * time.Second
 
-// Check implements [Checker].
+// Check implements [Checker]. The violations that it has found count even if a later tree exceeds the limits.
 func (c tree) Check(ctx context.Context, h *history.History) Result {
-	return c.limited(ctx, h, c.check)
+	var found []violation
+	rest := c.limited(ctx, h, func(b *budget.Budget, h *history.History) Result {
+		trees, err := treesOf(b, h)
+		if err != nil {
+			return Result{Verdict: Unknown, Why: err.Error()}
+		}
+		found = treeViolations(b, h, trees)
+		return treeCoverage(trees)
+	})
+	return combined(rest, found...)
 }
 
-func (tree) check(b *budget.Budget, h *history.History) Result {
-	trees, err := treesOf(b, h)
-	if err != nil {
-		return Result{Verdict: Unknown, Why: err.Error()}
-	}
+// treeViolations returns the first violation of each kind, wrong answers first.
+func treeViolations(b *budget.Budget, h *history.History, trees map[string][]*treecheck.Call) []violation {
 	notes := h.Notes()
 	steady := func(from, to time.Duration) bool {
 		return calm(notes, from, to) == to-from && !elected(notes, from-deposed, to+deposed)
 	}
-	var found []violation
-	for _, root := range slices.Sorted(maps.Keys(trees)) {
-		if v := treecheck.Check(b, trees[root], steady); v != nil {
-			found = grouped(found, violation{Result: caveated(h, unexplained(h, root, len(trees[root]), v))})
-		} else if proof := treecheck.Regression(trees[root]); proof != nil {
-			found = grouped(found, violation{indexWentBack(h, root, len(trees[root]), proof), true})
+	var wrong, regressions []violation
+	roots := slices.SortedFunc(maps.Keys(trees), func(a, b string) int { return trees[a][0].ID - trees[b][0].ID })
+	for _, root := range roots {
+		calls := trees[root]
+		v := treecheck.Check(b, calls, steady)
+		if !b.Step(0) {
+			break
+		}
+		if v != nil {
+			wrong = grouped(wrong, violation{Result: caveated(h, unexplained(h, root, len(calls), v))})
+		} else if proof := treecheck.Regression(calls); proof != nil {
+			regressions = grouped(regressions, violation{indexWentBack(h, root, len(calls), proof), true})
 		}
 	}
-	// A known bug must not be the headline of a result that has other violations.
-	slices.SortStableFunc(found, func(a, b violation) int {
-		return strings.Compare(b.Findings[0].Anomaly.Name, a.Findings[0].Anomaly.Name)
-	})
-	return combined(treeCoverage(trees), found...)
+	return append(wrong, regressions...)
 }
 
 // treesOf returns the calls that were answered or may have had an effect, by the root of their tree.
@@ -134,7 +141,8 @@ func treeCoverage(trees map[string][]*treecheck.Call) Result {
 		}
 	}
 	if !wrote || !read {
-		return Result{Verdict: Unknown, Why: "no key of a tree was both written and read: use --workload tree, or a longer run"}
+		return Result{Verdict: Unknown, Why: "no key of a tree was both written and read: use --workload tree, or a " +
+			"longer run"}
 	}
 	verbs := func(all []kvtree.Verb, txn bool) string {
 		var did, never []string

@@ -22,7 +22,7 @@ func unexplained(h *history.History, root string, whole int, v *treecheck.Violat
 	case r.After > 0:
 		variant = "blocking-" + variant
 	}
-	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; after the longest legal order, its keys are %s",
+	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; the longest legal order leaves %s",
 		quoted(root), describeTreeCall(v.Culprit), seconds(v.Culprit.End), describeEntries(v.Entries))
 	return treeResult(h, root, whole, Anomaly{Name: WrongAnswer, Why: printable(why)}, variant,
 		append(v.Changes, v.Culprit))
