@@ -64,7 +64,7 @@ func TestTree(t *testing.T) {
 		{"a long query misses a change", after(blocked(1500), at(30, y, answer{})), Invalid, "blocking-get-tree", "after 5"},
 		{
 			"no tombstone", after(at(20, y, answer{}), at(30, remove, answer{}), at(40, list, answer{Entries: entries{x}, Index: 5})),
-			Invalid, "get-tree", "order leaves [d/x=1 created 5 modified 5]",
+			Invalid, "get-tree-index", "order leaves [d/x=1 created 5 modified 5], but the index is not",
 		},
 		{
 			"the tombstone of a shorter prefix is overlooked",

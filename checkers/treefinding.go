@@ -24,6 +24,10 @@ func unexplained(h *history.History, root string, whole int, v *treecheck.Violat
 	}
 	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; the longest legal order leaves %s",
 		quoted(root), describeTreeCall(v.Culprit), seconds(v.Culprit.End), describeEntries(v.Entries))
+	if v.OnlyIndex {
+		variant += "-index"
+		why += ", but the index is not that of the last change that the read covers"
+	}
 	return treeResult(h, root, whole, Anomaly{Name: WrongAnswer, Why: printable(why)}, variant,
 		append(v.Changes, v.Culprit))
 }

@@ -40,6 +40,8 @@ type Violation struct {
 	Changes []*Call
 	// Entries are the culprit's keys after that order. An index that is not known is 0.
 	Entries []kvtree.Entry
+	// OnlyIndex says that the culprit is a read that fits after that order, except for its index.
+	OnlyIndex bool
 }
 
 // config is a legal order of some calls.
@@ -106,7 +108,11 @@ func Check(b *budget.Budget, calls []*Call, steady Steady) *Violation {
 	if !b.Step(0) {
 		return nil
 	}
-	return best.violation(s.completed[best.next])
+	v := best.violation(s.completed[best.next])
+	lenient := *v.Culprit
+	lenient.IgnoreIndex = true
+	v.OnlyIndex = len(s.step(best, &lenient)) > 0
+	return v
 }
 
 // load sorts the calls and returns the names of their keys.
