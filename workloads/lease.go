@@ -91,7 +91,7 @@ func (w *leases) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	}
 	spell := uint64(t.Elapsed/w.ttl) + held
 	switch kept := held%3 > 0 && spell%spells < spells/2; {
-	case chance < 3 && held%3 == 2 && !kept:
+	case chance < 12 && held%3 == 2 && !kept:
 		return harness.Call{F: revoke, Key: key, Value: number(held)}
 	case chance < 15 && kept:
 		return harness.Call{F: keepAlive, Key: key, Value: number(held)}
