@@ -20,7 +20,7 @@ import (
 
 // The suites that come with sunder are runs that sunder knows, and the bugs suite has every bug's hunt.
 func TestEmbeddedSuites(t *testing.T) {
-	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs"}, app{Catalogue: Default()}.suiteNames())
+	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "track-record"}, app{Catalogue: Default()}.suiteNames())
 	for _, name := range (app{Catalogue: Default()}).suiteNames() {
 		s, err := app{Catalogue: Default()}.readSuite(name)
 		require.NoError(t, err)
@@ -174,7 +174,7 @@ func TestSuiteBudget(t *testing.T) {
 	require.Equal(t, len(s.Outcomes), s.Count(reports.NotRun))
 
 	for want, args := range map[string][]string{
-		"suites that come with sunder are bugs, deep, gallery, nightly, smoke": {"suite", "dayly"}, "a part is i/n": {"suite", "smoke", "--shard", "3/2"},
+		"suites that come with sunder are bugs, deep, gallery, nightly, smoke, track-record": {"suite", "dayly"}, "a part is i/n": {"suite", "smoke", "--shard", "3/2"},
 		"no run matches": {"suite", "smoke", "--only", "mysql"}, "--jobs: at least 1": {"suite", "smoke", "--jobs", "0"},
 		"mine.yaml:2:13: sunder run has no flag --bugg": {"suite", writeFile(t, "mine.yaml", "flags:\n  bugg:     x\nruns: [{seed: 1}]")},
 		"unknown target \"mysql\"":                      {"suite", writeFile(t, "mine.yaml", "runs: [{target: mysql}]")},
