@@ -1,0 +1,147 @@
+about: real bugs in releases of etcd, each with a control on a release that fixes it; builds ten releases first
+# Runs of kv avoid etcd#18667, which all releases before v3.7.0 have, and which would hide the other bugs.
+flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
+runs:
+  # etcd#13766: a crash loses entries that were recorded as applied.
+  - target: etcd@v3.5.2
+    nemesis: kill@one=100ms/300ms
+    flags: {rate: 0, fail-fast: true}
+    expect: finds:state/diverged-state
+  - target: etcd@v3.5.4
+    nemesis: kill@one=100ms/300ms
+    flags: {rate: 0, fail-fast: true}
+    expect: valid
+
+  # etcd#14370: a single member acknowledges a write before it is on the disk.
+  - target: etcd@v3.5.4
+    nemesis: failpoint:crash=100ms/200ms
+    flags: {nodes: 1, fail-fast: true}
+    expect: finds:linear/lost-write
+  - target: etcd@v3.5.5
+    nemesis: failpoint:crash=100ms/200ms
+    flags: {nodes: 1, fail-fast: true}
+    expect: lacks:linear/lost-write
+
+  # etcd#14685: a crash in a defragmentation applies entries twice.
+  - target: etcd@v3.5.5
+    nemesis: failpoint:crash:defragBeforeCopy@one=100ms/300ms
+    flags: {fail-fast: true}
+    expect: finds:state/diverged-state
+  - target: etcd@v3.5.7
+    nemesis: failpoint:crash:defragBeforeCopy@one=100ms/300ms
+    flags: {fail-fast: true}
+    expect: valid
+
+  # etcd#15247: a leader whose disk hangs ends leases after it was deposed.
+  - target: etcd@v3.5.12
+    workload: lease
+    nemesis: slow-disk:stalled@leader=6s/2s
+    flags: {known-bugs: fail, fail-fast: true}
+    expect: finds:lease/broken-lease/early-expiry-in-handover
+  - target: etcd@v3.5.15
+    workload: lease
+    nemesis: slow-disk:stalled@leader=6s/2s
+    flags: {known-bugs: fail, fail-fast: true}
+    expect: lacks:lease/broken-lease/early-expiry-in-handover
+
+  # etcd#15220 and etcd#15271: progress notifications come before events; a watch goes back after a snapshot.
+  - target: etcd@v3.5.7
+    workload: kv
+    nemesis: none
+    expect: finds:watch/broken-watch/progress-ahead-of-events
+  - target: etcd@v3.5.7
+    workload: kv
+    nemesis: partition:isolate=4s/1s
+    flags: {clients: 60, target-flag: snapshot-count=100}
+    expect: finds:watch/broken-watch/events-go-back
+  - target: etcd@v3.5.12
+    workload: kv
+    nemesis: partition:isolate=4s/1s
+    flags: {clients: 60, target-flag: snapshot-count=100}
+    expect: lacks:watch/broken-watch/progress-ahead-of-events,watch/broken-watch/events-go-back
+
+  # etcd#17529, etcd#18089 and etcd#19179: compactions make watches lose events. Each release fixes one more.
+  - target: etcd@v3.5.12
+    workload: kv
+    nemesis: failpoint:stall=50ms/50ms
+    flags: {nodes: 1}
+    expect: finds:watch/broken-watch/events-lost-to-compaction
+  - target: etcd@v3.5.15
+    workload: kv
+    nemesis: failpoint:stall=50ms/50ms
+    flags: {nodes: 1}
+    expect: finds:watch/broken-watch/delete-lost-to-compaction,watch/broken-watch/delete-lost-at-start
+  - target: etcd@v3.5.16
+    workload: kv
+    nemesis: failpoint:crash=100ms/200ms
+    flags: {nodes: 1}
+    expect: finds:watch/broken-watch/delete-lost-at-start
+  - target: etcd@v3.5.21
+    workload: kv
+    nemesis: [failpoint:stall=50ms/50ms, failpoint:crash=100ms/200ms]
+    flags: {nodes: 1}
+    expect: lacks:watch/broken-watch/events-lost-to-compaction,watch/broken-watch/delete-lost-to-compaction,watch/broken-watch/delete-lost-at-start
+
+  # etcd#20221: a watch of a future revision gets older notifications and events.
+  - target: etcd@v3.6.0
+    workload: kv
+    nemesis: none
+    expect: finds:watch/broken-watch/progress-before-start
+  - target: etcd@v3.6.0
+    workload: kv
+    nemesis: partition:isolate=4s/1s
+    flags: {clients: 60, target-flag: snapshot-count=100}
+    expect: finds:watch/broken-watch/event-before-start
+  - target: etcd@v3.6.16
+    workload: kv
+    nemesis: partition:isolate=4s/1s
+    flags: {clients: 60, target-flag: snapshot-count=100}
+    expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
+
+  # One request triggers each of these (docs/known-bugs.md). The seeds only tell the runs apart.
+  - target: etcd@v3.6.16
+    workload: kv
+    nemesis: none
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/refused-txn-applied-elsewhere
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: lacks:kv/wrong-answer/refused-txn-applied-elsewhere
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    seed: 2
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/keys-only-without-lease
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    seed: 3
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/negative-revision-refused
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    seed: 4
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/accepted-put-in-open-ended-delete
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    seed: 5
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/accepted-put-before-nested-delete
+  - target: etcd@v3.7.5
+    workload: kv
+    nemesis: none
+    seed: 6
+    flags: {known-bugs: fail, time-limit: 15s}
+    expect: finds:kv/wrong-answer/limit-before-sort
+
+  # After a power failure, a member that has received a snapshot cannot start (docs/track-record.md).
+  - target: etcd@v3.7.5
+    nemesis: lost-names@n3=1500ms/1500ms
+    flags: {profile: fixed, rate: 500, target-flag: snapshot-count=100, time-limit: 25s, recover-timeout: 8s}
+    expect: finds:recovery/no-restart/failed-to-recover-backend-from-snapshot
