@@ -28,7 +28,7 @@ func signatures(findings []Finding) (all []string) {
 
 func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	const (
-		oldLine, old = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
+		oldLine, old   = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
 		newLine, other = "panic: nil map at 0x4f", "log/panic/panic-nil-map-at"
 	)
 	tolerated := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{old}, Tolerated: true}

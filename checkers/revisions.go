@@ -30,25 +30,27 @@ func (c revisions) Check(ctx context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: err.Error()}
 	}
 	var found []violation
-	if f := r.Found; f != nil {
-		anomaly := WrongAnswer
+	for _, f := range r.Findings {
+		anomaly, about := WrongAnswer, "which no order of changes explains"
 		if f.Stale {
 			anomaly = StaleRead
 		}
-		result := contradicted(h, anomaly, f, len(r.Calls), "which no order of changes explains")
-		found = append(found, violation{Result: caveated(h, result)})
-	}
-	switch {
-	case r.KeysOnly == nil:
-	case found != nil || finished(h): // a mild bug must not end a run that may find worse
-		result := contradicted(h, WrongAnswer, r.KeysOnly, len(r.Calls), "whose answer omits a lease")
-		result.Findings[0].Variant = "keys-only-without-lease"
-		if found == nil {
-			result.Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
+		if f.Mild {
+			about = "whose answer is wrong"
 		}
-		found = append(found, violation{result, true})
-	default:
-		return Result{Verdict: Unknown, Why: "the run has not ended; so far, " + printable(r.KeysOnly.Why)}
+		result := contradicted(h, anomaly, f, len(r.Calls), about)
+		if !f.Mild {
+			result = caveated(h, result)
+		}
+		found = append(found, violation{result, f.Passed})
+	}
+	if r.Found == nil && found != nil {
+		if !finished(h) { // a mild bug must not end a run that may find worse
+			return Result{Verdict: Unknown, Why: "the run has not ended; so far, " + found[0].Why}
+		}
+		if len(found) == 1 {
+			found[0].Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
+		}
 	}
 	return combined(replayed(r), found...)
 }
@@ -105,15 +107,18 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 		result.Findings[0].Variant = variant
 		found = append(found, violation{result, passed})
 	}
-	var more []string
-	for _, g := range r.Broken {
-		add(r.FirstBreak[g], g, string(g), false)
-		more = append(more, string(g))
+	for _, f := range r.Breaks {
+		add(f, f.Guarantee, f.Variant, false)
 	}
-	if len(more) > 1 {
-		found[0].Why += "; other watches broke " + strings.Join(more[1:], ", ")
+	if len(r.Broken) > 1 {
+		var more []string
+		for _, g := range r.Broken[1:] {
+			more = append(more, string(g))
+		}
+		found[0].Why += "; other watches broke " + strings.Join(more, ", ")
 	}
-	if r.Found != nil || !finished(h) { // the remaining two are the mildest, and must not end a run that may find worse
+	stopped := slices.ContainsFunc(r.Findings, func(f *replay.Finding) bool { return !f.Passed })
+	if stopped || !finished(h) { // the remaining two are the mildest, and must not end a run that may find worse
 		return combined(rest, found...)
 	}
 	if r.Silent != nil && Starved(h) != "" {

@@ -87,7 +87,7 @@ func (c Call) reportedMark() int64 {
 	if c.Op.Compact > 0 { // a compaction is refused at the mark too
 		return c.Op.Compact
 	}
-	if revisions := revisionsNeeded(c.Op); len(revisions) > 0 {
+	if revisions := revisionsNeeded(c.attempted()); len(revisions) > 0 && !readsNegativeRevision(c.attempted()) {
 		return min(slices.Min(revisions), math.MaxInt64-1) + 1
 	}
 	return 0
@@ -148,7 +148,11 @@ func (s *past) checkCompactions() (first *Finding) {
 	for _, a := range atLeast {
 		mark, why := s.markAt(a, compactions)
 		if why != "" {
-			return firstOf(first, &Finding{Why: answered(*a.call) + ", but " + why, Calls: []Call{*a.call}})
+			f := &Finding{Variant: futureCompaction, Why: answered(*a.call) + ", but " + why, Calls: []Call{*a.call}}
+			if a.call.Kind == history.Fail {
+				f.Variant = refusedAs + history.Compacted
+			}
+			return firstOf(first, f)
 		}
 		below := sort.Search(len(atMost), func(i int) bool { return atMost[i].revision >= mark })
 		if below == 0 {
@@ -156,7 +160,7 @@ func (s *past) checkCompactions() (first *Finding) {
 		}
 		for _, b := range latest[below-1] {
 			if !b.first.within(a.last) {
-				first = firstOf(first, &Finding{Calls: []Call{*a.call, *b.call}, Why: fmt.Sprintf(
+				first = firstOf(first, &Finding{Variant: compactionIgnored, Calls: []Call{*a.call, *b.call}, Why: fmt.Sprintf(
 					"%s, but the store was already compacted to revision %d: %s", answered(*b.call), mark, answered(*a.call))})
 			}
 		}
@@ -198,7 +202,7 @@ func repeated(a markBound, before []markBound) *Finding {
 			break
 		}
 		if b.call.Op.Compact > 0 {
-			return &Finding{Calls: []Call{*b.call, *a.call}, Why: fmt.Sprintf(
+			return &Finding{Variant: compactionIgnored, Calls: []Call{*b.call, *a.call}, Why: fmt.Sprintf(
 				"%s, but a store compacts to a revision only once: %s", answered(*a.call), answered(*b.call))}
 		}
 	}

@@ -15,6 +15,8 @@ type conditions struct {
 	autoCompaction autoCompaction
 	// shared says that other workloads make revisions too.
 	shared bool
+	// otherLimits says that the store may not have the default limits on the size of requests.
+	otherLimits bool
 }
 
 // autoCompaction says whether the store compacts itself.
@@ -29,8 +31,25 @@ const (
 func conditionsOf(n *history.Notes) conditions {
 	return conditions{
 		faults: n.Faults, handovers: handover.Of(n), autoCompaction: autoCompactionOf(n.Test),
-		shared: n.Test != nil && len(n.Test.Workloads) > 1,
+		shared: n.Test != nil && len(n.Test.Workloads) > 1, otherLimits: otherLimits(n.Test),
 	}
+}
+
+// otherLimits reports whether the description of a run leaves room for limits other than etcd's defaults.
+func otherLimits(t *history.Test) bool {
+	if t == nil {
+		return false
+	}
+	flags := t.Options["target-flag"]
+	return !plainEtcd(t) || strings.Contains(flags, "max-txn-ops") || strings.Contains(flags, "max-request-bytes")
+}
+
+// plainEtcd reports whether a run is of an etcd that only the recorded flags configure.
+func plainEtcd(t *history.Test) bool {
+	flags, recorded := t.Options["target-flag"]
+	target, _, _ := strings.Cut(t.Target, "@")
+	return recorded && target == "etcd" && t.Caveat == "" && !strings.Contains(flags, "config-file") &&
+		t.Options["program"]+t.Options["image"] == ""
 }
 
 // autoCompactionOf reads the setting from the description of a run. It is off in etcd unless a flag or a configuration
@@ -40,13 +59,10 @@ func autoCompactionOf(t *history.Test) autoCompaction {
 	if t == nil {
 		return autoCompactionOff
 	}
-	flags, recorded := t.Options["target-flag"]
-	target, _, _ := strings.Cut(t.Target, "@")
 	switch {
-	case strings.Contains(flags, "auto-compaction-retention"):
+	case strings.Contains(t.Options["target-flag"], "auto-compaction-retention"):
 		return autoCompactionOn
-	case !recorded || target != "etcd" || t.Caveat != "" || strings.Contains(flags, "config-file") ||
-		t.Options["program"]+t.Options["image"] != "":
+	case !plainEtcd(t):
 		return autoCompactionUnknown
 	}
 	return autoCompactionOff

@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -43,6 +42,8 @@ func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 type past struct {
 	*plan
 	*timeline
+	calls     []Call // those of the plan: see [past.withoutDeadBranches]
+	states    map[string][]keyState
 	changes   []Change
 	ambiguous map[int64]ambiguity
 }
@@ -60,37 +61,50 @@ func (p *plan) pastOf(w *world, since int64) *past {
 		c.Unsure = c.Unsure && c.Revision <= since
 	}
 	s.timeline = newTimeline(p, s.changes)
+	s.calls = s.withoutDeadBranches()
 	return s
 }
 
-// explain looks for a world in which the leases, the compactions and the refusals are legal too, and returns it. The
-// worlds are all that fit the answers about keys; those that were merged into them differed up to revision p.mergedAt.
-func (p *plan) explain(ctx context.Context, worlds []*world) (fit *world, found *Finding, err error) {
+// explain returns the world that explains the leases, the compactions and the refusals best, and what it leaves
+// unexplained. The worlds are all that fit the answers about keys; those that were merged into them differed up to
+// revision p.mergedAt.
+func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found findings, err error) {
 	// What is illegal whichever way the ambiguous changes went is illegal in every world.
-	if found, err = p.pastOf(worlds[0], p.last).check(ctx); found != nil || err != nil {
-		return nil, found, err
+	certain, err := p.pastOf(worlds[0], p.last).check(ctx)
+	if certain.stopped() || err != nil {
+		return worlds[0], certain, err
 	}
 	for _, w := range worlds {
-		f, err := p.pastOf(w, p.mergedAt).check(ctx)
-		if f == nil {
-			return w, nil, err
+		more, err := p.pastOf(w, p.mergedAt).check(ctx)
+		if more = certain.with(more...); slices.Equal(more, certain) || err != nil {
+			return w, certain, err
 		}
-		found = cmp.Or(found, f)
+		if best == nil || more.weight() < found.weight() {
+			best, found = w, more
+		}
 	}
-	return nil, found, nil
+	return best, found, nil
 }
 
-// check returns the first answer that a past does not explain. An error says why that cannot be decided.
-func (s *past) check(ctx context.Context) (*Finding, error) {
+// weight orders explanations: one that needs only known bugs is better than any that needs another.
+func (all findings) weight() (n int) {
+	for _, f := range all {
+		if n++; !f.Mild && f.Variant != earlyInHandover {
+			n += 100
+		}
+	}
+	return n
+}
+
+// check returns the answers that a past does not explain. An error says why that cannot be decided.
+func (s *past) check(ctx context.Context) (findings, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("there was no time to check leases, compactions and refusals: %w", err)
 	}
 	leases, err := s.checkLeases(ctx)
-	first := firstOf(s.checkReasons(), s.checkMissingKeys(), s.checkCompactions(), leases)
-	if first != nil {
-		return first, nil
-	}
-	return nil, err
+	return earliestOf(slices.Concat(
+		s.checkReasons(), findings{s.checkMissingKeys(), s.checkCompactions()}, leases, s.checkTimesToLive(),
+	)), err
 }
 
 // firstOf returns the finding whose impossible call ended first; nil if all are nil.

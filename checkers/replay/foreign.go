@@ -55,7 +55,7 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 	store := *w.store
 	store.Revision = at
 	next = []*world{{
-		store: &store, used: w.used, keysOnly: w.keysOnly,
+		store: &store, used: w.used, deviations: w.deviations,
 		last: &made{Change{Revision: at, By: Call{Index: -1}}, w.last},
 	}}
 	if p.foreign.passed[at] {

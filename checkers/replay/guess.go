@@ -34,7 +34,7 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 		}
 		seen[kv.Lease] = true
 		after := *w.store // ending a lease does not change what it had
-		one := &world{store: &after, last: w.last, used: w.used, keysOnly: w.keysOnly}
+		one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
 		before := w.store.All()
 		one.store.End(kv.Lease)
 		one.note(before, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
@@ -84,7 +84,7 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 			if c.Result, err = after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
 				continue
 			}
-			one := &world{store: &after, last: w.last, used: w.used, keysOnly: w.keysOnly}
+			one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
 			if many > 1 {
 				one.store.Forget()
 			} else {
@@ -159,7 +159,7 @@ func (p *plan) may(op mvcc.Op, at int64, trusting bool) bool {
 
 // keysOf returns the keys that an operation can set.
 func keysOf(op mvcc.Op) (keys []string) {
-	if op.Put != nil {
+	if op.Put != nil && op.Put.Key != "" {
 		return []string{op.Put.Key}
 	}
 	if op.Txn != nil {

@@ -72,20 +72,38 @@ func (all leaseLogs) add(id int64, step leaseStep) {
 	l.steps = append(l.steps, step)
 }
 
-// checkLeases returns the first answer that no sequence of grants, renewals, revokes and expiries explains.
-func (s *past) checkLeases(ctx context.Context) (first *Finding, undecided error) {
+// checkLeases returns the answers that no sequence of grants, renewals, revokes and expiries explains: the first of
+// each lease, and those after an early expiry in a handover.
+func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided error) {
 	all := leaseLogs{}
 	ended := s.logChanges(all)
 	for i := range s.calls {
 		s.logCall(all, &s.calls[i], ended)
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
-		stuck, err := searchLease(ctx, s.timeline, all[id])
-		if undecided = cmp.Or(undecided, err); stuck != nil {
-			first = firstOf(first, s.leaseFinding(id, stuck))
+		for again := true; again; {
+			stuck, err := searchLease(ctx, s.timeline, all[id])
+			if undecided = cmp.Or(undecided, err); stuck == nil {
+				break
+			}
+			f := s.leaseFinding(id, stuck)
+			f.Passed = f.Variant == earlyInHandover && all[id].waive(stuck.state.cause)
+			found, again = append(found, f), f.Passed
 		}
 	}
-	return first, undecided
+	return found, undecided
+}
+
+// waive drops the promise of one grant or keep-alive that the lease lasts. It reports whether there was one.
+func (l *leaseLog) waive(c *Call) (waived bool) {
+	for _, steps := range [][]leaseStep{l.steps, l.grants} {
+		for i := range steps {
+			if step := &steps[i]; step.call == c && step.expiry > c.Begin {
+				step.expiry, waived = c.Begin, true
+			}
+		}
+	}
+	return waived
 }
 
 // logChanges adds what the changes of keys show. It returns, by revision, the lease whose end made it.
@@ -142,7 +160,7 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 
 // logCall adds what a call shows.
 func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
-	if c.Op.Range != nil || c.Op.Watch != nil {
+	if c.Op.Range != nil || c.Op.Watch != nil || c.Op.Grant != nil && c.Op.Grant.ID == 0 {
 		return
 	}
 	step := leaseStep{call: c}
@@ -151,10 +169,10 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 	} else {
 		step.window = s.during(*c)
 	}
-	stale := c.Op.KeepAlive != nil && s.handovers.Overlap(c.Begin, c.End)
+	stale := (c.Op.KeepAlive != nil || c.Op.TimeToLive != nil) && s.handovers.Overlap(c.Begin, c.End)
 	switch ok := c.Kind == history.OK; {
 	case c.refused(history.NoLease, history.Gone):
-		if ids := leasesNeeded(c.Op); len(ids) == 1 && !stale {
+		if ids := leasesNeeded(c.attempted()); len(ids) == 1 && !stale {
 			step.kind = stepMissing
 			all.add(ids[0], step)
 		}
@@ -182,26 +200,28 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 			step.kind, step.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.shortest[c.Op.KeepAlive.ID]))
 		}
 		all.add(c.Op.KeepAlive.ID, step)
+	case c.Op.TimeToLive != nil && ok && !stale:
+		all.add(c.Op.TimeToLive.ID, step)
 	case c.ordered():
-		for _, op := range executed(c.Op, c.Result) {
+		eachExecuted(c.Op, c.Result, func(op mvcc.Op, _ mvcc.Result) {
 			if op.Put != nil && op.Put.Lease != 0 {
 				step.window = s.in(*c, changeSlot(c.Revision))
 				all.add(op.Put.Lease, step)
 			}
-		}
+		})
 	}
 }
 
-// executed returns the operations that a transaction carried out, at any depth, or else the operation itself.
-func executed(op mvcc.Op, r mvcc.Result) (all []mvcc.Op) {
+// eachExecuted visits the operations that a transaction carried out, at any depth, or else the operation itself.
+func eachExecuted(op mvcc.Op, r mvcc.Result, visit func(mvcc.Op, mvcc.Result)) {
 	if op.Txn == nil {
-		return []mvcc.Op{op}
+		visit(op, r)
+		return
 	}
 	ops := branch(op.Txn, r)
 	for i, inner := range ops[:min(len(ops), len(r.All))] {
-		all = append(all, executed(inner, r.All[i])...)
+		eachExecuted(inner, r.All[i], visit)
 	}
-	return all
 }
 
 // branch returns the branch that a transaction took.
@@ -226,7 +246,7 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 			what += " by " + seconds(culprit.End)
 		}
 	}
-	f := &Finding{Calls: []Call{culprit}}
+	f := &Finding{Variant: wrongLeaseState, Calls: []Call{culprit}}
 	if state.cause != nil && state.cause.Index >= 0 && state.cause.Index != culprit.Index {
 		f.Calls = []Call{*state.cause, culprit}
 	}
@@ -241,9 +261,9 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 		f.Why = fmt.Sprintf("lease %d ended or was reported missing %s early: %s, but \"%s\" of %s made it last until %s, "+
 			"and no revoke explains it", id, seconds(state.expiry-step.last.at), what, state.cause.Op,
 			seconds(state.cause.Begin), seconds(state.expiry))
-		f.Variant = "early-expiry"
+		f.Variant = earlyExpiry
 		if s.handovers.Overlap(state.cause.Begin, step.last.at) {
-			f.Variant += "-in-handover"
+			f.Variant = earlyInHandover
 			f.Why += "; " + handover.EarlyExpiry + handover.EtcdIssue
 		}
 	default:

@@ -37,8 +37,9 @@ type plan struct {
 	foreign    *foreign                // nil unless the store is shared
 
 	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
-	ambiguous map[int64]ambiguity
-	mergedAt  int64
+	ambiguous  map[int64]ambiguity
+	mergedAt   int64
+	wrongReads findings
 }
 
 func newPlan(calls []Call, run conditions) *plan {
@@ -50,6 +51,7 @@ func newPlan(calls []Call, run conditions) *plan {
 	for i, c := range calls {
 		p.keys = append(p.keys, keysOf(c.Op)...)
 		switch {
+		case c.Op.Grant != nil && c.Op.Grant.ID == 0: // no client has learned its ID
 		case c.Op.Grant != nil && c.Kind != history.Fail:
 			if c.Kind == history.OK && c.Revision > 0 {
 				p.grants[c.Revision] = append(p.grants[c.Revision], i)
@@ -154,24 +156,10 @@ func (p *plan) hearResult(op mvcc.Op, r mvcc.Result) {
 func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*world, found *Finding) {
 	if by := p.made[at]; len(by) > 1 {
 		a, b := p.calls[by[0]], p.calls[by[1]]
-		return nil, &Finding{Why: fmt.Sprintf("revision %d was made twice: by %s at %s, and by %s at %s", at, a.Op, a.Node,
-			b.Op, b.Node),
-			Calls: []Call{a, b}}
+		return nil, &Finding{Variant: revisionMadeTwice, Calls: []Call{a, b}, Why: fmt.Sprintf(
+			"revision %d was made twice: by %s at %s, and by %s at %s", at, a.Op, a.Node, b.Op, b.Node)}
 	} else if len(by) == 1 {
-		c := p.calls[by[0]]
-		for _, w := range worlds {
-			why := w.apply(c)
-			if why == "" {
-				next = append(next, w)
-			} else if found == nil {
-				found = p.contradiction(c, w, why)
-			}
-		}
-		if len(next) > 0 {
-			found = nil
-		}
-		disagree(next)
-		return next, found
+		return p.acknowledged(p.calls[by[0]], worlds)
 	}
 	guess := p.guess
 	if p.shared {
@@ -217,24 +205,57 @@ func unknown(events mvcc.Events) bool {
 	return slices.ContainsFunc(events, func(e mvcc.Event) bool { return e.Value == mvcc.UnknownValue })
 }
 
-// apply does an acknowledged change, and says what is wrong with its answer.
-func (w *world) apply(c Call) string {
+// acknowledged lets each world make a change that was acknowledged, and keeps those in which its answer is right. If
+// there are none, it continues with those in which only the answers to ranges are wrong.
+func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
+	var misread []*world
+	var read *Finding
+	for _, w := range worlds {
+		switch why, wrote := w.apply(c); {
+		case why == "":
+			next = append(next, w)
+		case wrote:
+			if misread = append(misread, w); read == nil {
+				read = p.contradiction(c, w, why)
+			}
+		case found == nil:
+			found = p.contradiction(c, w, why)
+			found.Variant = wrongWrite
+		}
+	}
+	if len(next) == 0 {
+		if read == nil {
+			return nil, found
+		}
+		p.passRead(read)
+		next = misread
+	}
+	disagree(next)
+	return next, nil
+}
+
+// apply does an acknowledged change. It says what is wrong with its answer, and whether its writes are right.
+func (w *world) apply(c Call) (why string, wrote bool) {
 	before := w.store.All()
 	want, err := w.store.ApplyAs(c.Op, c.Result)
 	switch {
 	case err != nil:
-		return "it cannot have been done: " + err.Error()
+		return "it cannot have been done: " + err.Error(), false
 	case w.store.Revision != c.Revision:
-		return "it changes nothing there, and is said to have made that revision"
+		return "it changes nothing there, and is said to have made that revision", false
 	}
 	w.note(before, c)
-	return w.compare(c, want)
+	if why = w.compare(c, want); why == "" {
+		return "", true
+	}
+	writes := mapRanges(c.Op, c.Result, want, func(_ mvcc.Op, _, want mvcc.Result) mvcc.Result { return want })
+	return why, want.Differs(c.Op, writes) == ""
 }
 
 // nobody says that a revision cannot have been made.
 func (p *plan) nobody(at int64) *Finding {
-	f := &Finding{Why: fmt.Sprintf("nobody can have made revision %d: no change that was asked for by then, and no lease "+
-		"that was over, explains it", at)}
+	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nobody can have made revision %d: no change that was "+
+		"asked for by then, and no lease that was over, explains it", at)}
 	for _, c := range p.calls {
 		if c.ordered() && c.Revision >= at {
 			f.Calls = []Call{c}
@@ -252,9 +273,8 @@ func (p *plan) nobody(at int64) *Finding {
 func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 	if by := p.made[at]; at == firstRevision && len(by) > 0 {
 		c := p.calls[by[0]]
-		return worlds, &Finding{Why: fmt.Sprintf("%s says that it made revision %d, which is that of an empty store (%s)",
-			c.Node, at, c.Op),
-			Calls: []Call{c}}
+		return worlds, &Finding{Variant: revisionWentBack, Calls: []Call{c}, Why: fmt.Sprintf(
+			"%s says that it made revision %d, which is that of an empty store (%s)", c.Node, at, c.Op)}
 	}
 	fit, lasting := p.ended(at, worlds)
 	if lasting != nil {
@@ -266,7 +286,8 @@ func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 		p.reads = p.reads[1:]
 		var found *Finding
 		left := slices.DeleteFunc(slices.Clone(worlds), func(w *world) bool {
-			want, err := w.store.Clone().ApplyAs(c.Op, c.Result)
+			store := *w.store // an operation does not change what it had
+			want, err := store.ApplyAs(c.Op, c.Result)
 			why := ""
 			if err != nil {
 				why = err.Error()
@@ -274,12 +295,18 @@ func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 				why = w.compare(c, want)
 			}
 			if why != "" && found == nil {
-				found = p.contradiction(c, w, why)
+				if found = p.contradiction(c, w, why); err != nil || store.Revision != w.store.Revision {
+					found.Variant = wrongWrite // it should have changed something
+				}
 			}
 			return why != ""
 		})
 		if len(left) == 0 {
-			return worlds, found
+			if found.Variant == wrongWrite {
+				return worlds, found
+			}
+			p.passRead(found)
+			continue
 		}
 		worlds = left
 	}
@@ -301,6 +328,7 @@ func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 			kept := slices.IndexFunc(kvs, func(kv mvcc.KV) bool { return kv.Lease == lease.ID })
 			if kept >= 0 && found == nil {
 				found = p.contradiction(c, w, "")
+				found.Variant = keyOutlivedLease
 				found.Why = fmt.Sprintf("%s %s lease %d by %s, and a key that was under it before is still there: %s",
 					c.Node, did, lease.ID, seconds(c.End), kvs[kept])
 			}
@@ -314,10 +342,21 @@ func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 	return worlds, nil
 }
 
+// passRead records an answer that was wrong in every world, and had no effect on any of them.
+func (p *plan) passRead(f *Finding) {
+	f.Passed = true
+	p.wrongReads = p.wrongReads.with(f)
+}
+
+// recent is how many changes are searched for the context of a finding once a read was wrong: many more may follow.
+const recent = 100
+
 // contradiction says that an answer is not what the state was, with the change that it should have known.
 func (p *plan) contradiction(c Call, w *world, why string) *Finding {
-	f := &Finding{Why: fmt.Sprintf("%s answered \"%s\" wrongly at %s: %s", c.Node, c.Op, seconds(c.End), why)}
-	for m := w.last; m != nil && len(f.Calls) < 2; m = m.before {
+	f := &Finding{
+		Variant: wrongRead, Why: fmt.Sprintf("%s answered \"%s\" wrongly at %s: %s", c.Node, c.Op, seconds(c.End), why),
+	}
+	for m, n := w.last, 0; m != nil && len(f.Calls) < 2 && (p.wrongReads == nil || n < recent); m, n = m.before, n+1 {
 		if m.By.Index >= 0 && m.By.Index != c.Index && touches(c.Op, m.Events) {
 			f.Calls = append(f.Calls, m.By)
 		}

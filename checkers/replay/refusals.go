@@ -34,6 +34,8 @@ func leasesNeeded(op mvcc.Op) (ids []int64) {
 			ids = append(ids, op.Put.Lease)
 		case op.KeepAlive != nil:
 			ids = append(ids, op.KeepAlive.ID)
+		case op.TimeToLive != nil:
+			ids = append(ids, op.TimeToLive.ID)
 		case op.Revoke != nil:
 			ids = append(ids, op.Revoke.ID)
 		}
@@ -67,29 +69,46 @@ func revisionsNeeded(op mvcc.Op) (revisions []int64) {
 	return revisions
 }
 
-// checkReasons looks for a refusal whose reason does not apply to the request, or that calls a past revision future.
-func (s *past) checkReasons() *Finding {
+// readsNegativeRevision reports whether a transaction has a range of a negative revision, which means the newest.
+func readsNegativeRevision(op mvcc.Op) bool {
+	return op.Txn != nil && slices.ContainsFunc(leaves(op), func(op mvcc.Op) bool {
+		return op.Range != nil && op.Range.Revision < 0
+	})
+}
+
+// checkReasons looks for refusals whose reason does not apply to the request, or that call a past revision future.
+func (s *past) checkReasons() (found findings) {
 	for _, c := range s.calls {
-		why := ""
+		if c.Kind != history.Fail {
+			continue
+		}
+		op, why := c.attempted(), ""
 		switch {
-		case c.refused(history.NoLease, history.Gone) && len(leasesNeeded(c.Op)) == 0:
+		case c.refused(history.NoLease, history.Gone) && len(leasesNeeded(op)) == 0:
 			why = "the request needs no lease"
-		case c.refused(history.Taken) && c.Op.Grant == nil:
+		case c.refused(history.Taken) && op.Grant == nil:
 			why = "the request is no grant"
-		case c.refused(history.NoKey) && len(keysNeeded(c.Op)) == 0:
+		case c.refused(history.NoKey) && len(keysNeeded(op)) == 0:
 			why = "the request needs no existing key"
-		case c.refused(history.Compacted, history.FutureRevision) && len(revisionsNeeded(c.Op)) == 0:
+		case c.refused(history.Compacted) && len(revisionsNeeded(op)) == 0 && readsNegativeRevision(op):
+			f := wrongRefusal(c, "a negative revision means the newest")
+			f.Variant, f.Mild = negativeRevisionRefused, true
+			found = found.with(f)
+		case c.refused(history.Compacted, history.FutureRevision) && len(revisionsNeeded(op)) == 0:
 			why = "the request names no revision"
-		case c.refused(history.FutureRevision) && !c.serializable() && c.Op.Watch == nil:
-			if reached := s.during(c).first.slot.revision(); slices.Max(revisionsNeeded(c.Op)) <= reached {
+		case c.refused(history.FutureRevision) && !c.serializable() && op.Watch == nil:
+			if reached := s.during(c).first.slot.revision(); slices.Max(revisionsNeeded(op)) <= reached {
 				why = fmt.Sprintf("the store had reached revision %d before the call", reached)
 			}
 		}
+		if why != "" && c.reached != nil {
+			why += " in the branches that its comparisons select"
+		}
 		if why != "" {
-			return &Finding{Why: answered(c) + ", but " + why, Calls: []Call{c}}
+			found = found.with(wrongRefusal(c, why))
 		}
 	}
-	return nil
+	return found
 }
 
 // lifetime is a run of revisions in all of which a key certainly existed.
@@ -144,7 +163,7 @@ func (s *past) checkMissingKeys() *Finding {
 		if !c.refused(history.NoKey) {
 			continue
 		}
-		w, keys := s.during(c), keysNeeded(c.Op)
+		w, keys := s.during(c), keysNeeded(c.attempted())
 		from, to := min(w.first.slot.revision(), s.last), w.last.slot.revision()
 		var l lifetime
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool {
@@ -158,8 +177,9 @@ func (s *past) checkMissingKeys() *Finding {
 		}) {
 			continue
 		}
-		return &Finding{Calls: []Call{l.by, c}, Why: fmt.Sprintf("%s, but key %s existed from revision %d until after the "+
-			"call", answered(c), l.last.Key, l.from)}
+		f := wrongRefusal(c, fmt.Sprintf("key %s existed from revision %d until after the call", l.last.Key, l.from))
+		f.Calls = []Call{l.by, c}
+		return f
 	}
 	return nil
 }

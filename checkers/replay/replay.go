@@ -34,6 +34,8 @@ type Call struct {
 	Result     mvcc.Result
 	Revision   int64 // of the store, by the answer; 0 if that does not tell
 	Err        string
+
+	reached *mvcc.Txn // see [Call.attempted]
 }
 
 // Finding is a contradiction.
@@ -48,6 +50,12 @@ type Finding struct {
 	Stale bool
 	// Variant tells this kind of contradiction from others, in a few words joined by hyphens; it may be empty.
 	Variant string
+	// Passed says that everything else was checked all the same, so that this finding hides no other.
+	Passed bool
+	// Mild says that it is a known wrong answer to one kind of request, which need not end a run.
+	Mild bool
+	// Guarantee is the one that a watch broke.
+	Guarantee Guarantee
 }
 
 // Change is what one revision changed.
@@ -63,8 +71,10 @@ type Change struct {
 // Replay is what came of a history.
 type Replay struct {
 	Calls []Call
-	// Found is the first contradiction; nil if there is none.
+	// Found is the first contradiction that is not mild; nil if there is none.
 	Found *Finding
+	// Findings has the first contradiction of each variant, the mild ones last.
+	Findings []*Finding
 	// Undecided says why the replay ended early, and with what revision it did; empty if it did not.
 	Undecided string
 	// Changes are all changes up to there, from revision 2 on, so that Changes[i] made revision i+2.
@@ -80,6 +90,8 @@ type Replay struct {
 	Broken []Guarantee
 	// FirstBreak has the first violation of each of them.
 	FirstBreak map[Guarantee]*Finding
+	// Breaks has the first violation of each variant, in the order of Broken.
+	Breaks []*Finding
 	// Early is the first watch that was told, before its first revision, to be up to date (etcd-io/etcd#20221). It is
 	// known after [Replay.Watches].
 	Early *Finding
@@ -119,29 +131,58 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
 	if r.Found = absurdRevision(calls, run.shared); r.Found != nil {
+		r.Findings = findings{r.Found}
 		return r
 	}
-	p := newPlan(calls, run)
+	p := newPlan(slices.Concat(calls, pastReads(calls)), run)
 	p.unrecorded = unrecorded
 	// Even if the order in time is wrong, what was answered at each revision may fit: watches are checked against that.
-	worlds := r.run(ctx, p)
-	r.Found = cmp.Or(inTime(calls), r.Found)
-	if len(worlds) == 0 {
-		return r
-	}
-	// A world in which no answer lacks a lease is the better explanation.
-	if i := slices.IndexFunc(worlds, func(w *world) bool { return w.keysOnly == nil }); i > 0 {
-		worlds[0], worlds[i] = worlds[i], worlds[0]
-	}
-	best := worlds[0]
-	if r.Found == nil && r.Undecided == "" {
-		fit, found, err := p.explain(ctx, worlds)
-		if best, r.Found = cmp.Or(fit, best), found; err != nil {
-			r.Undecided = err.Error()
+	worlds, stop := r.run(ctx, p)
+	found := inTime(p.calls).with(p.wrongReads...).with(stop)
+	if len(worlds) > 0 {
+		// A world in which fewer answers deviate is the better explanation.
+		slices.SortStableFunc(worlds, func(a, b *world) int { return cmp.Compare(len(a.deviations), len(b.deviations)) })
+		best := worlds[0]
+		if !found.stopped() && r.Undecided == "" {
+			var more findings
+			var err error
+			if best, more, err = p.explain(ctx, worlds); err != nil {
+				r.Undecided = err.Error()
+			}
+			found = found.with(more...)
 		}
+		found = found.with(best.deviations...)
+		r.Changes, r.Doubts = best.changes(), best.used.count()
 	}
-	r.Changes, r.Doubts, r.KeysOnly = best.changes(), best.used.count(), best.keysOnly
+	found = found.with(checkRequests(calls, run)...)
+	serious := slices.DeleteFunc(slices.Clone(found), func(f *Finding) bool { return f.Mild })
+	if len(serious) > 0 {
+		r.Found = serious[0]
+	}
+	r.Findings, r.KeysOnly = serious.with(found...), found.of(keysOnlyWithoutLease)
 	return r
+}
+
+// pastReads returns each range of a past revision that a transaction has executed as a call of its own, in the state
+// just before the transaction.
+func pastReads(calls []Call) (reads []Call) {
+	for _, c := range calls {
+		if c.Op.Txn == nil || !c.ordered() {
+			continue
+		}
+		eachExecuted(c.Op, c.Result, func(op mvcc.Op, r mvcc.Result) {
+			if op.Range == nil || op.Range.Revision <= 0 {
+				return
+			}
+			read, q := c, *op.Range
+			q.Serializable = c.serializable()
+			if read.Op, read.Result = (mvcc.Op{Range: &q}), r; c.Op.Changes(c.Result) {
+				read.Revision--
+			}
+			reads = append(reads, read)
+		})
+	}
+	return reads
 }
 
 // absurdRevision looks for a revision far beyond what the calls can have made, which is one each. The replay keeps
@@ -164,8 +205,8 @@ func absurdRevision(calls []Call, shared bool) *Finding {
 			}
 		}
 		if newest > int64(len(calls))+excess {
-			return &Finding{Calls: []Call{c}, Why: fmt.Sprintf("%s with revision %d, which %d calls cannot have made",
-				answered(c), newest, len(calls))}
+			return &Finding{Variant: revisionUnexplained, Calls: []Call{c}, Why: fmt.Sprintf(
+				"%s with revision %d, which %d calls cannot have made", answered(c), newest, len(calls))}
 		}
 	}
 	return nil
@@ -188,6 +229,9 @@ func callsOf(h *history.History) (calls []Call, err error) {
 			if err := json.Unmarshal(c.Answer().Text(), &one.Result); err != nil {
 				return nil, fmt.Errorf("event %d: the answer to %s: %w", c.Index(), c.F(), err)
 			}
+		}
+		if grant := one.Op.Grant; grant != nil && grant.ID == 0 {
+			grant.ID = one.Result.Lease
 		}
 		calls = append(calls, one)
 	}
@@ -218,8 +262,8 @@ func (c Call) state() int64 {
 	return c.Revision
 }
 
-// inTime looks for an answer from before what had been seen when it was asked for.
-func inTime(calls []Call) *Finding {
+// inTime looks for answers from before what had been seen when they were asked for.
+func inTime(calls []Call) (found findings) {
 	var byEnd, byBegin []int
 	for i, c := range calls {
 		switch {
@@ -232,10 +276,10 @@ func inTime(calls []Call) *Finding {
 	}
 	slices.SortFunc(byEnd, func(a, b int) int { return cmp.Compare(calls[a].End, calls[b].End) })
 	slices.SortFunc(byBegin, func(a, b int) int { return cmp.Compare(calls[a].Begin, calls[b].Begin) })
-	for _, i := range byBegin {
-		if c := calls[i]; c.state() > c.Revision && !c.ahead() {
-			return &Finding{Why: fmt.Sprintf("%s answered %s although the newest revision was %d", c.Node, c.Op, c.Revision),
-				Calls: []Call{c}}
+	for _, c := range calls {
+		if c.ordered() && c.state() > c.Revision {
+			found = found.with(&Finding{Variant: futureRead, Calls: []Call{c}, Why: fmt.Sprintf(
+				"%s answered %s although the newest revision was %d", c.Node, c.Op, c.Revision)})
 		}
 	}
 	newest := -1 // of those that had ended
@@ -254,31 +298,35 @@ func inTime(calls []Call) *Finding {
 		switch made := c.Op.Changes(c.Result); {
 		case c.ahead() && c.Op.Range.Revision > seen.Revision:
 		case c.ahead():
-			return &Finding{Why: fmt.Sprintf(
+			found = found.with(&Finding{Variant: refusedAs + hyphenated(c.Err), Why: fmt.Sprintf(
 				"%s said at %s that revision %d was still to come (%s), and %s had answered from revision %d by %s",
 				c.Node, seconds(c.End), c.Op.Range.Revision, c.Op, seen.Node, seen.Revision, seconds(seen.End)),
-				Calls: []Call{seen, c}}
+				Calls: []Call{seen, c}})
 		case c.Revision < seen.Revision:
-			return &Finding{Stale: !made, Why: fmt.Sprintf(
+			f := &Finding{Stale: !made, Why: fmt.Sprintf(
 				"%s answered from revision %d at %s (%s), and %s had answered from revision %d by %s",
 				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: []Call{seen, c}}
+			if made {
+				f.Variant = revisionWentBack
+			}
+			found = found.with(f)
 		case made && c.Revision == seen.Revision:
-			return &Finding{Why: fmt.Sprintf(
+			found = found.with(&Finding{Variant: revisionWentBack, Why: fmt.Sprintf(
 				"%s made revision %d at %s (%s), which %s had answered from by %s, before that was asked for",
-				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: []Call{seen, c}}
+				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: []Call{seen, c}})
 		}
 	}
-	return nil
+	return found
 }
 
 func seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
 
 // world is an explanation of all revisions so far.
 type world struct {
-	store    *mvcc.Store
-	last     *made
-	used     places   // changes in doubt that were made
-	keysOnly *Finding // see [Replay.KeysOnly]
+	store      *mvcc.Store
+	last       *made
+	used       places   // changes in doubt that were made
+	deviations findings // that the answers so far have in this world
 }
 
 // changes returns all changes of a world, the first one first.
@@ -369,9 +417,7 @@ func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 			left = append(left, w)
 			continue
 		}
-		if first.used = first.used.and(w.used); w.keysOnly == nil {
-			first.keysOnly = nil
-		}
+		first.used, first.deviations = first.used.and(w.used), first.deviations.common(w.deviations)
 	}
 	return left
 }
@@ -388,14 +434,14 @@ func agreed(worlds []*world) (used places, same bool) {
 	return used, true
 }
 
-// run replays the changes from the first revision on, and returns the worlds that fit as far as it came.
-func (r *Replay) run(ctx context.Context, p *plan) []*world {
-	worlds := []*world{{store: &mvcc.Store{Revision: firstRevision}}}
+// run replays the changes from the first revision on. It returns the worlds that fit as far as it came, and the finding
+// that stopped it, if one did.
+func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Finding) {
+	worlds = []*world{{store: &mvcc.Store{Revision: firstRevision}}}
 	r.Worlds = 1
 	sure := worlds[0] // the last whose state was that of all
 	for at := int64(firstRevision); at <= p.last; at++ {
 		var next []*world
-		var found *Finding
 		if at > firstRevision {
 			next, found = p.step(ctx, at, worlds)
 		}
@@ -405,15 +451,14 @@ func (r *Replay) run(ctx context.Context, p *plan) []*world {
 		}
 		if at > firstRevision {
 			if found != nil {
-				r.Found = found
 				break
 			}
 			worlds = next
 			p.noteAmbiguity(at, worlds)
 		}
 		if worlds = p.merged(at, worlds); len(worlds) > maxWorlds {
-			after, found := p.skip(at, sure)
-			if r.Found = found; found != nil {
+			var after *world
+			if after, found = p.skip(at, sure); found != nil {
 				break
 			}
 			if after == nil {
@@ -425,18 +470,18 @@ func (r *Replay) run(ctx context.Context, p *plan) []*world {
 			at, worlds = after.store.Revision, []*world{after}
 		}
 		r.Worlds = max(r.Worlds, len(worlds))
-		if worlds, r.Found = p.look(at, worlds); r.Found != nil {
+		if worlds, found = p.look(at, worlds); found != nil {
 			break
 		}
 		if p.mergedAt < at { // the reads may have settled it
 			p.noteAmbiguity(at, worlds)
 		}
 		if used, same := agreed(worlds); same {
-			sure = &world{store: worlds[0].store.Clone(), last: worlds[0].last, used: used}
-			if !slices.ContainsFunc(worlds, func(w *world) bool { return w.keysOnly == nil }) {
-				sure.keysOnly = worlds[0].keysOnly
+			sure = &world{store: worlds[0].store.Clone(), last: worlds[0].last, used: used, deviations: worlds[0].deviations}
+			for _, w := range worlds[1:] {
+				sure.deviations = sure.deviations.common(w.deviations)
 			}
 		}
 	}
-	return worlds
+	return worlds, found
 }

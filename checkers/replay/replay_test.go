@@ -155,13 +155,17 @@ func (s *simulated) remember() {
 	}
 }
 
-// granted reports whether there are all leases that an operation may put keys under.
+// granted reports whether there are all leases that an operation puts keys under.
 func (s *simulated) granted(op mvcc.Op) bool {
 	if op.Put != nil && op.Put.Lease > 0 {
 		_, ok := s.ended[op.Put.Lease]
 		return ok
 	}
-	return op.Txn == nil || !slices.ContainsFunc(op.Txn.Then, func(inner mvcc.Op) bool { return !s.granted(inner) })
+	if op.Txn == nil {
+		return true
+	}
+	taken, _ := s.store.Apply(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}})
+	return !slices.ContainsFunc(branch(op.Txn, taken), func(inner mvcc.Op) bool { return !s.granted(inner) })
 }
 
 // endLease lets a lease run out whose time is over.

@@ -37,7 +37,7 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 		p.reads = p.reads[1:]
 	}
 	w := &world{store: mvcc.Holding(whole.state(), whole.Result.KVs), last: sure.last, used: sure.used}
-	w.keysOnly, p.mergedAt = sure.keysOnly, whole.state()
+	w.deviations, p.mergedAt = sure.deviations, whole.state()
 	for r := sure.store.Revision + 1; r <= whole.state(); r++ {
 		w.last = &made{Change{Revision: r, By: Call{Index: -1}, Unsure: true}, w.last}
 		p.ambiguous[r] = ambiguity{all: true}
@@ -48,7 +48,7 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 // hasAll reports whether an answer has all keys, whole.
 func (p *plan) hasAll(c Call) bool {
 	q := c.Op.Range
-	return q != nil && !q.KeysOnly && !q.CountOnly && !c.Result.More && q.MinMod+q.MaxMod+q.MinCreate+q.MaxCreate == 0 &&
+	return q != nil && !q.KeysOnly && !q.CountOnly && !c.Result.More && !bounded(q) &&
 		!slices.ContainsFunc(p.keys, func(key string) bool { return !q.Has(key) })
 }
 

@@ -39,13 +39,14 @@ var guarantees = []Guarantee{
 // how many events were compared.
 func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	first := make(map[Guarantee]*Finding)
+	var breaks findings
 	for _, c := range r.Calls {
 		if c.Kind != history.OK || c.Op.Watch == nil || c.Result.Watched == nil {
 			continue
 		}
 		w := watched{Replay: r, call: c, seen: map[string]bool{}}
 		if f, g := w.check(); f != nil {
-			first[g] = cmp.Or(first[g], f)
+			first[g], breaks = cmp.Or(first[g], f), breaks.with(f)
 			continue
 		}
 		if r.Silent == nil {
@@ -53,7 +54,10 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 		}
 		events += w.compared
 	}
-	r.FirstBreak = first
+	slices.SortStableFunc(breaks, func(a, b *Finding) int {
+		return cmp.Compare(slices.Index(guarantees, a.Guarantee), slices.Index(guarantees, b.Guarantee))
+	})
+	r.FirstBreak, r.Breaks = first, breaks
 	r.Broken = slices.DeleteFunc(slices.Clone(guarantees), func(g Guarantee) bool { return first[g] == nil })
 	if len(r.Broken) == 0 {
 		return nil, "", events
@@ -73,15 +77,18 @@ type watched struct {
 	previous bool          // an event came with a previous value
 	progress int64         // of the last progress notification
 	// sent are the events of revision last, which may come in fragments, and open says that more of them may follow.
-	sent mvcc.Events
-	seen map[string]bool // their keys
-	open bool
+	sent    mvcc.Events
+	seen    map[string]bool // their keys
+	open    bool
+	later   []mvcc.Batch // the messages after the one that is looked at
+	variant string       // see [watched.as]
 }
 
 func (w *watched) check() (*Finding, Guarantee) {
 	asked, sent := w.call.Op.Watch, w.call.Result.Watched
 	w.next = cmp.Or(asked.From, sent.Created+1)
-	for _, b := range sent.Batches {
+	for i, b := range sent.Batches {
+		w.later = sent.Batches[i+1:]
 		if w.at = 0; b.After > 0 {
 			w.at = w.call.Begin + b.After
 		}
@@ -108,6 +115,11 @@ func (w *watched) check() (*Finding, Guarantee) {
 			}
 			b.Events = b.Events[n:]
 		}
+	}
+	if sent.Late > 0 {
+		w.at = 0
+		return w.as(eventAfterCancel).broke(Filter, Change{}, "was sent %d events after its cancellation was confirmed",
+			sent.Late)
 	}
 	if wanted := max(asked.From, w.last+1); sent.Compacted > 0 && sent.Compacted <= wanted {
 		return w.broke(Resumable, Change{}, "was ended because revisions before %d were compacted, and needed only those "+
@@ -165,7 +177,10 @@ func (w *watched) name() string {
 }
 
 func (w *watched) broke(g Guarantee, by Change, format string, args ...any) (*Finding, Guarantee) {
-	f := &Finding{Why: w.name() + " " + fmt.Sprintf(format, args...), Calls: []Call{w.call}, At: w.at}
+	f := &Finding{
+		Why: w.name() + " " + fmt.Sprintf(format, args...), Calls: []Call{w.call}, At: w.at, Guarantee: g,
+		Variant: cmp.Or(w.variant, string(g)),
+	}
 	if by.By.Kind != 0 { // a lease has no call
 		f.Calls = []Call{by.By, w.call}
 	}
@@ -183,7 +198,8 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 	}
 	w.progress = at
 	if e, c, ok := w.missed(at + 1); ok {
-		return w.broke(Bookmarkable, c, "was told to be up to date at revision %d, and had not been sent that %s", at, e)
+		return w.as(w.overtaken(e, at)).broke(Bookmarkable, c,
+			"was told to be up to date at revision %d, and had not been sent that %s", at, e)
 	}
 	if begins := w.call.Op.Watch.From; at+1 < begins && w.Early == nil {
 		w.Early, _ = w.broke(Bookmarkable, Change{}, "was told to be up to date at revision %d: a client that goes on from "+
@@ -205,16 +221,20 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	case at <= firstRevision:
 		return w.broke(Reliable, Change{}, "was sent that %s, and no change has that revision", events[0])
 	case at < w.last:
-		return w.broke(Ordered, Change{}, "was sent revision %d after revision %d", at, w.last)
+		return w.as(eventsGoBack).broke(Ordered, Change{}, "was sent revision %d after revision %d", at, w.last)
+	case at == w.last && !w.open && w.seen[events[0].Key]:
+		return w.as(eventsGoBack).broke(Unique, Change{}, "was sent twice that %s", events[0])
 	case at == w.last && !w.open:
 		return w.broke(Atomic, Change{}, "was sent the events of revision %d in two messages", at)
 	case at < w.next && w.last == 0 && at < w.call.Op.Watch.From:
-		return w.broke(Filter, Change{}, "was sent revision %d, which is older than what it had asked for", at)
+		return w.as(eventBeforeStart).broke(Filter, Change{},
+			"was sent revision %d, which is older than what it had asked for", at)
 	case at < w.next && at != w.last:
-		return w.broke(Ordered, Change{}, "was sent revision %d, and was up to date at revision %d", at, w.next-1)
+		return w.as(eventsGoBack).broke(Ordered, Change{}, "was sent revision %d, and was up to date at revision %d", at,
+			w.next-1)
 	}
 	if e, c, ok := w.missed(at); ok {
-		if w.last == 0 {
+		if w.as(w.gap(e.Mod, at)); w.last == 0 {
 			return w.broke(Resumable, c, "was sent revision %d first, and not that %s", at, e)
 		}
 		return w.broke(Reliable, c, "was sent revision %d after revision %d, and not that %s", at, w.last, e)
@@ -258,7 +278,7 @@ func (w *watched) finish() (*Finding, Guarantee) {
 	c, _ := w.change(w.last)
 	for _, e := range c.Events {
 		if wants(w.call.Op.Watch, e) && !w.seen[e.Key] {
-			return w.broke(Atomic, c, "was sent a part of revision %d, and not that %s", w.last, e)
+			return w.as(w.partial()).broke(Atomic, c, "was sent a part of revision %d, and not that %s", w.last, e)
 		}
 	}
 	return nil, ""

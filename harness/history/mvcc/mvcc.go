@@ -27,6 +27,10 @@ type Op struct {
 	// Compact is the revision below which the past is to be forgotten.
 	Compact int64  `json:"compact,omitempty"`
 	Watch   *Watch `json:"watch,omitempty"`
+	// TimeToLive asks how long a lease has left.
+	TimeToLive *Lease `json:"time_to_live,omitempty"`
+	// Physical goes with Compact: the answer waits until the old revisions have been removed from the disk.
+	Physical bool `json:"physical,omitempty"`
 }
 
 // Put sets a key.
@@ -99,7 +103,7 @@ type Range struct {
 	Descending bool  `json:"descending,omitempty"`
 	KeysOnly   bool  `json:"keys_only,omitempty"`
 	CountOnly  bool  `json:"count_only,omitempty"`
-	// Revision is that of the state which is read; 0 is the newest.
+	// Revision is that of the state which is read; 0 or less is the newest.
 	Revision int64 `json:"revision,omitempty"`
 	// The bounds of the revisions that keys were changed and created at; 0 is none.
 	MinMod    int64 `json:"min_mod,omitempty"`
@@ -108,6 +112,8 @@ type Range struct {
 	MaxCreate int64 `json:"max_create,omitempty"`
 	// Serializable is answered from the state of the member that is asked, which may be an old one.
 	Serializable bool `json:"serializable,omitempty"`
+	// DefaultOrder names Sort without a direction, which means ascending.
+	DefaultOrder bool `json:"default_order,omitempty"`
 }
 
 // Field is something that a key has.
@@ -143,9 +149,12 @@ type Compare struct {
 
 // Lease is a lease by its number. Keys that are set under it are there until it ends.
 type Lease struct {
+	// ID is 0 in a grant that lets the store choose it.
 	ID int64 `json:"id"`
 	// TTL is after how many seconds it runs out, if nobody keeps it alive; of a grant.
 	TTL int64 `json:"ttl,omitempty"`
+	// Keys asks for the attached keys along with the time to live.
+	Keys bool `json:"keys,omitempty"`
 }
 
 // Watch asks for all changes of keys.
@@ -162,6 +171,14 @@ type Watch struct {
 	// Beside is how many other watches there are on the same connection, and Slow says that its client takes its time.
 	Beside int  `json:"beside,omitempty"`
 	Slow   bool `json:"slow,omitempty"`
+	// Periodic asks only for the progress notifications that the store sends at its own interval. With Progress, the
+	// client also requests them.
+	Periodic bool `json:"periodic,omitempty"`
+	// ID identifies the watch on its connection; 0 lets the store choose. The first watch beside it asks for the same ID,
+	// which the store must refuse.
+	ID int64 `json:"id,omitempty"`
+	// CancelAfter is the number of messages after which the client cancels the watch; 0 is never.
+	CancelAfter int `json:"cancel_after,omitempty"`
 }
 
 // Result is the answer to an operation. It is the value of a completion.
@@ -179,8 +196,13 @@ type Result struct {
 	TTL int64 `json:"ttl,omitempty"`
 	// Watched is what a watch was sent.
 	Watched *Watched `json:"watched,omitempty"`
+	// Lease is the ID that the store chose for a grant.
+	Lease int64 `json:"lease,omitempty"`
+	// Granted and Keys are the original TTL and the attached keys, in the answer to TimeToLive.
+	Granted int64    `json:"granted,omitempty"`
+	Keys    []string `json:"keys,omitempty"`
 
-	whole KVs // of the model: what was read, without the limit
+	whole KVs // of the model: what was read, with values and without the limit
 }
 
 // Watched is all that a watch was sent until it ended.
@@ -192,6 +214,9 @@ type Watched struct {
 	Compacted int64 `json:"compacted,omitempty"`
 	// End says in words why it ended; empty if the client ended it.
 	End string `json:"end,omitempty"`
+	// Canceled says that the store confirmed the client's cancellation, and Late counts the events that came after that.
+	Canceled bool `json:"canceled,omitempty"`
+	Late     int  `json:"late,omitempty"`
 }
 
 // Batch is one message to a watch. One without events says that all events up to its revision have been sent.
@@ -245,7 +270,7 @@ func (o Op) ReadOnly() bool {
 	if o.Txn != nil {
 		return !slices.ContainsFunc(slices.Concat(o.Txn.Then, o.Txn.Else), func(op Op) bool { return !op.ReadOnly() })
 	}
-	return o.Range != nil || o.Watch != nil
+	return o.Range != nil || o.Watch != nil || o.TimeToLive != nil
 }
 
 // String writes an operation in a few words.
@@ -264,28 +289,39 @@ func (o Op) String() string {
 		return "delete " + o.Delete.String()
 	case o.Range != nil:
 		text := "read " + o.Range.String()
-		if o.Range.Revision > 0 {
+		if o.Range.Revision != 0 {
 			text += fmt.Sprintf(" at revision %d", o.Range.Revision)
 		}
 		return text
 	case o.Txn != nil:
-		var words []string
-		for _, op := range o.Txn.Then {
-			words = append(words, op.String())
-		}
-		return "transaction (" + strings.Join(words, "; ") + ")"
+		return "transaction (" + listed(o.Txn.Then) + ")"
 	case o.Grant != nil:
 		return fmt.Sprintf("grant lease %d", o.Grant.ID)
 	case o.KeepAlive != nil:
 		return fmt.Sprintf("keep lease %d alive", o.KeepAlive.ID)
 	case o.Revoke != nil:
 		return fmt.Sprintf("revoke lease %d", o.Revoke.ID)
+	case o.TimeToLive != nil:
+		return fmt.Sprintf("read the time to live of lease %d", o.TimeToLive.ID)
 	case o.Compact > 0:
 		return fmt.Sprintf("compact to revision %d", o.Compact)
 	case o.Watch != nil:
 		return "watch " + o.Watch.String()
 	}
 	return "nothing"
+}
+
+// listed writes the first few operations of a branch.
+func listed(ops []Op) string {
+	const most = 8
+	var words []string
+	for _, op := range ops[:min(len(ops), most)] {
+		words = append(words, op.String())
+	}
+	if len(ops) > most {
+		words = append(words, fmt.Sprintf("%d more", len(ops)-most))
+	}
+	return strings.Join(words, "; ")
 }
 
 // compareBy compares two keys by a field.
@@ -313,6 +349,9 @@ func Bound(r *Result, bound func(string) string) {
 		}
 	}
 	all(r.KVs)
+	for i, key := range r.Keys {
+		r.Keys[i] = bound(key)
+	}
 	for i := range r.All {
 		Bound(&r.All[i], bound)
 	}

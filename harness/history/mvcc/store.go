@@ -224,8 +224,8 @@ func (s *Store) read(q Range) (r Result) {
 		return r
 	}
 	for _, kv := range s.kvs[from:to] {
-		if kv.Mod < q.MinMod || q.MaxMod > 0 && kv.Mod > q.MaxMod ||
-			kv.Create < q.MinCreate || q.MaxCreate > 0 && kv.Create > q.MaxCreate {
+		if kv.Mod < q.MinMod || q.MaxMod != 0 && kv.Mod > q.MaxMod ||
+			kv.Create < q.MinCreate || q.MaxCreate != 0 && kv.Create > q.MaxCreate {
 			continue
 		}
 		r.KVs = append(r.KVs, kv)
@@ -236,16 +236,20 @@ func (s *Store) read(q Range) (r Result) {
 		}
 		return compareBy(q.Sort, a, b)
 	})
-	if q.KeysOnly {
+	if r.whole = r.KVs; q.KeysOnly {
+		r.KVs = slices.Clone(r.KVs)
 		for i := range r.KVs {
 			r.KVs[i].Value = ""
 		}
 	}
-	if r.whole = r.KVs; q.Limit > 0 && int64(len(r.KVs)) > q.Limit {
+	if q.Limit > 0 && int64(len(r.KVs)) > q.Limit {
 		r.KVs, r.More = r.KVs[:q.Limit], true
 	}
 	return r
 }
+
+// Unlimited returns the keys that the model read for this answer, with their values and regardless of the limit.
+func (want Result) Unlimited() KVs { return want.whole }
 
 // Under returns the keys that are under a lease.
 func (s *Store) Under(lease int64) (keys []string) {
@@ -270,6 +274,7 @@ func (s *Store) End(lease int64) bool {
 
 // Differs says in words what is wrong with an answer to an operation, if this is the right one; empty if nothing is.
 // Keys that are equal by what an answer is sorted by may come in any order, and a limit may leave out any of them.
+// A transaction's reads of past revisions are not compared, because a [Store] has no past.
 func (want Result) Differs(op Op, got Result) string {
 	switch {
 	case op.Txn != nil:
@@ -284,6 +289,9 @@ func (want Result) Differs(op Op, got Result) string {
 			return fmt.Sprintf("it has %d answers to %d operations", len(got.All), len(ops))
 		}
 		for i, inner := range ops {
+			if inner.Range != nil && inner.Range.Revision > 0 {
+				continue
+			}
 			if text := want.All[i].Differs(inner, got.All[i]); text != "" {
 				return inner.String() + ": " + text
 			}
@@ -329,16 +337,21 @@ func (want Result) differsSorted(q Range, got Result) string {
 		return fmt.Sprintf("it has %d keys, and must have %d", len(got.KVs), len(want.KVs))
 	}
 	seen := map[string]bool{}
+	orderKnown := q.Sort != ByValue || !slices.ContainsFunc(want.whole, func(w KV) bool { return w.Value == UnknownValue })
 	for i, kv := range got.KVs {
-		told := !q.KeysOnly || q.Sort != ByValue // by what it was sorted
-		if told && compareBy(q.Sort, kv, want.KVs[i]) != 0 {
+		j := slices.IndexFunc(want.whole, func(w KV) bool { return w.Key == kv.Key })
+		if j < 0 {
+			return fmt.Sprintf("it has %s, which was not there", kv)
+		}
+		held := want.whole[j]
+		if orderKnown && compareBy(q.Sort, held, want.whole[i]) != 0 {
 			return fmt.Sprintf("it has %s where %s was, by %s", kv, want.KVs[i], q.Sort)
 		}
-		switch j := slices.IndexFunc(want.whole, func(w KV) bool { return w.Key == kv.Key }); {
-		case j < 0:
-			return fmt.Sprintf("it has %s, which was not there", kv)
-		case !want.whole[j].Is(kv):
-			return difference(kv, want.whole[j])
+		if q.KeysOnly {
+			held.Value = ""
+		}
+		if !held.Is(kv) {
+			return difference(kv, held)
 		}
 		if seen[kv.Key] {
 			return "it has " + kv.Key + " twice"

@@ -1,0 +1,81 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+)
+
+// The variants of findings about answers. They are part of signatures, and must not change.
+const (
+	wrongRead           = "wrong-read"
+	wrongWrite          = "wrong-write"
+	revisionWentBack    = "revision-went-back"
+	revisionMadeTwice   = "revision-made-twice"
+	revisionUnexplained = "revision-unexplained"
+	futureRead          = "read-of-future-revision"
+	keyOutlivedLease    = "key-outlived-lease"
+	wrongLeaseState     = "wrong-lease-state"
+	wrongTTL            = "wrong-ttl"
+	wrongLeaseKeys      = "wrong-lease-keys"
+	earlyExpiry         = "early-expiry"
+	earlyInHandover     = "early-expiry-in-handover"
+	compactionIgnored   = "compaction-ignored"
+	futureCompaction    = "compaction-of-future-revision"
+	// These two are followed by the reason of the refusal.
+	refusedAs       = "refused-"
+	acceptedDespite = "accepted-"
+
+	// Each of these is one known way in which etcd answers a kind of request wrongly every time.
+	keysOnlyWithoutLease    = "keys-only-without-lease"
+	limitBeforeSort         = "limit-before-sort"
+	negativeRevisionRefused = "negative-revision-refused"
+	putInOpenEndedDelete    = "accepted-put-in-open-ended-delete"
+	putBeforeNestedDelete   = "accepted-put-before-nested-delete"
+)
+
+// findings have the first finding of each variant. Worlds share them, so they are never changed in place.
+type findings []*Finding
+
+func (all findings) of(variant string) *Finding {
+	if i := slices.IndexFunc(all, func(f *Finding) bool { return f.Variant == variant }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// with adds the findings whose variants are new, and ignores nil. A finding that left something unchecked replaces one
+// of its variant that did not.
+func (all findings) with(more ...*Finding) findings {
+	for _, f := range more {
+		if f == nil {
+			continue
+		}
+		switch first := all.of(f.Variant); {
+		case first == nil:
+			all = append(slices.Clip(all), f)
+		case first.Passed && !f.Passed:
+			all = slices.Clone(all)
+			all[slices.Index(all, first)] = f
+		}
+	}
+	return all
+}
+
+// common returns the findings whose variants are among others too.
+func (all findings) common(others findings) findings {
+	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) == nil })
+}
+
+// stopped reports whether one of the findings left something unchecked.
+func (all findings) stopped() bool {
+	return slices.ContainsFunc(all, func(f *Finding) bool { return !f.Passed })
+}
+
+// earliestOf keeps, of each variant, the finding whose impossible call ended first, and sorts them by that time.
+func earliestOf(all []*Finding) findings {
+	all = slices.DeleteFunc(all, func(f *Finding) bool { return f == nil })
+	slices.SortStableFunc(all, func(a, b *Finding) int {
+		return cmp.Compare(a.Calls[len(a.Calls)-1].End, b.Calls[len(b.Calls)-1].End)
+	})
+	return findings{}.with(all...)
+}

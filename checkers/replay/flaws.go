@@ -1,0 +1,73 @@
+package replay
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// flawReasons are the refusals that depend on the request alone.
+var flawReasons = []string{
+	mvcc.EmptyKey, mvcc.ValueProvided, mvcc.LeaseProvided, mvcc.DuplicateKey, mvcc.TooManyOps, mvcc.TooLarge,
+	mvcc.TTLTooLarge, mvcc.EmptyRange,
+}
+
+// checkRequests looks for answers that are wrong in any state: a flawed request that was accepted, or a request that
+// was refused for a flaw which it does not have.
+func checkRequests(calls []Call, run conditions) (found findings) {
+	configurable := func(reason string) bool {
+		return run.otherLimits && (reason == mvcc.TooManyOps || reason == mvcc.TooLarge)
+	}
+	for _, c := range calls {
+		switch {
+		case c.Kind == history.OK:
+			for _, flaw := range slices.DeleteFunc(c.Op.Flaws(), configurable) {
+				found = found.with(acceptedFlaw(c, flaw)...)
+			}
+		case c.refused(flawReasons...) && !configurable(c.Err) && !slices.Contains(c.Op.Flaws(), c.Err):
+			found = found.with(wrongRefusal(c, "the request has no such flaw"))
+		}
+	}
+	return found
+}
+
+// acceptedFlaw describes a request that was accepted in spite of a flaw.
+func acceptedFlaw(c Call, flaw string) (found findings) {
+	finding := func(variant, why string) *Finding {
+		return &Finding{
+			Variant: cmp.Or(variant, acceptedDespite+hyphenated(flaw)), Passed: true, Mild: variant != "", Calls: []Call{c},
+			Why: fmt.Sprintf("%s, but must refuse it with %q%s", answered(c), flaw, why),
+		}
+	}
+	if flaw != mvcc.DuplicateKey {
+		return findings{finding("", "")}
+	}
+	for _, o := range c.Op.Overlaps() {
+		variant := ""
+		switch {
+		case openEnded(o.Earlier) || openEnded(o.Later):
+			variant = putInOpenEndedDelete
+		case o.Siblings && o.Later.Delete != nil:
+			variant = putBeforeNestedDelete
+		}
+		found = found.with(finding(variant, fmt.Sprintf(": it has both \"%s\" and \"%s\"", o.Earlier, o.Later)))
+	}
+	return found
+}
+
+func openEnded(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
+
+// wrongRefusal describes a refusal whose reason was not true. It changed nothing, so it hides nothing.
+func wrongRefusal(c Call, why string) *Finding {
+	return &Finding{
+		Variant: refusedAs + hyphenated(c.Err), Passed: true, Calls: []Call{c}, Why: answered(c) + ", but " + why,
+	}
+}
+
+func hyphenated(reason string) string {
+	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(reason, "a ")), " ", "-")
+}

@@ -1,0 +1,114 @@
+package replay
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// keyState is what a key holds from a revision on. Its KV has version 0 if the key does not exist.
+type keyState struct {
+	since   int64
+	kv      mvcc.KV
+	unknown bool
+}
+
+// keyStates returns the states of each key, in order. An ambiguous change leaves its keys unknown until the next one.
+func (s *past) keyStates() map[string][]keyState {
+	all := map[string][]keyState{}
+	for _, c := range s.changes {
+		a, ambiguous := s.ambiguous[c.Revision]
+		if a.all {
+			a.keys = s.keys
+		}
+		for _, key := range a.keys {
+			all[key] = append(all[key], keyState{since: c.Revision, unknown: true})
+		}
+		if ambiguous {
+			continue
+		}
+		for _, e := range c.Events {
+			all[e.Key] = append(all[e.Key], keyState{c.Revision, e.KV, e.Value == mvcc.UnknownValue})
+		}
+	}
+	return all
+}
+
+// mostStates bounds the states that are rebuilt for one call.
+const mostStates = 256
+
+// statesDuring returns each state that a call may have seen; nil unless all of them are known.
+func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
+	w := s.during(c)
+	from, to := w.first.slot.revision(), w.last.slot.revision()
+	if c.serializable() || to > s.last || to-from >= mostStates {
+		return nil
+	}
+	if s.states == nil {
+		s.states = s.keyStates()
+	}
+	for at := from; at <= to; at++ {
+		var kvs []mvcc.KV
+		for _, states := range s.states {
+			switch i := sort.Search(len(states), func(i int) bool { return states[i].since > at }) - 1; {
+			case i < 0:
+			case states[i].unknown:
+				return nil
+			case states[i].kv.Version > 0:
+				kvs = append(kvs, states[i].kv)
+			}
+		}
+		stores = append(stores, mvcc.Holding(at, kvs))
+	}
+	return stores
+}
+
+// withoutDeadBranches returns the calls with each refused transaction reduced to the operations that it can have
+// reached, for only those can be the reason of the refusal.
+func (s *past) withoutDeadBranches() []Call {
+	calls := slices.Clone(s.plan.calls)
+	for i, c := range calls {
+		if c.Op.Txn == nil || !c.refused(history.NoLease, history.NoKey, history.Compacted, history.FutureRevision) {
+			continue
+		}
+		if states := s.statesDuring(c); states != nil {
+			calls[i].reached = &mvcc.Txn{Then: reachable(c.Op, states)}
+		}
+	}
+	return calls
+}
+
+// reachable returns the operations that a transaction executes in any of some states.
+func reachable(op mvcc.Op, states []*mvcc.Store) (all []mvcc.Op) {
+	if len(states) == 0 {
+		return nil
+	}
+	if op.Txn == nil {
+		return []mvcc.Op{op}
+	}
+	taken := map[bool][]*mvcc.Store{}
+	for _, state := range states {
+		r, err := state.Apply(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}})
+		if err != nil {
+			return leaves(op)
+		}
+		taken[r.Succeeded] = append(taken[r.Succeeded], state)
+	}
+	for _, inner := range op.Txn.Then {
+		all = append(all, reachable(inner, taken[true])...)
+	}
+	for _, inner := range op.Txn.Else {
+		all = append(all, reachable(inner, taken[false])...)
+	}
+	return all
+}
+
+// attempted returns the part of a refused call that can be the reason of the refusal.
+func (c Call) attempted() mvcc.Op {
+	if c.reached != nil {
+		return mvcc.Op{Txn: c.reached}
+	}
+	return c.Op
+}
