@@ -94,7 +94,7 @@ func (w *worker) turn() Turn {
 	w.seq++
 	return Turn{
 		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.group.calls.Load()),
-		Elapsed: time.Since(w.loadBegan), Last: w.last, Seen: w.lastSeen,
+		Elapsed: time.Since(w.loadBegan), Last: w.last, Seen: w.lastSeen, Alone: len(w.groups) == 1,
 	}
 }
 

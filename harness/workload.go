@@ -73,6 +73,8 @@ type Turn struct {
 	Last *Outcome
 	// Seen returns the value that was last seen under a key, by any client.
 	Seen func(key string) (json.RawMessage, bool)
+	// Alone says that no other workload runs beside this one.
+	Alone bool
 }
 
 // Call is one call of a client.

@@ -47,12 +47,16 @@ var reconnect = grpc.ConnectParams{
 	MinConnectTimeout: time.Second,
 }
 
+// maxAnswer bounds a message from a member. gRPC's default of 4 MiB is too little for a few large values.
+const maxAnswer = 256 << 20
+
 // dial returns a connection to one address. It makes one attempt at each call: a write that is sent
 // again may happen twice, and that would be our bug.
 func dial(addr string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy(),
-		grpc.WithDisableRetry(), grpc.WithConnectParams(reconnect))
+		grpc.WithDisableRetry(), grpc.WithConnectParams(reconnect),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxAnswer)))
 }
 
 // Close closes the connection.

@@ -7,7 +7,37 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
+
+// refusals are what etcd answers to operations that it does not do, although it serves: each is checked before anything
+// is changed (v3rpc/key.go; txn: checkTxn; lessor.go: Grant; processInternalRaftRequestOnce).
+var refusals = map[string]string{
+	"etcdserver: requested lease not found":                    history.NoLease,
+	"etcdserver: lease already exists":                         history.Taken,
+	"etcdserver: key not found":                                history.NoKey,
+	"etcdserver: mvcc: required revision has been compacted":   history.Compacted,
+	"etcdserver: mvcc: required revision is a future revision": history.FutureRevision,
+
+	"etcdserver: key is not provided":                mvcc.EmptyKey,
+	"etcdserver: value is provided":                  mvcc.ValueProvided,
+	"etcdserver: lease is provided":                  mvcc.LeaseProvided,
+	"etcdserver: duplicate key given in txn request": mvcc.DuplicateKey,
+	"etcdserver: too many operations in txn request": mvcc.TooManyOps,
+	"etcdserver: request is too large":               mvcc.TooLarge,
+	"etcdserver: too large lease TTL":                mvcc.TTLTooLarge,
+}
+
+// refused says of an error whether it is an answer, and otherwise what [judge] says.
+func refused(err error) error {
+	for text, reason := range refusals {
+		if strings.Contains(err.Error(), text) {
+			return harness.Refusal{Reason: reason}
+		}
+	}
+	return judge(err)
+}
 
 // outcome is what an error of etcd says of the change that was asked for.
 type outcome struct {

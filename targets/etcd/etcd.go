@@ -229,6 +229,12 @@ func versionFlags(v version) []string {
 	if name := catchUpFlag(v); name != "" {
 		flags = append(flags, name+"="+strconv.Itoa(catchUpEntries))
 	}
+	switch { // periodic progress notifications, which etcd sends only every ten minutes
+	case v.minor == 5:
+		flags = append(flags, "--experimental-watch-progress-notify-interval=250ms")
+	case v.minor > 5:
+		flags = append(flags, "--watch-progress-notify-interval=250ms")
+	}
 	batch := "--compaction-batch-limit="
 	if v.minor <= 5 {
 		batch = "--experimental-compaction-batch-limit="

@@ -2,12 +2,9 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,26 +14,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
-
-// refusals are what etcd answers to operations that it does not do, although it serves: each is checked before anything
-// is changed (apply.go: checkRequestPut, checkRequestRange; lessor.go: Grant).
-var refusals = map[string]string{
-	"etcdserver: requested lease not found":                    history.NoLease,
-	"etcdserver: lease already exists":                         history.Taken,
-	"etcdserver: key not found":                                history.NoKey,
-	"etcdserver: mvcc: required revision has been compacted":   history.Compacted,
-	"etcdserver: mvcc: required revision is a future revision": history.FutureRevision,
-}
-
-// refused says of an error whether it is an answer, and otherwise what [judge] says.
-func refused(err error) error {
-	for text, reason := range refusals {
-		if strings.Contains(err.Error(), text) {
-			return harness.Refusal{Reason: reason}
-		}
-	}
-	return judge(err)
-}
 
 // Do does one operation of etcd's API. A watch lasts until ctx ends, and what it was sent by then is its answer.
 func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.Stamp, err error) {
@@ -64,14 +41,17 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 		}
 	case op.Compact > 0:
 		var answer *etcdserverpb.CompactionResponse
-		if answer, err = c.kv.Compact(ctx, &etcdserverpb.CompactionRequest{Revision: op.Compact}); err == nil {
+		request := &etcdserverpb.CompactionRequest{Revision: op.Compact, Physical: op.Physical}
+		if answer, err = c.kv.Compact(ctx, request); err == nil {
 			h = answer.Header
 		}
 	case op.Grant != nil:
 		var answer *etcdserverpb.LeaseGrantResponse
 		request := &etcdserverpb.LeaseGrantRequest{ID: op.Grant.ID, TTL: op.Grant.TTL}
 		if answer, err = c.lease.LeaseGrant(ctx, request); err == nil {
-			r.TTL, h = answer.TTL, answer.Header
+			if r.TTL, h = answer.TTL, answer.Header; op.Grant.ID == 0 {
+				r.Lease = answer.ID
+			}
 		}
 	case op.Revoke != nil:
 		var answer *etcdserverpb.LeaseRevokeResponse
@@ -82,6 +62,9 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 		var ttl time.Duration
 		ttl, err = c.renew(ctx, op.KeepAlive.ID)
 		r.TTL = int64(ttl / time.Second)
+		return r, at, err
+	case op.TimeToLive != nil:
+		r, err = c.timeToLive(ctx, *op.TimeToLive)
 		return r, at, err
 	case op.Watch != nil:
 		r.Watched, err = c.watch(ctx, *op.Watch)
@@ -95,6 +78,22 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 	return r, stamp(h), nil
 }
 
+// timeToLive asks the leader about a lease. The revision of its answer says nothing about the rest of it.
+func (c *Client) timeToLive(ctx context.Context, l mvcc.Lease) (r mvcc.Result, err error) {
+	answer, err := c.lease.LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: l.ID, Keys: l.Keys})
+	switch {
+	case err != nil:
+		return r, refused(err)
+	case answer.TTL == -1 && answer.GrantedTTL == 0: // an overdue lease has a negative TTL too
+		return r, harness.Refusal{Reason: history.Gone}
+	}
+	r.TTL, r.Granted = answer.TTL, answer.GrantedTTL
+	for _, key := range answer.Keys {
+		r.Keys = append(r.Keys, string(key))
+	}
+	return r, nil
+}
+
 // bounds are the ends of a span as etcd has them: a byte 0 stands for the end of all keys.
 func bounds(s mvcc.Span) (key, end []byte) {
 	if s.End == "" {
@@ -105,7 +104,7 @@ func bounds(s mvcc.Span) (key, end []byte) {
 
 func putRequest(p mvcc.Put) *etcdserverpb.PutRequest {
 	return &etcdserverpb.PutRequest{
-		Key: []byte(p.Key), Value: []byte(p.Value), Lease: p.Lease, PrevKv: p.Prev, IgnoreValue: p.KeepValue,
+		Key: []byte(p.Key), Value: mvcc.Expand(p.Value), Lease: p.Lease, PrevKv: p.Prev, IgnoreValue: p.KeepValue,
 		IgnoreLease: p.KeepLease,
 	}
 }
@@ -134,11 +133,11 @@ func (c *Client) rangeRequest(q mvcc.Range) *etcdserverpb.RangeRequest {
 		MinModRevision: q.MinMod, MaxModRevision: q.MaxMod, MinCreateRevision: q.MinCreate, MaxCreateRevision: q.MaxCreate,
 		Serializable: q.Serializable || c.serializable,
 	}
-	if q.Sort != "" || q.Descending {
-		r.SortTarget, r.SortOrder = fields[q.Sort].sort, etcdserverpb.RangeRequest_ASCEND
-		if q.Descending {
-			r.SortOrder = etcdserverpb.RangeRequest_DESCEND
-		}
+	switch r.SortTarget = fields[q.Sort].sort; {
+	case q.Descending:
+		r.SortOrder = etcdserverpb.RangeRequest_DESCEND
+	case q.Sort != "" && !q.DefaultOrder:
+		r.SortOrder = etcdserverpb.RangeRequest_ASCEND
 	}
 	return r
 }
@@ -162,7 +161,7 @@ func compareRequest(c mvcc.Compare) *etcdserverpb.Compare {
 	}
 	switch c.Field {
 	case mvcc.ByValue:
-		r.TargetUnion = &etcdserverpb.Compare_Value{Value: []byte(c.Value)}
+		r.TargetUnion = &etcdserverpb.Compare_Value{Value: mvcc.Expand(c.Value)}
 	case mvcc.ByVersion:
 		r.TargetUnion = &etcdserverpb.Compare_Version{Version: c.Number}
 	case mvcc.ByCreate:
@@ -195,8 +194,8 @@ func (c *Client) requests(ops []mvcc.Op) (all []*etcdserverpb.RequestOp) {
 
 func kvOf(kv *mvccpb.KeyValue) mvcc.KV {
 	return mvcc.KV{
-		Key: string(kv.Key), Value: string(kv.Value), Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version,
-		Lease: kv.Lease,
+		Key: string(kv.Key), Value: mvcc.Shorten(kv.Value), Create: kv.CreateRevision, Mod: kv.ModRevision,
+		Version: kv.Version, Lease: kv.Lease,
 	}
 }
 
@@ -239,127 +238,6 @@ func txnResult(a *etcdserverpb.TxnResponse) mvcc.Result {
 		r.All = append(r.All, inner)
 	}
 	return r
-}
-
-// progressEvery is how often a watch that wants to know how far it is asks: as often as Kubernetes does while somebody
-// waits for its cache.
-const progressEvery = 100 * time.Millisecond
-
-// watch is sent changes until ctx ends, or the member ends it. It fails only if it was never begun.
-func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error) {
-	began := time.Now()
-	stream, err := etcdserverpb.NewWatchClient(c.conn).Watch(ctx)
-	if err != nil {
-		return nil, judge(err)
-	}
-	key, end := bounds(w.Span)
-	create := &etcdserverpb.WatchCreateRequest{
-		Key: key, RangeEnd: end, StartRevision: w.From, PrevKv: w.Prev, ProgressNotify: w.Progress, Fragment: w.Fragment,
-	}
-	if w.NoPut {
-		create.Filters = append(create.Filters, etcdserverpb.WatchCreateRequest_NOPUT)
-	}
-	if w.NoDelete {
-		create.Filters = append(create.Filters, etcdserverpb.WatchCreateRequest_NODELETE)
-	}
-	send := func(r *etcdserverpb.WatchCreateRequest) error {
-		union := &etcdserverpb.WatchRequest_CreateRequest{CreateRequest: r}
-		return stream.Send(&etcdserverpb.WatchRequest{RequestUnion: union})
-	}
-	if err := send(create); err != nil {
-		return nil, judge(err)
-	}
-	first, err := stream.Recv()
-	switch {
-	case err != nil:
-		return nil, judge(err)
-	case !first.Created || first.Canceled && first.CompactRevision == 0:
-		return nil, fmt.Errorf("the watch was not begun: %s", first.CancelReason)
-	}
-	seen := &mvcc.Watched{Created: first.Header.GetRevision()}
-	for range w.Beside { // others on the same stream, which nobody looks at
-		if err := send(&etcdserverpb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: w.From}); err != nil {
-			break
-		}
-	}
-	if w.Progress {
-		stop := make(chan struct{})
-		done := make(chan struct{})
-		defer func() { close(stop); <-done }()
-		go func() {
-			defer close(done)
-			for {
-				request := &etcdserverpb.WatchRequest_ProgressRequest{ProgressRequest: &etcdserverpb.WatchProgressRequest{}}
-				if stream.Send(&etcdserverpb.WatchRequest{RequestUnion: request}) != nil {
-					return
-				}
-				select {
-				case <-stop:
-					return
-				case <-time.After(progressEvery):
-				}
-			}
-		}()
-	}
-	c.follow(ctx, stream, first, w, seen, began)
-	return seen, nil
-}
-
-// slowly is how long a slow reader looks at each message.
-const slowly = 20 * time.Millisecond
-
-// mostWatched is how many messages and changes a watch takes before it ends: all of them are one line of the history.
-const mostWatched = 50_000
-
-// follow takes what a watch is sent.
-func (c *Client) follow(
-	ctx context.Context, stream etcdserverpb.Watch_WatchClient, m *etcdserverpb.WatchResponse,
-	w mvcc.Watch, seen *mvcc.Watched, began time.Time,
-) {
-	ours := m.WatchId
-	for taken := 0; taken < mostWatched; {
-		switch {
-		case m.WatchId != ours && m.WatchId != -1: // another one's; -1 is all of the stream
-		case m.CompactRevision > 0:
-			seen.Compacted = m.CompactRevision
-			return
-		case m.Canceled:
-			seen.End = "the member ended it: " + m.CancelReason
-			return
-		case !m.Created:
-			b := batchOf(m)
-			b.After = time.Since(began)
-			taken += 1 + len(b.Events)
-			seen.Batches = append(seen.Batches, b)
-		}
-		if w.Slow {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(slowly):
-			}
-		}
-		var err error
-		if m, err = stream.Recv(); err != nil {
-			if ctx.Err() == nil && !errors.Is(err, io.EOF) {
-				seen.End = err.Error()
-			}
-			return
-		}
-	}
-}
-
-func batchOf(m *etcdserverpb.WatchResponse) mvcc.Batch {
-	b := mvcc.Batch{Revision: m.Header.GetRevision(), Fragment: m.Fragment}
-	for _, e := range m.Events {
-		one := mvcc.Event{KV: kvOf(e.Kv), Deleted: e.Type == mvccpb.Event_DELETE}
-		if e.PrevKv != nil {
-			prev := kvOf(e.PrevKv)
-			one.Prev = &prev
-		}
-		b.Events = append(b.Events, one)
-	}
-	return b
 }
 
 // ReadAll returns what keys hold at one moment.

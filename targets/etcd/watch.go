@@ -1,0 +1,189 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// progressEvery is how often a watch that wants to know how far it is asks: as often as Kubernetes does while somebody
+// waits for its cache.
+const progressEvery = 100 * time.Millisecond
+
+// noWatch is the watch ID of a message to all watches of a stream, and of the refusal to create one.
+const noWatch = -1
+
+// watchStream is a stream on which several goroutines may send.
+type watchStream struct {
+	etcdserverpb.Watch_WatchClient
+	mu sync.Mutex
+}
+
+func (s *watchStream) Send(r *etcdserverpb.WatchRequest) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.Watch_WatchClient.Send(r)
+}
+
+func createRequest(w mvcc.Watch) *etcdserverpb.WatchRequest {
+	key, end := bounds(w.Span)
+	r := &etcdserverpb.WatchCreateRequest{
+		Key: key, RangeEnd: end, StartRevision: w.From, PrevKv: w.Prev, ProgressNotify: w.Progress || w.Periodic,
+		Fragment: w.Fragment, WatchId: w.ID,
+	}
+	if w.NoPut {
+		r.Filters = append(r.Filters, etcdserverpb.WatchCreateRequest_NOPUT)
+	}
+	if w.NoDelete {
+		r.Filters = append(r.Filters, etcdserverpb.WatchCreateRequest_NODELETE)
+	}
+	return &etcdserverpb.WatchRequest{RequestUnion: &etcdserverpb.WatchRequest_CreateRequest{CreateRequest: r}}
+}
+
+// watch is sent changes until ctx ends, or the member ends it. It fails only if it was never begun.
+func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error) {
+	began := time.Now()
+	var requester sync.WaitGroup
+	defer requester.Wait()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	opened, err := etcdserverpb.NewWatchClient(c.conn).Watch(ctx)
+	if err != nil {
+		return nil, judge(err)
+	}
+	stream := &watchStream{Watch_WatchClient: opened}
+	if err := stream.Send(createRequest(w)); err != nil {
+		return nil, judge(err)
+	}
+	first, err := stream.Recv()
+	switch {
+	case err != nil:
+		return nil, judge(err)
+	case strings.Contains(first.CancelReason, "watcher range is empty"):
+		return nil, harness.Refusal{Reason: mvcc.EmptyRange}
+	case !first.Created || first.Canceled && first.CompactRevision == 0:
+		return nil, fmt.Errorf("the watch was not begun: %s", first.CancelReason)
+	}
+	seen := &mvcc.Watched{Created: first.Header.GetRevision()}
+	// The events of the other watches on the stream are ignored. If a duplicate ID is accepted, ours come twice.
+	beside := mvcc.Watch{Span: w.Span, From: w.From, ID: w.ID}
+	for range w.Beside {
+		if stream.Send(createRequest(beside)) != nil {
+			break
+		}
+		beside.ID = 0
+	}
+	if w.Progress {
+		requester.Go(func() { requestProgress(ctx, stream) })
+	}
+	if c.follow(ctx, stream, first, w, seen, began) {
+		cancelWatch(stream, first.WatchId, seen, end)
+	}
+	return seen, nil
+}
+
+func requestProgress(ctx context.Context, stream etcdserverpb.Watch_WatchClient) {
+	request := &etcdserverpb.WatchRequest_ProgressRequest{ProgressRequest: &etcdserverpb.WatchProgressRequest{}}
+	for stream.Send(&etcdserverpb.WatchRequest{RequestUnion: request}) == nil {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(progressEvery):
+		}
+	}
+}
+
+// linger is how long a client listens after its cancellation was confirmed.
+const linger = 50 * time.Millisecond
+
+// cancelWatch cancels a watch, and counts the events that follow the confirmation. It drops those that come before it:
+// etcd may already have forgotten the options of the watch. end closes the stream.
+func cancelWatch(stream etcdserverpb.Watch_WatchClient, id int64, seen *mvcc.Watched, end func()) {
+	seen.End = "the client canceled it"
+	request := &etcdserverpb.WatchRequest_CancelRequest{CancelRequest: &etcdserverpb.WatchCancelRequest{WatchId: id}}
+	if stream.Send(&etcdserverpb.WatchRequest{RequestUnion: request}) != nil {
+		return
+	}
+	for {
+		switch m, err := stream.Recv(); {
+		case err != nil:
+			return
+		case m.WatchId != id:
+		case seen.Canceled:
+			seen.Late += len(m.Events)
+		case m.Canceled && m.CompactRevision == 0:
+			seen.Canceled = true
+			time.AfterFunc(linger, end)
+		}
+	}
+}
+
+// slowly is how long a slow reader looks at each message.
+const slowly = 20 * time.Millisecond
+
+// mostWatched is how many messages and changes a watch takes before it ends: all of them are one line of the history.
+const mostWatched = 50_000
+
+// follow takes what a watch is sent. It reports whether it stopped because the client is to cancel the watch.
+func (c *Client) follow(
+	ctx context.Context, stream etcdserverpb.Watch_WatchClient, m *etcdserverpb.WatchResponse,
+	w mvcc.Watch, seen *mvcc.Watched, began time.Time,
+) (cancel bool) {
+	ours := m.WatchId
+	for taken := 0; taken < mostWatched; {
+		switch {
+		case m.WatchId != ours && (m.WatchId != noWatch || m.Created): // about another watch
+		case m.CompactRevision > 0:
+			seen.Compacted = m.CompactRevision
+			return false
+		case m.Canceled:
+			seen.End = "the member ended it: " + m.CancelReason
+			return false
+		case !m.Created:
+			b := batchOf(m)
+			b.After = time.Since(began)
+			taken += 1 + len(b.Events)
+			if seen.Batches = append(seen.Batches, b); len(seen.Batches) == w.CancelAfter {
+				return true
+			}
+		}
+		if w.Slow {
+			select {
+			case <-ctx.Done():
+				return false
+			case <-time.After(slowly):
+			}
+		}
+		var err error
+		if m, err = stream.Recv(); err != nil {
+			if ctx.Err() == nil && !errors.Is(err, io.EOF) {
+				seen.End = err.Error()
+			}
+			return false
+		}
+	}
+	return false
+}
+
+func batchOf(m *etcdserverpb.WatchResponse) mvcc.Batch {
+	b := mvcc.Batch{Revision: m.Header.GetRevision(), Fragment: m.Fragment}
+	for _, e := range m.Events {
+		one := mvcc.Event{KV: kvOf(e.Kv), Deleted: e.Type == mvccpb.Event_DELETE}
+		if e.PrevKv != nil {
+			prev := kvOf(e.PrevKv)
+			one.Prev = &prev
+		}
+		b.Events = append(b.Events, one)
+	}
+	return b
+}

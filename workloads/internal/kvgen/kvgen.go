@@ -1,0 +1,142 @@
+// Package kvgen generates requests from the definition of etcd's API. Each message has one function, which chooses each
+// field independently, from ordinary and boundary values, and is used at every position where the message can occur.
+// A few requests have one flaw for which the store must refuse them.
+//
+// All keys begin with [Prefix], which sorts after the keys of all other workloads, so that open-ended ranges are safe.
+package kvgen
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// Prefix begins every key.
+const Prefix = "~k"
+
+// All returns the span of all keys.
+func All() mvcc.Span { return mvcc.Prefix(Prefix) }
+
+// Source generates one request from what a client knows.
+type Source struct {
+	*rand.Rand
+	// Keys is the number of ordinary keys.
+	Keys int
+	// Alone says that no other workload uses the store, so that a request may cover the whole key space.
+	Alone bool
+	// Unique is a value that no other request writes.
+	Unique string
+	// Revision is the newest that the client knows, and Kept is about how many older ones are not compacted.
+	Revision int64
+	Kept     int
+	// Seen are keys that a client has just read.
+	Seen []mvcc.KV
+	// Elapsed is how long the load has lasted.
+	Elapsed time.Duration
+
+	density float64 // the chance that an optional field is set
+	flawed  bool    // the request is to get a flaw, and has none yet
+	values  int     // generated so far
+	lease   int64   // of the request's puts
+}
+
+// begin chooses the character of a request. Sparse requests isolate a field, and dense ones combine many.
+func (s *Source) begin() {
+	s.density, s.flawed, s.lease = oneOf(s, 0.1, 0.25, 0.5), s.IntN(8) == 0, s.leaseID()
+}
+
+// set decides whether an optional field is set.
+func (s *Source) set() bool { return s.Float64() < s.density }
+
+// seldom is set for a field that makes most others irrelevant, or often has the request refused.
+func (s *Source) seldom() bool { return s.Float64() < s.density/3 }
+
+// flaw decides, with a chance of one in n, that the request has its flaw here. A second flaw would hide a missing check.
+func (s *Source) flaw(n int) bool {
+	if !s.flawed || s.IntN(n) > 0 {
+		return false
+	}
+	s.flawed = false
+	return true
+}
+
+func oneOf[T any](s *Source, choices ...T) T { return choices[s.IntN(len(choices))] }
+
+// Name returns the i-th ordinary key.
+func Name(i int) string { return fmt.Sprintf("%s%02d", Prefix, i) }
+
+// Key returns an ordinary key.
+func (s *Source) Key() string { return Name(s.IntN(s.Keys)) }
+
+// Known returns a key that a client has just read, or else one that may not exist.
+func (s *Source) Known() mvcc.KV {
+	if len(s.Seen) > 0 {
+		return s.Seen[s.IntN(len(s.Seen))]
+	}
+	return mvcc.KV{Key: s.Key()}
+}
+
+// key is an ordinary key, the prefix of all keys, or the immediate successor of a key.
+func (s *Source) key() string {
+	if s.IntN(16) == 0 {
+		return oneOf(s, Prefix, Name(0)+"\x00")
+	}
+	return s.Key()
+}
+
+// span is a key, or a range in one of the forms that the API defines. It may be empty or inverted.
+func (s *Source) span() mvcc.Span {
+	key := s.key()
+	switch s.IntN(12) {
+	case 0, 1:
+		return mvcc.Span{Key: key}
+	case 2, 3:
+		return mvcc.Span{Key: key, End: s.key()}
+	case 4:
+		return oneOf(s, mvcc.Prefix(key), mvcc.Span{Key: key, End: key + "\x00"})
+	case 5, 6, 7:
+		return mvcc.Span{Key: key, End: "\x00"}
+	case 8:
+		if s.Alone {
+			return mvcc.Span{Key: "\x00", End: "\x00"}
+		}
+	}
+	return All()
+}
+
+// target is the span of a request that must name a key: a range with a chance of one in n, or else the given key.
+func (s *Source) target(key string, n int) mvcc.Span {
+	switch {
+	case s.flaw(12):
+		return mvcc.Span{}
+	case s.IntN(n) == 0:
+		return s.span()
+	}
+	return mvcc.Span{Key: key}
+}
+
+// value is empty, or else unique.
+func (s *Source) value() string {
+	if s.IntN(20) == 0 {
+		return ""
+	}
+	s.values++
+	return s.Unique + "." + strconv.Itoa(s.values)
+}
+
+// near returns a number, one of its neighbours, or an extreme.
+func (s *Source) near(n int64) int64 {
+	if s.IntN(8) == 0 {
+		return oneOf[int64](s, 0, 1, -1, math.MaxInt64, math.MinInt64)
+	}
+	return n + oneOf[int64](s, 0, 0, 1, -1)
+}
+
+// revision returns one that is current, recent, perhaps compacted, or in the future.
+func (s *Source) revision() int64 {
+	return s.near(max(1, s.Revision+oneOf(s, 0, 0, -s.Int64N(10), -s.Int64N(50), -s.Int64N(2*int64(s.Kept)), s.Int64N(50))))
+}

@@ -1,0 +1,74 @@
+package workloads
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
+)
+
+// watch goes on where this client's last watch ended, or begins now, in the past, or in the future.
+func (d draw) watch() harness.Call {
+	w := d.WatchOf(d.span())
+	if d.IntN(2) == 0 {
+		w.Span = kvgen.All()
+	}
+	switch d.IntN(8) {
+	case 0:
+		w.NoPut = true
+	case 1:
+		w.NoDelete = true
+	}
+	resume, newest := d.resume(), d.newest.Load()
+	switch how := d.IntN(6); {
+	case resume > 0 && d.IntN(2) == 0:
+		w.From = resume
+	case newest == 0 || how == 0: // now
+	case how < 3: // in the future, near or far: members behind the others take longer to come to it
+		w.From = newest + int64(between(d.Rand, 2, 20_000))
+	case how < 5: // after what somebody has just read, maybe at another member
+		w.From = newest + 1
+	default: // in the past
+		w.From = max(1, newest+1-int64(d.IntN(300)))
+	}
+	// Many are short, so that watches begin at all times, some outlast most faults, and a few go on for minutes, as those
+	// of Kubernetes do.
+	if d.IntN(10) == 0 {
+		return d.lasting(w, 20, 300)
+	}
+	return d.lasting(w, 0.2, 20)
+}
+
+// lasting is a watch that goes on for some seconds, from least to most.
+func (d draw) lasting(w mvcc.Watch, least, most float64) harness.Call {
+	call := callOf(mvcc.Op{Watch: &w})
+	call.Timeout, call.Lasting = time.Duration(between(d.Rand, least, most)*float64(time.Second)), true
+	return call
+}
+
+// resume is the revision after the last that this client's last watch has seen.
+func (d draw) resume() int64 {
+	if d.last == nil || d.last.Call.F != watch {
+		return 0
+	}
+	var r mvcc.Result
+	if json.Unmarshal(d.last.Answer.Value, &r) != nil || r.Watched == nil {
+		return 0
+	}
+	if r.Watched.Compacted > 0 {
+		return r.Watched.Compacted
+	}
+	for _, b := range slices.Backward(r.Watched.Batches) {
+		switch n := len(b.Events); {
+		case b.Fragment:
+		case n > 0: // the message may be of a later revision than the events that it had room for
+			return b.Events[n-1].Mod + 1
+		default:
+			return b.Revision + 1
+		}
+	}
+	return 0
+}
