@@ -27,6 +27,8 @@ type Store interface {
 type storeMix struct {
 	keys  int
 	moods [tides]mood
+	// avoiding says that the trigger revisionBesideWrites is left out.
+	avoiding bool
 	// newest is the newest revision that any client was answered from.
 	newest atomic.Int64
 }
@@ -83,6 +85,15 @@ func (*storeMix) Checkers() []string { return []string{"kv", "watch"} }
 // LeastRate implements [harness.Paced]: an operation is larger than one on a register, and many are refused.
 func (*storeMix) LeastRate() float64 { return 10 }
 
+// revisionBesideWrites is the trigger of transactions that both write and read at a given revision.
+const revisionBesideWrites = "revision-in-writing-txn"
+
+// Avoid implements [harness.Avoider].
+func (w *storeMix) Avoid(trigger string) bool {
+	w.avoiding = w.avoiding || trigger == revisionBesideWrites
+	return trigger == revisionBesideWrites
+}
+
 // callOf makes a call of an operation.
 func callOf(op mvcc.Op) harness.Call {
 	value, err := json.Marshal(op)
@@ -137,7 +148,7 @@ func (w *storeMix) newDraw(r *rand.Rand, t harness.Turn) draw {
 	d := draw{storeMix: w, mood: w.moods[int(t.Elapsed/tideLength)%tides], last: t.Last}
 	d.Source = &kvgen.Source{
 		Rand: r, Keys: w.keys, Alone: t.Alone, Unique: strconv.Itoa(t.Seq*maxWorkers + t.Worker + 1), Kept: d.kept,
-		Elapsed: t.Elapsed,
+		Elapsed: t.Elapsed, NoRevisionBesideWrites: w.avoiding,
 	}
 	if t.Last != nil {
 		d.Revision = int64(t.Last.Answer.Stamp.Revision)

@@ -21,6 +21,9 @@ const (
 	earlyInHandover     = "early-expiry-in-handover"
 	compactionIgnored   = "compaction-ignored"
 	futureCompaction    = "compaction-of-future-revision"
+	refusedWriteApplied = "refused-write-applied"
+	// One member refused a transaction for the revision of a range, and another applied it (etcd#18667).
+	refusedTxnApplied = "refused-txn-applied-elsewhere"
 	// These two are followed by the reason of the refusal.
 	refusedAs       = "refused-"
 	acceptedDespite = "accepted-"

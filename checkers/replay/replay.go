@@ -154,7 +154,7 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 		found = found.with(best.deviations...)
 		r.Changes, r.Doubts = best.changes(), best.used.count()
 	}
-	found = found.with(checkRequests(calls, run)...)
+	found = found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...)
 	serious := slices.DeleteFunc(slices.Clone(found), func(f *Finding) bool { return f.Mild })
 	if len(serious) > 0 {
 		r.Found = serious[0]

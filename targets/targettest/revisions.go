@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"path"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
@@ -34,14 +36,14 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 	if err != nil {
 		return fmt.Errorf("delete all %d keys: %w", clean.Count, err)
 	}
-	model := &mvcc.Store{Revision: int64(at.Revision)}
+	m := newModel(int64(at.Revision))
 	mix, err := workloads.NewKV(6, 1)
 	if err != nil {
 		return err
 	}
+	known := avoidKnownBugs(t, mix)
 	r := rand.New(rand.NewPCG(7, 7))
 	turn := harness.Turn{Worker: 1, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
-	leases := map[int64]bool{}
 	compared := 0
 	for turn.Seq = range mixed {
 		call := mix.Next(r, turn)
@@ -50,86 +52,74 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 		if err := json.Unmarshal(call.Value, &op); err != nil {
 			return err
 		}
-		if op.Watch != nil { // which the model has none of
+		if op.Watch != nil || provokes(op, known) { // the model has no watches
 			turn.Last = nil
 			continue
 		}
 		if op.Grant != nil {
-			op.Grant.TTL = 3600
+			op.Grant.TTL = max(op.Grant.TTL, 3600)
 		}
 		got, at, err := store.Do(ctx, op)
-		turn.Last = &harness.Outcome{Call: call, Answer: harness.Answer{Stamp: at}}
+		turn.Last = &harness.Outcome{Call: call, Kind: history.OK, Answer: harness.Answer{Stamp: at}, Err: err}
 		answer, _ := json.Marshal(got) // texts and numbers
 		turn.Seen = func(string) (json.RawMessage, bool) { return answer, true }
-		if refusal := (harness.Refusal{}); errors.As(err, &refusal) {
-			if err := rightlyRefused(op, refusal.Reason, model, leases); err != nil {
-				return err
-			}
+		var refusal harness.Refusal
+		switch reasons := m.reasons(op); {
+		case errors.As(err, &refusal) && slices.Contains(reasons, refusal.Reason):
+			turn.Last.Kind = history.Fail
 			continue
-		} else if err != nil {
+		case errors.As(err, &refusal):
+			return fmt.Errorf("%s was refused: %s, and there is no reason for that", op, refusal.Reason)
+		case err != nil:
+			return fmt.Errorf("%s: %w", op, err)
+		case len(reasons) > 0:
+			return fmt.Errorf("%s was done, and must be refused: %s", op, reasons[0])
+		}
+		if err := m.do(op, got); err != nil {
 			return fmt.Errorf("%s: %w", op, err)
 		}
-		switch {
-		case op.Grant != nil:
-			leases[op.Grant.ID] = true
-		case op.Revoke != nil:
-			delete(leases, op.Revoke.ID)
-			model.End(op.Revoke.ID)
-		case op.Compact > 0 || op.KeepAlive != nil || op.Range != nil && op.Range.Revision > 0 &&
-			op.Range.Revision < model.Revision:
-			continue
-		default:
-			want, err := model.Apply(op)
-			if err != nil {
-				return fmt.Errorf("%s was done, and by the model: %w", op, err)
-			}
-			if text := want.Differs(op, got); text != "" {
-				return fmt.Errorf("%s: %s", op, text)
-			}
-			if op.Changes(got) != op.Changes(want) {
-				return fmt.Errorf("%s: whether it changed something is told by its answer: %+v", op, got)
-			}
-			compared++
+		if op.KeepAlive == nil && op.TimeToLive == nil && int64(at.Revision) != m.Revision {
+			return fmt.Errorf("%s led to revision %d, and by the model to %d", op, at.Revision, m.Revision)
 		}
-		if int64(at.Revision) != model.Revision {
-			return fmt.Errorf("%s led to revision %d, and by the model to %d", op, at.Revision, model.Revision)
-		}
+		compared++
 	}
 	if compared < mixed/2 {
 		return fmt.Errorf("only %d of %d calls could be compared", compared, mixed)
 	}
-	return watched(ctx, store, model.Revision)
+	return watched(ctx, store, m.Revision)
 }
 
-// rightlyRefused says what is wrong with a refusal.
-func rightlyRefused(op mvcc.Op, reason string, model *mvcc.Store, leases map[int64]bool) error {
-	switch reason {
-	case history.NoKey:
-		if _, err := model.Clone().Apply(op); errors.Is(err, mvcc.ErrNoKey) {
-			return nil
+// avoidKnownBugs has a workload avoid the triggers of a target's upstream bugs, and returns the variants of their
+// signatures.
+func avoidKnownBugs(t harness.Target, w harness.Workload) (variants map[string]bool) {
+	tracked, ok := t.(harness.Tracked)
+	if !ok {
+		return nil
+	}
+	variants = map[string]bool{}
+	bugs, _ := tracked.UpstreamBugs()
+	for _, b := range bugs {
+		if a, ok := w.(harness.Avoider); ok {
+			a.Avoid(b.Trigger)
 		}
-	case history.NoLease:
-		if p := op.Put; p != nil && !leases[p.Lease] || op.Revoke != nil && !leases[op.Revoke.ID] {
-			return nil
-		}
-	case history.Gone:
-		if op.KeepAlive != nil && !leases[op.KeepAlive.ID] {
-			return nil
-		}
-	case history.Taken:
-		if op.Grant != nil && leases[op.Grant.ID] {
-			return nil
-		}
-	case history.FutureRevision:
-		if op.Range != nil && op.Range.Revision > model.Revision || op.Compact > model.Revision {
-			return nil
-		}
-	case history.Compacted:
-		if op.Range != nil && op.Range.Revision < model.Revision || op.Compact > 0 {
-			return nil
+		for _, signature := range b.Signatures {
+			variants[path.Base(signature)] = true
 		}
 	}
-	return fmt.Errorf("%s was refused: %s, and there is no reason for that", op, reason)
+	return variants
+}
+
+// provokes reports whether a request can run into one of some known bugs, which the checker kv tells apart.
+func provokes(op mvcc.Op, known map[string]bool) bool {
+	if q := op.Range; q != nil {
+		return known["keys-only-without-lease"] && q.KeysOnly || known["limit-before-sort"] && q.DefaultOrder && q.Limit > 0 ||
+			known["negative-revision-refused"] && q.Revision < 0
+	}
+	return op.Txn != nil && (slices.ContainsFunc(op.Overlaps(), func(o mvcc.Overlap) bool {
+		open := func(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
+		return known["accepted-put-in-open-ended-delete"] && (open(o.Earlier) || open(o.Later)) ||
+			known["accepted-put-before-nested-delete"] && o.Siblings
+	}) || slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else), func(op mvcc.Op) bool { return provokes(op, known) }))
 }
 
 // watched proves that a watch from a revision on is sent what happens, and when it is up to date.

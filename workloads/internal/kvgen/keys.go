@@ -103,7 +103,15 @@ func (s *Source) Txn() mvcc.Op {
 	case n < 25:
 		return s.readOnly()
 	}
-	return s.defused(s.txnOp(0))
+	op := s.txnOp(0)
+	if s.NoRevisionBesideWrites && !op.ReadOnly() {
+		for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
+			if inner.Range != nil {
+				inner.Range.Revision = 0
+			}
+		}
+	}
+	return s.defused(op)
 }
 
 func (s *Source) txnOp(depth int) mvcc.Op {

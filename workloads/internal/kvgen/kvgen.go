@@ -28,6 +28,8 @@ type Source struct {
 	Keys int
 	// Alone says that no other workload uses the store, so that a request may cover the whole key space.
 	Alone bool
+	// NoRevisionBesideWrites leaves out the revisions of the ranges at the top level of a transaction that can write.
+	NoRevisionBesideWrites bool
 	// Unique is a value that no other request writes.
 	Unique string
 	// Revision is the newest that the client knows, and Kept is about how many older ones are not compacted.

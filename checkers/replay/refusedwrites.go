@@ -1,0 +1,72 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// appliedRefusal looks for an answer or an event with a value that only a failed call has asked to set. It returns the
+// first such call.
+func appliedRefusal(calls []Call) (first *Finding) {
+	type write struct{ key, value string }
+	failed := map[write]*Call{}
+	eachPut := func(fail bool, visit func(write, *Call)) {
+		for i := range calls {
+			if c := &calls[i]; (c.Kind == history.Fail) == fail {
+				for _, op := range leaves(c.Op) {
+					if op.Put != nil && op.Put.Value != "" {
+						visit(write{op.Put.Key, op.Put.Value}, c)
+					}
+				}
+			}
+		}
+	}
+	eachPut(true, func(w write, c *Call) { failed[w] = c })
+	eachPut(false, func(w write, _ *Call) { delete(failed, w) })
+	for _, c := range calls {
+		eachKV(c.Result, func(kv mvcc.KV) {
+			by := failed[write{kv.Key, kv.Value}]
+			if by == nil || first != nil && (by.Begin > first.Calls[0].Begin ||
+				by.Begin == first.Calls[0].Begin && c.End >= first.Calls[1].End) {
+				return
+			}
+			first = &Finding{Variant: refusedWriteApplied, Calls: []Call{*by, c}, Why: fmt.Sprintf(
+				"%s, but it took effect: %s showed %s to \"%s\"", answered(*by), c.Node, kv, c.Op)}
+			if by.Op.Txn != nil && by.refused(history.Compacted, history.FutureRevision) && c.Node != by.Node {
+				first.Variant = refusedTxnApplied
+			}
+		})
+	}
+	return first
+}
+
+// eachKV visits the keys of an answer, and those of its events.
+func eachKV(r mvcc.Result, visit func(mvcc.KV)) {
+	for _, kv := range r.KVs {
+		visit(kv)
+	}
+	for _, inner := range r.All {
+		eachKV(inner, visit)
+	}
+	if r.Watched == nil {
+		return
+	}
+	for _, b := range r.Watched.Batches {
+		for _, e := range b.Events {
+			visit(e.KV)
+		}
+	}
+}
+
+// explainedBy puts a failed call that took effect first, and drops the findings that may be its consequences.
+func (all findings) explainedBy(applied *Finding) findings {
+	if applied == nil {
+		return all
+	}
+	return findings{applied}.with(slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool {
+		return len(f.Calls) == 0 || f.Calls[len(f.Calls)-1].End >= applied.Calls[0].Begin
+	})...)
+}
