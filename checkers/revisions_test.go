@@ -76,6 +76,39 @@ func TestReplaysAreOfTheirHistory(t *testing.T) {
 	require.Len(t, take(h).Calls, 2)
 }
 
+// A tolerated early expiry leaves the verdict valid, because everything else is checked.
+func TestToleratedExpiryInHandover(t *testing.T) {
+	answer := func(f, ask, tell string, at int, revision uint64) call {
+		return call{f: f, ask: ask, tell: tell, start: at, end: at + 1, kind: ok, revision: revision}
+	}
+	const signature = "kv/wrong-answer/early-expiry-in-handover"
+	early := []call{
+		answer("grant", `{"grant":{"id":3,"ttl":9}}`, `{"ttl":9}`, 0, 1),
+		answer("put", `{"put":{"key":"x","value":"v"}}`, `{}`, 2, 2),
+		answer("range", `{"range":{"key":"x"}}`, `{"kvs":[["x","v",2,2,1,0]],"count":1}`, 4, 2),
+		{f: "revoke", ask: `{"revoke":{"id":3}}`, start: 6, end: 7, kind: history.Fail, err: history.NoLease},
+	}
+	for name, c := range map[string]struct {
+		more    []call
+		verdict Verdict
+		counted []string
+	}{
+		"alone":          {nil, Valid, nil},
+		"a wrong read":   {[]call{answer("range", `{"range":{"key":"x"}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-read"}},
+		"the same lease": {[]call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
+	} {
+		h := historyOf(t, slices.Concat(early, c.more)...)
+		note(t, h, 10, history.Observer, history.FClaim, "n1", history.Claim{Term: 1})
+		note(t, h, 11, history.Observer, history.FClaim, "n2", history.Claim{Term: 2})
+		results, err := Default().Run(t.Context(), h, []string{"kv"},
+			Options{Accepted: []history.KnownBug{{Signatures: []string{signature}, Tolerated: true}}})
+		require.NoError(t, err)
+		require.Equal(t, c.verdict, results[0].Verdict, "%s: %s", name, results[0].Why)
+		require.Equal(t, c.counted, signatures(results[0].Findings), name)
+		require.Equal(t, []string{signature}, signatures(results[0].Tolerated), name)
+	}
+}
+
 // etcd 3.7 omits leases from keys-only ranges. That is reported by name, and hides no other violation.
 func TestKeysOnlyWithoutLeases(t *testing.T) {
 	answer := func(f, ask, tell string, at int, revision uint64) call {

@@ -76,11 +76,16 @@ func (c Coverage) Sentence() string {
 	if !waypoint.TellsLeaders(c) {
 		text = "no member reported that it leads, so no fault was aimed at a leader; " + text
 	}
-	if missed := c.Missed(); len(missed) > 0 {
-		text += "; not: " + strings.Join(missed[:min(len(missed), mostMissed)], ", ")
-		if more := len(missed) - mostMissed; more > 0 {
-			text += fmt.Sprintf(", and %d more that the report lists", more)
-		}
+	return text + notReached(c.Missed())
+}
+
+// notReached ends a sentence with the first few things that a run has missed.
+func notReached(missed []string) (text string) {
+	if len(missed) > 0 {
+		text = "; not: " + strings.Join(missed[:min(len(missed), mostMissed)], ", ")
+	}
+	if more := len(missed) - mostMissed; more > 0 {
+		text += fmt.Sprintf(", and %d more that the report lists", more)
 	}
 	return text
 }

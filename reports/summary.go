@@ -48,10 +48,12 @@ type Summary struct {
 	Story *story.Story `json:"story,omitempty"`
 	// Coverage are the situations that a run can come to, and how often this one did; nil if it has no faults.
 	Coverage Coverage `json:"coverage,omitempty"`
-	OK       int      `json:"ok"`
-	Fail     int      `json:"fail"`
-	Info     int      `json:"info"`
-	Faults   int      `json:"faults"`
+	// APICoverage is what the workload kv has exercised; nil if it did not run.
+	APICoverage APICoverage `json:"api_coverage,omitempty"`
+	OK          int         `json:"ok"`
+	Fail        int         `json:"fail"`
+	Info        int         `json:"info"`
+	Faults      int         `json:"faults"`
 	// Rate is of successful operations, a second of load.
 	Rate float64       `json:"rate"`
 	P99  time.Duration `json:"p99_ns"`
@@ -177,7 +179,7 @@ func (r Run) Summarize() Summary {
 	if span, ok := notes.Phase(history.PhaseLoad); ok && span.To > span.From {
 		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()
 	}
-	s.Faults, s.Coverage = len(notes.Faults), CoverageOf(r.History)
+	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
 	s.Starved, s.Missed = checkers.Starved(r.History), checkers.Missed(r.Results)
 	for _, result := range r.Results {
 		for _, a := range result.Attach {

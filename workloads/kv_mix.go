@@ -29,16 +29,26 @@ type ask struct {
 
 // asks are the requests of a client that is not a watcher.
 var asks = []ask{
-	// What Kubernetes and other typical clients send.
-	{1800, draw.list}, {400, draw.nextPage}, {2300, draw.write}, {450, draw.remove}, {1400, draw.update},
-	// Everything that the API allows.
-	{1200, draw.Range}, {450, draw.Put}, {150, draw.Delete}, {1200, draw.Txn},
+	{3000, either(0.4, draw.Range, draw.list)}, {400, draw.nextPage},
+	{2750, either(0.15, draw.Put, draw.write)},
+	{600, either(0.25, draw.Delete, draw.remove)},
+	{2600, either(0.5, draw.Txn, draw.update)},
 	{240, func(d draw) mvcc.Op { return d.Grant(d.LeaseInUse()) }},
 	{10, func(d draw) mvcc.Op { return d.Grant(0) }},
 	{200, draw.KeepAlive}, {150, draw.Revoke}, {100, draw.TimeToLive},
 	{100, func(d draw) mvcc.Op { return d.Compact(d.oldest()) }},
 	{25, func(d draw) mvcc.Op { w := d.Watch(); return mvcc.Op{Watch: &w} }},
 	{2, draw.Large},
+}
+
+// either takes a share of some requests from all that the API allows, and the rest from what typical clients send.
+func either(share float64, generated, typical func(draw) mvcc.Op) func(draw) mvcc.Op {
+	return func(d draw) mvcc.Op {
+		if d.Float64() < share {
+			return generated(d)
+		}
+		return typical(d)
+	}
 }
 
 func drawMood(r *rand.Rand) mood {

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -174,6 +175,48 @@ func TestKVMixesAll(t *testing.T) {
 	require.ErrorContains(t, err, "0 keys: at least 1")
 	_, err = w.Invoke(t.Context(), noKV{}, harness.Call{})
 	require.ErrorIs(t, err, harness.ErrNotApplied)
+}
+
+// Beside other workloads, no request covers one of their keys or leases. Alone, some cover the whole key space.
+func TestKVKeepsToItsKeys(t *testing.T) {
+	var spans func(op mvcc.Op) []mvcc.Span
+	spans = func(op mvcc.Op) (all []mvcc.Span) {
+		switch {
+		case op.Put != nil:
+			require.Less(t, op.Put.Lease, int64(1<<48))
+			return []mvcc.Span{{Key: op.Put.Key}}
+		case op.Delete != nil:
+			return []mvcc.Span{op.Delete.Span}
+		case op.Range != nil:
+			return []mvcc.Span{op.Range.Span}
+		case op.Watch != nil:
+			return []mvcc.Span{op.Watch.Span}
+		case op.Txn != nil:
+			for _, c := range op.Txn.If {
+				all = append(all, c.Span)
+			}
+			for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
+				all = append(all, spans(inner)...)
+			}
+		case op.Compact == 0:
+			require.Less(t, cmp.Or(op.Grant, op.KeepAlive, op.Revoke, op.TimeToLive).ID, int64(1<<48))
+		}
+		return all
+	}
+	for _, alone := range []bool{false, true} {
+		w, err := NewKV(6, 1)
+		require.NoError(t, err)
+		r, foreign := rand.New(rand.NewPCG(1, 2)), false
+		turn := harness.Turn{Alone: alone, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		for turn.Rank = range 5000 {
+			var op mvcc.Op
+			require.NoError(t, json.Unmarshal(w.Next(r, turn).Value, &op))
+			foreign = foreign || slices.ContainsFunc(spans(op), func(s mvcc.Span) bool {
+				return s != mvcc.Span{} && s.Key < "{" // the character after z
+			})
+		}
+		require.Equal(t, alone, foreign)
+	}
 }
 
 // Under a light load, too, leases are granted in every part of a run, and most calls find the lease that they name.

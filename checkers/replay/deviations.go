@@ -13,20 +13,20 @@ import (
 
 // compare says what is wrong with an answer, given the right one. The world records deviations instead.
 func (w *world) compare(c Call, want mvcc.Result) string {
-	why := want.Differs(c.Op, c.Result)
-	if why == "" {
+	if want.Differs(c.Op, c.Result) == "" {
 		return ""
 	}
 	met := w.deviations
-	note := func(variant, format string) {
-		met = met.with(&Finding{
-			Variant: variant, Passed: true, Mild: true, Calls: []Call{c},
-			Why: fmt.Sprintf(format, c.Node, c.Op, seconds(c.End), why),
-		})
-	}
 	repaired := mapRanges(c.Op, c.Result, want, func(op mvcc.Op, got, want mvcc.Result) mvcc.Result {
-		if want.Differs(op, got) == "" {
+		why := want.Differs(op, got)
+		if why == "" {
 			return got
+		}
+		note := func(variant, format string) {
+			met = met.with(&Finding{
+				Variant: variant, Passed: true, Mild: true, Calls: []Call{c},
+				Why: fmt.Sprintf(format, c.Node, op, seconds(c.End), why),
+			})
 		}
 		if got = withLeases(*op.Range, got, want); want.Differs(op, got) == "" {
 			note(keysOnlyWithoutLease, "%s omitted a key's lease from the keys-only answer to \"%s\" at %s (etcd#22209): %s")

@@ -42,18 +42,19 @@ func (w *watched) gap(from, before int64) string {
 		by = w.at
 	}
 	newest := lost[len(lost)-1].Mod
-	switch {
-	case newest > w.marks.by(by):
-		return ""
-	case slices.ContainsFunc(lost, func(e mvcc.Event) bool { return !e.Deleted || e.Mod != newest }),
-		!slices.ContainsFunc(w.Calls, func(c Call) bool {
+	deletesAtMark := !slices.ContainsFunc(lost, func(e mvcc.Event) bool { return !e.Deleted || e.Mod != newest }) &&
+		slices.ContainsFunc(w.Calls, func(c Call) bool {
 			return c.Op.Compact == newest && c.Kind != history.Fail && c.Begin <= by
-		}):
-		return eventsCompacted
-	case newest == w.call.Op.Watch.From:
+		})
+	switch mark := w.marks.by(by); {
+	case deletesAtMark && newest == w.call.Op.Watch.From:
 		return deleteAtStart
+	case deletesAtMark:
+		return deleteCompacted
+	case newest <= mark && lost[0].Mod < mark:
+		return eventsCompacted
 	}
-	return deleteCompacted
+	return ""
 }
 
 // partial returns the variant for a watch that was sent only a part of its last revision.

@@ -59,6 +59,7 @@ func TestArrows(t *testing.T) {
 		"checkers/internal/budget":    {},
 		"checkers/internal/canonical": {"harness/history"},
 		"checkers/internal/classify":  {"checkers/register"},
+		"reports/internal/apicover":   {"harness/history", "harness/history/mvcc"},
 		"reports/internal/impact":     {"harness/history"},
 		"checkers/internal/handover":  {"harness/history"},
 
@@ -67,7 +68,7 @@ func TestArrows(t *testing.T) {
 		"checkers/serial":      {"harness/history", "checkers/ddmin", "checkers/internal/budget", "checkers/internal/canonical"},
 		"checkers/referee":     {},
 		"checkers/register":    {"checkers/ddmin"},
-		"reports":              {"harness/history", "harness/waypoint", "checkers", "reports/story"},
+		"reports":              {"harness/history", "harness/waypoint", "checkers", "reports/story", "reports/internal/apicover"},
 		"reports/story":        {"harness/history", "checkers", "checkers/serial", "reports/internal/impact"},
 		"reports/score":        {"reports", "reports/view"},
 		"reports/view":         {"harness/history", "checkers", "reports"},

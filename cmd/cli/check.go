@@ -172,6 +172,9 @@ func (a app) judge(
 	if text := reports.CoverageOf(h).Sentence(); text != "" {
 		fmt.Fprintln(cmd.OutOrStdout(), inert(text))
 	}
+	if text := reports.APICoverageOf(h).Sentence(); text != "" {
+		fmt.Fprintln(cmd.OutOrStdout(), text)
+	}
 	verdict := checkers.Worst(results)
 	printStory(cmd.OutOrStdout(), story.Of(h, results))
 	printFindings(cmd.OutOrStdout(), h, results)
@@ -193,10 +196,11 @@ func (a app) judgeForPrograms(cmd *cobra.Command, h *history.History, names []st
 	}
 	verdict := checkers.Worst(results)
 	err = writeJSON(cmd.OutOrStdout(), struct {
-		Verdict  checkers.Verdict  `json:"verdict"`
-		Coverage reports.Coverage  `json:"coverage"`
-		Results  []checkers.Result `json:"results"`
-	}{verdict, reports.CoverageOf(h), results})
+		Verdict     checkers.Verdict    `json:"verdict"`
+		Coverage    reports.Coverage    `json:"coverage"`
+		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`
+		Results     []checkers.Result   `json:"results"`
+	}{verdict, reports.CoverageOf(h), reports.APICoverageOf(h), results})
 	if err = errors.Join(err, cmd.Context().Err()); err != nil || verdict == checkers.Valid {
 		return err
 	}

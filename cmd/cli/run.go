@@ -272,6 +272,9 @@ func (f *runFlags) say(w io.Writer, o sunder.Outcome) {
 	if text := o.Summary.Coverage.Sentence(); text != "" {
 		fmt.Fprintln(w, text)
 	}
+	if text := o.Summary.APICoverage.Sentence(); text != "" {
+		fmt.Fprintln(w, text)
+	}
 	printStory(w, o.Summary.Story)
 	printFindings(w, o.History, o.Results)
 	fmt.Fprintln(w, summary(w, o.History, o.Verdict))

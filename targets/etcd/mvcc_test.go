@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"io"
 	"testing"
 	"time"
 
@@ -23,6 +24,44 @@ func (s *endless) Recv() (*etcdserverpb.WatchResponse, error) {
 		Header: &etcdserverpb.ResponseHeader{Revision: s.revision},
 		Events: []*mvccpb.Event{{Kv: &mvccpb.KeyValue{Key: []byte("k1"), Value: []byte("v"), ModRevision: s.revision}}},
 	}, nil
+}
+
+// scripted sends some messages, and ends.
+type scripted struct {
+	etcdserverpb.Watch_WatchClient
+	messages []*etcdserverpb.WatchResponse
+}
+
+func (*scripted) Send(*etcdserverpb.WatchRequest) error { return nil }
+
+func (s *scripted) Recv() (m *etcdserverpb.WatchResponse, err error) {
+	if len(s.messages) == 0 {
+		return nil, io.EOF
+	}
+	m, s.messages = s.messages[0], s.messages[1:]
+	return m, nil
+}
+
+func TestCancelWatch(t *testing.T) {
+	type messages = []*etcdserverpb.WatchResponse
+	event := func(id int64) *etcdserverpb.WatchResponse {
+		return &etcdserverpb.WatchResponse{WatchId: id, Events: []*mvccpb.Event{{}}}
+	}
+	confirmed := &etcdserverpb.WatchResponse{WatchId: 1, Canceled: true}
+	for name, c := range map[string]struct {
+		messages messages
+		canceled bool
+		late     int
+	}{
+		"events before the confirmation": {messages{event(1), confirmed}, true, 0},
+		"events of another watch":        {messages{confirmed, event(2)}, true, 0},
+		"events after it":                {messages{confirmed, event(1)}, true, 1},
+		"no confirmation":                {messages{event(1)}, false, 0},
+	} {
+		seen := &mvcc.Watched{}
+		cancelWatch(&scripted{messages: c.messages}, 1, seen, func() {})
+		require.Equal(t, &mvcc.Watched{End: "the client canceled it", Canceled: c.canceled, Late: c.late}, seen, name)
+	}
 }
 
 // A watch of many changes ends by itself, and what it was sent is whole: a history has no endless lines.

@@ -31,8 +31,8 @@ var upstreamBugs = []harness.UpstreamBug{
 		Signatures: []string{"kv/wrong-answer/accepted-put-before-nested-delete"},
 	},
 	{
-		Ref: "etcd, unreported", About: "ranges without a sort order are limited before they are sorted", Narrow: true,
-		Signatures: []string{"kv/wrong-answer/limit-before-sort"},
+		Ref: "an unreported etcd bug", About: "ranges without a sort order are limited before they are sorted",
+		Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
 	},
 	{
 		Ref: "etcd#15247", About: "a deposed leader can end a lease early", Narrow: true, Planted: "etcd-lease-of-deposed",

@@ -34,7 +34,7 @@ func (o Op) Flaws() []string {
 	size := 0
 	for _, w := range o.writes() {
 		if w.Put != nil {
-			size += len(w.Put.Value) + padding(w.Put.Value)
+			size += Size(w.Put.Value)
 		}
 	}
 	if size > MaxBytes {

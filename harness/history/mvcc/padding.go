@@ -29,9 +29,12 @@ func padding(value string) int {
 	return n
 }
 
+// Size returns the number of bytes that a value stands for.
+func Size(value string) int { return len(value) + padding(value) }
+
 // Expand returns the bytes that a value stands for.
 func Expand(value string) []byte {
-	stored := make([]byte, len(value)+padding(value))
+	stored := make([]byte, Size(value))
 	copy(stored, value)
 	return stored
 }

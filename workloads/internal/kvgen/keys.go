@@ -27,7 +27,7 @@ func (s *Source) Compact(revision int64) mvcc.Op {
 func (s *Source) rangeOp() mvcc.Op {
 	q := &mvcc.Range{Span: s.target("", 1), KeysOnly: s.set(), CountOnly: s.seldom(), Serializable: s.seldom()}
 	if s.set() {
-		q.Limit = s.near(1 + s.Int64N(int64(s.Keys)))
+		q.Limit = s.near(oneOf(s, 1, 2, 1+s.Int64N(int64(s.Keys))))
 	}
 	if s.set() {
 		q.Revision = s.revision()
@@ -55,18 +55,18 @@ func (s *Source) putOp() mvcc.Op {
 		p.Lease = s.lease
 	}
 	switch {
-	case s.flaw(12):
+	case s.flawed(badField, 12):
 		p.Key = ""
-	case s.flaw(12):
+	case s.flawed(badField, 12):
 		p.KeepValue, p.Value = true, s.Unique
-	case s.flaw(12):
+	case s.flawed(badField, 12):
 		p.KeepLease, p.Lease = true, s.LeaseInUse()
 	}
 	return mvcc.Op{Put: p}
 }
 
 func (s *Source) deleteOp() mvcc.Op {
-	return mvcc.Op{Delete: &mvcc.Delete{Span: s.target(s.key(), 2), Prev: s.set()}}
+	return mvcc.Op{Delete: &mvcc.Delete{Span: s.target(s.key(), 3), Prev: s.set()}}
 }
 
 func (s *Source) compare() mvcc.Compare {
@@ -129,18 +129,18 @@ func (s *Source) compares() (all []mvcc.Compare) {
 func (s *Source) branch(depth int) (ops []mvcc.Op) {
 	for range s.IntN(5 - depth) {
 		var op mvcc.Op
-		switch n := s.IntN(10); {
+		switch n := s.IntN(8); {
+		case depth < maxDepth && s.Float64() < s.nesting/float64(1+depth):
+			op = s.txnOp(depth + 1)
 		case n < 3:
 			op = s.rangeOp()
 		case n < 5:
 			op = s.deleteOp()
-		case n < 8 || depth == maxDepth:
-			op = s.putOp()
 		default:
-			op = s.txnOp(depth + 1)
+			op = s.putOp()
 		}
 		longer := append(slices.Clip(ops), op)
-		if overlaps(longer) == overlaps(ops)+len(op.Overlaps()) || s.flaw(1) {
+		if overlaps(longer) == overlaps(ops)+len(op.Overlaps()) || s.flawed(keyTwice, 3) {
 			ops = longer
 		}
 	}

@@ -41,28 +41,39 @@ type Source struct {
 	Elapsed time.Duration
 
 	density float64 // the chance that an optional field is set
-	flawed  bool    // the request is to get a flaw, and has none yet
+	nesting float64 // the chance that an operation of a transaction is a transaction
+	pending flaw    // the request is to get it, and has none yet
 	values  int     // generated so far
 	lease   int64   // of the request's puts
 }
 
+// flaw is a kind of defect for which the store must refuse a request.
+type flaw int
+
+const (
+	noFlaw flaw = iota
+	badField
+	keyTwice
+)
+
 // begin chooses the character of a request. Sparse requests isolate a field, and dense ones combine many.
 func (s *Source) begin() {
-	s.density, s.flawed, s.lease = oneOf(s, 0.1, 0.25, 0.5), s.IntN(8) == 0, s.leaseID()
+	s.density, s.nesting, s.lease = oneOf(s, 0.1, 0.3, 0.6), oneOf(s, 0, 0.1, 0.2, 0.5), s.leaseID()
+	s.pending = oneOf(s, noFlaw, noFlaw, noFlaw, noFlaw, noFlaw, noFlaw, badField, keyTwice)
 }
 
 // set decides whether an optional field is set.
 func (s *Source) set() bool { return s.Float64() < s.density }
 
 // seldom is set for a field that makes most others irrelevant, or often has the request refused.
-func (s *Source) seldom() bool { return s.Float64() < s.density/3 }
+func (s *Source) seldom() bool { return s.Float64() < s.density/4 }
 
-// flaw decides, with a chance of one in n, that the request has its flaw here. A second flaw would hide a missing check.
-func (s *Source) flaw(n int) bool {
-	if !s.flawed || s.IntN(n) > 0 {
+// flawed decides, with a chance of one in n, that the request has its flaw here. A second would hide a missing check.
+func (s *Source) flawed(kind flaw, n int) bool {
+	if s.pending != kind || s.IntN(n) > 0 {
 		return false
 	}
-	s.flawed = false
+	s.pending = noFlaw
 	return true
 }
 
@@ -113,7 +124,7 @@ func (s *Source) span() mvcc.Span {
 // target is the span of a request that must name a key: a range with a chance of one in n, or else the given key.
 func (s *Source) target(key string, n int) mvcc.Span {
 	switch {
-	case s.flaw(12):
+	case s.flawed(badField, 12):
 		return mvcc.Span{}
 	case s.IntN(n) == 0:
 		return s.span()
@@ -140,5 +151,6 @@ func (s *Source) near(n int64) int64 {
 
 // revision returns one that is current, recent, perhaps compacted, or in the future.
 func (s *Source) revision() int64 {
-	return s.near(max(1, s.Revision+oneOf(s, 0, 0, -s.Int64N(10), -s.Int64N(50), -s.Int64N(2*int64(s.Kept)), s.Int64N(50))))
+	age := oneOf(s, 0, 0, s.Int64N(10), s.Int64N(50), s.Int64N(2*int64(s.Kept)), -s.Int64N(50))
+	return s.near(max(1, s.Revision-age))
 }

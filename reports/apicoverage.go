@@ -1,0 +1,55 @@
+package reports
+
+import (
+	"fmt"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/apicover"
+)
+
+// APICoverage says which features of the API of a store with revisions a run has exercised.
+type APICoverage []APIGroup
+
+// APIGroup has the features of a request at one position in a transaction, or those of a kind of answer.
+type APIGroup struct {
+	Name    string   `json:"name"`
+	Reached []string `json:"reached,omitempty"`
+	Missed  []string `json:"missed,omitempty"`
+}
+
+// APICoverageOf returns the API coverage of a recorded run; nil if it did not run the workload kv.
+func APICoverageOf(h *history.History) (c APICoverage) {
+	reached := apicover.Of(h)
+	if reached == nil {
+		return nil
+	}
+	for _, g := range apicover.Groups() {
+		group := APIGroup{Name: g.Name}
+		for _, name := range g.Features {
+			if reached[apicover.Feature{Group: g.Name, Name: name}] {
+				group.Reached = append(group.Reached, name)
+			} else {
+				group.Missed = append(group.Missed, name)
+			}
+		}
+		c = append(c, group)
+	}
+	return c
+}
+
+// Sentence says in one line how much of the API a run has exercised, and what it has not.
+func (c APICoverage) Sentence() string {
+	if len(c) == 0 {
+		return ""
+	}
+	var reached int
+	var missed []string
+	for _, g := range c {
+		reached += len(g.Reached)
+		for _, name := range g.Missed {
+			missed = append(missed, g.Name+": "+name)
+		}
+	}
+	text := fmt.Sprintf("%d of %d API features were exercised", reached, reached+len(missed))
+	return text + notReached(missed)
+}
