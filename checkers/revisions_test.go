@@ -3,7 +3,6 @@ package checkers
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -98,8 +97,8 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		"the same lease": {[]call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
 	} {
 		h := historyOf(t, slices.Concat(early, c.more)...)
-		note(t, h, 10, history.Observer, history.FClaim, "n1", history.Claim{Term: 1})
-		note(t, h, 11, history.Observer, history.FClaim, "n2", history.Claim{Term: 2})
+		note(t, h, 10, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+		note(t, h, 11, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
 		results, err := Default().Run(t.Context(), h, []string{"kv"},
 			Options{Accepted: []history.KnownBug{{Signatures: []string{signature}, Tolerated: true}}})
 		require.NoError(t, err)

@@ -34,7 +34,7 @@ func appliedRefusal(calls []Call) (first *Finding) {
 				return
 			}
 			first = &Finding{Variant: refusedWriteApplied, Calls: []Call{*by, c}, Why: fmt.Sprintf(
-				"%s, but it took effect: %s showed %s to \"%s\"", answered(*by), c.Node, kv, c.Op)}
+				"%s, but one of its puts took effect: %s showed %s to \"%s\"", answered(*by), c.Node, kv, c.Op)}
 			if by.Op.Txn != nil && by.refused(history.Compacted, history.FutureRevision) && c.Node != by.Node {
 				first.Variant = refusedTxnApplied
 			}
