@@ -96,9 +96,15 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		"a wrong read":   {[]call{answer("range", `{"range":{"key":"x"}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-read"}},
 		"the same lease": {[]call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
 	} {
-		h := historyOf(t, slices.Concat(early, c.more)...)
+		h, calls := &history.History{}, historyOf(t, slices.Concat(early, c.more)...)
+		note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+		note(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+		for i := range calls.Len() {
+			require.NoError(t, h.Append(calls.Event(i)))
+		}
 		note(t, h, 10, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
 		note(t, h, 11, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
+		note(t, h, 12, history.Controller, history.FPhase, "", history.PhaseEnd)
 		results, err := Default().Run(t.Context(), h, []string{"kv"},
 			Options{Accepted: []history.KnownBug{{Signatures: []string{signature}, Tolerated: true}}})
 		require.NoError(t, err)

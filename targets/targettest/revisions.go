@@ -112,14 +112,21 @@ func avoidKnownBugs(t harness.Target, w harness.Workload) (variants map[string]b
 // provokes reports whether a request can run into one of some known bugs, which the checker kv tells apart.
 func provokes(op mvcc.Op, known map[string]bool) bool {
 	if q := op.Range; q != nil {
-		return known["keys-only-without-lease"] && q.KeysOnly || known["limit-before-sort"] && q.DefaultOrder && q.Limit > 0 ||
-			known["negative-revision-refused"] && q.Revision < 0
+		return known["keys-only-without-lease"] && q.KeysOnly || known["negative-revision-refused"] && q.Revision < 0 ||
+			known["limit-before-sort"] && q.DefaultOrder && q.Limit > 0
 	}
-	return op.Txn != nil && (slices.ContainsFunc(op.Overlaps(), func(o mvcc.Overlap) bool {
-		open := func(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
-		return known["accepted-put-in-open-ended-delete"] && (open(o.Earlier) || open(o.Later)) ||
-			known["accepted-put-before-nested-delete"] && o.Siblings
-	}) || slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else), func(op mvcc.Op) bool { return provokes(op, known) }))
+	if op.Txn == nil {
+		return false
+	}
+	open := func(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
+	for _, o := range op.Overlaps() {
+		if known["accepted-put-in-open-ended-delete"] && (open(o.Earlier) || open(o.Later)) ||
+			known["accepted-put-before-nested-delete"] && o.Siblings {
+			return true
+		}
+	}
+	inner := slices.Concat(op.Txn.Then, op.Txn.Else)
+	return slices.ContainsFunc(inner, func(op mvcc.Op) bool { return provokes(op, known) })
 }
 
 // watched proves that a watch from a revision on is sent what happens, and when it is up to date.
