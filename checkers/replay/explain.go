@@ -42,7 +42,6 @@ func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 type past struct {
 	*plan
 	*timeline
-	calls     []Call // those of the plan: see [past.withoutDeadBranches]
 	states    map[string][]keyState
 	changes   []Change
 	ambiguous map[int64]ambiguity
@@ -61,7 +60,7 @@ func (p *plan) pastOf(w *world, since int64) *past {
 		c.Unsure = c.Unsure && c.Revision <= since
 	}
 	s.timeline = newTimeline(p, s.changes)
-	s.calls = s.withoutDeadBranches()
+	s.markReached()
 	return s
 }
 

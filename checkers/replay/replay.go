@@ -135,7 +135,7 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 		return r
 	}
 	p := newPlan(slices.Concat(calls, pastReads(calls)), run)
-	p.unrecorded = unrecorded
+	p.unrecorded, r.Calls = unrecorded, p.calls[:len(calls)]
 	// Even if the order in time is wrong, what was answered at each revision may fit: watches are checked against that.
 	worlds, stop := r.run(ctx, p)
 	found := inTime(p.calls).with(p.wrongReads...).with(stop)

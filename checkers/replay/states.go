@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"slices"
 	"sort"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -65,19 +64,19 @@ func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
 	return stores
 }
 
-// withoutDeadBranches returns the calls with each refused transaction reduced to the operations that it can have
-// reached, for only those can be the reason of the refusal.
-func (s *past) withoutDeadBranches() []Call {
-	calls := slices.Clone(s.plan.calls)
-	for i, c := range calls {
+// markReached notes in each refused transaction which operations it can have reached in this past, for only those can
+// be the reason of the refusal. It overwrites the notes of the previous past.
+func (s *past) markReached() {
+	for i := range s.calls {
+		c := &s.calls[i]
 		if c.Op.Txn == nil || !c.refused(history.NoLease, history.NoKey, history.Compacted, history.FutureRevision) {
 			continue
 		}
-		if states := s.statesDuring(c); states != nil {
-			calls[i].reached = &mvcc.Txn{Then: reachable(c.Op, states)}
+		c.reached = nil
+		if states := s.statesDuring(*c); states != nil {
+			c.reached = &mvcc.Txn{Then: reachable(c.Op, states)}
 		}
 	}
-	return calls
 }
 
 // reachable returns the operations that a transaction executes in any of some states.
