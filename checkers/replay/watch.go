@@ -39,14 +39,14 @@ var guarantees = []Guarantee{
 // how many events were compared.
 func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	first := make(map[Guarantee]*Finding)
-	var breaks findings
+	var breaks []*Finding
 	for _, c := range r.Calls {
 		if c.Kind != history.OK || c.Op.Watch == nil || c.Result.Watched == nil {
 			continue
 		}
 		w := watched{Replay: r, call: c, seen: map[string]bool{}}
 		if f, g := w.check(); f != nil {
-			first[g], breaks = cmp.Or(first[g], f), breaks.with(f)
+			first[g], breaks = cmp.Or(first[g], f), append(breaks, f)
 			continue
 		}
 		if r.Silent == nil {
@@ -57,7 +57,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	slices.SortStableFunc(breaks, func(a, b *Finding) int {
 		return cmp.Compare(slices.Index(guarantees, a.Guarantee), slices.Index(guarantees, b.Guarantee))
 	})
-	r.FirstBreak, r.Breaks = first, breaks
+	r.FirstBreak, r.Breaks = first, findings{}.with(breaks...)
 	r.Broken = slices.DeleteFunc(slices.Clone(guarantees), func(g Guarantee) bool { return first[g] == nil })
 	if len(r.Broken) == 0 {
 		return nil, "", events

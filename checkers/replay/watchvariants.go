@@ -14,7 +14,7 @@ const (
 	eventsGoBack     = "events-go-back"            // etcd#15271
 	eventsCompacted  = "events-lost-to-compaction" // etcd#17529
 	deleteCompacted  = "delete-lost-to-compaction" // etcd#18089
-	deleteAtStart    = "delete-lost-at-start"      // etcd#19179
+	deleteAtStart    = "delete-lost-at-start"      // etcd#18089 and etcd#19179
 	eventBeforeStart = "event-before-start"        // etcd#20221
 	eventAfterCancel = "event-after-cancel"
 )
