@@ -293,6 +293,8 @@ func (o Op) String() string {
 			text += fmt.Sprintf(" at revision %d", o.Range.Revision)
 		}
 		return text
+	case o.Txn != nil && len(o.Txn.Then) == 0 && len(o.Txn.Else) > 0:
+		return "transaction (else " + listed(o.Txn.Else) + ")"
 	case o.Txn != nil:
 		return "transaction (" + listed(o.Txn.Then) + ")"
 	case o.Grant != nil:
