@@ -56,8 +56,8 @@ func kvEntry() harness.WorkloadEntry {
 
 // NewKV returns the workload kv, with so many keys. What clients are after, and when, is drawn from the seed.
 func NewKV(keys int, seed uint64) (harness.Workload, error) {
-	if keys < 1 {
-		return nil, fmt.Errorf("%d keys: at least 1", keys)
+	if err := checkKeys(keys, "keys"); err != nil {
+		return nil, err
 	}
 	w, r := &storeMix{keys: keys}, rand.New(rand.NewPCG(seed, 0x300d))
 	for i := range w.moods {

@@ -7,8 +7,50 @@ func (t *Target) UpstreamBugs() ([]harness.UpstreamBug, []string) {
 	return upstreamBugs, append([]string{t.Version}, t.Others...)
 }
 
-// upstreamBugs are the known bugs of etcd's releases that sunder can observe.
+// upstreamBugs are the known bugs of etcd's releases that sunder can observe. A finding is attributed to the first one
+// that has its signature.
 var upstreamBugs = []harness.UpstreamBug{
+	{
+		Ref: "etcd#13766", About: "a member that crashes under load can skip entries", Since: "v3.5.0",
+		Fixed: []string{"v3.5.3"}, Signatures: []string{"state/diverged-state"},
+	},
+	{
+		Ref: "etcd#14685", About: "a member that crashes in a defragmentation applies entries twice", Since: "v3.5.0",
+		Fixed: []string{"v3.5.6"}, Signatures: []string{"state/diverged-state"},
+	},
+	{
+		Ref: "etcd#14370", About: "a cluster of one member loses acknowledged writes in a crash",
+		Fixed: []string{"v3.4.21", "v3.5.5"}, Signatures: []string{"linear/lost-write"},
+	},
+	{
+		Ref: "etcd#15220", About: "progress notifications overtake events", Fixed: []string{"v3.4.25", "v3.5.8"},
+		Signatures: []string{"watch/broken-watch/progress-ahead-of-events"},
+	},
+	{
+		Ref: "etcd#15271", About: "watches go back after a snapshot", Fixed: []string{"v3.4.25", "v3.5.8"},
+		Signatures: []string{"watch/broken-watch/events-go-back"},
+	},
+	{
+		Ref: "etcd#15247", About: "a leader whose disk hangs ends leases after it was deposed",
+		Fixed: []string{"v3.4.31", "v3.5.13"}, Signatures: earlyExpiry,
+	},
+	{
+		Ref: "etcd#17529", About: "slow watches lose events to a compaction", Fixed: []string{"v3.4.31", "v3.5.13"},
+		Signatures: []string{"watch/broken-watch/events-lost-to-compaction"},
+	},
+	{
+		Ref: "etcd#18089", About: "watches miss a delete at the compacted revision", Fixed: []string{"v3.4.34", "v3.5.16"},
+		Signatures: []string{"watch/broken-watch/delete-lost-to-compaction", "watch/broken-watch/delete-lost-at-start"},
+	},
+	{
+		Ref: "etcd#19179", About: "a watch from the compacted revision misses its delete",
+		Fixed: []string{"v3.4.36", "v3.5.18"}, Signatures: []string{"watch/broken-watch/delete-lost-at-start"},
+	},
+	{
+		Ref: "etcd#20221", About: "watches of a future revision get older events and notifications",
+		Fixed:      []string{"v3.4.38", "v3.5.22", "v3.6.2"},
+		Signatures: []string{"watch/broken-watch/event-before-start", "watch/broken-watch/progress-before-start"},
+	},
 	{
 		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", Narrow: true,
 		Signatures: []string{"kv/wrong-answer/keys-only-without-lease"},
@@ -35,10 +77,13 @@ var upstreamBugs = []harness.UpstreamBug{
 		Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
 	},
 	{
-		Ref: "etcd#15247", About: "a deposed leader can end a lease early", Narrow: true, Planted: "etcd-lease-of-deposed",
-		Signatures: []string{
-			"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
-			"kv/wrong-answer/early-expiry-in-handover",
-		},
+		Ref: "what remains of etcd#15247", About: "a deposed leader can end a lease early", Narrow: true,
+		Planted: "etcd-lease-of-deposed", Signatures: earlyExpiry,
 	},
+}
+
+// earlyExpiry are the signatures of a lease that ends early while leadership changes.
+var earlyExpiry = []string{
+	"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
+	"kv/wrong-answer/early-expiry-in-handover",
 }

@@ -46,7 +46,7 @@ runs:
     workload: kv
     nemesis: watch
     seed: 13
-    flags: {profile: swarm, time-limit: 60s}
+    flags: {profile: swarm, time-limit: 60s, known-bugs: tolerate}
     expect: invalid
   - target: etcd
     workload: lease
