@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -191,7 +192,7 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 	whole, _ := notes.Phase(history.PhaseLoad)
 	span := stretch{whole.From, h.End()}
 	if recovering, ok := notes.Phase(history.PhaseRecover); ok {
-		span.to = recovering.From
+		span.to = min(recovering.From, lastCalled(h, recovering.From)+shortest)
 	}
 	floor := float64(DefaultMinRate)
 	if notes.Test != nil && notes.Test.MinRate > 0 {
@@ -239,6 +240,18 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 	return "", fmt.Sprintf(
 		"%s; %d operations succeeded before, %d during and %d after them, %s a second while a quorum could be reached",
 		faults, n.before, n.during, n.after, short(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
+}
+
+// lastCalled returns when the last call before a time began. The load ends soon after that, and the run then waits for
+// calls that are under way, which for a lock may take seconds.
+func lastCalled(h *history.History, before time.Duration) (last time.Duration) {
+	for c := range h.Calls() {
+		if c.Begin() >= before {
+			break
+		}
+		last = c.Begin()
+	}
+	return cmp.Or(last, before)
 }
 
 // edges divide a run at its faults. Calls that ended before the injection of the first fault began are before the

@@ -29,6 +29,7 @@ type run struct {
 	why                   string        // it did not recover
 	slow                  time.Duration // the members take to agree after the last heal
 	unserved              bool          // it is said that it did not recover, and it goes on
+	drain                 time.Duration // the run waits so long for a last call, when the load has ended
 	cpuWait               *float64
 	failedStarts          int    // of n2 during recovery
 	lastWords             string // of these starts
@@ -135,6 +136,7 @@ func (r run) history(t *testing.T) *history.History {
 		add(history.Event{Process: process, Kind: history.Invoke, F: "write", Node: "n1", Key: "k", Value: json.RawMessage("1")})
 		add(history.Event{Process: process, Kind: history.Info, F: "write", Node: "n1", Err: "no leader"})
 	}
+	now += r.drain
 	say(history.FMachine, r.machine)
 	say(history.FPhase, history.PhaseRecover)
 	now += r.slow
@@ -314,6 +316,14 @@ func TestRecovery(t *testing.T) {
 		require.Equal(t, c.verdict, r.Verdict, "%s: %s", want, r.Why)
 		require.Contains(t, r.Why, want)
 	}
+}
+
+// The time in which the run only waits for a slow last call does not lower the rate.
+func TestTheRateEndsWithTheLoad(t *testing.T) {
+	r := aRun()
+	r.drain = 7 * time.Second
+	got := check(t, "progress", r.history(t))
+	require.Equal(t, Valid, got.Verdict, got.Why)
 }
 
 // A busy machine explains a slow cluster. It explains a dead one only if the nodes or the clients could not run.
