@@ -112,7 +112,8 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 // than it had answered, or than others had answered for it.
 func restarts(notes *history.Notes) map[string][]stretch {
 	periods := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
-		return slices.Concat(f.Took.Down, f.Took.Version), stretch{f.Began, min(f.Healed, history.Never-recovered) + recovered}
+		until := min(f.Healed, history.Never-recovered) + recovered
+		return slices.Concat(f.Took.Down, f.Took.Version), stretch{f.Began, until}
 	})
 	for _, e := range notes.Exits {
 		periods[e.Node] = merged(append(periods[e.Node], stretch{e.At, history.Never}))

@@ -38,7 +38,7 @@ func FuzzValue(f *testing.F) {
 			first, second, ok := Pair(text)
 			require.Equal(t, json.Unmarshal(text, &elements) == nil && len(elements) == 2, ok)
 			if ok {
-				require.Equal(t, elements, []json.RawMessage{first, second})
+				require.Equal(t, []json.RawMessage{first, second}, elements)
 			}
 		}
 	})

@@ -28,7 +28,7 @@ var upstreamBugs = []harness.UpstreamBug{
 	},
 	{
 		Ref: "etcd#15271", About: "watches go back after a snapshot", Fixed: []string{"v3.4.25", "v3.5.8"},
-		Signatures: []string{"watch/broken-watch/events-go-back"},
+		Signatures: []string{"watch/broken-watch/events-go-back", "watch/broken-watch/event-before-start"},
 	},
 	{
 		Ref: "etcd#15247", About: "a leader whose disk hangs ends leases after it was deposed",

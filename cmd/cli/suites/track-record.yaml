@@ -5,22 +5,22 @@ runs:
   # etcd#13766: a crash loses entries that were recorded as applied.
   - target: etcd@v3.5.2
     nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, fail-fast: true}
+    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 60s, fail-fast: true}
     expect: finds:state/diverged-state
   - target: etcd@v3.5.4
     nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, fail-fast: true}
+    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 60s, fail-fast: true}
     expect: valid
 
   # etcd#14370: a single member acknowledges a write before it is on the disk.
   - target: etcd@v3.5.4
     nemesis: failpoint:crash=100ms/200ms
-    flags: {nodes: 1, fail-fast: true}
+    flags: {nodes: 1, time-limit: 60s, fail-fast: true}
     expect: finds:linear/lost-write
-  - target: etcd@v3.5.5
+  - target: etcd@v3.5.7
     nemesis: failpoint:crash=100ms/200ms
-    flags: {nodes: 1, fail-fast: true}
-    expect: lacks:linear/lost-write
+    flags: {nodes: 1, time-limit: 60s, fail-fast: true}
+    expect: valid
 
   # etcd#14685: a crash in a defragmentation applies entries twice.
   - target: etcd@v3.5.5
