@@ -326,6 +326,18 @@ func TestTheRateEndsWithTheLoad(t *testing.T) {
 	require.Equal(t, Valid, got.Verdict, got.Why)
 }
 
+// An operation of a later workload that was hardly called is named, and does not make the run unknown.
+func TestStatsOfSeveralWorkloads(t *testing.T) {
+	for first, want := range map[string]Verdict{"write": Valid, "revoke": Unknown} {
+		r := aRun()
+		r.last, r.test.Operations = nil, []string{"read", "write", "revoke"}
+		r.test.Workloads = []history.Workload{{Name: "a", Slots: 1, Operations: []string{first}}, {Name: "b", Slots: 1}}
+		got := check(t, "stats", r.history(t))
+		require.Equal(t, want, got.Verdict, got.Why)
+		require.Regexp(t, "revoke (had too few calls|never succeeded)", got.Why)
+	}
+}
+
 // A busy machine explains a slow cluster. It explains a dead one only if the nodes or the clients could not run.
 func TestRecoveryOnABusyMachine(t *testing.T) {
 	busy := history.Machine{Ours: 0.4, Others: 0.6, LateP99: 8 * time.Millisecond, LateMax: 3 * time.Second}

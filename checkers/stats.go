@@ -85,7 +85,11 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	for _, c := range counts {
 		all += c.OK + c.Fail + c.Info
 	}
-	var never, calm, untested, words []string
+	// Workloads after the first have few clients, and checkers of their own that say whether they tested anything.
+	secondary := func(f string) bool {
+		return notes.Test != nil && len(notes.Test.Workloads) > 1 && !slices.Contains(notes.Test.Workloads[0].Operations, f)
+	}
+	var never, seldom, calm, untested, words []string
 	answers := ""
 	for _, f := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[f]
@@ -95,11 +99,13 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			counts[f] = c
 			switch {
 			case could < shortest || under[f]:
-			case float64(c.OK+c.Fail+c.Info) < rare*float64(all):
+			case float64(c.OK+c.Fail+c.Info) < rare*float64(all) || secondary(f):
 				untested = append(untested, quoted(f))
 			default:
 				calm = append(calm, quoted(f))
 			}
+		} else if secondary(f) && c.Fail+c.Info < leastCalls {
+			seldom = append(seldom, quoted(f))
 		} else {
 			never = append(never, quoted(f))
 			answers += commonest(f, errs[f])
@@ -107,6 +113,9 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 		words = append(words, fmt.Sprintf("%s %d ok, %d fail, %d info", quoted(f), c.OK, c.Fail, c.Info))
 	}
 	r := Result{Verdict: Valid, Why: strings.Join(words, "; "), Attach: attach(KindCounts, counts)}
+	if len(seldom) > 0 {
+		r.Why += "; " + strings.Join(seldom, ", ") + " had too few calls to succeed, and went untested"
+	}
 	if len(untested) > 0 {
 		r.Why += fmt.Sprintf("; %s, which is rare, never succeeded while there were faults", strings.Join(untested, ", "))
 	}

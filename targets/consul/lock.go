@@ -5,6 +5,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -16,11 +19,14 @@ import (
 // acquired with it (api.Lock). A client talks to one server, as those of Consul do to the agent beside them, and waits
 // for its answers without a limit: that is the client's default.
 func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
-	c, err := api.NewClient(&api.Config{Address: "http://" + members[0].Addr[portHTTP]})
+	link := &closableTransport{}
+	c, err := api.NewClient(&api.Config{
+		Address: "http://" + members[0].Addr[portHTTP], HttpClient: &http.Client{Transport: link},
+	})
 	if err != nil {
 		return nil, err
 	}
-	return &locker{client: c, ttl: ttl, delay: t.LockDelay}, nil
+	return &locker{client: c, link: link, ttl: ttl, delay: t.LockDelay}, nil
 }
 
 // DefaultLockDelay is for how long nobody can acquire a lock whose session was lost, so that the former holder learns
@@ -30,6 +36,7 @@ const DefaultLockDelay = time.Second
 // locker makes a session for each lock that it acquires.
 type locker struct {
 	client     *api.Client
+	link       *closableTransport
 	ttl, delay time.Duration
 }
 
@@ -63,8 +70,27 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	return &tenure{lock: lock, token: pair.LockIndex, lost: lost}, nil
 }
 
-// Close implements [harness.Locker]: sessions that are renewed no more end by themselves.
-func (l *locker) Close(context.Context) error { return nil }
+// Close implements [harness.Locker]: sessions that are renewed no more end by themselves. Consul's client renews the
+// session of a lock until it is unlocked, so Close cuts the client off.
+func (l *locker) Close(context.Context) error {
+	l.link.closed.Store(true)
+	l.link.CloseIdleConnections()
+	return nil
+}
+
+// closableTransport fails all requests once it is closed.
+type closableTransport struct {
+	http.Transport
+	closed atomic.Bool
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (t *closableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.closed.Load() {
+		return nil, net.ErrClosed
+	}
+	return t.Transport.RoundTrip(r)
+}
 
 // tenure is a key that is acquired.
 type tenure struct {

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -74,4 +75,19 @@ func TestTheTokenIsOurs(t *testing.T) {
 		require.False(t, s.acquired)
 		require.NoError(t, l.Close(t.Context()))
 	}
+}
+
+func TestAClosedLockerSendsNothing(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		t.Errorf("%s was called", r.URL)
+	}))
+	defer server.Close()
+	target, err := New(DefaultVersion, "", nil)
+	require.NoError(t, err)
+	member := harness.Member{Addr: map[string]string{portHTTP: server.Listener.Addr().String()}}
+	l, err := target.Locker([]harness.Member{member}, time.Second)
+	require.NoError(t, err)
+	require.NoError(t, l.Close(t.Context()))
+	_, err = l.Acquire(t.Context(), "lock")
+	require.ErrorContains(t, err, net.ErrClosed.Error())
 }

@@ -87,11 +87,10 @@ func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
 // stream, so that the leader rejects it and stores nothing.
 func reachesLeader(ctx context.Context, n harness.Node) error {
 	c, err := dial(n)
-	if err != nil {
-		return err
+	if err == nil {
+		defer c.conn.Close()
+		_, err = c.publish(ctx, confirmed, "", jetstream.WithExpectStream("not-"+streamName))
 	}
-	defer c.conn.Close()
-	_, err = c.publish(ctx, confirmed, "", jetstream.WithExpectStream("not-"+streamName))
 	if said := (*jetstream.APIError)(nil); err == nil || errors.As(err, &said) && said.ErrorCode == errCodeOtherStream {
 		return nil
 	}

@@ -65,8 +65,14 @@ type monitored struct {
 	addr string
 }
 
-func (monitored) Name() string         { return "n1" }
-func (m monitored) Addr(string) string { return m.addr }
+func (monitored) Name() string { return "n1" }
+
+func (m monitored) Addr(port string) string {
+	if port != portMonitor {
+		return "127.0.0.1:0" // which refuses connections
+	}
+	return m.addr
+}
 
 // The leader is known by its name, whoever is asked.
 func TestStatus(t *testing.T) {
@@ -88,10 +94,10 @@ func TestStatus(t *testing.T) {
 		want   history.Status
 		ready  string
 	}{
-		{tells, history.Status{Role: "follower", Term: 7, Leader: "n2", Commit: 5, Applied: 4}, ""},
+		{tells, history.Status{Role: "follower", Term: 7, Leader: "n2", Commit: 5, Applied: 4}, "does not reach"},
 		{
 			strings.NewReplacer("FOLLOWER", "LEADER", `"leader":"b"`, `"leader":"a"`).Replace(tells),
-			history.Status{Role: "leader", Term: 7, Leader: "n1", Commit: 5, Applied: 4}, "",
+			history.Status{Role: "leader", Term: 7, Leader: "n1", Commit: 5, Applied: 4}, "does not reach",
 		},
 		{
 			strings.ReplaceAll(tells, `"leader":"b"`, `"leader":""`),
@@ -106,11 +112,7 @@ func TestStatus(t *testing.T) {
 		s, err := target.Status(t.Context(), n)
 		require.NoError(t, err)
 		require.Equal(t, c.want, s)
-		if err := target.Ready(t.Context(), n); c.ready == "" {
-			require.NoError(t, err)
-		} else {
-			require.ErrorContains(t, err, c.ready)
-		}
+		require.ErrorContains(t, target.Ready(t.Context(), n), c.ready, "a leader in the monitor alone is not enough")
 	}
 	answer = `{}`
 	_, err = target.Status(context.Background(), n)

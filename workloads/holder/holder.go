@@ -300,13 +300,13 @@ func (h *Holder) release(ctx context.Context, p *process, c Call) Reply {
 	if t == nil {
 		return failed(NotDone, errIdle)
 	}
-	delete(p.held, c.Lock)
 	select {
 	case <-t.Lost():
-		h.drop(p)
+		h.drop(p) // which releases it: a client may go on renewing a lock that it has lost sight of
 		return failed(NotDone, errLost)
 	default:
 	}
+	delete(p.held, c.Lock)
 	close(t.over)
 	if err := t.Release(ctx); err != nil {
 		h.drop(p)

@@ -229,3 +229,13 @@ func TestAnIdleProcess(t *testing.T) {
 		h.Close()
 	})
 }
+
+// A lock is released even if its holder has been told that it lost it: Consul's client would renew it for ever.
+func TestALostLockIsReleased(t *testing.T) {
+	h := newHolding(t)
+	require.Equal(t, Done, h.do(t, Acquire, 1, 0).Outcome)
+	tenure := h.lockers[0].given[0]
+	close(tenure.lost)
+	require.Equal(t, NotDone, h.do(t, Release, 1, 0).Outcome)
+	<-tenure.released
+}

@@ -51,6 +51,7 @@ var (
 		{"blind-writes", transactions("w", false), []string{"cycles"}},
 		{"sets", sets, []string{"set"}},
 		{"revisions", revisions, []string{"kv", "watch"}},
+		{"trees", trees, []string{"tree"}},
 		{"waits", run(waits), []string{"wakeup"}},
 		{"locks", locks, []string{"mutex", "fencing"}},
 		{"leases", leases, []string{"lease"}},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/kvtree"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
@@ -163,6 +164,34 @@ func revisions(s *simulation, n int) {
 		}
 		watch.Value = marshal(mvcc.Result{Watched: &watched})
 		s.log.Append(watch.Event)
+	}
+}
+
+// trees sets and gets four keys of a tree, one call at a time. The tree is replaced after 400 calls.
+func trees(s *simulation, n int) {
+	held := map[string]kvtree.Entry{}
+	index := uint64(1)
+	for s.calls < n {
+		root, key := fmt.Sprintf("t%d/", s.calls/400), fmt.Sprint("k", s.IntN(4))
+		op := kvtree.Op{Verb: kvtree.Get, Key: key}
+		if s.IntN(2) == 0 {
+			op.Verb, op.Value = kvtree.Set, strconv.Itoa(s.calls)
+		}
+		f := map[kvtree.Verb]string{kvtree.Get: kvtree.FRead, kvtree.Set: kvtree.FWrite}[op.Verb]
+		asked := history.Event{F: f, Key: root, Value: marshal(kvtree.Request{Ops: []kvtree.Op{op}})}
+		s.do(s.calls%clients, call{asked, func(e *history.Event) {
+			var answer kvtree.Answer
+			switch entry, exists := held[root+key]; {
+			case op.Verb == kvtree.Set:
+				index++
+				held[root+key] = kvtree.Entry{Key: key, Value: op.Value, Create: cmp.Or(entry.Create, index), Modify: index}
+			case exists:
+				answer = kvtree.Answer{Entries: []kvtree.Entry{entry}, Index: entry.Modify}
+			default:
+				answer.Index = index
+			}
+			e.Value = marshal(answer)
+		}})
 	}
 }
 
