@@ -211,6 +211,9 @@ func (r Run) Sentence() string {
 			return r.Name() + ": " + r.Why
 		}
 	}
+	if v == checkers.Valid && slices.ContainsFunc(results, func(r checkers.Result) bool { return len(r.Tolerated) > 0 }) {
+		return "Apart from known bugs, nothing that was recorded contradicts what the cluster promises."
+	}
 	if v == checkers.Valid {
 		return "Nothing that was recorded contradicts what the cluster promises."
 	}
