@@ -106,3 +106,23 @@ func TestLeaseListsDistinctFindings(t *testing.T) {
 	require.Equal(t, early.Signatures, signatures(results[0].Tolerated))
 	require.Equal(t, 1, results[0].Tolerated[0].Repeats)
 }
+
+// The exit of a node at a tolerated panic leaves a run valid. Any other exit does not.
+func TestExitsAtToleratedPanics(t *testing.T) {
+	known := []history.KnownBug{{Ref: "db#1", Signatures: []string{"log/panic/too-strict"}, Tolerated: true}}
+	for _, tt := range []struct {
+		what, node  string
+		at, remains int
+	}{
+		{"failed assertion (too strict)", "n1", 20, 0},
+		{"failed assertion (too strict)", "n1", 9000, 1},
+		{"failed assertion (too strict)", "n2", 20, 1},
+		{"panic", "n1", 20, 1},
+	} {
+		h := &history.History{}
+		note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, KnownBugs: known})
+		note(t, h, 10, history.Observer, history.FAlarm, "n1", history.Alarm{What: tt.what, Line: "panic: a != b"})
+		note(t, h, tt.at, history.Observer, history.FExit, tt.node, history.Exit{})
+		require.Len(t, unexplainedExits(h.Notes()), tt.remains, "%+v", tt)
+	}
+}

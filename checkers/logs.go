@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -53,7 +54,7 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 		}
 		r.Findings = []Finding{newFinding(Anomaly{Name: Panic, Why: r.Why}, "",
 			observation(a.Index, a.Node, a.At, "logged a "+quoted(a.What.What)).blamed())}
-		r.Findings[0].Variant = gist(a.What.Line)
+		r.Findings[0].Variant = variantOf(a.What)
 		found = grouped(found, violation{r, true})
 	}
 	return combined(Result{Verdict: Valid, Why: "no other panics or corruption alarms in the logs"}, found...)
@@ -65,6 +66,29 @@ var (
 	// varying matches words with digits, which differ from run to run: times, indices, addresses and node names.
 	varying = regexp.MustCompile(`\w*\d\w*`)
 )
+
+// variantOf returns the variant that the target gave an alarm, or else the gist of its line.
+func variantOf(a history.Alarm) string {
+	if _, variant, named := strings.Cut(a.What, "("); named {
+		return slug(variant)
+	}
+	return gist(a.Line)
+}
+
+// unexplainedExits returns the exits of nodes, without those at the panic of a tolerated bug.
+func unexplainedExits(notes *history.Notes) []history.Said[history.Exit] {
+	const soon = 3 * time.Second // an exit is recorded once the node's last lines have been read
+	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
+		return notes.Test != nil && slices.ContainsFunc(notes.Alarms, func(a history.Said[history.Alarm]) bool {
+			if a.Node != e.Node || e.At < a.At || e.At > a.At+soon {
+				return false
+			}
+			f := Finding{Anomaly: Anomaly{Name: Panic}, Variant: variantOf(a.What)}
+			f.identify("log", notes.Test.KnownBugs)
+			return f.Known != nil && f.Known.Tolerated
+		})
+	})
+}
 
 // gist returns the first words of a log line that are the same in every run, for a signature.
 func gist(line string) string {

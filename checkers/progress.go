@@ -140,10 +140,11 @@ func vetoLesser(notes *history.Notes) string {
 }
 
 func vetoExits(notes *history.Notes) string {
-	if len(notes.Exits) == 0 {
+	exits := unexplainedExits(notes)
+	if len(exits) == 0 {
 		return ""
 	}
-	e := notes.Exits[0]
+	e := exits[0]
 	why := fmt.Sprintf("%s ended by itself at %s", quoted(e.Node), seconds(e.At))
 	if n := len(e.What.Log); n > 0 {
 		return why + ": the last that it wrote is " + quoted(e.What.Log[n-1])

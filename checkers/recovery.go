@@ -100,7 +100,7 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	if span, _ := notes.Phase(history.PhaseLoad); len(notes.Faults) == 0 {
 		whole = span.From
 	}
-	if len(notes.Exits) > 0 {
+	if len(unexplainedExits(notes)) > 0 {
 		return judgeExits(h, whole)
 	}
 	bound := recoveryBound(notes)

@@ -52,13 +52,12 @@ const longestAlarm = 400
 
 // alarm records that a node logs that something is badly wrong with it.
 func (o *observer) alarm(node string, line []byte) {
-	what, ok := Alarm(line)
+	what, ok := "", false
+	if a, tells := o.target.(Alarmer); tells {
+		what, ok = a.Alarm(line)
+	}
 	if !ok {
-		a, tells := o.target.(Alarmer)
-		if !tells {
-			return
-		}
-		if what, ok = a.Alarm(line); !ok {
+		if what, ok = Alarm(line); !ok {
 			return
 		}
 	}

@@ -107,7 +107,8 @@ type Aliased interface {
 }
 
 // Alarmer is a target whose members log serious internal errors in a format of their own. Messages that are common to
-// many programs, such as Go panics, need not be recognized here: see [Alarm].
+// many programs, such as Go panics, need not be recognized here: see [Alarm]. If what ends with words in parentheses,
+// as in "panic (log ahead of state)", these are the variant of the finding, in place of the words of the line.
 type Alarmer interface {
 	Alarm(line []byte) (what string, ok bool)
 }

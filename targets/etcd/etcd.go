@@ -330,6 +330,9 @@ var corruptions = regexp.MustCompile(`(?i)data corruption detected|found hash mi
 // Alarm implements [harness.Alarmer]: zap writes panics as lines of their own. A fatal line counts if the store writes
 // it, which then contradicts itself. Elsewhere, its cause may be the machine, such as a port in use or a full disk.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
+	if databaseAhead(line) {
+		return "failed assertion (database ahead of snapshot)", true
+	}
 	grave := bytes.Contains(line, []byte(`"level":"panic"`)) || bytes.Contains(line, []byte(`"level":"fatal"`))
 	if !grave && !corruptions.Match(line) {
 		return "", false

@@ -235,13 +235,16 @@ func TestTarget(t *testing.T) {
 
 func TestAlarms(t *testing.T) {
 	for line, want := range map[string]string{
-		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                  "panic",
-		`{"level":"error","caller":"etcdserver/corrupt.go:1","msg":"found data inconsistency"}`:           "corruption",
-		`{"level":"fatal","caller":"mvcc/kvstore_txn.go:110","msg":"range failed to find revision pair"}`: "fatal error",
-		`{"level":"fatal","msg":"failed to read WAL","error":"walpb: crc mismatch"}`:                      "corruption",
-		`{"level":"warn","msg":"failed to read a snap file","error":"snap: crc mismatch"}`:                "",
-		`{"level":"fatal","caller":"etcdmain/etcd.go:183","msg":"discovery failed"}`:                      "",
-		`{"level":"warn","caller":"mvcc/kvstore.go:1","msg":"slow","request":{"level":"fatal"}}`:          "",
+		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                                                  "panic",
+		`{"level":"panic","panic":"consistent_index isn't equal to snapshot index. details: map[consistent_index:12 snapshot_index:9]."}`: "failed assertion (database ahead of snapshot)",
+		`panic: consistent_index(12) isn't equal to snapshot index (9)`:                                                                   "failed assertion (database ahead of snapshot)",
+		`{"level":"panic","panic":"consistent_index(8) isn't equal to snapshot index (9)"}`:                                               "panic",
+		`{"level":"error","caller":"etcdserver/corrupt.go:1","msg":"found data inconsistency"}`:                                           "corruption",
+		`{"level":"fatal","caller":"mvcc/kvstore_txn.go:110","msg":"range failed to find revision pair"}`:                                 "fatal error",
+		`{"level":"fatal","msg":"failed to read WAL","error":"walpb: crc mismatch"}`:                                                      "corruption",
+		`{"level":"warn","msg":"failed to read a snap file","error":"snap: crc mismatch"}`:                                                "",
+		`{"level":"fatal","caller":"etcdmain/etcd.go:183","msg":"discovery failed"}`:                                                      "",
+		`{"level":"warn","caller":"mvcc/kvstore.go:1","msg":"slow","request":{"level":"fatal"}}`:                                          "",
 	} {
 		what, ok := new(Target).Alarm([]byte(line))
 		require.Equal(t, want, what, line)

@@ -1,6 +1,13 @@
 package etcd
 
-import "github.com/sunder-dev/sunder/harness"
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"strconv"
+
+	"github.com/sunder-dev/sunder/harness"
+)
 
 // UpstreamBugs implements [harness.Tracked].
 func (t *Target) UpstreamBugs() ([]harness.UpstreamBug, []string) {
@@ -77,6 +84,10 @@ var upstreamBugs = []harness.UpstreamBug{
 		Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
 	},
 	{
+		Ref: "an unreported etcd bug", About: "a leader fails a needless assertion if it sends a snapshot after a restart",
+		Narrow: true, Signatures: []string{"log/panic/database-ahead-of-snapshot"},
+	},
+	{
 		Ref: "what remains of etcd#15247", About: "a deposed leader can end a lease early", Narrow: true,
 		Planted: "etcd-lease-of-deposed", Signatures: earlyExpiry,
 	},
@@ -86,4 +97,23 @@ var upstreamBugs = []harness.UpstreamBug{
 var earlyExpiry = []string{
 	"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
 	"kv/wrong-answer/early-expiry-in-handover",
+}
+
+// unequalIndices matches the assertion that the database is at the index of a snapshot, in the words of 3.6 and 3.7.
+var unequalIndices = regexp.MustCompile(`consistent_index(?:\((\d+)\) isn't equal to snapshot index \(|` +
+	` isn't equal to snapshot index\. details: map\[consistent_index:(\d+) snapshot_index:)(\d+)`)
+
+// databaseAhead reports whether a log line says that this assertion failed because the database is further on. That
+// loses nothing, unlike a database that is behind.
+func databaseAhead(line []byte) bool {
+	if !bytes.Contains(line, []byte("equal to snapshot index")) {
+		return false
+	}
+	m := unequalIndices.FindSubmatch(line)
+	if m == nil {
+		return false
+	}
+	database, err1 := strconv.ParseUint(string(m[1])+string(m[2]), 10, 64)
+	snapshot, err2 := strconv.ParseUint(string(m[3]), 10, 64)
+	return errors.Join(err1, err2) == nil && database > snapshot
 }

@@ -14,12 +14,12 @@ runs:
 
   # etcd#14370: a single member acknowledges a write before it is on the disk.
   - target: etcd@v3.5.4
-    nemesis: failpoint:crash=100ms/200ms
-    flags: {nodes: 1, time-limit: 60s, fail-fast: true}
+    nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
+    flags: {nodes: 1, fail-fast: true}
     expect: finds:linear/lost-write
   - target: etcd@v3.5.7
-    nemesis: failpoint:crash=100ms/200ms
-    flags: {nodes: 1, time-limit: 60s, fail-fast: true}
+    nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
+    flags: {nodes: 1, fail-fast: true}
     expect: valid
 
   # etcd#14685: a crash in a defragmentation applies entries twice.
