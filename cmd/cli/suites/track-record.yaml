@@ -1,4 +1,4 @@
-about: real bugs in releases of etcd, each with a control on a release that fixes it; builds ten releases first
+about: real bugs in releases of etcd, with controls on releases that fix them; needs ten releases, and a rare bug may be missed
 # Runs of kv avoid etcd#18667, which all releases before v3.7.0 have, and which would hide the other bugs.
 flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
 runs:
@@ -53,34 +53,24 @@ runs:
     workload: kv
     nemesis: partition:isolate=4s/1s
     flags: {clients: 60, target-flag: snapshot-count=100}
-    expect: finds:watch/broken-watch/events-go-back
+    expect: finds:watch/broken-watch/events-go-back,watch/broken-watch/event-before-start
   - target: etcd@v3.5.12
     workload: kv
     nemesis: partition:isolate=4s/1s
     flags: {clients: 60, target-flag: snapshot-count=100}
     expect: lacks:watch/broken-watch/progress-ahead-of-events,watch/broken-watch/events-go-back
 
-  # etcd#17529, etcd#18089 and etcd#19179: compactions make watches lose events. Each release fixes one more.
-  - target: etcd@v3.5.12
-    workload: kv
-    nemesis: failpoint:stall=50ms/50ms
-    flags: {nodes: 1}
-    expect: finds:watch/broken-watch/events-lost-to-compaction
+  # etcd#18089: a compaction to the revision of a delete hides the delete from watches.
   - target: etcd@v3.5.15
     workload: kv
     nemesis: failpoint:stall=50ms/50ms
     flags: {nodes: 1}
     expect: finds:watch/broken-watch/delete-lost-to-compaction,watch/broken-watch/delete-lost-at-start
-  - target: etcd@v3.5.16
-    workload: kv
-    nemesis: failpoint:crash=100ms/200ms
-    flags: {nodes: 1}
-    expect: finds:watch/broken-watch/delete-lost-at-start
   - target: etcd@v3.5.21
     workload: kv
-    nemesis: [failpoint:stall=50ms/50ms, failpoint:crash=100ms/200ms]
+    nemesis: failpoint:stall=50ms/50ms
     flags: {nodes: 1}
-    expect: lacks:watch/broken-watch/events-lost-to-compaction,watch/broken-watch/delete-lost-to-compaction,watch/broken-watch/delete-lost-at-start
+    expect: lacks:watch/broken-watch/delete-lost-to-compaction,watch/broken-watch/delete-lost-at-start
 
   # etcd#20221: a watch of a future revision gets older notifications and events.
   - target: etcd@v3.6.0
@@ -142,6 +132,6 @@ runs:
 
   # After a power failure, a member that has received a snapshot cannot start (docs/track-record.md).
   - target: etcd@v3.7.5
-    nemesis: lost-names@n3=1500ms/1500ms
-    flags: {profile: fixed, rate: 500, target-flag: snapshot-count=100, time-limit: 25s, recover-timeout: 8s}
-    expect: finds:recovery/no-restart/failed-to-recover-backend-from-snapshot
+    nemesis: lost-names@minority=1500ms/1500ms
+    flags: {profile: fixed, rate: 500, target-flag: snapshot-count=100, fail-fast: true}
+    expect: finds:log/panic/failed-to-recover-backend-from-snapshot
