@@ -25,7 +25,7 @@ images: ## programs and images of etcd, Consul, NATS and sunder itself; builds o
 	$(GO) run ./cmd/sunder images build etcd consul nats raft
 
 servers: images ## also the builds of etcd that test-all needs
-	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs
+	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16 etcd@v3.6.16+bugs
 
 test: ## unit, simulation, recorded-history and local-fleet tests
 	$(GO) test -count=1 ./...

@@ -20,7 +20,7 @@ import (
 
 // Correct servers are valid under each kind of fault.
 func TestFaultsInNamespaces(t *testing.T) {
-	needNamespaces(t, "etcd", "consul", "etcd@v3.6.15", "zookeeper")
+	needNamespaces(t, "etcd", "consul", "etcd@v3.6.15", "etcd@v3.6.16", "zookeeper")
 	needTools(t, "python3")
 	t.Parallel()
 	for name, c := range map[string]struct {
