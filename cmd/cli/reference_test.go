@@ -5,73 +5,276 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-var updateDocs = flag.Bool("update", false, "write the generated tables of the README anew")
+var updateDocs = flag.Bool("update", false, "rewrite the generated pages in docs/reference")
 
-// The tables of the README that sunder could print are those that it would print.
+const updateCommand = "go test ./cmd/cli -run GeneratedTables -update"
+
+// The pages in docs/reference are generated from the catalogue, so that they cannot differ from the program.
 func TestGeneratedTables(t *testing.T) {
-	c := Default()
-	rows := map[string]score.Row{}
-	for _, file := range []string{"score.json", "score-servers.json"} { // of the built-in Raft, and of servers that others wrote
-		scored, err := score.Read(filepath.Join(root, "docs", file))
-		require.NoError(t, err)
-		for _, r := range scored.Rows(sunder.DefaultProfile) {
-			rows[r.Bug] = r
-		}
+	if runtime.GOOS != "linux" {
+		t.Skip("the pages describe Linux, whose fleets have options that other systems lack")
 	}
-	bugs := "| planted bug | in | after | what is wrong | found | half of the runs after |\n| --- | --- | --- | --- | --- | --- |\n"
-	for _, b := range c.planted() {
-		mark, found, after := "", "–", "–"
-		if b.HeldOut {
-			mark = " (held out)"
-		}
-		if b.NotByDefault {
-			found = "by tests of the core"
-			if b.Hunt != "" {
-				found = "by a run of its own"
+	a := app{Catalogue: Default()}
+	for name, write := range map[string]func(*testing.T, *markdown, app){
+		"commands.md": commandsPage, "faults.md": faultsPage, "workloads.md": workloadsPage,
+		"checkers.md": checkersPage, "targets.md": targetsPage, "planted-bugs.md": plantedBugsPage,
+	} {
+		t.Run(name, func(t *testing.T) {
+			var page markdown
+			write(t, &page, a)
+			page.text("<!-- Generated from the catalogue. To update: %s -->", updateCommand)
+			want := strings.TrimSpace(page.String()) + "\n"
+			path := filepath.Join("..", "..", "docs", "reference", name)
+			if *updateDocs {
+				require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 			}
-		}
-		if r, ok := rows[b.Name]; ok {
-			found, after = fmt.Sprintf("%d of %d", r.Found, r.Runs), score.Seconds(r.Median)
-		}
-		bugs += fmt.Sprintf("| `%s`%s | %s | %s | %s | %s | %s |\n", b.Name, mark, b.Layer, b.Source, b.About, found, after)
+			got, err := os.ReadFile(path)
+			require.NoError(t, err)
+			require.Equal(t, want, string(got), "run: "+updateCommand)
+		})
 	}
-	nemeses := "| nemesis | what it does | shapes | aims | needs |\n| --- | --- | --- | --- | --- |\n"
-	each(c.Nemeses, func(name string, f nemesis.Family) {
-		var needs []string
-		for _, n := range f.Needs() {
-			needs = append(needs, "`"+string(n)+"`")
-		}
-		nemeses += fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", name, f.About, strings.Join(f.Shapes, ", "), strings.Join(f.Aims, ", "),
-			strings.Join(needs, ", "))
-	})
-	path := filepath.Join(root, "README.md")
-	readme, err := os.ReadFile(path)
-	require.NoError(t, err)
-	want := string(readme)
-	for name, table := range map[string]string{"bugs": bugs, "nemeses": nemeses} {
-		begin := "<!-- " + name + ": generated -->\n"
-		from := strings.Index(want, begin)
-		require.Positive(t, from, "the README has a place for %s", name)
-		from += len(begin)
-		to := from + strings.Index(want[from:], "<!-- end -->")
-		want = want[:from] + table + want[to:]
-	}
-	if *updateDocs {
-		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
+}
+
+// markdown is a page under construction.
+type markdown struct{ strings.Builder }
+
+func (m *markdown) text(format string, args ...any) { fmt.Fprintf(m, format+"\n\n", args...) }
+
+// table writes nothing if there are no rows.
+func (m *markdown) table(header []string, rows [][]string) {
+	if len(rows) == 0 {
 		return
 	}
-	require.Equal(t, want, string(readme), "run: go test ./cmd/cli -run GeneratedTables -update")
+	escape := strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ")
+	for _, row := range slices.Concat([][]string{header, slices.Repeat([]string{"---"}, len(header))}, rows) {
+		for _, cell := range row {
+			m.WriteString("| " + escape.Replace(cell) + " ")
+		}
+		m.WriteString("|\n")
+	}
+	m.WriteString("\n")
+}
+
+// flags writes a table of the flags that keep accepts.
+func (m *markdown) flags(flags *pflag.FlagSet, keep func(*pflag.Flag) bool) {
+	var rows [][]string
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !keep(f) {
+			return
+		}
+		name := code("--" + f.Name)
+		if f.Shorthand != "" {
+			name = code("-"+f.Shorthand, "--"+f.Name)
+		}
+		_, about := pflag.UnquoteUsage(f)
+		value := ""
+		if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
+			value = code(strings.Trim(f.DefValue, "[]"))
+		}
+		rows = append(rows, []string{name, value, about})
+	})
+	m.table([]string{"flag", "default", "meaning"}, rows)
+}
+
+// options writes a table of the options that a catalogue entry declares.
+func (m *markdown) options(declare func(*flag.FlagSet)) {
+	set := flag.NewFlagSet("", flag.ContinueOnError)
+	declare(set)
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.AddGoFlagSet(set)
+	m.flags(flags, func(*pflag.Flag) bool { return true })
+}
+
+// code formats names as a list of code spans.
+func code[S ~string](names ...S) string {
+	var spans []string
+	for _, name := range names {
+		spans = append(spans, "`"+string(name)+"`")
+	}
+	return strings.Join(spans, ", ")
+}
+
+func sentenceOf(about string) string {
+	return strings.ToUpper(about[:1]) + strings.TrimSuffix(about[1:], ".") + "."
+}
+
+func commandsPage(_ *testing.T, m *markdown, a app) {
+	m.text("# Commands and flags")
+	m.text("`sunder COMMAND --help` prints the same text, with examples. The options of single targets and fleets are in\n" +
+		"[targets.md](targets.md), and those of workloads in [workloads.md](workloads.md).")
+	m.text("Exit codes: 0 valid, 1 invalid, 2 unknown, 254 usage error, 255 harness error, 130 interrupted.")
+	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
+	run := a.newRunCommand().Flags()
+	var describe func(cmd *cobra.Command)
+	describe = func(cmd *cobra.Command) {
+		for _, sub := range cmd.Commands() {
+			if sub.Hidden {
+				continue
+			}
+			m.text("## %s", sub.CommandPath())
+			m.text("`%s`: %s.", strings.TrimSuffix(sub.UseLine(), " [flags]"), sub.Short)
+			if sub.Name() == "up" {
+				m.text("It also takes the flags of `sunder run`.")
+			}
+			m.flags(sub.Flags(), func(f *pflag.Flag) bool {
+				switch sub.Name() {
+				case "run":
+					return owners[f.Name] == nil
+				case "up":
+					return run.Lookup(f.Name) == nil || run.Lookup(f.Name).DefValue != f.DefValue
+				}
+				return true
+			})
+			describe(sub)
+		}
+	}
+	describe(a.newRoot())
+}
+
+func faultsPage(_ *testing.T, m *markdown, a app) {
+	m.text("# Faults")
+	m.text("The nemesis is the part of sunder that injects faults. `--nemesis` names a fault as `family[:variant][@selector]`,\n" +
+		"such as `partition:halves@leader`. The selector says which nodes are hit. A variant or selector that you leave out\n" +
+		"is chosen at random for each fault. The fleet or the target must have the capabilities in the last column;\n" +
+		"`sunder list matrix` shows which combinations do.")
+	var rows [][]string
+	each(a.Nemeses, func(name string, f nemesis.Family) {
+		about := f.About
+		if f.Unsafe {
+			about += " (only if named)"
+		}
+		rows = append(rows, []string{code(name), about, code(f.Shapes...), code(f.Aims...), code(f.Needs()...)})
+	})
+	m.table([]string{"family", "effect", "variants", "selectors", "needs"}, rows)
+	m.text("## Combinations")
+	rows = [][]string{{code("none"), "no faults"}}
+	each(nemesis.Lists(), func(name, list string) { rows = append(rows, []string{code(name), "short for " + code(list)}) })
+	each(nemesis.Directors(), func(name, about string) { rows = append(rows, []string{code(name), about}) })
+	m.table([]string{"value of `--nemesis`", "meaning"}, append(rows,
+		[]string{code("a,b"), "one fault at a time, from `a` or `b` at random"},
+		[]string{code("a+b"), "two independent fault streams, which may overlap"},
+		[]string{code("a=HOLD/REST"), "a stream with its own mean fault duration and pause, such as `kill=100ms/1s`"},
+		[]string{code("a=HOLD/REST/TRIGGER"), "the same, but each fault waits for an event, such as `leader-elected`"},
+	))
+}
+
+func workloadsPage(t *testing.T, m *markdown, a app) {
+	m.text("# Workloads")
+	m.text("A workload is the set of operations that clients call. `--workload` takes one, or several joined by commas, which\n" +
+		"run side by side. The defaults below are those of `--profile fixed`; a default run randomizes some of them.")
+	each(a.Workloads, func(name string, e harness.WorkloadEntry) {
+		w, err := e.New(flag.NewFlagSet("", flag.ContinueOnError))(0)
+		require.NoError(t, err)
+		m.text("## %s", name)
+		m.text("%s", sentenceOf(e.About))
+		judged, ok := w.(harness.Judged)
+		require.True(t, ok, name)
+		m.text("Checkers: %s. The target needs: %s.", code(judged.Checkers()...), code(w.Needs()...))
+		m.options(func(set *flag.FlagSet) { e.New(set) })
+	})
+}
+
+func checkersPage(_ *testing.T, m *markdown, a app) {
+	m.text("# Checkers")
+	m.text("A checker tests one property of a recorded history, and says `valid`, `invalid` or `unknown`. The workload and\n"+
+		"the target choose the checkers of a run; %s check every run.\n"+
+		"`sunder check --checker NAME` runs a single one. A live checker also works while the run is in progress, so\n"+
+		"`--fail-fast` can stop at its first violation.", code(checkers.Always()...))
+	var rows [][]string
+	each(a.Checkers, func(name string, e checkers.Entry) {
+		live := "yes"
+		if e.Live == checkers.NotLive {
+			live = "no"
+		}
+		rows = append(rows, []string{code(name), e.About, live})
+	})
+	m.table([]string{"checker", "property", "live"}, rows)
+}
+
+func targetsPage(_ *testing.T, m *markdown, a app) {
+	m.text("# Targets and fleets")
+	m.text("A target is a system under test (`--target`). A fleet is where its nodes run (`--fleet`). The options below are\n" +
+		"flags of `sunder run` and `sunder up`.")
+	m.text("## Targets")
+	each(a.Targets, func(name string, e harness.TargetEntry) {
+		m.text("### %s", name)
+		m.text("%s", sentenceOf(e.About))
+		if e.Version != "" {
+			m.text("Default version: %s.", code(e.Version))
+		}
+		if len(e.Workloads) > 0 {
+			m.text("A default run uses one of these values of `--workload`: %s.",
+				code(slices.Compact(slices.Sorted(slices.Values(e.Workloads)))...))
+		}
+		m.options(func(set *flag.FlagSet) { e.New(set) })
+	})
+	m.text("## Fleets")
+	m.text("`--fleet auto`, the default, takes the first fleet below that supports the run and works on this machine.")
+	for _, name := range a.fleetsByWeight() {
+		e := a.Fleets[name]
+		m.text("### %s", name)
+		m.text("%s", sentenceOf(e.About))
+		m.text("Capabilities: %s.", code(slices.Sorted(slices.Values(e.Can))...))
+		m.options(func(set *flag.FlagSet) { e.New(set) })
+	}
+}
+
+func plantedBugsPage(t *testing.T, m *markdown, a app) {
+	scored := map[string]score.Row{}
+	for _, file := range []string{"score.json", "score-servers.json"} {
+		s, err := score.Read(filepath.Join("..", "..", "docs", file))
+		require.NoError(t, err)
+		for _, r := range s.Rows(sunder.DefaultProfile) {
+			scored[r.Bug] = r
+		}
+	}
+	m.text("# Planted bugs")
+	m.text("`sunder run --target TARGET --bug NAME` switches on a deliberate bug, to test that sunder finds it.\n" +
+		"`sunder list bugs` prints a reproduction command for each.")
+	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
+		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
+		"wrote; a dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.")
+	each(a.Targets, func(target string, _ harness.TargetEntry) {
+		var rows [][]string
+		for _, b := range a.planted() {
+			if b.Target != target {
+				continue
+			}
+			name, found, median := code(b.Name), "–", "–"
+			if b.HeldOut {
+				name += " (held out)"
+			}
+			switch r, ok := scored[b.Name]; {
+			case ok:
+				found, median = fmt.Sprintf("%d of %d", r.Found, r.Runs), score.Seconds(r.Median)
+			case b.NotByDefault && b.Hunt != "":
+				found = "only by its reproduction command"
+			case b.NotByDefault:
+				found = "only by tests of the core"
+			}
+			rows = append(rows, []string{name, b.Layer, b.Source, b.About, found, median})
+		}
+		if len(rows) > 0 {
+			m.text("## %s", target)
+			m.table([]string{"bug", "layer", "based on", "defect", "found", "median"}, rows)
+		}
+	})
 }
 
 // Every command has an example, and says what it is for.
