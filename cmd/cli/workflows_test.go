@@ -324,13 +324,12 @@ func requireSafeStep(t *testing.T, s step) {
 	require.NotContains(t, s.Run, "${{ inputs.", "an input must not become part of a script")
 }
 
-// The action for other repositories runs the suite that docs/installing.md shows.
+// The action for other repositories runs the suite that docs/nightly.md shows.
 func TestSuiteAction(t *testing.T) {
 	action := readWorkflow(t, "actions/suite/action.yml")
-	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs", "installing.md"))
+	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs", "nightly.md"))
 	require.NotNil(t, suite)
 	r := newHostedRunner(t)
-	require.NoError(t, os.CopyFS(r.path("docs/examples/python"), os.DirFS(filepath.Join(root, "docs/examples/python"))))
 	require.NoError(t, os.Rename(r.path("bin/sunder"), r.path("bin/real")))
 	r.program("sunder", `mkdir "$4"; exec real "$@" --list`)
 	r.program("go", `if [ "$1" = env ]; then pwd; else echo go "$@"; fi`)
