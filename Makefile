@@ -1,4 +1,4 @@
-# docs/testing.md describes the test tiers.
+# docs/contributing.md describes the test tiers.
 
 GO ?= go
 # The linters are tools, not dependencies: the installed Go builds them.

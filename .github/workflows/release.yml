@@ -1,4 +1,4 @@
-# A tag publishes archives for Linux and macOS (docs/releasing.md).
+# A tag publishes archives for Linux and macOS (docs/contributing.md).
 name: release
 on:
   push:

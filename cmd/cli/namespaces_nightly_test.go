@@ -35,7 +35,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 		"etcd, versions":  {slowElections, "--target etcd@v3.6.15,v3.6.16", "version one, version leader"},
 		"etcd, locks":     {slowElections, "--target etcd --workload lock --ttl 1s", "pause holder, kill leader"},
 		"etcd, internals": {slowElections, "--target etcd", "clock:fast leader, failpoint:crash:raftBeforeSave one, failpoint:stall:raftAfterSave one"},
-		// No partitions: a leader of etcd that was cut off may end leases that are kept alive (docs/leader-election.md).
+		// No partitions: a leader of etcd that was cut off may end leases that are kept alive (docs/track-record.md).
 		"etcd, leases":         {slowElections, "--target etcd --workload lease", "kill leader, kill leader"},
 		"etcd, own program":    {slowElections, "--target etcd --program " + cached(t, "etcd"), "isolate leader, kill one"},
 		"consul, locks":        {slowElections, "--target consul --workload lock", "pause holder, pause holder, pause holder"},

@@ -129,7 +129,7 @@ func (t toolchain) run(ctx context.Context, progress io.Writer, args ...string) 
 	return out, fmt.Errorf("go %s: %w\n%s%s", args[0], err, tail(stderr.String()), advice(stderr.String()))
 }
 
-// advice says what helps against what goes wrong most often; docs/containers.md says more.
+// advice says what helps against what goes wrong most often; docs/fleets.md says more.
 func advice(said string) string {
 	for what, helps := range map[string]string{
 		"no space left on device": "the module cache and the build cache need some gigabytes: make room where 'go env " +

@@ -18,7 +18,7 @@ const (
 )
 
 // Bugs are the bugs that can be planted in the built-in Raft, by name. This is the one list of them: tests, the suite
-// that hunts them, the score and the README's table come from it.
+// that hunts them, the score and docs/reference/planted-bugs.md come from it.
 func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{

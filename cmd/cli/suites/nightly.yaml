@@ -62,7 +62,7 @@ runs:
     workload: lease
     nemesis: ["partition,kill@leader=5s/1s", "loss,kill@all"]
     seed: [1, 2]
-  # A leader of etcd that was cut off may end leases that are kept alive (docs/leader-election.md).
+  # A leader of etcd that was cut off may end leases that are kept alive (docs/track-record.md).
   - target: etcd
     fleet: netns
     workload: lease

@@ -88,7 +88,7 @@ runs:
     flags: {clients: 60, target-flag: snapshot-count=100}
     expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
 
-  # One request triggers each of these (docs/known-bugs.md). The seeds only tell the runs apart.
+  # One request triggers each of these (docs/track-record.md). The seeds only tell the runs apart.
   - target: etcd@v3.6.16
     workload: kv
     nemesis: none
