@@ -1,8 +1,12 @@
 package cli
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,46 +15,151 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 const root = "../.."
 
-// Every run in README and docs is one that sunder would begin.
+// sourceFiles returns the paths of the repository's files that match a pattern, without test data and build output. It
+// makes the repository's root the working directory, to which the paths in the manual are relative.
+func sourceFiles(t *testing.T, pattern string) (paths []string) {
+	t.Chdir(root)
+	matches := regexp.MustCompile(pattern).MatchString
+	require.NoError(t, filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{".git", "testdata", "runs", "bin", "dist"}, d.Name()):
+			return fs.SkipDir
+		case d.Type().IsRegular() && matches(path):
+			paths = append(paths, path)
+		}
+		return nil
+	}))
+	require.NotEmpty(t, paths)
+	return paths
+}
+
+// codeBlocks returns the contents of a page's code blocks in a language.
+func codeBlocks(t *testing.T, page, language string) (blocks []string) {
+	fenced := regexp.MustCompile("(?s)```" + language + "\n(.*?)```")
+	for _, block := range fenced.FindAllSubmatch(storedBytes(t, page), -1) {
+		blocks = append(blocks, string(block[1]))
+	}
+	return blocks
+}
+
+// sunder accepts every command in the manual, and can plan every run and score.
 func TestRunsInDocs(t *testing.T) {
 	pretendPython(t)
 	a := app{Catalogue: Default()}
-	t.Chdir(root) // where files that they name are
-	pages, err := filepath.Glob(filepath.Join("docs", "*.md"))
-	require.NoError(t, err)
-	seen := 0
-	for _, page := range append(pages, "README.md") {
-		text, err := os.ReadFile(page)
-		require.NoError(t, err)
-		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-			for line := range strings.Lines(block[1]) {
-				line = strings.ReplaceAll(line, "go run ./cmd/sunder", "sunder")
-				if args, ok := strings.CutPrefix(line, "sunder score"); ok {
-					f := scoreFlags{app: a}
-					cmd := f.command()
-					require.NoError(t, cmd.ParseFlags(words(args)), "%s: %s", page, line)
-					_, _, err := f.plan()
-					require.NoError(t, err, "%s: %s", page, line)
-					continue
-				}
-				if typed := regexp.MustCompile(`^(?:.*\| )?sunder (.*)`).FindStringSubmatch(strings.TrimSuffix(line, "\n")); typed != nil {
-					understood(t, a, page, words(typed[1]))
-				}
-				command, ok := strings.CutPrefix(line, "sunder run")
-				if !ok || strings.Contains(command, "runs/latest") || strings.Contains(command, "mine.yaml") {
-					continue
-				}
-				seen++
-				require.NoError(t, a.try(words(command)), "%s: %s", page, line)
+	command := regexp.MustCompile(`(?m)^(?:.*\| )?(?:go run \./cmd/)?sunder (.*)`)
+	runs := 0
+	for _, page := range sourceFiles(t, `\.md$`) {
+		for _, line := range command.FindAllStringSubmatch(strings.Join(codeBlocks(t, page, "sh"), ""), -1) {
+			args := words(line[1])
+			understood(t, a, page, args)
+			switch {
+			case args[0] == "score":
+				f := scoreFlags{app: a}
+				require.NoError(t, f.command().ParseFlags(args[1:]), "%s: %s", page, line[0])
+				_, _, err := f.plan()
+				require.NoError(t, err, "%s: %s", page, line[0])
+			case args[0] == "run" && !slices.Contains(args, "--schedule"): // the reader provides the schedule
+				runs++
+				require.NoError(t, a.try(args[1:]), "%s: %s", page, line[0])
 			}
 		}
 	}
-	require.Greater(t, seen, 10)
+	require.Greater(t, runs, 50)
+}
+
+// sunder can read every suite, schedule, accept file and history in the manual.
+func TestFilesInDocs(t *testing.T) {
+	pretendPython(t)
+	a := app{Catalogue: Default()}
+	schedule := func(path string) error { _, err := a.Nemeses.ReadSchedule(path); return err }
+	readers := map[string]func(path string) error{ // by a pattern that identifies the kind of file
+		`(?m)^runs:`:     func(path string) error { _, err := a.readSuite(path); return err },
+		`^findings:`:     new(acceptFlag).Set,
+		`^faults:`:       schedule,
+		`^{"version": 1`: schedule,
+		`^{"at":`: func(path string) error {
+			_, _, err := history.Read(bytes.NewReader(storedBytes(t, path)), path)
+			return err
+		},
+	}
+	unused := maps.Clone(readers)
+	for _, page := range sourceFiles(t, `\.md$`) {
+		for _, block := range codeBlocks(t, page, "(?:yaml|json)") {
+			for pattern, read := range readers {
+				if regexp.MustCompile(pattern).MatchString(block) {
+					require.NoError(t, read(writeFile(t, "example.yaml", block)), page)
+					delete(unused, pattern)
+				}
+			}
+		}
+	}
+	require.Empty(t, unused)
+}
+
+// Every relative link and image in a Markdown file leads to a file, and to a heading if it has an anchor.
+func TestLinksInDocs(t *testing.T) {
+	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	for _, page := range sourceFiles(t, `\.md$`) {
+		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
+			if path, anchor, _ := strings.Cut(m[1], "#"); !strings.Contains(path, "://") {
+				path = filepath.Join(filepath.Dir(page), cmp.Or(path, filepath.Base(page)))
+				assert.NoError(t, checkLink(t, path, anchor), "%s links to %s", page, m[1])
+			}
+		}
+	}
+}
+
+// Every path below docs that code, help texts, workflows and scripts mention exists.
+func TestDocPathsInSources(t *testing.T) {
+	mention := regexp.MustCompile(`(?:^|[^\w/]|\.\./)(docs/[\w./-]*\w)(?:#([\w-]+))?`)
+	for _, file := range sourceFiles(t, `\.(go|md|ya?ml|tmpl|js|py|sh)$|^Makefile$|^\.(ci|github)/`) {
+		for _, m := range mention.FindAllStringSubmatch(string(storedBytes(t, file)), -1) {
+			assert.NoError(t, checkLink(t, m[1], m[2]), "%s mentions %s", file, m[1])
+		}
+	}
+}
+
+// The README links to every page of the manual.
+func TestReadmeListsAllPages(t *testing.T) {
+	for _, page := range sourceFiles(t, `^docs/(reference/)?[^/]+\.md$`) {
+		assert.True(t, strings.Contains(prose(t, "README.md"), "]("+page+")"), page)
+	}
+}
+
+func TestBrokenLinksAreFound(t *testing.T) {
+	page := writeFile(t, "page.md", "# 1. A `--flag`, and etcd's/own\n\n```sh\n# comment\n```\n")
+	require.NoError(t, checkLink(t, page, "1-a---flag-and-etcdsown"))
+	require.Error(t, checkLink(t, page, "comment"))
+	require.Error(t, checkLink(t, page+".missing", ""))
+}
+
+// prose returns a page without its code blocks.
+func prose(t *testing.T, page string) string {
+	return regexp.MustCompile("(?s)```.*?```").ReplaceAllString(string(storedBytes(t, page)), "")
+}
+
+// checkLink returns an error unless the path exists and has a heading to which GitHub gives this anchor.
+func checkLink(t *testing.T, path, anchor string) error {
+	if _, err := os.Stat(path); err != nil || anchor == "" {
+		return err
+	}
+	punctuation := regexp.MustCompile(`[^\pL\pN_ -]`)
+	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(prose(t, path), -1) {
+		if strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-") == anchor {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has no heading with the anchor %q", path, anchor)
 }
 
 // understood checks that there is a command, and that it has these flags and takes these arguments.
@@ -72,20 +181,21 @@ func words(line string) (all []string) {
 	return all
 }
 
-// The Go code of the guide and of the README is compiled as it stands, each block in the file that it names.
+// The Go code in the manual compiles, each block as the file that its first line names.
 func TestTheGuideCompiles(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "docs", "adding.md"))
-	require.NoError(t, err)
-	for _, page := range []string{"README.md", filepath.Join("docs", "bring-your-own.md")} {
-		more, err := os.ReadFile(filepath.Join(root, page))
-		require.NoError(t, err)
-		text = append(text, more...)
+	var blocks []string
+	for _, page := range sourceFiles(t, `\.md$`) {
+		blocks = append(blocks, codeBlocks(t, page, "go")...)
 	}
 	overlay := struct{ Replace map[string]string }{map[string]string{}}
 	var dirs, tests []string
-	whole, err := filepath.Abs(root)
+	whole, err := os.Getwd()
 	require.NoError(t, err)
-	for i, block := range regexp.MustCompile("(?s)```go\n// (\\S+\\.go)\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
+	for i, text := range blocks {
+		block := regexp.MustCompile(`(?s)^// (\S+\.go)\n(.*)`).FindStringSubmatch(text)
+		if block == nil { // a fragment
+			continue
+		}
 		source := filepath.Join(t.TempDir(), fmt.Sprintf("%d.go", i))
 		require.NoError(t, os.WriteFile(source, []byte(block[2]), 0o600))
 		overlay.Replace[filepath.Join(whole, block[1])] = source
@@ -96,7 +206,7 @@ func TestTheGuideCompiles(t *testing.T) {
 			dirs = append(dirs, dir)
 		}
 	}
-	require.Len(t, dirs, 6, "each kind has its code")
+	require.Len(t, dirs, 5, "the command, a target, a workload, a checker and a fault")
 	require.Len(t, tests, 1)
 	b, err := json.Marshal(overlay)
 	require.NoError(t, err)
@@ -107,7 +217,6 @@ func TestTheGuideCompiles(t *testing.T) {
 		append([]string{"test", "-vet=off", "-c", "-o", filepath.Join(t.TempDir(), "test"), "-overlay", file}, tests...),
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
-		cmd.Dir = root
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, string(out))
 	}

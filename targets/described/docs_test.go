@@ -36,7 +36,7 @@ func TestTheTutorialsFile(t *testing.T) {
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)```yaml\n# mydb.yaml\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, block)
-	d, err := Parse("../../docs/examples/python/mydb.yaml", block[1])
+	d, err := Parse(filepath.Join("../../docs/examples/python", "mydb.yaml"), block[1])
 	require.NoError(t, err)
 	whole, err := Read("../../docs/examples/python/store.yaml")
 	require.NoError(t, err)
