@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,7 +19,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 const root = "../.."
@@ -104,6 +108,21 @@ func TestFilesInDocs(t *testing.T) {
 		}
 	}
 	require.Empty(t, unused)
+}
+
+// The page on file formats names every field of the JSON files that runs and suites write.
+func TestFormatsPageIsComplete(t *testing.T) {
+	page := string(storedBytes(t, root, "docs", "formats.md"))
+	for _, stored := range []any{
+		history.Test{}, harness.Scheduled{}, checkers.Result{}, checkers.Finding{}, checkers.Availability{},
+		reports.Summary{}, reports.Suite{}, reports.Outcome{},
+	} {
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(stored)) {
+			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+				assert.True(t, regexp.MustCompile("[`\".]"+name+"[`\"[]").MatchString(page), "%T has the field %s", stored, name)
+			}
+		}
+	}
 }
 
 // Every relative link and image in a Markdown file leads to a file, and to a heading if it has an anchor.
