@@ -26,6 +26,8 @@ type Counts struct {
 	P50  time.Duration `json:"p50_ns"`
 	P99  time.Duration `json:"p99_ns"`
 	Max  time.Duration `json:"max_ns"`
+	// Mismatch counts the calls in Fail that were compare-and-sets which found another value.
+	Mismatch int `json:"mismatch,omitempty"`
 }
 
 // rare is a share of all calls. An operation with fewer calls need not succeed while there are faults: by chance, all
@@ -70,6 +72,9 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			}
 		case history.Fail:
 			n.Fail++
+			if c.Err() == history.Mismatch {
+				n.Mismatch++
+			}
 		default:
 			n.Info++
 		}
@@ -110,7 +115,11 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			never = append(never, quoted(f))
 			answers += commonest(f, errs[f])
 		}
-		words = append(words, fmt.Sprintf("%s %d ok, %d fail, %d info", quoted(f), c.OK, c.Fail, c.Info))
+		answered := fmt.Sprintf("%d ok", c.OK)
+		if c.Mismatch > 0 {
+			answered += fmt.Sprintf(", %d mismatch", c.Mismatch)
+		}
+		words = append(words, fmt.Sprintf("%s %s, %d fail, %d info", quoted(f), answered, c.Fail-c.Mismatch, c.Info))
 	}
 	r := Result{Verdict: Valid, Why: strings.Join(words, "; "), Attach: attach(KindCounts, counts)}
 	if len(seldom) > 0 {

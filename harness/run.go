@@ -32,6 +32,7 @@ type run struct {
 
 	groups         []*clientGroup
 	ok, fail, info atomic.Int64
+	mismatch       atomic.Int64 // a part of fail
 	faults         faultBoard
 	events         events
 	phase          atomic.Value // history.Phase
@@ -288,7 +289,7 @@ func (r *run) report() (stop func()) {
 			leader, term := r.observe.leader()
 			r.Progress(Progress{
 				Phase: r.phase.Load().(history.Phase), Elapsed: time.Since(r.start),
-				OK: r.ok.Load(), Fail: r.fail.Load(), Info: r.info.Load(),
+				OK: r.ok.Load(), Fail: r.fail.Load(), Info: r.info.Load(), Mismatch: r.mismatch.Load(),
 				Faults: r.faults.names(), Leader: leader, Term: term, Finding: r.found.Load(),
 			})
 		}

@@ -101,6 +101,8 @@ type Progress struct {
 	Faults         []string // in force, in words
 	Leader         string   // of the highest term seen
 	Term           uint64
+	// Mismatch counts the calls in Fail that were compare-and-sets which found another value.
+	Mismatch int64
 	// Finding is the first violation that was found while the run is under way; nil if there is none.
 	Finding *history.Finding
 }

@@ -134,7 +134,7 @@ func (w *worker) lastSeen(key string) (json.RawMessage, bool) {
 // call makes one call, and counts it toward the progress of the run. It reports false if the call did not succeed.
 func (w *worker) call(ctx context.Context, call Call) bool {
 	outcome := w.attempt(ctx, call)
-	refused := errors.As(outcome.Err, new(Refusal))
+	refusal, refused := errors.AsType[Refusal](outcome.Err)
 	if outcome.Kind != history.Fail || refused {
 		w.group.calls.Add(1) // failed calls do not count, so that they do not retire keys
 	}
@@ -146,6 +146,9 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 		}
 	case history.Fail:
 		w.fail.Add(1)
+		if refusal.Reason == history.Mismatch {
+			w.mismatch.Add(1)
+		}
 	default:
 		w.info.Add(1)
 	}

@@ -46,6 +46,8 @@ type State struct {
 	OK   int64 `json:"ok"`
 	Fail int64 `json:"fail"`
 	Info int64 `json:"info"`
+	// Mismatch counts the calls in Fail that were compare-and-sets which found another value.
+	Mismatch int64 `json:"mismatch,omitempty"`
 	// Finding is the first violation that was found; empty if there is none.
 	Finding string `json:"finding,omitempty"`
 }
@@ -95,7 +97,7 @@ func (d *Desk) State() (State, error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	s.OK, s.Fail, s.Info = d.progress.OK, d.progress.Fail, d.progress.Info
+	s.OK, s.Fail, s.Info, s.Mismatch = d.progress.OK, d.progress.Fail, d.progress.Info, d.progress.Mismatch
 	if d.progress.Finding != nil {
 		s.Finding = d.progress.Finding.Why
 	}
@@ -123,17 +125,17 @@ func (f Fault) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s %s", f.ID, f.Name, strings.Join(whom, " ")))
 }
 
-// Help says what can be typed.
-const Help = `  kill leader            inject a fault: a nemesis, and the nodes that it hits: leader, one, minority,
-  kill n1,n2             majority, all, or names
-  isolate n1 for 3s      a shape is enough: this is partition:isolate; "for 3s" heals it after that time
-                         ('sunder list nemeses' shows all nemeses, with their shapes and aims)
-  cut n1 n2              cut the link between two nodes; cut n1>n2 cuts one direction
-  heal                   heal all faults; heal 3 5 heals those with these numbers
-  status                 show the nodes, the leader, the faults with their numbers, and counts of calls
-  wait 3s                wait before the next command
-  down                   heal all faults, check the history, write the report, and stop the cluster
-  help                   show this text
+// Commands describes the commands of [Desk.Do].
+const Commands = `  kill leader          inject a fault: hit leader, one, minority, majority, all
+  kill n1,n2           hit the named nodes
+  isolate n1 for 3s    a variant is enough: this is partition:isolate; "for 3s"
+                       heals it after that time (see 'sunder list nemeses')
+  cut n1 n2            cut the link between two nodes; n1>n2 cuts one direction
+  heal                 heal all faults; heal 3 5 heals those with these numbers
+  status               show the nodes, the active faults, and counts of calls
+  wait 3s              wait before the next command
+  down                 heal, check the history, write the report, and stop
+  help                 show this text
 `
 
 // ErrDown says that the cluster is to go down.
@@ -148,7 +150,7 @@ func (d *Desk) Do(ctx context.Context, line string, w io.Writer) error {
 	}
 	switch rest := words[1:]; words[0] {
 	case "help", "?":
-		_, err := io.WriteString(w, Help)
+		_, err := io.WriteString(w, Commands)
 		return err
 	case "status":
 		return d.status(w)
@@ -308,7 +310,8 @@ func (d *Desk) status(w io.Writer) error {
 	for _, f := range s.Faults {
 		fmt.Fprintf(w, "fault %v, for %.1f s\n", f, (s.Elapsed - f.Since).Seconds())
 	}
-	fmt.Fprintf(w, "%.1f s; calls: %d ok, %d fail, %d info\n", s.Elapsed.Seconds(), s.OK, s.Fail, s.Info)
+	fmt.Fprintf(w, "%.1f s; calls: %d completed, %d failed, %d indeterminate\n",
+		s.Elapsed.Seconds(), s.OK+s.Mismatch, s.Fail-s.Mismatch, s.Info)
 	if s.Finding != "" {
 		fmt.Fprintf(w, "a violation: %s\n", s.Finding)
 	}

@@ -68,7 +68,7 @@ func TestLines(t *testing.T) {
 	status := did(t, d, "status")
 	require.Regexp(t, `n2 +n2:client +down or paused`, status)
 	require.Regexp(t, `fault 2 partition:links n4>n5, for 0\.\d s`, status)
-	require.Regexp(t, `calls: \d+ ok`, status)
+	require.Regexp(t, `calls: \d+ completed`, status)
 	require.Equal(t, "healed 2 partition:links n4>n5\n", did(t, d, "heal 2"))
 	require.Equal(t, "fault 3 partition:links n4>n5 n5>n4\n", did(t, d, "cut n4 n5"))
 	require.Contains(t, did(t, d, "pause n4 for 50ms"), "fault 4 pause n4")

@@ -17,9 +17,9 @@ func newAgentCommand() *cobra.Command {
 	var listen, peers string
 	cmd := &cobra.Command{
 		Use:   "agent",
-		Short: "Shape the links of one node (runs in the node's pod)",
-		Long: `Shape the links that lead to one node, by packet rules in its network namespace. The docker
-fleet starts an agent in the pod of every node; by hand it is of little use.
+		Short: "Apply network faults to one node (runs in the node's pod)",
+		Long: `Apply network faults to the links into one node, with packet rules in its
+network namespace. The docker fleet starts an agent in the pod of every node.
 
 Every request needs the token that the environment variable ` + agent.TokenEnv + ` holds.`,
 		Example: `  ` + agent.TokenEnv + `=secret sunder agent --listen 10.7.0.2:7077 --peers 10.7.0.3,10.7.0.4`,
@@ -53,7 +53,7 @@ Every request needs the token that the environment variable ` + agent.TokenEnv +
 	}
 	cmd.AddCommand(&cobra.Command{
 		Use:     "probe",
-		Short:   "Try what the kernel can do to packets, in the network namespace that this runs in",
+		Short:   "Report which packet rules work in the current network namespace",
 		Example: `  unshare --net sunder agent probe`,
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

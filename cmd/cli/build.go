@@ -14,15 +14,14 @@ func (a app) newBuildCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "build TARGET[@VERSION]...",
-		Short: "Build servers from source, for the fleets that run programs",
-		Long: `Download the source of servers from the Go module proxy, build it, and keep the programs in your cache
-directory, by version. Versions that are there are not built again, unless --force is given. A run on the
-netns fleet does this itself; 'sunder images build' makes container images of the same programs. This needs
-Go. On two cores, etcd takes a minute or two, and Consul about six.
+		Short: "Build servers from source",
+		Long: `Download the source of servers from the Go module proxy, build them, and print
+the paths of the programs. They are cached by version in your cache directory.
+A run on the netns fleet does this by itself. It needs Go, and on two cores it
+takes a minute or two for etcd and about six for Consul.
 
-The last lines printed are the programs' paths.
-
-Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not for passing on.`,
+Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not
+for redistribution.`,
 		Example: `  sunder build etcd
   sunder build etcd@v3.5.35 consul`,
 		Args: arguments(cobra.MinimumNArgs(1)),
@@ -45,7 +44,7 @@ Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not fo
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "build again what is there")
+	cmd.Flags().BoolVar(&force, "force", false, "rebuild even if the program is cached")
 	return cmd
 }
 
@@ -62,8 +61,8 @@ func (a app) recipes(targets []string) (recipes []programs.Recipe, self bool, er
 		case entry.Installed:
 			return nil, false, fmt.Errorf("%s uses a program that is installed on this machine: there is nothing to build", name)
 		case entry.Recipe == nil:
-			return nil, false, fmt.Errorf("it is not known how %s is built; 'sunder run' takes any program by --program, and "+
-				"any image by --image", name)
+			return nil, false, fmt.Errorf("sunder cannot build %s; give 'sunder run' a program with --program, "+
+				"or an image with --image", name)
 		}
 		for _, version := range versions {
 			recipe := entry.Source(version)

@@ -53,7 +53,7 @@ func TestCases(t *testing.T) {
 		"another array":        {text: `[{"id":0}]`, code: child.Usage, says: []string{"it begins as JSON operations", "operation 0 is none: its type is none of"}},
 		"a read array": {text: `[{"process":"a","type":"invoke","f":"write","value":1},{"process":"a","type":"ok","f":"write","value":1},
 			{"process":"a","type":"invoke","f":"read"},{"process":"a","type":"ok","f":"read","value":1.0}]`, code: child.Valid},
-		"an initial value that is none": {text: "", args: []string{"--initial", "{"}, code: child.Usage, says: []string{"--initial: a JSON value"}},
+		"an initial value that is none": {text: "", args: []string{"--initial", "{"}, code: child.Usage, says: []string{"--initial must be a JSON value"}},
 		// One value, written in two ways; the referee has once confirmed this as a violation.
 		"a replacement character": {text: `{"at":1,"process":0,"kind":"invoke","f":"write","key":"x","value":"\ufffd"}
 {"at":2,"process":0,"kind":"ok","f":"write","key":"x"}

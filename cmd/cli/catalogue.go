@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -79,7 +80,7 @@ func (c Catalogue) findTarget(spec string) (name string, versions []string, entr
 	if c.described(spec) {
 		name, entry, err = c.Describe(spec)
 		if _, taken := c.Targets[name]; taken && err == nil {
-			err = fmt.Errorf("%s: name: %s is another target; give it a name of its own", spec, name)
+			err = fmt.Errorf("%s: name: a target named %s already exists; choose another name", spec, name)
 		}
 		return name, []string{""}, entry, err
 	}
@@ -89,13 +90,13 @@ func (c Catalogue) findTarget(spec string) (name string, versions []string, entr
 	case err != nil:
 		return "", nil, entry, err
 	case versioned && entry.Version == "":
-		return "", nil, entry, fmt.Errorf("%s has no versions", name)
+		return "", nil, entry, fmt.Errorf("%s has no versions; remove @%s", name, version)
 	case !versioned:
 		version = entry.Version
 	}
 	versions = strings.Split(version, ",")
 	if once := slices.Compact(slices.Sorted(slices.Values(versions))); len(once) < len(versions) {
-		return "", nil, entry, fmt.Errorf("%s names a version twice", spec)
+		return "", nil, entry, fmt.Errorf("%s names a version twice; name each once", spec)
 	}
 	return name, versions, entry, nil
 }
@@ -111,7 +112,8 @@ func find[E any](kind string, entries map[string]E, name string) (E, error) {
 
 // unknown says that nothing has a name, what has one, and what was probably meant.
 func unknown(kind, name string, known []string) error {
-	return fmt.Errorf("unknown %s %q; known are %s%s", kind, name, strings.Join(known, ", "), meant(name, known))
+	return fmt.Errorf("unknown %s %q%s", kind, name,
+		cmp.Or(meant(name, known), "; use one of "+strings.Join(known, ", ")))
 }
 
 // names lists the names of entries for help texts.
@@ -128,6 +130,28 @@ func (c Catalogue) planted() (all []plantedBug) {
 	}
 	slices.SortStableFunc(all, func(a, b plantedBug) int { return strings.Compare(a.Name, b.Name) })
 	return all
+}
+
+// unknownBug returns an error that suggests a remedy if a target lacks one of the named bugs.
+func (c Catalogue) unknownBug(target string, bugs []string) error {
+	owners := map[string]string{}
+	var own []string
+	for _, b := range c.planted() {
+		if owners[b.Name] = b.Target; b.Target == target {
+			own = append(own, b.Name)
+		}
+	}
+	for _, name := range bugs {
+		switch other := owners[name]; {
+		case slices.Contains(own, name):
+		case other != "":
+			return fmt.Errorf("bug %s belongs to target %s, not to %s; use --target %[2]s", name, other, target)
+		default:
+			return fmt.Errorf("unknown bug %q%s", name,
+				cmp.Or(meant(name, own), "; 'sunder list bugs --target "+target+"' shows the names"))
+		}
+	}
+	return nil
 }
 
 // hunted returns the bugs that there is a run for which is made to find them.

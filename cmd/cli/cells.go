@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -20,19 +20,18 @@ func (f *suiteFlags) runAll(cmd *cobra.Command, cells []suite.Cell, result *repo
 		return err
 	}
 	say := cmd.ErrOrStderr()
-	file, ok := say.(*os.File)
-	terminal := ok && term.IsTerminal(int(file.Fd()))
+	terminal := console.IsTerminal(say)
 	suite.Runner{
 		Program: program, Out: f.out, Jobs: f.jobs, Budget: f.budget, AtLeast: f.atLeast, AtMost: f.atMost,
 		Warn: func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
 		Began: func(i int, o reports.Outcome) {
 			if terminal {
-				fmt.Fprintf(file, "%s[%d/%d] … %s", clearLine, i+1, len(cells), o.Name)
+				fmt.Fprintf(say, "%s[%d/%d] … %s", console.ClearLine, i+1, len(cells), o.Name)
 			}
 		},
 		Ended: func(done int, o reports.Outcome) {
 			if terminal {
-				fmt.Fprint(file, clearLine)
+				fmt.Fprint(say, console.ClearLine)
 			}
 			fmt.Fprintf(say, "[%*d/%d] %-7s %5.1f s  %s%s\n", len(fmt.Sprint(len(cells))), done, len(cells), o.Status,
 				o.Took.Seconds(), o.Name, asExpected(o))

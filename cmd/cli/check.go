@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -24,20 +25,21 @@ func (a app) newCheckCommand() *cobra.Command {
 	from := formatAuto
 	var format outputFormat
 	var only []string
+	var verbose bool
 	var initial, workload string
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE|-",
-		Short: "Judge a recorded history again",
-		Long: `Judge a recorded history again, with no cluster. The argument is a run directory or a
-history file: sunder's own (docs/history.md describes it, so other tools can write one), a
-history.edn or history.txt of Jepsen's, the lines that Jepsen logs, or its operations as JSON; any of
-them may be compressed by gzip or zstd, and "-" is standard input. Nothing is written.`,
+		Short: "Check a recorded history, from sunder or from Jepsen",
+		Long: `Check a recorded history, without a cluster. Nothing is written.
+
+The argument is a run directory, a history file, or "-" for standard input. The
+file is in sunder's JSON lines format or in one of Jepsen's (history.edn,
+history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 		Example: `  sunder check runs/latest
-  sunder check store/latest/history.edn          # what Jepsen recorded of a register
-  sunder check store/latest/history.edn --initial 0   # of registers that hold 0 at first
+  sunder check store/latest/history.edn               # a Jepsen register test
+  sunder check store/latest/history.edn --initial 0   # registers start at 0
   sunder check list-append.edn --consistency-model snapshot-isolation
-  sunder check history.jsonl --checker linear
-  sunder check history.jsonl --engine porcupine  # ... by another engine`,
+  sunder check history.jsonl --checker linear --engine porcupine`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range only {
@@ -61,43 +63,37 @@ them may be compressed by gzip or zstd, and "-" is standard input. Nothing is wr
 			}
 			o := check.options(cmd.ErrOrStderr())
 			if o.Initial = json.RawMessage(initial); initial != "" && !json.Valid(o.Initial) {
-				return usage(cmd, fmt.Errorf("--initial: a JSON value, such as 0 or '\"a\"', not %s", initial))
+				return usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
 			}
 			if format == printedJSON {
 				return a.judgeForPrograms(cmd, h, only, o)
 			}
-			_, err = a.judge(cmd, h, only, o)
+			_, err = a.judge(cmd, h, only, o, verbose)
 			return err
 		},
 	}
-	cmd.Flags().StringSliceVar(
-		&only,
-		"checker",
-		nil,
-		"checkers to run (default those that the history asks for): "+names(a.Checkers),
-	)
-	cmd.Flags().StringVar(
-		&initial,
-		"initial",
-		"",
-		"what registers hold before anything is written, as JSON (default null)",
-	)
-	cmd.Flags().StringVar(&workload, "workload", "", "only the operations of this workload, of a run that has several")
-	cmd.Flags().Var(&from, "input", "what the file is: "+formatNames())
+	flags := cmd.Flags()
+	flags.StringSliceVar(&only, "checker", nil,
+		"checkers to run: "+names(a.Checkers)+" (default: those that the history names)")
+	flags.StringVar(&initial, "initial", "", "initial value of registers, as JSON (default null)")
+	flags.StringVar(&workload, "workload", "", "check only this workload of a run that has several")
+	flags.Var(&from, "input", "format of the history: "+formatNames())
 	checkFormat{&format, &from}.add(cmd.Flags())
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
 	check.add(cmd.Flags())
 	return cmd
 }
 
 func (a app) newReportCommand() *cobra.Command {
 	check := checkFlags{}
+	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "report DIR",
-		Short: "Judge a recorded run again and write its report anew",
-		Long: `Judge a recorded run again, and write its report and the index beside it anew. Of a directory of runs, or of
-suites, only write the index.`,
+		Short: "Check a recorded run again and rewrite its report",
+		Long: `Check a recorded run again, and rewrite its report and the index next to it.
+For a directory that contains runs or suites, only rewrite the index.`,
 		Example: `  sunder report runs/latest
-  sunder report runs                             # runs/index.html`,
+  sunder report runs     # writes runs/index.html`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if hasRuns(args[0]) {
@@ -115,7 +111,7 @@ suites, only write the index.`,
 			if err := check.appliesTo(names); err != nil {
 				return usage(cmd, err)
 			}
-			results, verdict := a.judge(cmd, h, names, check.options(cmd.ErrOrStderr()))
+			results, verdict := a.judge(cmd, h, names, check.options(cmd.ErrOrStderr()), verbose)
 			if results == nil || cmd.Context().Err() != nil {
 				return verdict // what was found before stays
 			}
@@ -136,6 +132,7 @@ suites, only write the index.`,
 			return verdict
 		},
 	}
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
 	check.add(cmd.Flags())
 	return cmd
 }
@@ -163,22 +160,15 @@ func (a app) judge(
 	h *history.History,
 	names []string,
 	o checkers.Options,
+	verbose bool,
 ) ([]checkers.Result, error) {
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
 		return nil, err
 	}
-	printResults(cmd.OutOrStdout(), results)
-	if text := reports.CoverageOf(h).Sentence(); text != "" {
-		fmt.Fprintln(cmd.OutOrStdout(), inert(text))
-	}
-	if text := reports.APICoverageOf(h).Sentence(); text != "" {
-		fmt.Fprintln(cmd.OutOrStdout(), text)
-	}
-	verdict := checkers.Worst(results)
-	printStory(cmd.OutOrStdout(), story.Of(h, results))
-	printFindings(cmd.OutOrStdout(), h, results)
-	fmt.Fprintln(cmd.OutOrStdout(), summary(cmd.OutOrStdout(), h, verdict))
+	out, verdict := console.New(cmd.OutOrStdout()), checkers.Worst(results)
+	out.Summary(console.Summary{History: h, Results: results, Story: story.Of(h, results), Verbose: verbose})
+	out.Verdict(h, verdict)
 	if err := cmd.Context().Err(); err != nil {
 		return results, err
 	}
@@ -195,7 +185,7 @@ func (a app) judgeForPrograms(cmd *cobra.Command, h *history.History, names []st
 		return err
 	}
 	verdict := checkers.Worst(results)
-	err = writeJSON(cmd.OutOrStdout(), struct {
+	err = console.WriteJSON(cmd.OutOrStdout(), struct {
 		Verdict     checkers.Verdict    `json:"verdict"`
 		Coverage    reports.Coverage    `json:"coverage"`
 		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`

@@ -1,12 +1,12 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/checkers/serial"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 )
 
 // checkFlags are the flags that say how to check.
@@ -28,24 +29,24 @@ type checkFlags struct {
 
 func (f *checkFlags) add(flags *pflag.FlagSet) {
 	f.engine = engineFlag(checkers.Defaults().Engine)
-	flags.DurationVar(&f.time, "check-timeout", checkers.Defaults().Time, "time that a checker may take")
+	flags.DurationVar(&f.time, "check-timeout", checkers.Defaults().Time, "time limit of each checker")
 	f.memory = mebibytes(checkers.Defaults().Memory >> 20)
-	flags.Var(&f.memory, "check-memory", "memory that a checker may use beside the history, in MiB")
+	flags.Var(&f.memory, "check-memory", "memory limit of each checker in MiB, not counting the history")
 	flags.Var(&f.engine, "engine",
-		"algorithm of checker linear: "+engineNames()+"; auto takes the fastest exact one for each key")
-	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy (default: the one that the history "+
-		"records, or "+string(serial.StrictSerializable)+"): "+modelNames())
+		"linearizability algorithm: "+engineNames()+"; auto picks the fastest exact one for each key")
+	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+modelNames()+
+		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
 	f.known = tolerateKnownBugs
-	flags.Var(&f.known, "known-bugs", "upstream bugs that have no fix in the target's release series: "+
-		"tolerate (or avoid) them, or fail on them")
+	flags.Var(&f.known, "known-bugs", "how to treat upstream bugs that have no fix in the target's release series: "+
+		"tolerate (or avoid) them, or fail")
 	flags.Var(&f.accept, "accept", "YAML file of findings that do not fail a run, each with a signature and a reason")
 }
 
 // appliesTo returns an error if a flag was given that none of the named checkers would use.
 func (f *checkFlags) appliesTo(names []string) error {
 	if f.model != "" && !slices.Contains(names, "cycles") {
-		return fmt.Errorf("--consistency-model applies to transactions, which the checker cycles judges; "+
-			"the checkers here are %s", strings.Join(names, ", "))
+		return fmt.Errorf("--consistency-model applies to transactions, but the checkers of this test are %s; "+
+			"remove the flag, or use a workload with transactions", strings.Join(names, ", "))
 	}
 	return nil
 }
@@ -56,30 +57,11 @@ func (f *checkFlags) options(w io.Writer) checkers.Options {
 		Time:     f.time,
 		Memory:   uint64(f.memory) << 20,
 		Engine:   register.Engine(f.engine),
-		Progress: checkProgress(w),
+		Progress: console.CheckProgress(w),
 
 		ConsistencyModel: serial.Model(f.model),
 		Accepted:         f.accept.findings,
 		FailOnKnownBugs:  f.known == failOnKnownBugs,
-	}
-}
-
-// checkProgress writes a line every few seconds, once a check takes long.
-func checkProgress(w io.Writer) func(checker string, done, of int) {
-	const interval = 3 * time.Second
-	var mu sync.Mutex
-	var start time.Time // of the check, which is long after this if there is a run first
-	next := interval
-	return func(checker string, done, of int) {
-		mu.Lock()
-		defer mu.Unlock()
-		if start.IsZero() {
-			start = time.Now()
-		}
-		if took := time.Since(start); took >= next && done < of {
-			fmt.Fprintf(w, "%6.1f s  checking %s: %d of %d keys are decided\n", took.Seconds(), checker, done, of)
-			next = took + interval
-		}
 	}
 }
 
@@ -92,7 +74,7 @@ func (m *mebibytes) Type() string   { return "uint" }
 func (m *mebibytes) Set(text string) error {
 	n, err := strconv.ParseUint(text, 10, 43) // 2^43 MiB are 2^63 bytes, which a uint64 can hold
 	if err != nil || n == 0 {
-		return fmt.Errorf("%q is no number of MiB from 1 on", text)
+		return errors.New("use a positive number of MiB")
 	}
 	*m = mebibytes(n)
 	return nil
@@ -106,7 +88,7 @@ func (e *engineFlag) Type() string   { return "string" }
 
 func (e *engineFlag) Set(name string) error {
 	if !slices.Contains(register.Engines(), register.Engine(name)) {
-		return fmt.Errorf("no such engine; there are %s", engineNames())
+		return fmt.Errorf("use one of %s", engineNames())
 	}
 	*e = engineFlag(name)
 	return nil

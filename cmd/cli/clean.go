@@ -5,16 +5,18 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
 	"github.com/sunder-dev/sunder/harness"
 )
 
 func (a app) newCleanCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "clean",
-		Short: "Remove the containers, networks and volumes that dead runs left, and old images of sunder",
-		Long: `Remove the containers, networks and volumes of runs whose sunder process was killed (kill -9), and images
-that other builds of sunder made of themselves. Runs that are under way are not touched. You rarely need
-this: a run removes what it made when it ends, and every run in containers cleans up first.`,
+		Short: "Remove containers, networks and images left by killed runs",
+		Long: `Remove the containers, networks and volumes of runs that were killed (kill -9),
+and the images that other builds of sunder made of themselves. Running tests are
+not touched. You rarely need this: a run cleans up when it ends, and a run in
+containers also cleans up before it starts.`,
 		Example: `  sunder clean`,
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -7,11 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -19,6 +18,8 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 )
 
@@ -38,11 +39,11 @@ func Main(c Catalogue) {
 	os.Exit(Execute(ctx, c, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// leftBehind is what a second signal says, which ends us at once.
-const leftBehind = `sunder: ended at once, without healing, judging or cleaning up. What is left:
-  - containers, networks and volumes of a run in containers: 'sunder clean' removes them
-  - the directory of the run: 'sunder report DIR' judges what was recorded so far
-  - nodes on the local and netns fleets end by themselves
+// leftBehind is printed when a second signal ends the program.
+const leftBehind = `sunder: stopped at once, without healing, checking or cleaning up.
+  - If the run had containers, networks or volumes, 'sunder clean' removes them.
+  - 'sunder report DIR' checks the history that was recorded so far.
+  - Nodes on the local and netns fleets exit by themselves.
 `
 
 // Execute runs one command line over a catalogue and returns its exit code.
@@ -69,14 +70,23 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	case errors.As(err, &verdict):
 		return verdict.code()
 	case errors.As(err, &usage):
-		fmt.Fprintf(stderr, "sunder: %s\nSee '%s --help'.\n", inert(err.Error()), usage.command)
+		printError(stderr, err)
+		fmt.Fprintf(stderr, "See '%s --help'.\n", usage.command)
 		return child.Usage
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintln(stderr, "sunder: interrupted")
 		return child.Interrupted
 	default:
-		fmt.Fprintf(stderr, "sunder: %s\n", inert(err.Error()))
+		printError(stderr, err)
 		return child.Error
+	}
+}
+
+// printError keeps the line breaks of an error, which may quote a log or a YAML file.
+func printError(w io.Writer, err error) {
+	p := console.New(w)
+	for line := range strings.SplitSeq("sunder: "+err.Error(), "\n") {
+		p.Linef("%s", line)
 	}
 }
 
@@ -103,35 +113,53 @@ func (e usageError) Unwrap() error { return e.err }
 
 func usage(cmd *cobra.Command, err error) error { return usageError{cmd.CommandPath(), err} }
 
-// arguments makes what cobra says of arguments a usage error.
-func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if err := check(cmd, args); err != nil {
-			return usage(cmd, err)
-		}
-		return nil
-	}
-}
-
 // app is the command line over a catalogue.
 type app struct {
 	Catalogue
 	args []string // of the whole command line
 }
 
+// commandGroups returns the visible commands, in the order of the main help.
+func (a app) commandGroups() []commandGroup {
+	return []commandGroup{
+		{"Run tests", []*cobra.Command{a.newRunCommand(), a.newSuiteCommand(), a.newDemoCommand(), a.newListCommand()}},
+		{"Inject faults interactively", []*cobra.Command{
+			a.newUpCommand(), withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),
+		}},
+		{"Examine results", []*cobra.Command{
+			a.newCheckCommand(), a.newReportCommand(), newServeCommand(), a.newShrinkCommand(), a.newCompareCommand(),
+			newExportCommand(), newMergeCommand(), a.newScoreCommand(),
+		}},
+		{"Set up this machine", []*cobra.Command{
+			a.newDoctorCommand(), a.newBuildCommand(), a.newImagesCommand(), a.newCleanCommand(),
+			withoutDefaults(newVersionCommand()),
+		}},
+	}
+}
+
+// internalCommands returns the commands that sunder itself starts, as nodes and helper processes of a run.
+func (a app) internalCommands() []*cobra.Command {
+	all := []*cobra.Command{newMaelstromdCommand(), a.newHolderdCommand(), newGuarddCommand(), newAgentCommand()}
+	each(a.Targets, func(_ string, e harness.TargetEntry) {
+		if e.Role != nil {
+			all = append(all, newRoleCommand(*e.Role))
+		}
+	})
+	return all
+}
+
 func (a app) newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "sunder",
-		Short: "Break a cluster on purpose and find out whether it kept its promises",
-		Long: `sunder starts a real cluster, cuts its links, kills and pauses its nodes while clients
-work on it, records all calls, and checks them: at most one leader per term,
-linearizable operations, no lost writes. It ends with a verdict and a report.
+		Short: "Test a cluster under partitions, crashes and other faults",
+		Long: `sunder starts a cluster, injects faults while clients use it, and checks the
+history for violations such as stale reads, lost writes and two leaders.
 
-Exit codes: 0 valid, 1 invalid (a violation was found), 2 unknown (the run proved nothing, and says why),
-254 bad usage, 255 error, 130 interrupted.`,
-		Example: `  sunder run                                     # break the built-in Raft for 30 s
-  sunder run --bug stale-read                    # ... with a planted bug: see it found
-  sunder check runs/latest                       # judge a recorded run again`,
+Exit codes: 0 valid, 1 invalid (a violation was found), 2 unknown (the test
+proved nothing), 254 usage error, 255 harness error, 130 interrupted.`,
+		Example: `  sunder run                      # test the built-in Raft for 30 s
+  sunder run --bug stale-read     # plant a bug in it, and see it found
+  sunder run --target etcd        # test a real server`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Version:       sunder.BuildInfo()["sunder"],
@@ -142,21 +170,21 @@ Exit codes: 0 valid, 1 invalid (a violation was found), 2 unknown (the run prove
 	}
 	root.SetVersionTemplate("sunder {{.Version}}\n")
 	root.SetFlagErrorFunc(wrongFlag)
-	root.AddCommand(
-		a.newRunCommand(), a.newDemoCommand(), a.newUpCommand(),
-		withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),
-		a.newSuiteCommand(), a.newScoreCommand(), newMergeCommand(),
-		a.newShrinkCommand(), a.newCheckCommand(), a.newCompareCommand(),
-		a.newReportCommand(), newServeCommand(), newExportCommand(), a.newListCommand(),
-		withoutDefaults(newVersionCommand()), withoutDefaults(newMaelstromdCommand()),
-		withoutDefaults(a.newHolderdCommand()), withoutDefaults(newGuarddCommand()), withoutDefaults(newAgentCommand()),
-		a.newBuildCommand(), a.newImagesCommand(), a.newCleanCommand(),
-		a.newDoctorCommand(),
-	)
-	for _, name := range slices.Sorted(maps.Keys(a.Targets)) {
-		if role := a.Targets[name].Role; role != nil {
-			root.AddCommand(withoutDefaults(newRoleCommand(*role)))
+	groups := a.commandGroups()
+	root.SetUsageFunc(func(cmd *cobra.Command) error { // subcommands inherit it
+		if cmd == root {
+			fmt.Fprint(printUsage(cmd, groups), "\n'sunder COMMAND --help' describes a command.\n")
+		} else {
+			printSection(printUsage(cmd, nil), "Flags", flagRows(cmd.LocalFlags()))
 		}
+		return nil
+	})
+	for _, g := range groups {
+		root.AddCommand(g.commands...)
+	}
+	for _, cmd := range a.internalCommands() {
+		cmd.Hidden = true
+		root.AddCommand(withoutDefaults(cmd))
 	}
 	for _, cmd := range root.Commands() {
 		a.complete(cmd)

@@ -4,21 +4,17 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
-	"github.com/sunder-dev/sunder/targets/raft"
 )
 
 // The test binary is also the sunder command when its first argument is a subcommand: fleets launch nodes that way,
@@ -29,6 +25,7 @@ func TestMain(m *testing.M) {
 		Main(Default())
 		return
 	}
+	os.Unsetenv("COLUMNS") // which would wrap the lines that tests look for
 	goleak.VerifyTestMain(m)
 }
 
@@ -56,20 +53,27 @@ func TestBadUsage(t *testing.T) {
 		says string
 	}{
 		"command":          {[]string{"walk"}, "there is no command"},
-		"profile":          {[]string{"run", "--profile", "calm"}, `unknown profile "calm"; known are fixed, swarm`},
-		"rhythm":           {[]string{"run", "--nemesis", "watch", "--hold", "1s"}, "watch decides for itself"},
-		"rate of tides":    {[]string{"run", "--load", "tides", "--rate", "9"}, "--rate is only for --load steady"},
-		"load":             {[]string{"run", "--load", "heavy"}, `--load: steady or tides, not "heavy"`},
+		"profile":          {[]string{"run", "--profile", "calm"}, `unknown profile "calm"; use one of fixed, swarm`},
+		"rhythm":           {[]string{"run", "--nemesis", "watch", "--hold", "1s"}, "watch chooses the duration of faults itself; remove them"},
+		"rate of tides":    {[]string{"run", "--load", "tides", "--rate", "9"}, "remove --rate, or use --load steady"},
+		"load":             {[]string{"run", "--load", "heavy"}, `--load: unknown load "heavy"; use one of steady, tides`},
 		"flag":             {[]string{"run", "--nods", "3"}, "unknown flag: --nods"},
 		"value":            {[]string{"run", "--nodes", "three"}, `invalid argument "three"`},
-		"argument":         {[]string{"run", "raft"}, "unknown command"},
-		"target":           {[]string{"run", "--target", "zab"}, `unknown target "zab"; known are `},
-		"fleet":            {[]string{"run", "--fleet", "armada"}, `unknown fleet "armada"; known are `},
+		"argument":         {[]string{"run", "etcd"}, "did you mean 'sunder run --target etcd'?"},
+		"argument, file":   {[]string{"up", "db.yaml"}, "did you mean 'sunder up --target db.yaml'?"},
+		"argument, fault":  {[]string{"run", "kill@leader"}, "did you mean 'sunder run --nemesis kill@leader'?"},
+		"argument, other":  {[]string{"run", "it"}, "name the system under test with --target"},
+		"no fleet for it":  {[]string{"run", "--target", "etcd", "--latency", "20ms"}, "which fleet local does not have; remove --latency\n"},
+		"bug, mistyped":    {[]string{"run", "--bug", "stale-raed"}, `unknown bug "stale-raed"; did you mean stale-read?` + "\n"},
+		"filter":           {[]string{"list", "matrix", "--fleet", "netsn"}, "did you mean netns?"},
+		"filter of a part": {[]string{"list", "suites", "--target", "etcd"}, "these filters apply to 'sunder list matrix'"},
+		"target":           {[]string{"run", "--target", "zab"}, `unknown target "zab"; use one of `},
+		"fleet":            {[]string{"run", "--fleet", "armada"}, `unknown fleet "armada"; use one of `},
 		"workload":         {[]string{"run", "--workload", "queue"}, `unknown workload "queue"`},
 		"nemesis":          {[]string{"run", "--nemesis", "flood"}, `unknown nemesis "flood"`},
 		"nodes":            {[]string{"run", "--nodes", "0"}, "0 nodes: at least 1"},
-		"output":           {[]string{"run", "--format", "xml"}, `text or json, not "xml"`},
-		"bug":              {[]string{"run", "--bug", "beetle"}, `unknown bug "beetle"`},
+		"output":           {[]string{"run", "--format", "xml"}, `"xml" for "--format" flag: use text or json`},
+		"bug":              {[]string{"run", "--bug", "beetle"}, `unknown bug "beetle"; 'sunder list bugs --target raft' shows the names`},
 		"mix":              {[]string{"run", "--mix", "append=1"}, `unknown operation "append"`},
 		"target flag":      {[]string{"run", "--target-flag", "fsync=false"}, `a node has no flag "fsync"`},
 		"version":          {[]string{"run", "--target", "etcd@v2.3"}, `etcd has no version "v2.3"; one is written like v3.7.5`},
@@ -78,8 +82,8 @@ func TestBadUsage(t *testing.T) {
 		"unplug":           {[]string{"run", "--fleet", "local", "--nemesis", "unplug"}, "nemesis unplug needs node.unplug, which fleet local does not have; use --fleet netns or docker"},
 		"slow":             {[]string{"run", "--profile", "fixed", "--latency", "100ms"}, "more than the election timeout of 150ms, so that no leader could stay one; give nodes more time, as with --target-flag election-timeout=500ms"},
 		"reads only":       {[]string{"run", "--mix", "read=1"}, "nothing is ever written"},
-		"least rate":       {[]string{"run", "--rate", "10", "--min-rate", "11"}, "11 calls a second cannot succeed where --rate makes 10 at the most"},
-		"no rate":          {[]string{"run", "--min-rate", "0"}, "--min-rate: above 0"},
+		"least rate":       {[]string{"run", "--rate", "10", "--min-rate", "11"}, "--min-rate 11 is more than --rate 10 allows"},
+		"no rate":          {[]string{"run", "--min-rate", "0"}, "--min-rate must be above 0"},
 		"many keys":        {[]string{"run", "--keys", "2000000000"}, "2000000000 keys: at least 1, and at most 1000000"},
 		"no such workload": {[]string{"run", "--workload", "register,regster"}, `unknown workload "regster"`},
 		"two with holders": {[]string{"run", "--workload", "lock,election"}, "lock and election both start client processes"},
@@ -90,34 +94,34 @@ func TestBadUsage(t *testing.T) {
 		"kept versions":    {[]string{"run", "--target", "etcd@v3.5.35,v3.6.16", "--fleet", "docker"}, "target etcd needs node.relaunch, which fleet docker does not have; use --fleet netns"},
 		"one version":      {[]string{"run", "--target", "etcd", "--nemesis", "version"}, "nemesis version needs version.mix, which target etcd does not have"},
 		"one site":         {[]string{"run", "--sites", "3"}, "are no two or more sites of 3 nodes"},
-		"no such sites":    {[]string{"run", "--sites", "2,1", "--nodes", "5"}, "--sites [2 1] are 3 nodes, and --nodes says 5"},
+		"no such sites":    {[]string{"run", "--sites", "2,1", "--nodes", "5"}, "--sites adds up to 3 nodes, but --nodes is 5"},
 		"apart of what":    {[]string{"run", "--sites-apart", "5ms"}, "--sites-apart needs --sites, such as --sites 3,2"},
 		"far apart":        {[]string{"run", "--sites", "2,1", "--sites-apart", "1h"}, "are more than the election timeout"},
 		"sites of one":     {[]string{"run", "--nemesis", "partition:sites"}, "several sites (--sites), or another nemesis"},
-		"too few":          {[]string{"run", "--nodes", "1", "--nemesis", "kill+partition:halves"}, "partition:halves can do nothing to 1 nodes"},
+		"too few":          {[]string{"run", "--nodes", "1", "--nemesis", "kill+partition:halves"}, "partition:halves cannot be applied to 1 node;"},
 		"list":             {[]string{"list", "beetles"}, "unknown part \"beetles\""},
-		"latency":          {[]string{"run", "--fleet", "docker", "--latency", "9ms"}, "--latency is an option of fleet local, and this run has fleet docker"},
-		"their bug":        {[]string{"run", "--target", "etcd", "--bug", "stale-read"}, `target etcd: it has no bug "stale-read"`},
+		"latency":          {[]string{"run", "--fleet", "docker", "--latency", "9ms"}, "--latency is an option of fleet local, but this run uses fleet docker; remove the flag"},
+		"their bug":        {[]string{"run", "--target", "etcd", "--bug", "stale-read"}, "bug stale-read belongs to target raft, not to etcd; use --target raft"},
 		"no bugs":          {[]string{"run", "--target", "zookeeper", "--bug", "stale-read"}, "no bugs can be planted in zookeeper"},
-		"serializable":     {[]string{"run", "--serializable"}, "--serializable is an option of target etcd, and this run has target raft"},
-		"consistency":      {[]string{"run", "--consistency", "stale"}, "--consistency is an option of target consul and target zookeeper, and this run has target raft"},
+		"serializable":     {[]string{"run", "--serializable"}, "--serializable is an option of target etcd, but this run uses target raft"},
+		"consistency":      {[]string{"run", "--consistency", "stale"}, "--consistency is an option of target consul and target zookeeper, but this run uses target raft"},
 		"consistent":       {[]string{"run", "--target", "consul", "--consistency", "eventual"}, `consul has no consistency "eventual"; known are consistent, default, stale`},
-		"image":            {[]string{"run", "--fleet", "local", "--image", "etcd:dev"}, "--image is an option of fleet docker, and this run has fleet local"},
+		"image":            {[]string{"run", "--fleet", "local", "--image", "etcd:dev"}, "--image is an option of fleet docker, but this run uses fleet local"},
 		"schedule":         {[]string{"run", "--schedule", dir + "/nothing.yaml"}, "no such file"},
-		"two plans":        {[]string{"run", "--schedule", plan, "--nemesis", "kill"}, "--nemesis cannot be given beside it"},
+		"two plans":        {[]string{"run", "--schedule", plan, "--nemesis", "kill"}, "give only one of them"},
 		"late plan":        {[]string{"run", "--schedule", plan, "--time-limit", "4s"}, "fault 1 of the schedule: it begins at 5s, and faults end 3.5s after the load has begun: use a longer --time-limit"},
 		"no such plan":     {[]string{"run", "--schedule", bad}, "[2:1] value is not allowed"},
 		"build":            {[]string{"images", "build", "cassandra"}, `unknown target "cassandra"`},
 		"installed":        {[]string{"images", "build", "zookeeper"}, "zookeeper uses a program that is installed on this machine: there is nothing to build"},
-		"build what":       {[]string{"images", "build"}, "requires at least 1 arg(s)"},
+		"build what":       {[]string{"images", "build"}, "the form is 'sunder images build TARGET[@VERSION]...'"},
 		"agent":            {[]string{"agent", "--listen", "here"}, "--listen: "},
 		"agent token":      {[]string{"agent", "--listen", "127.0.0.1:1"}, "an agent needs a token"},
 		"no history":       {[]string{"check", dir + "/nothing"}, "no such file"},
-		"no run":           {[]string{"check", t.TempDir()}, "is no run directory"},
+		"no run":           {[]string{"check", t.TempDir()}, "is not a run directory"},
 		"bad history":      {[]string{"check", bad}, bad + `:1: not a history event: field "process" is missing`},
 		"checker":          {[]string{"check", "--checker", "liner", bad}, `; did you mean linear?`},
 		"nearly":           {[]string{"run", "--nemesis", "kill,partion=1s"}, "; did you mean partition?"},
-		"no argument":      {[]string{"check"}, "accepts 1 arg(s), received 0"},
+		"no argument":      {[]string{"check"}, "wrong number of arguments (0); the form is 'sunder check DIR|FILE|-'"},
 		"raftd id":         {[]string{"raftd", "--id", "one", "--peers", "n1=:1"}, "nodes are named n1, n2 and so on"},
 		"raftd peers":      {[]string{"raftd", "--id", "n1", "--peers", "here"}, "is not of the form n1=host:port"},
 	} {
@@ -144,34 +148,9 @@ func TestCheckOfKnownHistories(t *testing.T) {
 	require.Contains(t, stdout, "term 7 has two leaders: n2 (by its log, at 0.005 s) and n4 (by its log, at 0.009 s)")
 }
 
-func TestListVersionAndHelp(t *testing.T) {
-	code, stdout, _ := typed(t, "list")
-	require.Equal(t, child.Valid, code)
-	for _, bug := range raft.Bugs() {
-		require.Contains(t, stdout, "  "+bug.Name+" ")
-	}
-	require.Contains(t, stdout, "majorities-ring")
-	var one map[string]json.RawMessage
-	code, asJSON, _ := typed(t, "list", "suites", "--format", "json")
-	require.Zero(t, code)
-	require.NoError(t, json.Unmarshal([]byte(asJSON), &one))
-	require.ElementsMatch(t, []string{"sunder", "suites"}, slices.Collect(maps.Keys(one)))
-	require.Contains(t, string(one["suites"]), "smoke")
-	code, stdout, _ = typed(t, "list", "nemeses")
-	require.Equal(t, child.Valid, code)
-	require.Contains(t, stdout, "majorities-ring")
-	require.NotContains(t, stdout, "Targets", "it is asked for one part")
-	code, stdout, _ = typed(t, "version")
-	require.Equal(t, child.Valid, code)
-	require.Contains(t, stdout, "sunder ")
-	for _, command := range []string{"", "run", "check", "report", "list", "raftd", "agent", "build", "images", "images build", "clean", "doctor"} {
-		code, stdout, _ := typed(t, strings.Fields(command+" --help")...)
-		require.Equal(t, child.Valid, code)
-		require.Contains(t, stdout, "Examples:", command)
-	}
-	code, stdout, _ = typed(t, "completion", "bash")
-	require.Equal(t, child.Valid, code)
-	require.NotEmpty(t, stdout)
+func TestVersionAndCompletion(t *testing.T) {
+	require.Contains(t, requireExit(t, child.Valid, "version"), "sunder ")
+	require.NotEmpty(t, requireExit(t, child.Valid, "completion", "bash"))
 }
 
 // An interrupt during the check does not end in a verdict.
@@ -194,23 +173,6 @@ func TestDocumentsForPrograms(t *testing.T) {
 	require.Equal(t, child.Valid, code, stderr)
 	require.Contains(t, stdout, `"verdict": "valid"`)
 	require.Contains(t, stdout, `"checker": "leader"`)
-}
-
-// A line that is drawn again fits the terminal.
-func TestLinesAreCutToTheWidth(t *testing.T) {
-	require.Equal(t, "load  12…", cutTo("load  123 ok", 10))
-	require.Equal(t, "löad …", cutTo("löad  123 ok", 7))
-	require.Equal(t, "load", cutTo("load", 10))
-	require.Equal(t, "load", cutTo("load", 0), "a width that is not known")
-}
-
-// Colour is for terminals.
-func TestNoColourInFiles(t *testing.T) {
-	require.Equal(t, "VALID", coloured(&bytes.Buffer{}, checkers.Valid, "VALID"))
-	f, err := os.Create(filepath.Join(t.TempDir(), "f"))
-	require.NoError(t, err)
-	defer f.Close()
-	require.Equal(t, "VALID", coloured(f, checkers.Valid, "VALID"))
 }
 
 // Without an engine, or an image, one is told what to do. The built-in Raft needs neither.

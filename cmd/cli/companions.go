@@ -18,8 +18,8 @@ func newGuarddCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "guardd CONFIG",
 		Short: "Run the resource that the locks of a run guard",
-		Long: `Run the resource that the locks of a run guard. 'sunder run --workload lock' starts it itself; its
-config is JSON.`,
+		Long: `Run the resource that the locks of a run guard. The lock and election
+workloads start this command themselves. CONFIG is JSON.`,
 		Example: `  sunder guardd '{"listen": "127.0.0.1:7001", "fencing": true}'`,
 		Args:    arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -41,8 +41,8 @@ func (a app) newHolderdCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "holderd CONFIG",
 		Short: "Run clients that take locks, and can be paused and cut off",
-		Long: `Run clients that take locks, in a process that can be paused and cut off. 'sunder run --workload lock'
-starts it itself; its config is JSON.`,
+		Long: `Run clients that take locks, in a process that can be paused and partitioned.
+The lock and election workloads start this command themselves. CONFIG is JSON.`,
 		Example: `  sunder holderd '{"listen": "127.0.0.1:7002", "guard": "127.0.0.1:7001", "target": "raft",
     "members": [{"Name": "n1", "Addr": {"client": "127.0.0.1:8001"}}], "locks": ["lock-1"],
     "recipe": "own", "prepares": true, "ttl_ns": 2000000000}'`,

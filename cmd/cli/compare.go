@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -13,9 +14,10 @@ func (a app) newCompareCommand() *cobra.Command {
 	var format outputFormat
 	cmd := &cobra.Command{
 		Use:   "compare RUN RUN",
-		Short: "Compare two runs: their verdicts, figures, faults and recovery",
-		Long: `Compare two runs, given their directories. Other runs of the same kind beside them show how much a figure
-varies by chance: a difference of more than two standard deviations is marked.`,
+		Short: "Compare the verdicts, throughput and recovery of two runs",
+		Long: `Compare two runs, given their directories. Other runs of the same test next to
+them show how much each figure varies by chance. A difference of more than two
+standard deviations is marked.`,
 		Example: `  sunder compare runs/20261218T020859.418-raft-register-mix-3 runs/latest
   sunder compare runs/before runs/after --format json`,
 		Args: arguments(cobra.ExactArgs(2)),
@@ -25,7 +27,7 @@ varies by chance: a difference of more than two standard deviations is marked.`,
 				return usage(cmd, err)
 			}
 			if format == printedJSON {
-				return writeJSON(cmd.OutOrStdout(), struct {
+				return console.WriteJSON(cmd.OutOrStdout(), struct {
 					A       reports.Summary  `json:"a"`
 					B       reports.Summary  `json:"b"`
 					Figures []reports.Figure `json:"figures"`
@@ -51,7 +53,7 @@ func printComparison(w io.Writer, x, y reports.Summary, figures []reports.Figure
 			varies = f.Text(f.Noise)
 		}
 		if f.Beyond() && f.A != f.B {
-			varies += "  ! more than runs of the same differ by"
+			varies += "  ! more than the usual variation"
 		}
 		fmt.Fprintf(w, "%-30s %12s %12s %9s  %s\n", f.Name, f.Text(f.A), f.Text(f.B), change, varies)
 	}

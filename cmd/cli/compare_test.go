@@ -52,9 +52,9 @@ func TestCompare(t *testing.T) {
 func TestCompareRefuses(t *testing.T) {
 	run := reported(t, "raft-valid")
 	for want, args := range map[string][]string{
-		"accepts 2 arg(s), received 1": {run},
-		"nowhere: no such file":        {run, filepath.Join(t.TempDir(), "nowhere")},
-		reports.ResultsFile:            {t.TempDir(), run},
+		"wrong number of arguments (1)": {run},
+		"nowhere: no such file":         {run, filepath.Join(t.TempDir(), "nowhere")},
+		reports.ResultsFile:             {t.TempDir(), run},
 	} {
 		code, stdout, stderr := typed(t, append([]string{"compare"}, args...)...)
 		require.Equal(t, child.Usage, code, stderr)

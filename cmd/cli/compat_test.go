@@ -101,7 +101,7 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 	for _, b := range a.planted() {
 		v.add("run --target "+b.Target+" --bug", b.Name)
 	}
-	for _, line := range compat.Lines(byhand.Help) {
+	for _, line := range compat.Lines(byhand.Commands) {
 		if command := strings.TrimPrefix(line, "  "); command[0] != ' ' {
 			v.add("do", strings.Fields(command)[0])
 		}

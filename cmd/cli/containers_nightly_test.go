@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -123,13 +122,13 @@ func TestStaleReadsInContainers(t *testing.T) {
 	for target, weaker := range map[string]string{"etcd": "--serializable", "consul": "--consistency stale"} {
 		t.Run(target, func(t *testing.T) {
 			t.Parallel()
-			stdout, stderr := live(t, child.Invalid, untilStale.run(t, staleReads+" --fleet docker --target "+target+" "+weaker, "isolate leader")...)
+			stdout, _ := live(t, child.Invalid, untilStale.run(t, staleReads+" --fleet docker --target "+target+" "+weaker, "isolate leader")...)
 			require.Regexp(t, notLinearizable, stdout)
 			require.Regexp(t, `leader +valid`, stdout)
 			page, err := os.ReadFile(lastLine(stdout))
 			require.NoError(t, err)
 			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
-			require.NotContains(t, strings.Split(stderr, "\n")[0], "true", "the repeated command has boolean flags without a value")
+			require.NotRegexp(t, `(?m)^repeat: .*true`, stdout, "the repeated command has boolean flags without a value")
 		})
 	}
 }

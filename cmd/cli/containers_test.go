@@ -96,7 +96,7 @@ func TestDoctorAndImages(t *testing.T) {
 	needContainers(t, "etcd")
 	code, stdout, stderr := typed(t, "images", "build", "raft")
 	require.Equal(t, child.Valid, code, stderr)
-	require.Regexp(t, `^sunder/sunder:[0-9a-f]{12} is there`, stdout)
+	require.Regexp(t, `^sunder/sunder:[0-9a-f]{12} is ready`, stdout)
 	code, stdout, _ = typed(t, "images")
 	require.Equal(t, child.Valid, code)
 	require.Contains(t, stdout, "sunder/sunder:")

@@ -91,7 +91,7 @@ func scalarValue(value any) error {
 	case string, bool, int, int64, uint64, float64:
 		return nil
 	case nil:
-		return errors.New("it has no value")
+		return errors.New("the value is missing")
 	}
 	return errors.New(`expected a word, a number or a list of them; write pairs in quotes, such as "name=value"`)
 }

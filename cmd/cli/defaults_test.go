@@ -16,7 +16,7 @@ func TestDefaultsOfADirectory(t *testing.T) {
 	write("# ours\nrun:\n  nodes: 3\n  profile: fixed\n  nemesis: none\n  time-limit: 3s\n  rate: 300\n  bug: [stale-read, lease-read]\nserve: {port: 1}\n")
 	code, stdout, stderr := typed(t, "run", "--rate", "400", "--seed", "1")
 	require.NotEqual(t, child.Usage, code, stderr)
-	require.Contains(t, stderr, "sunder run --profile fixed --bug stale-read,lease-read --nemesis none --nodes 3 --rate 400 --time-limit 3s --seed 1\n")
+	require.Contains(t, stdout, "repeat: sunder run --bug stale-read,lease-read --nemesis none --nodes 3 --profile fixed --rate 400 --time-limit 3s --seed 1\n")
 	require.Contains(t, stdout, "raft/register/none seed 1")
 
 	t.Setenv(child.OwnFlagsEnv, "1")
@@ -39,7 +39,7 @@ func TestDefaultsOfADirectory(t *testing.T) {
 		"rnu:\n  nodes: 3\n":    "rnu: there is no command \"rnu\"",
 		"run: [nodes\n":         "sunder.yaml: [1:6]",
 		"run: 3\n":              "sunder.yaml: ",
-		"run:\n  target:\n":     "run.target: it has no value",
+		"run:\n  target:\n":     "run.target: the value is missing",
 		"run:\n  mix: {a: 1}\n": "run.mix: expected a word, a number or a list",
 		"run:\n  format: x\n":   "sunder.yaml:2:11: run.format: ",
 	} {

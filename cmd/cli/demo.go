@@ -8,7 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 )
 
 // Demo is a run that shows something, in less than a minute.
@@ -36,11 +38,12 @@ func (a app) newDemoCommand() *cobra.Command {
 	for _, d := range a.Demos {
 		names = append(names, d.Name)
 	}
-	return &cobra.Command{
+	var out string
+	cmd := &cobra.Command{
 		Use:   "demo [NAME]",
-		Short: "Show what goes wrong with leaders and locks, and what prevents it",
-		Long: `Show what goes wrong with leaders and locks, and what prevents it. Each demo is one run of less
-than a minute, and one report. Without a name, list them. docs/leader-election.md explains what they show.`,
+		Short: "Demonstrate how leader election and locks fail",
+		Long: `Demonstrate how leader election and locks fail, and what prevents it. Each demo
+is one run of less than a minute, with a report. Without a name, list the demos.`,
 		Example: `  sunder demo
   sunder demo split-brain
   sunder demo two-holders`,
@@ -48,30 +51,36 @@ than a minute, and one report. Without a name, list them. docs/leader-election.m
 		ValidArgs: names,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
+				p := console.New(cmd.OutOrStdout())
 				for _, d := range a.Demos {
-					fmt.Fprintf(cmd.OutOrStdout(), "%s\n    %s\n    %s\n", d.Name, d.About, d.command())
+					p.Linef("%s", d.Name)
+					p.Item("    ", d.About)
+					fmt.Fprintf(p, "    %s\n", d.command())
 				}
 				return nil
 			}
 			for _, d := range a.Demos {
 				if d.Name == args[0] {
-					return a.show(cmd, d)
+					return a.show(cmd, d, out)
 				}
 			}
 			return usage(cmd, unknown("demo", args[0], names))
 		},
 	}
+	cmd.Flags().StringVarP(&out, "out", "o", sunder.DefaultOut, "`directory` for results")
+	return cmd
 }
 
 // show runs a demo, and says what there is to be learned if it went as it should.
-func (a app) show(cmd *cobra.Command, d Demo) error {
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s\n", d.About)
+func (a app) show(cmd *cobra.Command, d Demo, out string) error {
+	console.New(cmd.ErrOrStderr()).Item("Demo: ", d.About)
+	args := append(d.args(), "--out", out, "--lesson", d.Lesson)
 	f := runFlags{app: a}
 	run := a.newRun(&f)
-	if err := run.ParseFlags(d.args()); err != nil {
+	if err := run.ParseFlags(args); err != nil {
 		return usage(cmd, err)
 	}
-	f.args = append([]string{"run"}, d.args()...) // which a fleet may begin again with, and with nothing else
+	f.args = append([]string{"run"}, args...) // which a fleet may begin again with, and with nothing else
 	if err := os.Setenv(child.OwnFlagsEnv, "1"); err != nil {
 		return err
 	}
@@ -82,7 +91,8 @@ func (a app) show(cmd *cobra.Command, d Demo) error {
 	err := f.run(run)
 	var exit exitCode // of a run in an enclosure
 	if err == nil || errors.As(err, &exit) && exit == child.Valid {
-		fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", d.Lesson)
+		fmt.Fprintln(cmd.OutOrStdout())
+		console.New(cmd.OutOrStdout()).Linef("%s", d.Lesson)
 	}
 	return err
 }

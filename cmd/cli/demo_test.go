@@ -1,13 +1,17 @@
 package cli
 
 import (
+	"html"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // Every demo is a run that can be had, says what it is expected to end with, and has something to say afterwards.
@@ -26,18 +30,21 @@ func TestDemos(t *testing.T) {
 	require.Contains(t, stderr, "did you mean split-brain?")
 }
 
-// A demo that ends as expected prints its lesson. The nightly tier runs each demo at full length.
+// A demo that ends as expected prints its lesson, and its report has it too. The nightly tier runs each demo at full length.
 func TestADemo(t *testing.T) {
-	t.Chdir(t.TempDir())
+	out := t.TempDir()
 	c := Default()
 	require.Equal(t, "split-brain", c.Demos[0].Name)
 	c.Demos[0].Args += " --time-limit 7s"
 	code, output := retryStarved(t, func() (int, string) {
 		var output strings.Builder
-		code := Execute(t.Context(), c, []string{"demo", "split-brain"}, &output, io.Discard)
+		code := Execute(t.Context(), c, []string{"demo", "split-brain", "-o", out}, &output, io.Discard)
 		return code, output.String()
 	})
 	require.Equal(t, child.Valid, code, output)
 	require.Contains(t, output, "as expected: invalid:leader:single,linear\n")
-	require.Contains(t, output, "Without a quorum nothing keeps")
+	require.Equal(t, c.Demos[0].Lesson, lastLine(output))
+	page, err := os.ReadFile(filepath.Join(out, "latest", reports.HTMLFile))
+	require.NoError(t, err)
+	require.Contains(t, html.UnescapeString(string(page)), c.Demos[0].Lesson)
 }

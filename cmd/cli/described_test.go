@@ -30,7 +30,7 @@ func TestWrongDescriptions(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(taken, []byte(strings.Replace(string(text), "name: store\n", "", 1)), 0o600))
 	for want, args := range map[string][]string{
-		"etcd.yaml: name: etcd is another target":                          {"--target", taken},
+		"etcd.yaml: name: a target named etcd already exists":              {"--target", taken},
 		file + ":3:7: read.path: ":                                         {"--target", file},
 		"nowhere.yaml: no such file":                                       {"--target", "nowhere.yaml"},
 		"workload register needs kv.cas, which target store does not have": {"--target", theStore, "--mix", "read=50,cas=50"},

@@ -13,6 +13,7 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/byhand"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -20,10 +21,10 @@ func newDoCommand() *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "do COMMAND...",
-		Short: "Break a cluster that is up, or look at it",
-		Long: `Do something to the cluster that 'sunder up' keeps running, from another terminal:
+		Short: "Inject or heal a fault in the running cluster, or show its status",
+		Long: `Send a command to the cluster that 'sunder up' keeps running:
 
-` + byhand.Help,
+` + byhand.Commands,
 		Example: `  sunder do status
   sunder do isolate leader for 3s
   sunder do cut n1 n2
@@ -45,16 +46,16 @@ func newDoCommand() *cobra.Command {
 }
 
 func declareRun(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "run", filepath.Join(sunder.DefaultOut, "latest"), "directory of the run")
+	cmd.Flags().StringVar(dir, "run", filepath.Join(sunder.DefaultOut, "latest"), "`directory` of the run")
 }
 
 func newDownCommand() *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "down",
-		Short: "Shut down the cluster that is up, and judge it",
-		Long: `Shut down the cluster that 'sunder up' started: heal it, read it once more, and judge it. The last line
-printed is the report's path, and the exit code is that of the verdict.`,
+		Short: "Stop the running cluster and check its history",
+		Long: `Heal and stop the cluster that 'sunder up' started, and check its history. The
+last line printed is the path of the report. The exit code follows the verdict.`,
 		Example: `  sunder down
   sunder down --run runs/20261128T010203.000-raft-register-none-7`,
 		Args: arguments(cobra.NoArgs),
@@ -84,7 +85,7 @@ func down(cmd *cobra.Command, dir string) error {
 		cmd.OutOrStdout(),
 		"%s: %s\n%s\n",
 		summary.Verdict,
-		oneLine(summary.Why),
+		console.OneLine(summary.Why),
 		filepath.Join(dir, reports.HTMLFile),
 	)
 	if summary.Verdict != checkers.Valid {

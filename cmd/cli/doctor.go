@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness"
 )
 
@@ -28,9 +29,10 @@ func (a app) newDoctorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check which features work on this machine",
-		Long: `Check what sunder can use on this machine: a container engine, network namespaces, packet rules, and
-programs and images of servers. A line that begins with "no" says what is missing, and what does not work
-without it. A line that begins with "?" is a check without a result, for example after a time-out.
+		Long: `Check what sunder can use on this machine: a container engine, network
+namespaces, packet rules, and the programs and images of servers. A line that
+begins with "no" says what is missing and what does not work without it. A line
+that begins with "?" is a check without a result, for example after a timeout.
 Nothing is built. The built-in Raft on the local fleet needs none of this.`,
 		Example: `  sunder doctor
   sunder doctor --format json
@@ -48,7 +50,7 @@ Nothing is built. The built-in Raft on the local fleet needs none of this.`,
 			}
 			all := append([]harness.Finding{{What: "sunder", Has: b["sunder"] + ", " + b["go"] + ", " + b["os"]}}, found...)
 			if format == printedJSON {
-				return errors.Join(writeJSON(cmd.OutOrStdout(), all), cmd.Context().Err())
+				return errors.Join(console.WriteJSON(cmd.OutOrStdout(), all), cmd.Context().Err())
 			}
 			for _, f := range all {
 				printFinding(cmd.OutOrStdout(), f)

@@ -113,5 +113,5 @@ func TestAFleetWhoseCheckTimesOutIsNotRuledOut(t *testing.T) {
 	p := &plan{test: &harness.Test{}, fleets: []string{"missing", "docker", "other"}}
 	require.NoError(t, p.settle(t.Context(), options, 50*time.Millisecond))
 	require.Equal(t, "docker", p.test.About.Fleet)
-	require.Equal(t, "not missing: not allowed; the check of docker timed out, so it is tried anyway", p.why)
+	require.Equal(t, "missing is not available: not allowed; the check of docker timed out, so it is tried anyway", p.why)
 }

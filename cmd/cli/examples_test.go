@@ -33,7 +33,7 @@ func TestDescribedExamples(t *testing.T) {
 				faults[1] = "kill n3"
 			}
 			_, stderr := live(t, child.Valid, fastElections.run(t, flags, faults...)...)
-			require.Contains(t, stderr, "\nfleet local: ")
+			require.Contains(t, stderr, "(fleet local)")
 			stdout, _ := live(t, child.Invalid, slowElections.run(t, flags+" --target-flag reads=local "+staleReads, "isolate n2", "isolate n3")...)
 			require.Regexp(t, `is not linearizable|(Not serializable|Stale read): `, stdout)
 		})

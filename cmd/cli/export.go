@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
@@ -16,13 +17,14 @@ func newExportCommand() *cobra.Command {
 	var key, out, workload string
 	cmd := &cobra.Command{
 		Use:   "export DIR|FILE",
-		Short: "Write a history as Jepsen's history.edn, for Knossos or elle-cli",
-		Long: `Write the clients' operations of a history as Jepsen would have recorded them (EDN, one map a
-line), so that another checker can judge it. Deletes are written as writes of nil.
+		Short: "Convert a history to Jepsen's EDN, for Knossos or elle-cli",
+		Long: `Write the client operations of a history in Jepsen's format (EDN, one map per
+line), so that another checker can check them. Deletes become writes of nil.
 
-For registers and sets, elle-cli needs --key: it takes the whole file for one object. Without --key,
-the values of a history with several keys are [key value], which only checkers built on
-jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
+For registers and sets, elle-cli needs --key, because it treats the whole file
+as one object. Without --key, a history with several keys has [key value] pairs,
+which only sunder and checkers built on jepsen.independent understand.
+Transactions need no --key.`,
 		Example: `  sunder export runs/latest --key r1.0 -o history.edn
   elle-cli --model cas-register history.edn`,
 		Args: arguments(cobra.ExactArgs(1)),
@@ -43,7 +45,7 @@ jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 			} else if keys := keysOf(h); len(keys) > 1 {
 				fmt.Fprintf(cmd.ErrOrStderr(), "note: the history has %d keys, so values are written as [key value], "+
 					"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
-					inertLine(child.Quote(keys[0])))
+					console.EscapeLine(child.Quote(keys[0])))
 			}
 			if out == "" {
 				if err := jepsen.WriteEDN(cmd.OutOrStdout(), h, only); err != nil {
@@ -59,8 +61,8 @@ jepsen.independent, and sunder itself, understand. Transactions need no --key.`,
 			return os.WriteFile(out, edn.Bytes(), 0o644)
 		},
 	}
-	cmd.Flags().StringVar(&key, "key", "", "only the operations on this key")
-	cmd.Flags().StringVar(&workload, "workload", "", "only the operations of this workload, of a run that has several")
+	cmd.Flags().StringVar(&key, "key", "", "export only this key")
+	cmd.Flags().StringVar(&workload, "workload", "", "export only this workload of a run that has several")
 	cmd.Flags().StringVarP(&out, "out", "o", "", "file to write (default standard output)")
 	return cmd
 }

@@ -63,7 +63,7 @@ func (c Catalogue) fittingFleets(
 		if err := c.fits(asked, demands); err != nil {
 			return nil, "", fmt.Errorf("--fleet %s: %w%s", asked, err, c.others(demands))
 		}
-		return []string{asked}, "as asked for", nil
+		return []string{asked}, "chosen by --fleet", nil
 	}
 	candidates := c.fleetsByWeight()
 	wanted := slices.DeleteFunc(
@@ -71,7 +71,7 @@ func (c Catalogue) fittingFleets(
 		func(name string) bool { return !options.given(owner{"fleet", name}) },
 	)
 	if len(wanted) > 0 {
-		candidates, why = wanted, "has the options that were given"
+		candidates, why = wanted, "it has the options that you gave"
 	}
 	for _, name := range candidates {
 		switch unfit := c.fits(name, demands); {
@@ -81,20 +81,25 @@ func (c Catalogue) fittingFleets(
 			err = unfit
 		}
 	}
+	if len(fit) == 0 && len(wanted) > 0 { // another fleet would reject the option, so do not suggest one
+		option := options.firstGiven(owner{"fleet", wanted[0]})
+		return nil, "", fmt.Errorf("--%s is an option of fleet %s, which cannot run this test: %w; remove --%[1]s",
+			option, wanted[0], err)
+	}
 	if len(fit) == 0 {
-		return nil, "", fmt.Errorf("--fleet: %w%s", err, c.others(demands))
+		return nil, "", fmt.Errorf("%w%s", err, c.others(demands))
 	}
 	if err != nil {
 		why = cmp.Or(why, err.Error()+"; this is the lightest fleet that fits")
 	}
-	return fit, cmp.Or(why, "can do all that is needed"), nil
+	return fit, cmp.Or(why, "the lightest fleet that supports this test"), nil
 }
 
 // others says which fleets would do.
 func (c Catalogue) others(demands []demand) string {
 	fit := slices.DeleteFunc(c.fleetsByWeight(), func(name string) bool { return c.fits(name, demands) != nil })
 	if len(fit) == 0 {
-		return "; no fleet has all that is needed"
+		return "; no fleet supports this combination (see 'sunder list matrix')"
 	}
 	return "; use --fleet " + strings.Join(fit, " or ")
 }

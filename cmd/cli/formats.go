@@ -35,11 +35,11 @@ var formats = map[inputFormat]struct {
 	about string
 	read  func(r io.Reader, name string) (h *history.History, warning string, err error)
 }{
-	formatSunder: {"JSON lines, as docs/history.md has them", history.Read},
+	formatSunder: {"sunder's JSON lines", history.Read},
 	formatJepsen: {"Jepsen's history.edn", unwarned(jepsen.ReadEDN)},
 	formatLog:    {"the lines that Jepsen logs", unwarned(jepsen.ReadLog)},
 	formatText:   {"Jepsen's history.txt", unwarned(jepsen.ReadText)},
-	formatJSON:   {"Jepsen's operations as JSON, in one array or one a line", unwarned(jepsen.ReadJSON)},
+	formatJSON:   {"Jepsen's operations as JSON, in one array or one per line", unwarned(jepsen.ReadJSON)},
 }
 
 // unwarned is a reader that has nothing to warn of.
@@ -53,7 +53,7 @@ func unwarned(
 }
 
 func formatNames() string {
-	names := []string{"auto (by its first bytes)"}
+	names := []string{"auto (detect it)"}
 	for _, f := range slices.Sorted(maps.Keys(formats)) {
 		names = append(names, fmt.Sprintf("%s (%s)", f, formats[f].about))
 	}
@@ -65,7 +65,7 @@ func (f *inputFormat) Type() string   { return "string" }
 
 func (f *inputFormat) Set(name string) error {
 	if _, ok := formats[inputFormat(name)]; !ok && inputFormat(name) != formatAuto {
-		return fmt.Errorf("no such format; there are %s", formatNames())
+		return fmt.Errorf("use one of %s", formatNames())
 	}
 	*f = inputFormat(name)
 	return nil
@@ -137,7 +137,7 @@ func open(path string, from inputFormat, warnings io.Writer) (h *history.History
 			return h, path, err
 		}
 	}
-	return nil, "", fmt.Errorf("%s is no run directory: it has no %s", path, history.File)
+	return nil, "", fmt.Errorf("%s is not a run directory: it has no %s", path, history.File)
 }
 
 func openHistory(path string, from inputFormat, warnings io.Writer) (*history.History, error) {

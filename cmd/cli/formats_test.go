@@ -55,8 +55,8 @@ func TestForeignHistories(t *testing.T) {
 	require.Equal(t, child.Invalid, code, "a directory of Jepsen's will do")
 
 	for want, args := range map[string][]string{
-		"no such format":          {"check", dir, "--input", "xml"},
-		"no such engine":          {"check", dir, "--engine", "knossos"},
+		"use one of auto":         {"check", dir, "--input", "xml"},
+		"use one of auto, unique": {"check", dir, "--engine", "knossos"},
 		"a line is one JSON":      {"check", writeFile(t, "a", "hello\nyou"), "--engine", "unique"},
 		":1: an operation has no": {"check", writeFile(t, "a", "{}")},
 		"is not a history event":  {"check", writeFile(t, "a", staleEDN), "--input", "sunder"},

@@ -14,12 +14,13 @@ import (
 func (a app) newImagesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "images",
-		Short: "List the images that sunder built, or build some",
-		Long: `List the images that sunder built. A run in containers takes the image that --image names; else the official
-one if it is on this machine; else one that sunder built; else it pulls the official one. For redis and
-zookeeper it makes an image of the program that is installed on this machine.`,
+		Short: "List or build container images of servers",
+		Long: `List the images that sunder built. A run in containers uses the first of these:
+the image that --image names, the official image if it is on this machine, an
+image that sunder built, or the official image from the registry. For redis and
+zookeeper, it makes an image from the program installed on this machine.`,
 		Example: `  sunder images
-  sunder images build etcd                 # the version that is tested by default
+  sunder images build etcd     # the default version
   sunder images build etcd@v3.5.35 consul`,
 		Args: arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -43,7 +44,7 @@ zookeeper it makes an image of the program that is installed on this machine.`,
 				)
 			}
 			if len(list) == 0 {
-				fmt.Fprintln(cmd.OutOrStdout(), "none yet; 'sunder images build etcd' makes one")
+				fmt.Fprintln(cmd.OutOrStdout(), "no images yet; 'sunder images build etcd' makes one")
 			}
 			return nil
 		},
@@ -56,12 +57,12 @@ func (a app) newImagesBuildCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "build TARGET[@VERSION]...",
-		Short: "Build images of servers from source, for where no registry can be reached",
-		Long: `Build servers from the Go module proxy, as 'sunder build' does, and make images of nothing but the
-program. Versions that are there are not built again. Go is needed. etcd takes a minute or two on
-two cores, Consul about six.
+		Short: "Build images from source, for machines without a registry",
+		Long: `Build servers as 'sunder build' does, and make images that contain only the
+program. Existing images are not rebuilt.
 
-Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not for passing on.`,
+Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not
+for redistribution.`,
 		Example: `  sunder images build etcd consul raft
   sunder images build etcd@v3.5.35`,
 		Args: arguments(cobra.MinimumNArgs(1)),
@@ -80,7 +81,7 @@ Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not fo
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s is there\n", ref)
+				fmt.Fprintf(cmd.OutOrStdout(), "%s is ready\n", ref)
 			}
 			for _, r := range recipes {
 				if err := buildImage(cmd, engine, r, force); err != nil {
@@ -90,7 +91,7 @@ Consul is MPL-2.0 up to 1.16.3 and BUSL 1.1 after that: fine for testing, not fo
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "build again what is there")
+	cmd.Flags().BoolVar(&force, "force", false, "rebuild even if the image exists")
 	return cmd
 }
 
@@ -99,7 +100,7 @@ func buildImage(cmd *cobra.Command, engine *docker.Engine, r programs.Recipe, fo
 	if _, ok, err := engine.HasImage(ctx, r.Ref()); err != nil {
 		return err
 	} else if ok && !force {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s is there\n", r.Ref())
+		fmt.Fprintf(cmd.OutOrStdout(), "%s is ready\n", r.Ref())
 		return nil
 	}
 	program, err := programs.Program(ctx, r, engine.Arch(), force, cmd.ErrOrStderr())
@@ -109,6 +110,6 @@ func buildImage(cmd *cobra.Command, engine *docker.Engine, r programs.Recipe, fo
 	if err := engine.Import(ctx, r.Ref(), program, r.Path, r.Name+" "+r.Version+" from "+r.Module); err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s is made\n", r.Ref())
+	fmt.Fprintf(cmd.OutOrStdout(), "%s was built\n", r.Ref())
 	return nil
 }

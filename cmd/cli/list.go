@@ -2,8 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -12,245 +12,241 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// part is a part of the catalogue, which can be listed by itself.
-type part struct {
-	name  string
-	print func(w io.Writer, alone bool) error
-	data  func() (any, error) // for programs
+// listParts are the parts of the catalogue that can be listed, in the order of the overview.
+var listParts = []string{
+	"targets", "fleets", "workloads", "nemeses", "profiles", "checkers", "suites", "bugs", "matrix",
 }
 
-// listed is an entry of the catalogue, for programs.
+// listed is an entry of the catalogue, as --format json prints it.
 type listed struct {
 	Name  string `json:"name"`
 	About string `json:"about"`
 }
 
-// plainPart is a part whose entries have a line each. What more there is to say of one, more says, which may be nil.
-func plainPart[E any](name, title string, entries map[string]E, about, more func(E) string) part {
-	return part{
-		name: name,
-		print: func(w io.Writer, _ bool) error {
-			section(w, title, entries, func(e E) string {
-				if more == nil {
-					return about(e)
-				}
-				return about(e) + more(e)
-			})
-			return nil
-		},
-		data: func() (any, error) {
-			var list []listed
-			each(entries, func(name string, e E) { list = append(list, listed{name, about(e)}) })
-			return list, nil
-		},
-	}
-}
-
-// parts are all of them, in the order in which they are listed.
-func (a app) parts() []part {
-	nemeses := plainPart("nemeses", "Nemeses", a.Nemeses, func(f nemesis.Family) string { return f.About }, choices)
-	families := nemeses.print
-	nemeses.print = func(w io.Writer, alone bool) error {
-		err := families(w, alone)
-		section(w, "Nemeses that decide for themselves", nemesis.Directors(), func(about string) string { return about })
-		return err
-	}
-	nemeses.data = func() (any, error) {
-		all := map[string]string{}
-		maps.Copy(all, nemesis.Directors())
-		for name, f := range a.Nemeses {
-			all[name] = f.About
-		}
-		return plainPart("", "", all, func(about string) string { return about }, nil).data()
-	}
-	return []part{
-		plainPart("targets", "Targets", a.Targets, func(e harness.TargetEntry) string { return e.About }, nil),
-		plainPart("fleets", "Fleets", a.Fleets, func(e harness.FleetEntry) string { return e.About }, nil),
-		plainPart("workloads", "Workloads", a.Workloads, func(e harness.WorkloadEntry) string { return e.About }, nil),
-		nemeses,
-		plainPart("profiles", "Profiles", profiles, func(p profile) string { return p.about }, nil),
-		plainPart("checkers", "Checkers", a.Checkers, func(e checkers.Entry) string { return e.About }, nil),
-		{"suites", func(w io.Writer, alone bool) error {
-			suites, err := a.suites()
-			if err != nil {
-				return err
-			}
-			return suites.print(w, alone)
-		}, func() (any, error) {
-			suites, err := a.suites()
-			if err != nil {
-				return nil, err
-			}
-			return suites.data()
-		}},
-		{"bugs", func(w io.Writer, alone bool) error { a.listBugs(w, alone); return nil }, a.bugsData},
-		{"matrix", func(w io.Writer, _ bool) error {
-			cells, err := a.matrix()
-			if err == nil {
-				printMatrix(w, cells)
-			}
-			return err
-		}, func() (any, error) { return a.matrix() }},
-	}
+// listFlags are the flags of sunder list.
+type listFlags struct {
+	app
+	format outputFormat
+	only   fit // the filters; an empty field matches everything
 }
 
 func (a app) newListCommand() *cobra.Command {
-	var format outputFormat
-	var names []string
-	for _, p := range a.parts() {
-		names = append(names, p.name)
-	}
+	f := listFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "list [PART]",
-		Short: "List targets, fleets, workloads, nemeses, checkers, suites, planted bugs, and what runs together",
-		Long: "List targets, fleets, workloads, nemeses, checkers, suites, planted bugs, and what runs together.\n" +
-			"PART is one of " + strings.Join(names, ", ") + ".",
+		Short: "List targets, workloads, faults, checkers and planted bugs",
+		Long: `List the names that the flags of other commands accept. With a PART, describe
+each entry of that part. The parts are:
+` + strings.Join(listParts, ", ") + ".",
 		Example: `  sunder list
   sunder list nemeses
-  sunder list bugs         # what is wrong with each, and the command that finds it
-  sunder list matrix       # what runs together, and why the rest does not
+  sunder list bugs --target etcd     # with the command that reproduces each
+  sunder list matrix --target etcd --workload kv
   sunder list bugs --format json`,
-		ValidArgs: names,
+		ValidArgs: listParts,
 		Args:      arguments(cobra.MaximumNArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			w := cmd.OutOrStdout()
-			if len(args) > 0 && !slices.Contains(names, args[0]) {
-				return usage(cmd, unknown("part", args[0], names))
-			}
-			document := map[string]any{"sunder": sunder.BuildInfo()["sunder"]}
-			for _, p := range a.parts() {
-				var err error
-				switch {
-				case len(args) > 0 && p.name != args[0]:
-				case format == printedJSON:
-					document[p.name], err = p.data()
-				default:
-					err = p.print(w, len(args) > 0)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			if format == printedJSON {
-				return writeJSON(w, document)
-			}
-			return nil
-		},
+		RunE:      func(cmd *cobra.Command, args []string) error { return f.run(cmd, strings.Join(args, "")) },
 	}
-	format.add(cmd.Flags())
+	flags := cmd.Flags()
+	flags.StringVar(&f.only.Target, "target", "", "limit the matrix or the bugs to this target")
+	flags.StringVar(&f.only.Workload, "workload", "", "limit the matrix to this workload")
+	flags.StringVar(&f.only.Nemesis, "nemesis", "", "limit the matrix to this fault family")
+	flags.StringVar(&f.only.Fleet, "fleet", "", "limit the matrix to this fleet")
+	f.format.add(flags)
 	return cmd
 }
 
-func (a app) suites() (part, error) {
-	suites := make(map[string]*suite.Suite)
-	for _, name := range a.suiteNames() {
-		s, err := a.readSuite(name)
+func (f *listFlags) run(cmd *cobra.Command, part string) error {
+	if err := f.check(part); err != nil {
+		return usage(cmd, err)
+	}
+	if f.format == printedJSON {
+		return f.printJSON(cmd, part)
+	}
+	p := helpPrinter(cmd.OutOrStdout())
+	switch part {
+	case "":
+		return f.printOverview(p)
+	case "bugs":
+		for _, b := range f.bugs() {
+			p.Item(b.Name+": ", fmt.Sprintf("%s (%s; %s)", b.About, b.Layer, b.Source))
+			fmt.Fprintf(p, "    %s\n", b.command()) // not wrapped, so that it can be copied
+		}
+		return nil
+	case "matrix":
+		cases, err := f.cases()
+		printMatrix(p, cases)
+		return err
+	}
+	entries, err := f.entries(part)
+	var rows []console.Row
+	for _, e := range entries {
+		rows = append(rows, console.Row{Name: e.Name, Text: e.About})
+		if family := f.Nemeses[e.Name]; part == "nemeses" {
+			if len(family.Shapes) > 0 {
+				rows = append(rows, console.Row{Text: "variants: " + strings.Join(family.Shapes, ", ")})
+			}
+			if len(family.Aims) > 0 {
+				rows = append(rows, console.Row{Text: "selectors: " + strings.Join(family.Aims, ", ")})
+			}
+		}
+	}
+	p.Table(rows)
+	return err
+}
+
+// check rejects an unknown part, and filters that are unknown or do not apply to the part.
+func (f *listFlags) check(part string) error {
+	switch {
+	case part != "" && !slices.Contains(listParts, part):
+		return unknown("part", part, listParts)
+	case part == "matrix", f.only == fit{}, part == "bugs" && f.only == fit{Target: f.only.Target}:
+	default:
+		return errors.New("these filters apply to 'sunder list matrix', and --target also to 'sunder list bugs'")
+	}
+	known := func(kind, name string, names []string) error {
+		if name == "" || slices.Contains(names, name) {
+			return nil
+		}
+		return unknown(kind, name, names)
+	}
+	return cmp.Or(
+		known("target", f.only.Target, sorted(f.Targets)), known("workload", f.only.Workload, sorted(f.Workloads)),
+		known("nemesis", f.only.Nemesis, sorted(f.Nemeses)), known("fleet", f.only.Fleet, sorted(f.Fleets)))
+}
+
+// entries returns a part other than bugs and matrix.
+func (f *listFlags) entries(part string) ([]listed, error) {
+	about := map[string]string{}
+	switch part {
+	case "targets":
+		each(f.Targets, func(name string, e harness.TargetEntry) { about[name] = e.About })
+	case "fleets":
+		each(f.Fleets, func(name string, e harness.FleetEntry) { about[name] = e.About })
+	case "workloads":
+		each(f.Workloads, func(name string, e harness.WorkloadEntry) { about[name] = e.About })
+	case "nemeses":
+		maps.Copy(about, nemesis.Directors())
+		each(f.Nemeses, func(name string, e nemesis.Family) { about[name] = e.About })
+	case "profiles":
+		each(profiles, func(name string, p profile) { about[name] = p.about })
+	case "checkers":
+		each(f.Checkers, func(name string, e checkers.Entry) { about[name] = e.About })
+	case "suites":
+		for _, name := range f.suiteNames() {
+			s, err := f.readSuite(name)
+			if err != nil {
+				return nil, err
+			}
+			about[name] = s.About
+		}
+	}
+	var all []listed
+	each(about, func(name, text string) { all = append(all, listed{name, text}) })
+	return all, nil
+}
+
+// bugs returns the planted bugs that match the filter.
+func (f *listFlags) bugs() []plantedBug {
+	return slices.DeleteFunc(f.planted(), func(b plantedBug) bool { return !matches(f.only.Target, b.Target) })
+}
+
+// cases returns the entries of the matrix that match the filters.
+func (f *listFlags) cases() ([]fit, error) {
+	all, err := f.matrix()
+	return slices.DeleteFunc(all, func(c fit) bool {
+		return !matches(f.only.Target, c.Target) || !matches(f.only.Workload, c.Workload) ||
+			!matches(f.only.Nemesis, c.Nemesis) || !matches(f.only.Fleet, c.Fleet)
+	}), err
+}
+
+func matches(filter, name string) bool { return filter == "" || filter == name }
+
+func (f *listFlags) printOverview(p console.Printer) error {
+	var rows []console.Row
+	for _, part := range listParts {
+		entries, err := f.entries(part)
 		if err != nil {
-			return part{}, err
+			return err
 		}
-		suites[name] = s
+		var names []string
+		for _, e := range entries {
+			names = append(names, e.Name)
+		}
+		text := strings.Join(names, ", ")
+		switch part {
+		case "bugs":
+			text = console.Count(len(f.planted()), "bug") + " that --bug can plant in a target"
+		case "matrix":
+			text = "the combinations of target, workload, fleet and fault that work"
+		}
+		rows = append(rows, console.Row{Name: part, Text: text})
 	}
-	return plainPart("suites", "Suites", suites, func(s *suite.Suite) string { return s.About }, nil), nil
+	p.Table(rows)
+	fmt.Fprintln(p)
+	p.Linef("A target is a system under test, a fleet is where its nodes run, a workload is what clients do, and a " +
+		"nemesis injects faults. 'sunder list PART' describes one part, as in 'sunder list nemeses'.")
+	return nil
 }
 
-// listBugs lists the bugs that can be planted; alone, with the command that finds each.
-func (a app) listBugs(w io.Writer, alone bool) {
-	if alone {
-		for _, b := range a.planted() {
-			fmt.Fprintf(w, "%-18s %s (%s; %s)\n%18s %s\n", b.Name, b.About, b.Layer, b.Source, "", b.command())
+// printJSON prints one part, or all of them if part is empty.
+func (f *listFlags) printJSON(cmd *cobra.Command, part string) (err error) {
+	document := map[string]any{"sunder": sunder.BuildInfo()["sunder"]}
+	for _, name := range listParts {
+		switch {
+		case !matches(part, name):
+		case name == "bugs":
+			var bugs []map[string]string
+			for _, b := range f.bugs() {
+				bugs = append(bugs, map[string]string{
+					"name": b.Name, "about": b.About, "target": b.Target, "layer": b.Layer, "source": b.Source,
+					"property": b.Property, "command": b.command(),
+				})
+			}
+			document[name] = bugs
+		case name == "matrix":
+			document[name], err = f.cases()
+		default:
+			document[name], err = f.entries(name)
 		}
-		return
+		if err != nil {
+			return err
+		}
 	}
-	fmt.Fprintln(w, "Bugs that can be planted ('sunder list bugs' has the command that finds each)")
-	for _, b := range a.planted() {
-		fmt.Fprintf(w, "  %-18s %s\n", b.Name, b.About)
-	}
-	fmt.Fprintln(w)
+	return console.WriteJSON(cmd.OutOrStdout(), document)
 }
 
-// printMatrix writes a line for what runs together of target, workload and fleet, and one for each reason why some does
-// not.
-func printMatrix(w io.Writer, cells []fit) {
-	type row struct{ target, workload, fleet string }
-	var rows []row
-	runs := make(map[row][]string)
-	holes := make(map[row][]string)
-	for _, c := range cells {
-		r := row{c.Target, c.Workload, c.Fleet}
-		if !slices.Contains(rows, r) {
-			rows = append(rows, r)
+// printMatrix prints, for each target, workload and fleet, the faults that work and the reasons why others do not.
+func printMatrix(p console.Printer, cases []fit) {
+	var order []string
+	works, reasons := map[string][]string{}, map[string][]string{}
+	for _, c := range cases {
+		name := fmt.Sprintf("%-9s %-8s %s", c.Target, c.Workload, c.Fleet)
+		if !slices.Contains(order, name) {
+			order = append(order, name)
 		}
 		if c.Hole == "" {
-			runs[r] = append(runs[r], c.Nemesis)
-		} else if !slices.Contains(holes[r], c.Hole) {
-			holes[r] = append(holes[r], c.Hole)
+			works[name] = append(works[name], c.Nemesis)
+		} else if !slices.Contains(reasons[name], c.Hole) {
+			reasons[name] = append(reasons[name], c.Hole)
 		}
 	}
-	fmt.Fprintln(w, "What runs together")
-	for _, r := range rows {
-		fmt.Fprintf(
-			w,
-			"  %-8s %-10s %-8s %s\n",
-			r.target,
-			r.workload,
-			r.fleet,
-			cmp.Or(strings.Join(runs[r], ", "), "nothing"),
-		)
-		for _, hole := range holes[r] {
-			fmt.Fprintf(w, "  %28s  no: %s\n", "", hole)
+	for _, name := range order {
+		p.Item(fmt.Sprintf("%-26s ", name), cmp.Or(strings.Join(works[name], ", "), "not supported"))
+		for _, reason := range reasons[name] {
+			p.Item("    no: ", reason)
 		}
 	}
 }
 
-// bugsData are the bugs that can be planted, for programs.
-func (a app) bugsData() (any, error) {
-	var bugs []map[string]string
-	for _, b := range a.planted() {
-		bugs = append(bugs, map[string]string{
-			"name": b.Name, "about": b.About, "target": b.Target, "layer": b.Layer, "source": b.Source,
-			"property": b.Property, "command": b.command(),
-		})
-	}
-	return bugs, nil
-}
-
+// each calls do for the entries of a map, sorted by name.
 func each[E any](entries map[string]E, do func(name string, e E)) {
-	for _, name := range slices.Sorted(maps.Keys(entries)) {
+	for _, name := range sorted(entries) {
 		do(name, entries[name])
-	}
-}
-
-func choices(f nemesis.Family) string {
-	var words string
-	if len(f.Shapes) > 0 {
-		words += "\n              shapes: " + strings.Join(f.Shapes, ", ")
-	}
-	if len(f.Aims) > 0 {
-		words += "\n              aims: " + strings.Join(f.Aims, ", ")
-	}
-	return words
-}
-
-func section[E any](w io.Writer, title string, entries map[string]E, about func(E) string) {
-	fmt.Fprintln(w, title)
-	each(entries, func(name string, e E) { fmt.Fprintf(w, "  %-11s %s\n", name, about(e)) })
-	fmt.Fprintln(w)
-}
-
-func newVersionCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Args:  arguments(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			b := sunder.BuildInfo()
-			fmt.Fprintf(cmd.OutOrStdout(), "sunder %s %s %s %s\n", b["sunder"], b["revision"], b["go"], b["os"])
-			return nil
-		},
 	}
 }

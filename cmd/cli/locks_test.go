@@ -54,7 +54,7 @@ func TestAPausedHolder(t *testing.T) {
 // An election is the same by other words, and every target that can compare and set has it.
 func TestElections(t *testing.T) {
 	t.Parallel()
-	stdout, _ := live(t, child.Valid, fastElections.run(t, "--workload election", "kill leader", "kill leader")...)
+	stdout, _ := live(t, child.Valid, fastElections.run(t, "--workload election -v", "kill leader", "kill leader")...)
 	require.Contains(t, stdout, "campaign ")
 	require.Contains(t, stdout, "each time with a higher token")
 	var results struct {

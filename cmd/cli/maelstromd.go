@@ -15,7 +15,7 @@ func newMaelstromdCommand() *cobra.Command {
 		Use:   maelstrom.Command + " [flags] -- PROGRAM [ARGUMENTS]",
 		Short: "Run a node that was written for Maelstrom",
 		Long: `Run a program that was written for Maelstrom as a node of a cluster. 'sunder run' starts
-such nodes itself, if a target's file says 'maelstrom: lin-kv'; by hand it is useful to look at one.
+such nodes itself, if a target's file says 'maelstrom: lin-kv'; start one yourself to debug it.
 The client API is HTTP, its keys and values are JSON: GET and PUT /kv/{key}, POST /kv/{key} with
 {"from": …, "to": …}, GET /ready.`,
 		Example: `  sunder maelstromd --node n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 -- ./node.py

@@ -13,17 +13,16 @@ import (
 func newMergeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "merge OUT DIR...",
-		Short: "Join the runs of a suite's shards into one directory",
-		Long: `Copy the runs of several directories into a new one, OUT, and write its suite.json, junit.xml,
-summary.md and index.html. A shard that is missing or empty is listed there as an error.
-
-Exit codes: those of sunder suite.`,
+		Short: "Merge the shards of a suite into one directory",
+		Long: `Copy the runs of several shards into the new directory OUT, and write its
+suite.json, junit.xml, summary.md and index.html. A missing or empty shard is
+listed as an error. The exit codes are those of 'sunder suite'.`,
 		Example: `  sunder merge all shard-1 shard-2 shard-3`,
 		Args:    arguments(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, dirs := args[0], args[1:]
 			if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
-				return usage(cmd, fmt.Errorf("%s is there already, and not empty: the first argument is a new directory", out))
+				return usage(cmd, fmt.Errorf("%s is not empty; the first argument must be a new directory", out))
 			}
 			parts, err := suite.ReadParts(dirs)
 			if err != nil {

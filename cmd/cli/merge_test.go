@@ -44,7 +44,7 @@ func TestMergeLosesNothing(t *testing.T) {
 	for _, args := range [][]string{{failed, passed, also}, {out, passed, also}} { // the first is one that is there
 		code, _, stderr := typed(t, append([]string{"merge"}, args...)...)
 		require.Equal(t, child.Usage, code)
-		require.Contains(t, stderr, "is there already, and not empty")
+		require.Contains(t, stderr, "is not empty; the first argument")
 	}
 	code, stdout, _ = typed(t, "merge", filepath.Join(t.TempDir(), "x"), passed, also)
 	require.Equal(t, child.Error, code, "a part is missing")

@@ -25,7 +25,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
-// Without an engine, real servers run in namespaces, and the second line says why.
+// Without an engine, real servers run in namespaces.
 func TestServersInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	t.Parallel()
@@ -35,8 +35,8 @@ func TestServersInNamespaces(t *testing.T) {
 			cmd := exec.Command(os.Args[0], slowElections.run(t, "--target "+target, "kill leader", "isolate leader")...)
 			cmd.Env = append(os.Environ(), "DOCKER_HOST=unix:///nowhere/docker.sock")
 			output := liveProcess(t, cmd)
-			require.Contains(t, strings.Split(output, "\n")[1], "fleet netns: target "+target+" needs ")
-			require.Equal(t, 1, strings.Count(output, "fleet netns: "), "only the outer process prints it")
+			require.Contains(t, strings.Split(output, "\n")[0], "(fleet netns)")
+			require.Equal(t, 1, strings.Count(output, "Testing "+target), "only the outer process prints it")
 			require.FileExists(t, lastLine(output))
 		})
 	}
@@ -48,7 +48,7 @@ func TestStaleReadsInNamespaces(t *testing.T) {
 	t.Parallel()
 	stdout, stderr := live(t, child.Invalid, untilStale.run(t, "--target etcd --fleet netns --serializable "+staleReads, "isolate leader")...)
 	require.Regexp(t, notLinearizable, stdout)
-	require.Contains(t, stderr, "\nfleet netns: as asked for\n")
+	require.Contains(t, stderr, "(fleet netns)")
 }
 
 // Every target passes the suite of targets, in namespaces.

@@ -21,7 +21,8 @@ func (o owner) String() string { return o.kind + " " + o.name }
 // options of the same name: the flag is then that of each.
 type entryOptions struct {
 	flags     *pflag.FlagSet
-	owners    map[string][]owner // by flag
+	owners    map[string][]owner       // by flag
+	declared  map[owner]*pflag.FlagSet // each entry's options, with its own help and defaults
 	targets   map[string]func(harness.TargetConfig) (harness.Target, error)
 	fleets    map[string]harness.FleetOptions
 	workloads map[string]func(seed uint64) (harness.Workload, error)
@@ -31,12 +32,15 @@ type entryOptions struct {
 func newEntryOptions(c Catalogue, flags *pflag.FlagSet) *entryOptions {
 	o := &entryOptions{
 		flags: flags, owners: map[string][]owner{}, fleets: map[string]harness.FleetOptions{},
+		declared:  map[owner]*pflag.FlagSet{},
 		targets:   map[string]func(harness.TargetConfig) (harness.Target, error){},
 		workloads: map[string]func(uint64) (harness.Workload, error){},
 	}
 	declare := func(kind, name string, declare func(*flag.FlagSet)) {
 		set := flag.NewFlagSet(name, flag.ContinueOnError)
 		declare(set)
+		o.declared[owner{kind, name}] = pflag.NewFlagSet(name, pflag.ContinueOnError)
+		o.declared[owner{kind, name}].AddGoFlagSet(set)
 		set.VisitAll(func(f *flag.Flag) { o.add(owner{kind, name}, f) })
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
@@ -81,39 +85,23 @@ func (o *entryOptions) foreign(chosen ...owner) (err error) {
 			words = append(words, by.String())
 		}
 		has := slices.IndexFunc(chosen, func(c owner) bool { return c.kind == owners[0].kind })
-		err = fmt.Errorf("--%s is an option of %s, and this run has %s", f.Name, strings.Join(words, " and "), chosen[has])
+		err = fmt.Errorf("--%s is an option of %s, but this run uses %s; remove the flag",
+			f.Name, strings.Join(words, " and "), chosen[has])
 	})
 	return err
 }
 
 // given reports whether any flag was given that is an entry's.
-func (o *entryOptions) given(by owner) (given bool) {
-	o.flags.Visit(func(f *pflag.Flag) { given = given || slices.Contains(o.owners[f.Name], by) })
-	return given
-}
+func (o *entryOptions) given(by owner) bool { return o.firstGiven(by) != "" }
 
-// usages writes the command's own flags, and those of each entry under its name.
-func (o *entryOptions) usages(own *pflag.FlagSet) string {
-	general := pflag.NewFlagSet("", pflag.ContinueOnError)
-	groups := map[owner]*pflag.FlagSet{}
-	own.VisitAll(func(f *pflag.Flag) {
-		if len(o.owners[f.Name]) == 0 {
-			general.AddFlag(f)
-		}
-		for _, by := range o.owners[f.Name] {
-			if groups[by] == nil {
-				groups[by] = pflag.NewFlagSet("", pflag.ContinueOnError)
-			}
-			groups[by].AddFlag(f)
+// firstGiven returns the name of an option of an entry that was given, or "" if there is none.
+func (o *entryOptions) firstGiven(by owner) (name string) {
+	o.flags.Visit(func(f *pflag.Flag) {
+		if name == "" && slices.Contains(o.owners[f.Name], by) {
+			name = f.Name
 		}
 	})
-	text := "Flags:\n" + general.FlagUsages()
-	for _, by := range slices.SortedFunc(maps.Keys(groups), func(a, b owner) int {
-		return strings.Compare(a.String(), b.String())
-	}) {
-		text += fmt.Sprintf("\nOptions of %s:\n%s", by, groups[by].FlagUsages())
-	}
-	return text
+	return name
 }
 
 // sharedValue is the value of a flag that is one option of several entries.

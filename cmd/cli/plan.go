@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,6 +17,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/workloads"
@@ -26,9 +28,10 @@ type plan struct {
 	test *harness.Test
 	// fleets are those that the run can be on, the preferred one first, and why explains that preference. [plan.settle]
 	// chooses one that is available.
-	fleets []string
-	why    string
-	config harness.FleetConfig
+	fleets   []string
+	why      string
+	fellBack bool // the preferred fleet is not available, or its check timed out
+	config   harness.FleetConfig
 	// profile is the name of the profile that chose the flags in drawn.
 	profile string
 	drawn   map[string]string
@@ -68,7 +71,7 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 		}
 	}
 	if len(f.bugs) > 0 && len(entry.Bugs) == 0 {
-		return nil, fmt.Errorf("--bug: no bugs can be planted in %s; 'sunder list bugs' shows those that there are", name)
+		return nil, fmt.Errorf("--bug: no bugs can be planted in %s; see 'sunder list bugs'", name)
 	}
 	if len(f.bugs) > 0 && entry.BugsVersion != "" && !strings.Contains(f.target, "@") {
 		versions = []string{entry.BugsVersion}
@@ -98,7 +101,7 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (*plan, error) {
 		OtherVersions: versions[1:], Flags: f.targetFlags, Bugs: f.bugs,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("target %s: %w", name, err)
+		return nil, cmp.Or(f.unknownBug(name, f.bugs), fmt.Errorf("target %s: %w", name, err))
 	}
 	p, err := f.around(name, versions, entry, target, flags)
 	if err != nil {
@@ -126,7 +129,7 @@ func (f *runFlags) around(
 			Started: time.Now(), Target: strings.TrimSuffix(name+"@"+strings.Join(versions, ","), "@"),
 			Workload: f.workload, Nemesis: f.nemesis,
 			Bug: strings.Join(f.bugs, ","), Hunt: f.huntOf(f.bugs), Command: f.command(flags), Options: optionsOf(flags),
-			Build: sunder.BuildInfo(), Unrelated: f.unrelatedTo(f.bugs),
+			Build: sunder.BuildInfo(), Unrelated: f.unrelatedTo(f.bugs), Lesson: f.lesson,
 		},
 	}
 	if len(chosen) == 1 {
@@ -146,11 +149,11 @@ func (f *runFlags) around(
 	case loadSteady:
 	case loadTides:
 		if flags.Changed("rate") {
-			return nil, fmt.Errorf("--rate is only for --load %s: %s draws the rate itself", loadSteady, loadTides)
+			return nil, fmt.Errorf("--load %s varies the rate itself; remove --rate, or use --load %s", loadTides, loadSteady)
 		}
 		test.Tide = workloads.Tides(f.seed, test.Clients)
 	default:
-		return nil, fmt.Errorf("--load: %s or %s, not %q", loadSteady, loadTides, f.load)
+		return nil, fmt.Errorf("--load: %w", unknown("load", f.load, []string{loadSteady, loadTides}))
 	}
 	if test.MinRate, err = f.leastRate(flags); err != nil {
 		return nil, err
@@ -214,19 +217,20 @@ func (p *plan) settle(ctx context.Context, options *entryOptions, timeout time.D
 		}
 		if err != nil && (checking.Err() != nil || errors.Is(err, context.DeadlineExceeded)) {
 			p.test.About.Fleet = name
+			p.fellBack = true
 			p.why = strings.Join(append(lacks, "the check of "+name+" timed out, so it is tried anyway"), "; ")
 			return nil //nolint:nilerr // if the fleet does not work, opening it says so
 		}
 		if err == nil {
 			p.test.About.Fleet = name
 			if len(lacks) > 0 {
-				p.why = strings.Join(lacks, "; ")
+				p.why, p.fellBack = strings.Join(lacks, "; "), true
 			}
 			return nil
 		}
-		lacks = append(lacks, fmt.Sprintf("not %s: %v", name, err))
+		lacks = append(lacks, fmt.Sprintf("%s is not available: %v", name, err))
 	}
-	return fmt.Errorf("no fleet is available that could run it:\n  %s\n'sunder doctor' says more",
+	return fmt.Errorf("no fleet on this machine can run this test:\n  %s\n'sunder doctor' shows what is missing",
 		strings.Join(lacks, "\n  "))
 }
 
@@ -248,7 +252,7 @@ func (f *runFlags) mayNeed(test *harness.Test, known []demand) (needs []harness.
 func (f *runFlags) faults(flags *pflag.FlagSet, test *harness.Test, target string) (needs []demand, err error) {
 	if f.schedule != "" {
 		if flags.Changed("nemesis") {
-			return nil, errors.New("--schedule has the faults; --nemesis cannot be given beside it")
+			return nil, errors.New("--schedule and --nemesis both choose the faults; give only one of them")
 		}
 		if test.Schedule, err = f.Nemeses.ReadSchedule(f.schedule); err != nil {
 			return nil, fmt.Errorf("--schedule: %w", err)
@@ -276,8 +280,8 @@ func (f *runFlags) faults(flags *pflag.FlagSet, test *harness.Test, target strin
 	}
 	for _, l := range test.Lanes {
 		if l.Direct != nil && len(test.Lanes) == 1 && (flags.Changed("hold") || flags.Changed("rest")) {
-			return nil, fmt.Errorf("--hold and --rest have no effect: %s decides for itself how long faults last; "+
-				"use another --nemesis, such as mix", l.Name)
+			return nil, fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
+				"remove them, or use another --nemesis, such as mix", l.Name)
 		}
 		if l.Direct == nil && f.nodes >= 1 && !harness.CanAct(l.Nemesis, test.Layout()) {
 			pretend := test.Layout()
@@ -285,9 +289,8 @@ func (f *runFlags) faults(flags *pflag.FlagSet, test *harness.Test, target strin
 				return nil, fmt.Errorf("--nemesis: %s aims at a client that holds a lock or leads, and workload %s has none; "+
 					"use --workload lock or --workload election", l.Name, f.workload)
 			}
-			return nil, fmt.Errorf("--nemesis: %s can do nothing to %d nodes; use more of them (--nodes), several "+
-				"sites (--sites), or another nemesis",
-				l.Name, f.nodes)
+			return nil, fmt.Errorf("--nemesis: %s cannot be applied to %s; use more nodes (--nodes), several "+
+				"sites (--sites), or another nemesis", l.Name, console.Count(f.nodes, "node"))
 		}
 		if err := errors.Join(
 			harness.Fit("nemesis "+l.Name, l.Aiming, "target "+target, test.Target.Can()),
@@ -338,7 +341,7 @@ func (f *runFlags) settleSites(flags *pflag.FlagSet) error {
 	case len(f.sites) == 0:
 		return nil
 	case flags.Changed("nodes") && f.nodes != total:
-		return fmt.Errorf("--sites %v are %d nodes, and --nodes says %d", f.sites, total, f.nodes)
+		return fmt.Errorf("--sites adds up to %d nodes, but --nodes is %d; remove --nodes", total, f.nodes)
 	}
 	return flags.Set("nodes", strconv.Itoa(total))
 }
@@ -350,17 +353,13 @@ const defaultApart = 10 * time.Millisecond
 func (f *runFlags) leastRate(flags *pflag.FlagSet) (float64, error) {
 	switch {
 	case f.minRate <= 0:
-		return 0, fmt.Errorf("--min-rate: above 0, not %v: a run in which nothing succeeds proves nothing", f.minRate)
+		return 0, fmt.Errorf("--min-rate must be above 0, got %v: a run without successful calls proves nothing", f.minRate)
 	case !flags.Changed("min-rate") && f.load == loadTides:
 		return sunder.TidesMinRate, nil
 	case !flags.Changed("min-rate"):
 		return 0, nil
 	case f.rate > 0 && f.minRate > f.rate:
-		return 0, fmt.Errorf(
-			"--min-rate: %v calls a second cannot succeed where --rate makes %v at the most",
-			f.minRate,
-			f.rate,
-		)
+		return 0, fmt.Errorf("--min-rate %v is more than --rate %v allows; lower it", f.minRate, f.rate)
 	}
 	return f.minRate, nil
 }
@@ -375,15 +374,20 @@ func (c Catalogue) huntOf(bugs []string) string {
 	return ""
 }
 
-// command is the command line that runs this test again: what was changed from the defaults, and
-// the seed, which always is.
+// command is the command line that repeats this test in any version of sunder: it spells out the randomized settings.
 func (f *runFlags) command(flags *pflag.FlagSet) string {
-	words := []string{"sunder run --profile " + profileFixed} // what was drawn is given
 	if f.byHand {
-		words = []string{"sunder up"}
+		return f.commandLine("sunder up", flags, "profile")
 	}
+	return f.commandLine("sunder run --profile "+profileFixed, flags, "profile")
+}
+
+// commandLine appends the flags that are set and affect the test, except the skipped ones, and the seed.
+func (f *runFlags) commandLine(command string, flags *pflag.FlagSet, skip ...string) string {
+	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson")
+	words := []string{command}
 	flags.Visit(func(flag *pflag.Flag) {
-		if !slices.Contains([]string{"seed", "profile", "quiet", "out", "format", "detach"}, flag.Name) {
+		if !slices.Contains(skip, flag.Name) {
 			word := "--" + flag.Name
 			switch {
 			case flag.Value.Type() != "bool":
@@ -411,7 +415,7 @@ func flagValue(flag *pflag.Flag) string {
 func optionsOf(flags *pflag.FlagSet) map[string]string {
 	all := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if flag.Name != "help" {
+		if flag.Name != "help" && flag.Name != "verbose" && flag.Name != "lesson" {
 			all[flag.Name] = flagValue(flag)
 		}
 	})

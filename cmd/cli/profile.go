@@ -27,24 +27,13 @@ const profileFixed = "fixed"
 // profiles are the profiles that there are.
 var profiles = map[string]profile{
 	profileFixed: {
-		"settings that never change: five nodes, ten clients, 2000 calls a second, one fault at a time",
+		"constant settings: five nodes, ten clients, 2000 calls per second, one fault at a time",
 		func(*rand.Rand, harness.TargetEntry) map[string]string { return map[string]string{"nemesis": "mix"} },
 	},
 	"swarm": {
-		"settings drawn from the seed: nodes, timeouts, load, the workload of some targets, and changing faults",
+		"settings randomized from the seed: nodes, timeouts, load, faults, and the workloads of some targets",
 		drawSwarm,
 	},
-}
-
-// aboutProfiles says what each profile is.
-func aboutProfiles() (text string) {
-	for i, name := range slices.Sorted(maps.Keys(profiles)) {
-		if i > 0 {
-			text += "; "
-		}
-		text += name + ", " + profiles[name].about
-	}
-	return text
 }
 
 // Ways in which calls come.

@@ -75,7 +75,7 @@ func (m *markdown) table(header []string, rows [][]string) {
 func (m *markdown) flags(flags *pflag.FlagSet, keep func(*pflag.Flag) bool) {
 	var rows [][]string
 	flags.VisitAll(func(f *pflag.Flag) {
-		if !keep(f) {
+		if f.Hidden || !keep(f) {
 			return
 		}
 		name := code("--" + f.Name)
@@ -83,9 +83,9 @@ func (m *markdown) flags(flags *pflag.FlagSet, keep func(*pflag.Flag) bool) {
 			name = code("-"+f.Shorthand, "--"+f.Name)
 		}
 		_, about := pflag.UnquoteUsage(f)
-		value := ""
-		if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
-			value = code(strings.Trim(f.DefValue, "[]"))
+		value := defaultOf(f)
+		if value != "" {
+			value = code(value)
 		}
 		rows = append(rows, []string{name, value, about})
 	})
@@ -111,7 +111,10 @@ func code[S ~string](names ...S) string {
 }
 
 func sentenceOf(about string) string {
-	return strings.ToUpper(about[:1]) + strings.TrimSuffix(about[1:], ".") + "."
+	if strings.HasPrefix(about, "etcd") { // which is never capitalized
+		return about + "."
+	}
+	return strings.ToUpper(about[:1]) + about[1:] + "."
 }
 
 func commandsPage(_ *testing.T, m *markdown, a app) {
@@ -123,28 +126,34 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 	run := a.newRunCommand().Flags()
 	var describe func(cmd *cobra.Command)
 	describe = func(cmd *cobra.Command) {
-		for _, sub := range cmd.Commands() {
-			if sub.Hidden {
-				continue
-			}
-			m.text("## %s", sub.CommandPath())
-			m.text("`%s`: %s.", strings.TrimSuffix(sub.UseLine(), " [flags]"), sub.Short)
-			if sub.Name() == "up" {
-				m.text("It also takes the flags of `sunder run`.")
-			}
-			m.flags(sub.Flags(), func(f *pflag.Flag) bool {
-				switch sub.Name() {
-				case "run":
-					return owners[f.Name] == nil
-				case "up":
-					return run.Lookup(f.Name) == nil || run.Lookup(f.Name).DefValue != f.DefValue
-				}
-				return true
+		m.text("### %s", cmd.CommandPath())
+		m.text("`%s`: %s.", strings.TrimSuffix(cmd.UseLine(), " [flags]"), cmd.Short)
+		switch cmd.Name() {
+		case "run":
+			m.text("The defaults below apply with `--profile fixed`, except that `--nemesis` is then `mix`. A default run\n" +
+				"randomizes `--nodes`, `--clients`, `--op-timeout` and, for some targets, `--workload` and `--target-flag`.\n" +
+				"It also uses `--load tides`, `--roam` and `--canaries`.")
+			m.flags(run, func(f *pflag.Flag) bool { return owners[f.Name] == nil })
+		case "up":
+			m.text("It also takes the other flags of `sunder run`.")
+			m.flags(cmd.Flags(), func(f *pflag.Flag) bool {
+				return run.Lookup(f.Name) == nil || run.Lookup(f.Name).DefValue != f.DefValue
 			})
+		default:
+			m.flags(cmd.Flags(), func(*pflag.Flag) bool { return true })
+		}
+		for _, sub := range cmd.Commands() {
 			describe(sub)
 		}
 	}
-	describe(a.newRoot())
+	root := &cobra.Command{Use: "sunder"}
+	for _, g := range a.commandGroups() {
+		m.text("## %s", g.title)
+		for _, cmd := range g.commands {
+			root.AddCommand(cmd)
+			describe(cmd)
+		}
+	}
 }
 
 func faultsPage(_ *testing.T, m *markdown, a app) {
@@ -275,19 +284,4 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 			m.table([]string{"bug", "layer", "based on", "defect", "found", "median"}, rows)
 		}
 	})
-}
-
-// Every command has an example, and says what it is for.
-func TestEveryCommandHasHelp(t *testing.T) {
-	var look func(c *cobra.Command)
-	look = func(c *cobra.Command) {
-		require.NotEmpty(t, c.Short, c.Name())
-		if c.Name() != "version" {
-			require.NotEmpty(t, c.Example, c.Name())
-		}
-		for _, below := range c.Commands() {
-			look(below)
-		}
-	}
-	look(app{Catalogue: Default()}.newRoot())
 }

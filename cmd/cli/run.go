@@ -18,6 +18,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -42,7 +43,8 @@ type runFlags struct {
 	targetFlags                      map[string]string
 	out                              string
 	check                            checkFlags
-	quiet, failFast                  bool
+	quiet, verbose, failFast         bool
+	lesson                           string
 	expect                           reports.Expectation
 	format                           outputFormat
 
@@ -57,31 +59,18 @@ func (a app) newRunCommand() *cobra.Command { return a.newRun(&runFlags{app: a})
 func (a app) newRun(f *runFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Run one test and judge it",
-		Long: `Start a cluster, let clients work on it while the nemesis breaks it, heal it, read once
-more, judge what was recorded and write a report. The last line printed is the report's path.
+		Short: "Run one test and check its history",
+		Long: `Start a cluster, inject faults while clients call it, heal it, check the history
+and write a report. The last line printed is the path of the report.
 
-A nemesis is "family[:shape][@aim]". Several joined by "," take turns at random; joined by
-"+" they act side by side, each with a rhythm of its own if "=hold/rest" is added, or
-"=hold/rest/trigger" to wait for an event (docs/schedules.md). 'sunder list' shows what there is.
-
-Settings that you do not give are drawn from the seed: nodes, clients, load, timeouts, faults and, for
-targets such as etcd and Consul, the workloads. The run prints what it drew. The defaults below are those
-of --profile fixed, which draws no settings and uses --nemesis mix.
-
-The seed also decides the calls, but not how calls and faults interleave: the same seed often finds the
-same bug, but not always. Calls end as ok (done), fail (not done) or info (done, or not: nobody knows).`,
-		Example: `  sunder run
-  sunder run --time-limit 2m --nemesis partition:halves@leader
-  sunder run --nemesis 'partition=2s/0s+kill@one=100ms/1s'
-  sunder run --nemesis kill@leader=500ms/1s/leader-elected
-  sunder run --schedule runs/latest              # the same faults, at the same times
-  sunder run --bug stale-read --seed 7
-  sunder run --target-flag election-timeout=300ms --nodes 3
-  sunder run --target etcd --sites 3,2 --sites-apart 20ms --nemesis partition:sites
-  sunder run --target etcd@v3.5.35,v3.6.16 --nemesis version,kill
-  sunder run --target ./mydb.yaml                # a system of your own (docs/bring-your-own.md)`,
-		Args: arguments(cobra.NoArgs),
+Settings that you do not give are randomized from the seed. The seed does not
+fix how calls and faults interleave, so it finds a bug again often, not always.`,
+		Example: `  sunder run --target etcd --time-limit 2m
+  sunder run --bug stale-read --fail-fast
+  sunder run --nemesis partition:halves@leader,kill
+  sunder run --schedule runs/latest     # replay the faults of the last run
+  sunder run --target ./mydb.yaml       # test a system of your own`,
+		Args: a.noRunArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	f.declare(cmd.Flags())
@@ -89,93 +78,58 @@ same bug, but not always. Calls end as ok (done), fail (not done) or info (done,
 	return cmd
 }
 
-// usage writes how the command is used, with the options of each entry under its name.
-func (f *runFlags) usage(cmd *cobra.Command) error {
-	_, err := fmt.Fprintf(cmd.OutOrStderr(), "Usage:\n  %s\n\nExamples:\n%s\n\n%s", cmd.UseLine(), cmd.Example,
-		f.options.usages(cmd.LocalFlags()))
-	return err
-}
-
-// declare declares the flags of a run: its own, and the options of all entries.
+// declare declares the flags of a run, and the options of all catalogue entries.
 func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.StringVar(&f.target, "target", "raft", "system under test: "+names(f.Targets)+
-		`; "etcd@v3.5.35" names a version, `+
-		`"etcd@v3.5.35,v3.6.16" those that nodes can be restarted as, too, and "./mydb.yaml" describes one of your own`)
-	flags.StringVar(
-		&f.fleet,
-		"fleet",
-		fleetAuto,
-		"what nodes run on: "+names(f.Fleets)+"; auto is the lightest that can do what is needed",
-	)
+		", or a YAML file; etcd@v3.5.35 picks a version, and etcd@v3.5.35,v3.6.16 mixes two")
+	flags.StringVar(&f.fleet, "fleet", fleetAuto,
+		"where nodes run: "+names(f.Fleets)+"; auto picks the lightest that works")
 	flags.StringVar(&f.workload, "workload", "register",
-		"what clients do: "+names(f.Workloads)+`; several, joined by ",", run side by side`)
-	flags.StringVar(&f.nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject: "+
-		strings.Join(f.Nemeses.Names(), ", ")+`; "mix" is partition,kill,pause; "deep" is faults of disks and clocks; `+
-		`"none" injects nothing; `+
-		`"watch" and "swarm" draw other faults every few seconds`)
-	flags.IntVar(&f.nodes, "nodes", sunder.DefaultNodes, "nodes of the cluster")
-	flags.IntSliceVar(&f.sites, "sites", nil, "number of nodes in each site, such as 3,2 for two sites (default one site)")
-	flags.DurationVar(&f.sitesApart, "sites-apart", defaultApart,
-		"one-way latency between sites")
-	flags.IntVar(&f.clients, "clients", 0, "concurrent clients (default two a node)")
-	flags.Float64Var(&f.rate, "rate", 2000, "calls a second, of all clients together; 0 is no limit")
+		"what clients do: "+names(f.Workloads)+"; join several with commas")
+	flags.StringVar(&f.nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
+		"a,b alternate and a+b overlap; watch picks among all safe faults, none injects no faults")
+	flags.IntVar(&f.nodes, "nodes", sunder.DefaultNodes, "number of nodes")
+	flags.IntSliceVar(&f.sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
+	flags.DurationVar(&f.sitesApart, "sites-apart", defaultApart, "one-way latency between sites")
+	flags.IntVar(&f.clients, "clients", 0, "number of concurrent clients; 0 means two per node and workload")
+	flags.Float64Var(&f.rate, "rate", 2000,
+		"calls per second of all clients under a steady load, which this flag selects; 0 means no limit")
 	flags.StringVar(&f.profile, "profile", sunder.DefaultProfile,
-		"where settings that you do not give come from: "+aboutProfiles())
-	flags.StringVar(&f.load, "load", loadSteady, "pattern of calls: "+
-		loadSteady+" is all clients at --rate; "+loadTides+
-		" changes every few seconds how many clients call, and how fast, with idle periods")
+		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
+	flags.StringVar(&f.load, "load", loadSteady,
+		"load pattern: steady keeps --rate; tides varies the rate and the number of active clients every few seconds")
 	flags.BoolVar(&f.roam, "roam", false,
-		"let some clients follow the leader and some go from node to node; otherwise each stays with one")
+		"let some clients follow the leader or move between nodes, instead of each staying with one node")
 	flags.BoolVar(&f.canaries, "canaries", false,
-		"add a client at each node that keeps reading while the others wait for answers, if the workload has such reads")
-	flags.Float64Var(
-		&f.minRate,
-		"min-rate",
-		checkers.DefaultMinRate,
-		"the verdict is unknown if fewer calls a second succeed while a quorum can be reached; if not given, at most a "+
-			"quarter of --rate, and 20 with --load tides",
-	)
-	flags.DurationVar(&f.timeLimit, "time-limit", sunder.DefaultTimeLimit, "how long clients call")
+		"add a client at each node that keeps reading while the others are blocked, if the workload supports it")
+	flags.Float64Var(&f.minRate, "min-rate", checkers.DefaultMinRate,
+		"successful calls per second, while a quorum is reachable, below which the verdict is unknown; "+
+			"unless given, it is at most a quarter of --rate, and 20 with --load tides")
+	flags.DurationVar(&f.timeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
 	flags.DurationVar(&f.opTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
-	flags.DurationVar(&f.hold, "hold", sunder.DefaultHold, "how long a fault lasts, on average")
-	flags.DurationVar(
-		&f.rest,
-		"rest",
-		sunder.DefaultRest,
-		"how long the cluster is left alone after a fault, on average, and longer until it serves again; 0s goes from one "+
-			"fault straight to the next",
-	)
-	flags.DurationVar(
-		&f.launchTimeout,
-		"launch-timeout",
-		sunder.DefaultPatience,
-		"how long the cluster may take to start and answer calls",
-	)
-	flags.DurationVar(
-		&f.recoverTimeout,
-		"recover-timeout",
-		sunder.DefaultPatience,
-		"how long the healed cluster may take to serve again",
-	)
-	flags.Uint64Var(&f.seed, "seed", 0, "seed of calls and faults (default drawn)")
-	flags.StringVar(
-		&f.schedule,
-		"schedule",
-		"",
-		"replay the faults of a file, or of a run directory, instead of --nemesis; "+
-			"see docs/schedules.md",
-	)
+	flags.DurationVar(&f.hold, "hold", sunder.DefaultHold,
+		"mean duration of a fault; without --nemesis, this flag selects mix (partition,kill,pause)")
+	flags.DurationVar(&f.rest, "rest", sunder.DefaultRest, "mean pause between faults, extended until the cluster "+
+		"serves again; 0s means no pause; without --nemesis, this flag selects mix")
+	flags.DurationVar(&f.launchTimeout, "launch-timeout", sunder.DefaultPatience,
+		"how long the cluster may take to start and answer calls")
+	flags.DurationVar(&f.recoverTimeout, "recover-timeout", sunder.DefaultPatience,
+		"how long the healed cluster may take to answer calls again")
+	flags.Uint64Var(&f.seed, "seed", 0, "seed of settings, calls and faults (default random)")
+	flags.StringVar(&f.schedule, "schedule", "",
+		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
 	flags.StringSliceVar(&f.bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
-	flags.StringToStringVar(&f.targetFlags, "target-flag", nil, "flags for the target's nodes, as name=value,...")
-	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "directory for run directories")
+	flags.StringToStringVar(&f.targetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
+	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "`directory` for results")
 	f.check.add(flags)
 	flags.StringVar((*string)(&f.expect), "expect", "",
-		`verdict that you expect: valid, invalid, invalid:CHECKER,... if exactly these checkers must `+
-			`find a violation, or finds:SIGNATURE,... or lacks:SIGNATURE,...; `+
-			`the exit code is 0 if the run ends so, 1 if not, and 2 if that is unknown`)
-	flags.BoolVar(&f.failFast, "fail-fast", false,
-		"end the load at the first violation; heal, read, judge and report as always")
-	flags.BoolVarP(&f.quiet, "quiet", "q", false, "no progress")
+		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
+			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
+	flags.BoolVar(&f.failFast, "fail-fast", false, "stop the load at the first violation")
+	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
+	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report, which demos set")
+	flags.Lookup("lesson").Hidden = true
 	f.format.add(flags)
 	f.options = newEntryOptions(f.Catalogue, flags)
 }
@@ -184,6 +138,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("seed") {
 		f.seed = uint64(rand.Uint32()) // the one draw that no seed decides; it is printed and recorded
 	}
+	repeat := f.commandLine("sunder "+cmd.Name(), cmd.Flags()) // before the profile adds its settings
 	p, err := f.plan(cmd.Flags())
 	if err != nil {
 		return usage(cmd, err)
@@ -197,7 +152,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	config.Say = cmd.ErrOrStderr()
 	enclosed, isEnclosed := fleet.(harness.Enclosed)
 	if !isEnclosed || !enclosed.Inside() { // which prints to the same terminal as the outside
-		p.introduce(cmd.ErrOrStderr())
+		p.introduce(console.New(cmd.ErrOrStderr()), f.verbose)
 	}
 	if isEnclosed && !enclosed.Inside() {
 		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.seed, 10), "--fleet", test.About.Fleet)
@@ -220,8 +175,10 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	}
 	sunder.LinkLatest(test.Dir)
 	maps.Copy(test.About.Build, facts)
-	show := newProgressLine(cmd.ErrOrStderr(), f.quiet)
-	test.Progress = show.update
+	show := console.NewProgress(cmd.ErrOrStderr())
+	if !f.quiet {
+		test.Progress = show.Update
+	}
 	say := cmd.OutOrStdout()
 	if f.format == printedJSON { // the document alone is on standard output
 		say = cmd.ErrOrStderr()
@@ -236,20 +193,45 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	}
 	runner := f.runner(options, cmd.ErrOrStderr())
 	runner.Judged = func(o sunder.Outcome) {
-		show.end()
-		f.say(say, o)
+		show.End()
+		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
+			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
+		}
+		f.say(console.New(say), o)
+		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	}
 	outcome, err := runner.Run(cmd.Context(), *test)
-	show.end()
+	show.End()
 	return f.conclude(cmd, say, outcome, err)
 }
 
-// introduce says what will be run, where, and why there.
-func (p *plan) introduce(w io.Writer) {
-	fmt.Fprintf(w, "%s\nfleet %s: %s\n", p.test.About.Command, p.test.About.Fleet, oneLine(p.why))
-	if len(p.drawn) > 0 && p.profile != profileFixed {
-		fmt.Fprintf(w, "profile %s drew: %s\n", p.profile, p.drawnWords())
+// introduce says what is tested, where, for how long and with which seed.
+func (p *plan) introduce(out console.Printer, verbose bool) {
+	t := p.test
+	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
+		t.About.Target, console.Count(t.Nodes, "node"), t.About.Fleet, t.TimeLimit, t.Seed)
+	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
+		strings.ReplaceAll(t.About.Workload, ",", ", "), console.Count(t.Clients, "client"), t.About.Nemesis)
+	if t.About.Bug != "" {
+		parts += " Planted bug: " + t.About.Bug + "."
 	}
+	out.Linef("%s", parts)
+	if verbose || p.fellBack {
+		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.why))
+	}
+	switch _, serverFlags := p.drawn["target-flag"]; {
+	case len(p.drawn) == 0 || p.profile == profileFixed:
+	case verbose:
+		out.Linef("Randomized from the seed: %s", p.drawnWords())
+	case serverFlags:
+		out.Linef("Other settings, server flags included, are randomized; --verbose lists them.")
+	default:
+		out.Linef("Other settings are randomized; --verbose lists them.")
+	}
+	if verbose {
+		fmt.Fprintln(out, "With all settings:", console.EscapeLine(t.About.Command))
+	}
+	fmt.Fprintln(out)
 }
 
 // runner judges by the catalogue's checkers; warnings are written to w.
@@ -260,25 +242,19 @@ func (a app) runner(o checkers.Options, w io.Writer) sunder.Runner {
 	}
 }
 
-// say says what was found, as soon as it is.
-func (f *runFlags) say(w io.Writer, o sunder.Outcome) {
-	if _, served := o.History.Notes().Phase(history.PhaseLoad); o.Trouble != nil && !served {
-		fmt.Fprintln(w, summary(w, o.History, o.Verdict)) // the error says why, and no checker has anything to add
-		return
+// say prints the summary and the verdict.
+func (f *runFlags) say(out console.Printer, o sunder.Outcome) {
+	// If the cluster never served, the error says why, and the checkers have nothing to add.
+	if _, served := o.History.Notes().Phase(history.PhaseLoad); served || o.Trouble == nil {
+		out.Summary(console.Summary{History: o.History, Results: o.Results, Story: o.Summary.Story, Verbose: f.verbose})
+		if o.Trouble != nil && !errors.Is(o.Trouble, context.Canceled) {
+			out.Linef("the run ended early: %s", console.OneLine(o.Trouble.Error()))
+		}
 	}
-	printResults(w, o.Results)
-	if o.Trouble != nil && !errors.Is(o.Trouble, context.Canceled) {
-		fmt.Fprintf(w, "the run ended early: %v\n", o.Trouble)
+	out.Verdict(o.History, o.Verdict)
+	if f.expect.AllowsViolation() && o.Trouble == nil && f.expect.Unmet(o.Summary) == "" {
+		out.Linef("as expected: %s", f.expect)
 	}
-	if text := o.Summary.Coverage.Sentence(); text != "" {
-		fmt.Fprintln(w, text)
-	}
-	if text := o.Summary.APICoverage.Sentence(); text != "" {
-		fmt.Fprintln(w, text)
-	}
-	printStory(w, o.Summary.Story)
-	printFindings(w, o.History, o.Results)
-	fmt.Fprintln(w, summary(w, o.History, o.Verdict))
 }
 
 // conclude says where the report is, renews the index, and turns what came of the run into one error: a violation is
@@ -300,16 +276,15 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		return err
 	case f.expect.AllowsViolation() && o.Results != nil:
 		if unmet := f.expect.Unmet(o.Summary); unmet != "" {
-			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: not as expected (%s): %s\n", f.expect, unmet)
+			printError(cmd.ErrOrStderr(), fmt.Errorf("not as expected (%s): %s", f.expect, unmet))
 			if o.Verdict == checkers.Unknown {
 				return verdictError(checkers.Unknown)
 			}
 			return verdictError(checkers.Invalid)
 		}
-		fmt.Fprintf(say, "as expected: %s\n", f.expect)
 	case o.Verdict == checkers.Invalid && !errors.Is(o.Trouble, context.Canceled):
 		if err != nil { // a violation is one, whatever else went wrong
-			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err)
+			printError(cmd.ErrOrStderr(), err)
 		}
 		return verdictError(o.Verdict)
 	case err != nil:
@@ -332,5 +307,5 @@ func writeDocument(w io.Writer, o sunder.Outcome) error {
 	if o.Trouble != nil && !errors.Is(o.Trouble, context.Canceled) {
 		document.Trouble = o.Trouble.Error()
 	}
-	return writeJSON(w, document)
+	return console.WriteJSON(w, document)
 }

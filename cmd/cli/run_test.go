@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -16,14 +15,14 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/reports"
-	"github.com/sunder-dev/sunder/targets/raft"
 )
 
 func TestARunOfTheCorrectRaft(t *testing.T) {
 	t.Parallel()
 	stdout, stderr := live(t, child.Valid, short(t)...)
 	require.Contains(t, stdout, "VALID  raft/register/mix seed 1")
-	require.True(t, strings.HasPrefix(stderr, "sunder run --profile fixed --hold 400ms --nemesis mix --rate 400 --rest 600ms --time-limit 5s --seed 1\n"), stderr)
+	require.True(t, strings.HasPrefix(stderr, "Testing raft on 5 nodes (fleet local) for 5s with seed 1.\n"), stderr)
+	require.Contains(t, stdout, "\nrepeat: sunder run --hold 400ms --profile fixed --rate 400 --rest 600ms --time-limit 5s --seed 1\n")
 
 	report := lastLine(stdout)
 	dir := filepath.Dir(report)
@@ -37,11 +36,10 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.Equal(t, filepath.Base(dir), latest)
 
 	// The same history has the same verdict, offline and again.
-	times := regexp.MustCompile(`\(\d+\.\d\d s\)`)
-	judged, _, _ := strings.Cut(times.ReplaceAllString(stdout, ""), "VALID")
+	judged, _, _ := strings.Cut(stdout, "VALID")
 	code, again, _ := typed(t, "check", dir)
 	require.Equal(t, child.Valid, code)
-	require.Contains(t, times.ReplaceAllString(again, ""), judged)
+	require.Contains(t, again, judged)
 	require.NoError(t, os.Remove(report))
 	code, again, _ = typed(t, "report", dir)
 	require.Equal(t, child.Valid, code)
@@ -120,7 +118,7 @@ func TestOneNode(t *testing.T) {
 // A mix of compare-and-sets alone gives its keys something to compare.
 func TestCompareAndSetsAlone(t *testing.T) {
 	t.Parallel()
-	stdout, _ := live(t, child.Valid, short(t, "--mix", "cas=1", "--nemesis", "none", "--time-limit", "3s")...)
+	stdout, _ := live(t, child.Valid, short(t, "--mix", "cas=1", "--nemesis", "none", "--time-limit", "3s", "-v")...)
 	require.Regexp(t, `stats +valid +cas [1-9]\d+ ok`, stdout)
 }
 
@@ -132,18 +130,12 @@ func TestAMissedBug(t *testing.T) {
 	code, stdout, stderr := typed(t, short(t, "--bug", "forget-vote", "--nemesis", "none", "--time-limit", "2s", "--min-rate", "5", "-o", out)...)
 	require.Equal(t, child.Unknown, code, "%s%s", stdout, stderr)
 	require.Contains(t, stdout, "the planted bug forget-vote was not found: this run is made to find it: "+(app{Catalogue: Default()}).huntOf([]string{"forget-vote"}))
+	require.Regexp(t, `(?m)^planted +missed `, stdout)
 	require.Contains(t, stdout, "UNKNOWN  raft/register/none seed 1")
 	page, err := os.ReadFile(filepath.Join(out, reports.IndexFile))
 	require.NoError(t, err)
 	require.Contains(t, string(page), "unknown")
 	require.Contains(t, string(page), "the planted bug forget-vote was not found")
-
-	code, stdout, _ = typed(t, "list", "bugs")
-	require.Equal(t, child.Valid, code)
-	for _, bug := range raft.Bugs() {
-		require.Contains(t, stdout, bug.About)
-		require.Regexp(t, `sunder run --target raft --bug `+bug.Name+`\s`, stdout)
-	}
 }
 
 // Results that cannot be written are an error, leave no half of a file, and nothing that is not there is named.

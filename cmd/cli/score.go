@@ -16,6 +16,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	scoring "github.com/sunder-dev/sunder/cmd/score"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
@@ -46,41 +47,44 @@ func (a app) newScoreCommand() *cobra.Command { return (&scoreFlags{app: a}).com
 func (f *scoreFlags) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score [SCORE...]",
-		Short: "Measure which planted bugs a run finds, how soon, and how often it is wrong",
-		Long: `Plant each bug and run the cluster with several seeds and settings that do not depend on the bug; run the
-cluster without a bug as often. score.json and score.html show the share of runs that found each bug, with
-its confidence interval, the time until then, false alarms, runs with the verdict unknown, and the
-situations that were reached. With the defaults this takes hours; --time-budget limits it.
+		Short: "Measure how many planted bugs sunder finds, and how fast",
+		Long: `Plant each bug and test it with several seeds, using settings that do not depend
+on the bug. Make as many control runs, which have no bug. score.json and
+score.html show the detection rate of each bug with its confidence interval, the
+time to detection, false alarms, unknown verdicts and coverage. With the
+defaults this takes hours; --time-budget limits it.
 
-The same command continues a score that was interrupted. Arguments are other scores, such as those of
-shards, whose runs are added. A profile may be followed by flags of 'sunder run'.
+Repeat the command to resume an interrupted score. Arguments are other scores,
+such as shards, whose runs are added.
 
-Exit codes: 1 if a run ended without a verdict, a cluster without a bug was judged invalid or, with
---baseline, a bug is found less often than before; else 0.`,
-		Example: `  sunder score
-  sunder score --bugs tuned --seeds 3 --time-limit 30s
-  sunder score --profile swarm --profile fixed             # side by side, on the same seeds
+Exit codes: 1 if a run had no verdict, a control run was invalid, or a bug was
+found less often than in --baseline; else 0.`,
+		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
+  sunder score --profile swarm --profile fixed     # compare, on the same seeds
   sunder score --profile swarm --profile 'swarm --nemesis swarm'
-  sunder score --shard 1/4 -o part-1 --baseline docs/score.json
-  sunder score -o whole --list part-1 part-2               # put together, and nothing run`,
+  sunder score --shard 1/4 -o part-1 --baseline old/score.json
+  sunder score -o whole --list part-1 part-2       # merge without running`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.target, "target", "raft", "system under test, which has bugs to plant")
+	flags.StringVar(&f.target, "target", "raft", "target in which to plant the bugs")
 	flags.StringVar(&f.bugs, "bugs", bugsAll,
-		"which bugs: all, tuned, heldout (those that defaults were chosen without), or names")
+		"bugs to plant: all, tuned, heldout (not used for tuning the defaults), or a list of names")
 	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
-		"settings of the runs, with flags after the name; may be repeated")
+		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
-	flags.IntVar(&f.rights, "right", -1, "runs without a bug for each profile; -1 is as many as with one")
-	flags.Uint64Var(&f.seed, "seed", 1, "the first seed; each bug adds a number of its own to it")
-	flags.DurationVar(&f.limit, "time-limit", time.Minute, "for how long a run looks for a bug")
-	flags.StringVar(&f.shard, "shard", "1/1", "make only the i-th of n parts, as i/n")
-	flags.DurationVar(&f.budget, "time-budget", 0, "no run is begun that may end later than this (default no limit)")
-	flags.StringVarP(&f.out, "out", "o", filepath.Join(sunder.DefaultOut, "score"), "directory of the score")
+	flags.IntVar(&f.rights, "control-runs", -1,
+		"runs without a bug for each profile; -1 means as many as with a bug; --right is an alias")
+	flags.IntVar(&f.rights, "right", -1, "alias of --control-runs")
+	flags.Lookup("right").Hidden = true
+	flags.Uint64Var(&f.seed, "seed", 1, "first seed; each bug adds its own offset")
+	flags.DurationVar(&f.limit, "time-limit", time.Minute, "time limit of each run")
+	flags.StringVar(&f.shard, "shard", "1/1", "run only the i-th of n parts, as i/n")
+	flags.DurationVar(&f.budget, "time-budget", 0, "do not start runs that may end after this time (default no limit)")
+	flags.StringVarP(&f.out, "out", "o", filepath.Join(sunder.DefaultOut, "score"), "`directory` for results")
 	flags.StringVar(&f.baseline, "baseline", "",
-		"a former score: a bug that is found less often, by more than chance explains, is a failure")
-	flags.BoolVar(&f.list, "list", false, "run nothing: say what there is")
+		"earlier score; fail if a bug is now found significantly less often")
+	flags.BoolVar(&f.list, "list", false, "print the existing results without running anything")
 	f.format.add(flags)
 	return cmd
 }
@@ -111,7 +115,7 @@ func (f *scoreFlags) run(cmd *cobra.Command, parts []string) error {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%*d/%d  %-8s %-26s seed %-9d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
 				r.Status, what, r.Seed, r.After.Seconds(), r.Checker, r.Profile)
 			if r.Status == score.Alarm || r.Status == score.Broken || r.Status == score.Unsure {
-				fmt.Fprintf(cmd.ErrOrStderr(), "        %s\n", oneLine(r.Why))
+				fmt.Fprintf(cmd.ErrOrStderr(), "        %s\n", console.OneLine(r.Why))
 			}
 		}
 		if err := runner.Run(cmd.Context(), cells, &s); err != nil {
@@ -146,9 +150,9 @@ func (f *scoreFlags) plan() (cells []scoring.Cell, former *score.Score, err erro
 	case err != nil:
 		return nil, nil, err
 	case f.seeds < 1:
-		return nil, nil, fmt.Errorf("--seeds: at least 1, not %d", f.seeds)
+		return nil, nil, fmt.Errorf("--seeds must be at least 1, got %d", f.seeds)
 	case f.budget < 0:
-		return nil, nil, fmt.Errorf("--time-budget: a time from 0, which is no limit, not %s", f.budget)
+		return nil, nil, fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
 	}
 	bugs, err := f.choose()
 	if err != nil {
@@ -163,7 +167,7 @@ func (f *scoreFlags) plan() (cells []scoring.Cell, former *score.Score, err erro
 	}
 	for _, p := range f.profiles {
 		if strings.TrimSpace(p) == "" {
-			return nil, nil, errors.New("--profile: a profile has a name")
+			return nil, nil, errors.New("--profile must not be empty")
 		}
 		if err := f.try(scoring.Cell{Profile: p, Target: f.target, Seed: f.seed}.Args(f.limit)); err != nil {
 			return nil, nil, fmt.Errorf("--profile %q: %w", p, err)
@@ -221,16 +225,16 @@ func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, 
 	case err != nil:
 		return s, err
 	case s.Target != f.target && !f.list:
-		return s, fmt.Errorf("%s has a score of %s, and not of %s: name another directory (-o)", f.out, s.Target, f.target)
+		return s, fmt.Errorf("%s contains a score of %s, not of %s; use another directory", f.out, s.Target, f.target)
 	case s.Limit != f.limit && !f.list:
 		return s, fmt.Errorf(
-			"%s has a score of runs of %s: use --time-limit %s, or another directory",
+			"%s contains a score with runs of %s; use --time-limit %s, or another directory",
 			f.out,
 			s.Limit,
 			s.Limit,
 		)
 	case s.Build["revision"] != sunder.BuildInfo()["revision"] && !f.list:
-		return s, fmt.Errorf("%s has a score of another sunder (%.12s): name another directory", f.out, s.Build["revision"])
+		return s, fmt.Errorf("%s contains a score of revision %.12s; use another directory", f.out, s.Build["revision"])
 	}
 	for _, part := range parts {
 		other, err := score.Read(part)
@@ -241,7 +245,8 @@ func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, 
 			s.Started, s.Build, s.Limit = other.Started, other.Build, other.Limit
 		}
 		if s.Limit != other.Limit || s.Build["revision"] != other.Build["revision"] {
-			return s, fmt.Errorf("%s is a score of another sunder, or of runs of %s and not of %s", part, other.Limit, s.Limit)
+			return s, fmt.Errorf("cannot merge %s: its revision of sunder differs, or its time limit (%s) is not %s",
+				part, other.Limit, s.Limit)
 		}
 		s.Merge(other)
 	}
@@ -259,7 +264,7 @@ func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, 
 func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.Score) error {
 	w := cmd.OutOrStdout()
 	if f.format == printedJSON {
-		if err := writeJSON(w, s); err != nil {
+		if err := console.WriteJSON(w, s); err != nil {
 			return err
 		}
 		w = cmd.ErrOrStderr()
@@ -302,7 +307,7 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 		red = red || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
 		if former != nil {
 			for _, bug := range s.Lost(*former, p) {
-				fmt.Fprintf(w, "%s: %s is found less often than by the former score, by more than chance explains\n", p, bug)
+				fmt.Fprintf(w, "%s: %s is found significantly less often than in the baseline\n", p, bug)
 				red = true
 			}
 		}

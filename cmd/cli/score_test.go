@@ -67,12 +67,12 @@ func TestScoreOfParts(t *testing.T) {
 		"parts are added":       {[]string{found, missed}, child.Valid, "found in 20 of 40 runs"},
 		"a part counts once":    {[]string{found, found}, child.Valid, "found in 20 of 20 runs"},
 		"as good as a baseline": {[]string{found, "--baseline", found}, child.Valid, "found in 20 of 20 runs"},
-		"worse than a baseline": {[]string{missed, "--baseline", found}, child.Invalid, "stale-read is found less often"},
+		"worse than a baseline": {[]string{missed, "--baseline", found}, child.Invalid, "stale-read is found significantly less often"},
 		"a false alarm":         {[]string{savedScore(t, "", score.Alarm, 1, 1)}, child.Invalid, "1 false alarms"},
 		"a run without verdict": {[]string{savedScore(t, "", score.Broken, 1, 1)}, child.Invalid, "1 errors"},
 		"a missing part":        {[]string{t.TempDir()}, child.Usage, "no such file"},
 		"an unknown bug":        {[]string{"--bugs", "beetle"}, child.Usage, `--bugs: "beetle" is not all, tuned, heldout`},
-		"no seeds":              {[]string{"--seeds", "0"}, child.Usage, "--seeds: at least 1"},
+		"no seeds":              {[]string{"--seeds", "0"}, child.Usage, "--seeds must be at least 1"},
 		"an unknown profile":    {[]string{"--profile", "calm"}, child.Usage, `unknown profile "calm"`},
 	} {
 		t.Run(name, func(t *testing.T) {

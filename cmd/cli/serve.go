@@ -22,15 +22,15 @@ func newServeCommand() *cobra.Command {
 	var port int
 	cmd := &cobra.Command{
 		Use:   "serve [DIR]",
-		Short: "Show the runs in a directory in a browser",
-		Long: `Serve a directory of runs (default runs) on 127.0.0.1: the index, the reports, and the progress of a run that
-is under way. You can break a cluster that 'sunder up' keeps running by clicking its links and nodes; open the
-printed address with its token for that. Programs can fetch parts of histories as JSON lines, and runs as
-archives:
+		Short: "Serve reports and live progress to a browser",
+		Long: `Serve a directory of runs (default runs) on 127.0.0.1: the index, the reports,
+and the progress of running tests. If 'sunder up' is running, open the printed
+address with its token to inject faults by clicking links and nodes.
 
-  /api/runs/RUN/events?from=12.4&to=13.1&key=r1.0   at most 10,000 events
-  /api/runs/RUN/zip
-  /api/live                                         server-sent events, one a second`,
+Routes for programs:
+  /api/runs/RUN/events?from=12.4&to=13.1&key=r1.0   up to 10,000 JSON lines
+  /api/runs/RUN/zip                                 the run as an archive
+  /api/live                                         a server-sent event a second`,
 		Example: `  sunder serve
   sunder serve runs/suite-20261122T010203-nightly --port 8080`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -65,7 +65,7 @@ archives:
 			return nil
 		},
 	}
-	cmd.Flags().IntVar(&port, "port", 0, "port (default one that is free)")
+	cmd.Flags().IntVar(&port, "port", 0, "port to listen on (default a free one)")
 	return cmd
 }
 

@@ -30,25 +30,25 @@ func (a app) newShrinkCommand() *cobra.Command {
 	f := shrinkFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "shrink DIR",
-		Short: "Find a smaller run that is invalid too",
-		Long: `Repeat an invalid run with less time and fewer faults, nodes, clients and keys, one change at a time, and
-keep each change with which enough of the tries (--need) are still invalid. It prints the command of the
-smallest run that it found, and how often that was invalid: the seed does not decide how calls and faults
-interleave, so it may not be invalid every time. Ctrl-C ends the search with the smallest run so far.`,
+		Short: "Reduce an invalid run to a smaller one that still fails",
+		Long: `Repeat an invalid run with less time and fewer faults, nodes, clients and keys,
+one change at a time. Keep a change if enough tries (--need) are still invalid.
+Print the command of the smallest run and how often it failed: the seed does not
+fix the interleaving, so it may not fail every time. Ctrl-C stops the search.`,
 		Example: `  sunder shrink runs/latest
   sunder shrink runs/latest --tries 5 --need 2`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
-	cmd.Flags().IntVar(&f.tries, "tries", 3, "how often a smaller run is tried")
-	cmd.Flags().IntVar(&f.need, "need", 1, "in how many of the tries it must be invalid")
-	cmd.Flags().StringVarP(&f.out, "out", "o", "", "directory for the runs (default runs/shrink-<time>)")
+	cmd.Flags().IntVar(&f.tries, "tries", 3, "tries for each smaller run")
+	cmd.Flags().IntVar(&f.need, "need", 1, "number of tries that must be invalid")
+	cmd.Flags().StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/shrink-<time>)")
 	return cmd
 }
 
 func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	if f.need < 1 || f.need > f.tries {
-		return usage(cmd, fmt.Errorf("--need: from 1 to --tries, which is %d", f.tries))
+		return usage(cmd, fmt.Errorf("--need must be from 1 to --tries (%d), got %d", f.tries, f.need))
 	}
 	h, _, err := open(dir, formatSunder, cmd.ErrOrStderr())
 	if err != nil {
@@ -60,7 +60,7 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 			"'sunder run --schedule %s' and its --target, and shrink that run", dir, dir))
 	}
 	if strings.Contains(test.Nemesis, byHandNemesis) {
-		return usage(cmd, fmt.Errorf("%s was broken by hand, and nobody is there to do it again: replay it by 'sunder run "+
+		return usage(cmd, fmt.Errorf("%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
 			"--schedule %s', and shrink that run", dir, dir))
 	}
 	results, err := f.Checkers.Run(cmd.Context(), h, checkers.ForHistory(h), checkers.Defaults())
@@ -68,7 +68,7 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 		return err
 	}
 	if v := checkers.Worst(results); v != checkers.Invalid {
-		return usage(cmd, fmt.Errorf("%s is %s; only what is invalid can be shrunk", dir, v))
+		return usage(cmd, fmt.Errorf("%s is %s; only an invalid run can be shrunk", dir, v))
 	}
 	s := shrink.Shrinker{Tries: f.tries, Need: f.need, Say: func(format string, args ...any) {
 		fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...)
@@ -86,7 +86,7 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	}
 	fmt.Fprintln(cmd.OutOrStdout(), shrink.Command(smallest.Flags))
 	if smallest.Made == 0 {
-		fmt.Fprintf(cmd.OutOrStdout(), "nothing smaller failed %d of %d times: this is the run itself\n", f.need, f.tries)
+		fmt.Fprintf(cmd.OutOrStdout(), "nothing smaller failed %d of %d times: this is the original run\n", f.need, f.tries)
 	} else {
 		fmt.Fprintf(
 			cmd.OutOrStdout(),

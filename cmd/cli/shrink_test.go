@@ -38,5 +38,5 @@ func TestShrink(t *testing.T) {
 	require.Contains(t, stderr, "was not made by 'sunder run'")
 	code, _, stderr = typed(t, "shrink", dir, "--need", "4")
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, stderr, "--need: from 1 to --tries, which is 3")
+	require.Contains(t, stderr, "--need must be from 1 to --tries (3)")
 }

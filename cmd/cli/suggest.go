@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,22 +10,22 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// meant says which of several names was probably meant, for the end of an error: "; did you mean etcd?". It is empty if
-// none is near.
+// meant returns the end of an error message that suggests the names close to a mistyped one: "; did you mean etcd?".
+// It is empty if no name is close.
 func meant(typed string, names []string) string {
-	among := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra knows how near words are
+	among := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra exports its edit distance only for commands
 	for _, name := range names {
 		among.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
 	}
 	near := among.SuggestionsFor(typed)
-	if len(near) == 0 {
+	if len(near) == 0 || typed == "" {
 		return ""
 	}
 	slices.Sort(near)
 	return "; did you mean " + strings.Join(near, " or ") + "?"
 }
 
-// subcommands refuses arguments of a command that has none of its own, and says which of its subcommands was meant.
+// subcommands rejects the arguments of a command that only has subcommands, and suggests one of those.
 func subcommands(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -40,16 +39,52 @@ func subcommands(cmd *cobra.Command, args []string) error {
 	return usage(cmd, fmt.Errorf("there is no command %q%s", args[0], meant(args[0], names)))
 }
 
-var unknownFlag = regexp.MustCompile(`^unknown flag: --(\S+)$`)
-
-// wrongFlag is what is wrong with a flag, and which one was meant.
+// wrongFlag turns an error in the flags into a usage error, and suggests a flag for a mistyped one.
 func wrongFlag(cmd *cobra.Command, err error) error {
-	if found := unknownFlag.FindStringSubmatch(err.Error()); found != nil {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
 		var names []string
-		cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-		if near := strings.ReplaceAll(meant(found[1], names), " or ", " or --"); near != "" {
-			err = errors.New(err.Error() + strings.Replace(near, "mean ", "mean --", 1))
-		}
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				names = append(names, "--"+f.Name)
+			}
+		})
+		err = fmt.Errorf("%w%s", err, meant("--"+unknown.GetSpecifiedName(), names))
 	}
 	return usage(cmd, err)
+}
+
+// arguments makes a wrong number of arguments a usage error that shows the right form.
+func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if check(cmd, args) != nil {
+			return usage(cmd, fmt.Errorf("wrong number of arguments (%d); the form is '%s'",
+				len(args), strings.TrimSuffix(cmd.UseLine(), " [flags]")))
+		}
+		return nil
+	}
+}
+
+// noRunArguments rejects the arguments of run and up. An argument is usually a value whose flag was left out.
+func (a app) noRunArguments(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	flag, value := "target", args[0]
+	name := value[:strings.IndexAny(value+"@", "@:,+=")]
+	_, isTarget := a.Targets[name]
+	_, isWorkload := a.Workloads[name]
+	switch {
+	case isTarget || a.described(value):
+	case isWorkload:
+		flag = "workload"
+	case slices.Contains(a.nemesisNames(), name):
+		flag = "nemesis"
+	case slices.ContainsFunc(a.planted(), func(b plantedBug) bool { return b.Name == name }):
+		flag = "bug"
+	default:
+		return usage(cmd, fmt.Errorf("'%s' takes only flags, but got %q; name the system under test with --target",
+			cmd.CommandPath(), value))
+	}
+	return usage(cmd, fmt.Errorf("'%[1]s' takes only flags; did you mean '%[1]s --%s %s'?",
+		cmd.CommandPath(), flag, value))
 }

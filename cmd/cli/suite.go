@@ -13,13 +13,13 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -70,7 +70,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 		runs = append(runs, r)
 	}
 	return json.Marshal(map[string]any{ // JSON is YAML
-		"about": "planted bugs, each by a run that is made to find it", "runs": runs,
+		"about": "every planted bug that has a reproduction command", "runs": runs,
 	})
 }
 
@@ -89,32 +89,33 @@ func (a app) newSuiteCommand() *cobra.Command {
 	f := suiteFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "suite FILE|" + strings.Join(a.suiteNames(), "|"),
-		Short: "Run many tests, and say what became of each",
-		Long: `Run all tests of a suite, each in its own process. A suite is a YAML file with lists of targets, fleets,
-workloads, nemeses and seeds, and runs every combination (docs/suites.md). A run that is expected to be
-invalid, as with a planted bug, fails if no violation is found. Failed runs are not repeated: a run that
-fails only sometimes has found something too.
+		Short: "Run a suite of tests",
+		Long: `Run the tests of a suite, each in its own process. A suite is a YAML file with
+lists of targets, fleets, workloads, nemeses and seeds; every combination is a
+test. A test that expects a violation fails if it finds none. Failed tests are
+not retried, because a failure that occurs only sometimes is a finding too.
 
-The output directory has a directory for each run, index.html, junit.xml, summary.md and suite.json. On
-GitHub Actions, failures are also shown as annotations, and summary.md as the summary of the job.
+The output directory gets a directory per run, index.html, junit.xml, summary.md
+and suite.json. On GitHub Actions, failures also appear as annotations, and
+summary.md as the job summary.
 
-Exit codes: 1 if a run failed, else 255 if one ended with an error, else 2 if one is unknown or was not
-run, else 0.`,
+Exit codes: 1 if a test failed; else 255 if one had an error; else 2 if one is
+unknown or did not run; else 0.`,
 		Example: `  sunder suite smoke
-  sunder suite smoke --only /local/              # the runs that need no containers
+  sunder suite smoke --only /local/     # the tests that need no containers
   sunder suite nightly --seed 2026112200 --shard 1/4 --time-budget 40m
   sunder suite mine.yaml --list`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&f.out, "out", "o", "", "directory for the runs (default runs/suite-<time>-<name>)")
-	flags.StringVar(&f.only, "only", "", "only the runs whose names match this regular expression")
+	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/suite-<time>-<name>)")
+	flags.StringVar(&f.only, "only", "", "run only the tests whose names match this regular expression")
 	flags.StringVar(&f.shard, "shard", "1/1", "run only the i-th of n parts, as i/n")
-	flags.Uint64Var(&f.seed, "seed", 0, "is added to the seed of every run")
-	flags.IntVar(&f.jobs, "jobs", 1, "runs at a time; clusters that starve each other are slow, and may look broken")
-	flags.DurationVar(&f.budget, "time-budget", 0, "no run is begun that would end later than this (default no limit)")
-	flags.BoolVar(&f.list, "list", false, "say what would be run, and run nothing")
+	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test")
+	flags.IntVar(&f.jobs, "jobs", 1, "tests to run at once; clusters that compete for CPU may look broken")
+	flags.DurationVar(&f.budget, "time-budget", 0, "do not start tests that would end after this time (default no limit)")
+	flags.BoolVar(&f.list, "list", false, "list the tests without running them")
 	f.format.add(flags)
 	return cmd
 }
@@ -130,10 +131,10 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 		s.Cells, err = f.choose(s.Cells)
 	}
 	if err == nil && f.jobs < 1 {
-		err = errors.New("--jobs: at least 1")
+		err = fmt.Errorf("--jobs must be at least 1, got %d", f.jobs)
 	}
 	if err == nil && f.budget < 0 {
-		err = fmt.Errorf("--time-budget: a time from 0, which is no limit, not %s", f.budget)
+		err = fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
 	}
 	if err != nil {
 		return usage(cmd, err)
@@ -146,7 +147,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	}
 	result, err := f.begin(s)
 	if errors.Is(err, fs.ErrExist) {
-		err = fmt.Errorf("%s has the runs of a suite already; name another directory", f.out)
+		err = fmt.Errorf("%s already contains a suite; choose another directory with --out", f.out)
 	}
 	if err != nil {
 		return usage(cmd, err)
@@ -174,7 +175,7 @@ func (f *suiteFlags) begin(s *suite.Suite) (reports.Suite, error) {
 	for _, c := range s.Cells {
 		result.Outcomes = append(result.Outcomes, reports.Outcome{
 			Name: c.Name(), Suite: s.Name, Class: c.Class(), Expect: string(c.Expect), Command: child.CommandLine(c.Args()),
-			Status: reports.NotRun, Why: "the suite ended before it",
+			Status: reports.NotRun, Why: "the suite ended before this test started",
 		})
 	}
 	if f.out == "" {
@@ -213,11 +214,11 @@ func publish(cmd *cobra.Command, dir string, s reports.Suite, format outputForma
 		}
 	}
 	if format == printedJSON {
-		return errors.Join(writeJSON(w, s), index.WriteSuite(dir, s), writeIndexes(dir))
+		return errors.Join(console.WriteJSON(w, s), index.WriteSuite(dir, s), writeIndexes(dir))
 	}
 	for _, o := range s.Outcomes {
 		if o.Status != reports.Passed {
-			fmt.Fprintf(w, "%-8s %s\n         %s\n         %s\n", o.Status, o.Name, oneLine(o.Why), o.Command)
+			fmt.Fprintf(w, "%-8s %s\n         %s\n         %s\n", o.Status, o.Name, console.OneLine(o.Why), o.Command)
 		}
 	}
 	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
@@ -238,13 +239,6 @@ func writeIndexes(dir string) error {
 	return err
 }
 
-// oneLine keeps what a program said from being taken for something else: by a terminal, or by a CI system that reads
-// commands from what is printed.
-func oneLine(text string) string {
-	ends := func(r rune) bool { return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' }
-	return strings.Join(strings.FieldsFunc(text, ends), " ")
-}
-
 func appendFile(path, text string) error {
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -263,7 +257,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 	}
 	if err != nil {
 		if text, err = yamlfile.Read(name); err != nil {
-			return nil, fmt.Errorf("%w; suites that come with sunder are %s", err, strings.Join(a.suiteNames(), ", "))
+			return nil, fmt.Errorf("%w; the built-in suites are %s", err, strings.Join(a.suiteNames(), ", "))
 		}
 		file = name
 	}
@@ -296,7 +290,7 @@ func (f *suiteFlags) choose(cells []suite.Cell) ([]suite.Cell, error) {
 	}
 	cells = slices.DeleteFunc(cells, func(c suite.Cell) bool { return !only.MatchString(c.Name()) })
 	if len(cells) == 0 {
-		return nil, fmt.Errorf("--only: no run matches %q", f.only)
+		return nil, fmt.Errorf("--only: no test matches %q; --list shows the names", f.only)
 	}
 	i, n, err := parseShard(f.shard)
 	if err != nil {
@@ -307,7 +301,7 @@ func (f *suiteFlags) choose(cells []suite.Cell) ([]suite.Cell, error) {
 
 func parseShard(text string) (i, n int, err error) {
 	if _, err := fmt.Sscanf(text+"\n", "%d/%d\n", &i, &n); err != nil || i < 1 || i > n {
-		return 0, 0, fmt.Errorf("--shard: a part is i/n with i from 1 to n, not %q", text)
+		return 0, 0, fmt.Errorf("--shard must be i/n with i from 1 to n, got %q", text)
 	}
 	return i, n, nil
 }

@@ -14,11 +14,12 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// The suites that come with sunder are runs that sunder knows, and the bugs suite has every bug's hunt.
+// The the built-in suites are runs that sunder knows, and the bugs suite has every bug's hunt.
 func TestEmbeddedSuites(t *testing.T) {
 	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "track-record"}, app{Catalogue: Default()}.suiteNames())
 	for _, name := range (app{Catalogue: Default()}).suiteNames() {
@@ -89,7 +90,7 @@ runs:
 	// It does not write over what it left.
 	code, _, stderr = typed(t, "suite", file, "-o", out)
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, stderr, "has the runs of a suite already")
+	require.Contains(t, stderr, "already contains a suite")
 
 	// Merged, it is what it was.
 	merged := filepath.Join(t.TempDir(), "merged")
@@ -160,7 +161,7 @@ func TestRunDirectories(t *testing.T) {
 }
 
 func TestOneLine(t *testing.T) {
-	require.Equal(t, "x ::error::injected [31m y", oneLine("x\n::error::injected\r\n\x1b[31m\u0085y\u2028"))
+	require.Equal(t, "x ::error::injected [31m y", console.OneLine("x\n::error::injected\r\n\x1b[31m\u0085y\u2028"))
 }
 
 // What there is no time for is not run, which is no pass.
@@ -174,13 +175,13 @@ func TestSuiteBudget(t *testing.T) {
 	require.Equal(t, len(s.Outcomes), s.Count(reports.NotRun))
 
 	for want, args := range map[string][]string{
-		"suites that come with sunder are bugs, deep, gallery, nightly, smoke, track-record": {"suite", "dayly"}, "a part is i/n": {"suite", "smoke", "--shard", "3/2"},
-		"no run matches": {"suite", "smoke", "--only", "mysql"}, "--jobs: at least 1": {"suite", "smoke", "--jobs", "0"},
+		"the built-in suites are bugs, deep, gallery, nightly, smoke, track-record": {"suite", "dayly"}, "--shard must be i/n": {"suite", "smoke", "--shard", "3/2"},
+		"no test matches": {"suite", "smoke", "--only", "mysql"}, "--jobs must be at least 1": {"suite", "smoke", "--jobs", "0"},
 		"mine.yaml:2:13: sunder run has no flag --bugg": {"suite", writeFile(t, "mine.yaml", "flags:\n  bugg:     x\nruns: [{seed: 1}]")},
 		"unknown target \"mysql\"":                      {"suite", writeFile(t, "mine.yaml", "runs: [{target: mysql}]")},
-		"text or json, not":                             {"suite", "smoke", "--format", "xml"},
+		"use text or json":                              {"suite", "smoke", "--format", "xml"},
 		"does not exist":                                {"merge", t.TempDir() + "/x", t.TempDir() + "/nowhere"},
-		"--time-budget: a time from 0":                  {"suite", "smoke", "--time-budget", "-5s"},
+		"--time-budget must not be negative":            {"suite", "smoke", "--time-budget", "-5s"},
 	} {
 		code, _, stderr := typed(t, args...)
 		require.Equal(t, child.Usage, code, "%v: %s", args, stderr)

@@ -42,19 +42,13 @@ func (a app) newUpCommand() *cobra.Command {
 	detach := false
 	f := &runFlags{app: a, byHand: true}
 	cmd := a.newRun(f)
-	cmd.Use, cmd.Short = "up", "Start a cluster, and break it by hand"
-	cmd.Long = `Start a cluster and keep it running, so that you can break it by hand: at the prompt, or with
-'sunder do' in another terminal. Clients send calls all the time, and everything is recorded. 'down' or the
-end of the input (Ctrl-D) heals the cluster, checks the history, writes a report and stops the cluster.
-'sunder run --schedule' replays the faults. The commands are:
+	cmd.Use, cmd.Short = "up", "Start a cluster and keep it running for manual faults"
+	cmd.Long = `Start a cluster and inject faults at a prompt, or with 'sunder do'. Clients keep
+calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 
-` + byhand.Help
-	cmd.Example = `  sunder up
-  sunder up --target etcd --nodes 3
-  sunder up -d                     # in the background; then:
-  sunder do isolate leader for 3s
-  sunder do status
-  sunder down
+` + byhand.Commands
+	cmd.Example = `  sunder up --target etcd --nodes 3
+  sunder up -d; sunder do isolate leader for 3s; sunder down
   printf 'kill leader for 2s\nwait 5s\n' | sunder up --target ./mydb.yaml`
 	for name, value := range upDefaults {
 		flag := cmd.Flags().Lookup(name)
@@ -64,7 +58,7 @@ end of the input (Ctrl-D) heals the cluster, checks the history, writes a report
 		flag.DefValue = value
 	}
 	cmd.Flags().BoolVarP(&detach, "detach", "d", false,
-		"return once the cluster serves, and keep it running in the background")
+		"keep the cluster running in the background")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if detach {
 			return f.detach(cmd)
@@ -108,7 +102,7 @@ func (f *runFlags) letHandsAct(
 	var serving sync.WaitGroup
 	socket, err := byhand.Listen(ctx, test.Dir)
 	if err != nil {
-		fmt.Fprintf(warn, "warning: 'sunder do' does not reach this cluster: %v\n", err)
+		fmt.Fprintf(warn, "warning: 'sunder do' cannot reach this cluster: %v\n", err)
 	} else {
 		serving.Go(func() {
 			if err := desk.Serve(ctx, socket); err != nil {
@@ -151,11 +145,11 @@ func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness
 	}
 	switch {
 	case shell != nil:
-		fmt.Fprintf(w, "its own client, from another terminal:\n  %s%s\n", door, shell(clients))
+		fmt.Fprintf(w, "To use the system's own client from another terminal:\n  %s%s\n", door, shell(clients))
 	case door != "":
-		fmt.Fprintf(w, "its own client, from another terminal:\n  %s…\n", door)
+		fmt.Fprintf(w, "To use the system's own client from another terminal:\n  %s…\n", door)
 	}
-	fmt.Fprintf(w, "%s%s; 'help' shows what can be typed here, or given to 'sunder do'\n", upMark, test.Dir)
+	fmt.Fprintf(w, "%s%s; type 'help' for the commands, which 'sunder do' takes too\n", upMark, test.Dir)
 }
 
 // upMark begins the line that says that a cluster is up, and where.
@@ -201,7 +195,7 @@ func (f *runFlags) detach(cmd *cobra.Command) error {
 	}
 	if ofGoRun.MatchString(filepath.ToSlash(program)) {
 		return usage(cmd, errors.New(
-			"--detach: 'go run' removes this program when it ends; build it first: make build"))
+			"--detach: 'go run' deletes the program when it exits; install it first with 'go install'"))
 	}
 	if err := os.MkdirAll(f.out, 0o755); err != nil {
 		return usage(cmd, fmt.Errorf("--out: %w", err))
@@ -270,7 +264,7 @@ func follow(ctx context.Context, path string, begin int64, ended <-chan error, w
 			if errors.As(err, &exit) {
 				return exitCode(exit.ExitCode())
 			}
-			return errors.Join(errors.New("it ended before the cluster was up"), err)
+			return errors.Join(errors.New("the background process exited before the cluster was up"), err)
 		case <-tick.C:
 			if show() {
 				return nil

@@ -35,7 +35,7 @@ func TestAClusterBrokenByHand(t *testing.T) {
 			"up", "-o", out, "--nodes", "3", "--rate", "300")
 	})
 	require.Equal(t, child.Valid, code, said)
-	require.Contains(t, said, "its own client, from another terminal:\n  curl http://127.")
+	require.Contains(t, said, "own client from another terminal:\n  curl http://127.")
 	require.Regexp(t, `fault 0 partition:isolate n\d`, said)
 	require.Contains(t, said, `unknown nemesis "frobnicate"`)
 	require.Regexp(t, `n2 .* down or paused`, said)
@@ -59,7 +59,7 @@ func TestAMistakeFoundByHand(t *testing.T) {
 	require.Contains(t, said, "a violation: ", "status says so at once")
 	code, said = ran(t, "", "shrink", filepath.Join(out, "latest"))
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, "was broken by hand", "a run without anybody would show nothing")
+	require.Contains(t, said, "had manual faults", "a run without anybody would show nothing")
 }
 
 // A cluster can be held up in the background, and broken from another terminal.

@@ -70,6 +70,8 @@ type Test struct {
 	// Bug names what was planted, which the run is to find, and Hunt is the command of a run that is made to find it.
 	Bug  string `json:"bug,omitempty"`
 	Hunt string `json:"hunt,omitempty"`
+	// Lesson is what the run demonstrates, if it is a demo.
+	Lesson string `json:"lesson,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
 	Unrelated []string `json:"unrelated,omitempty"`
 	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.

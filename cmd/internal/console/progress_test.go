@@ -1,4 +1,4 @@
-package cli
+package console
 
 import (
 	"bytes"
@@ -13,11 +13,11 @@ import (
 func TestALongCheckSaysHowFarItIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		progress := checkProgress(&out)
+		progress := CheckProgress(&out)
 		for done := range 9 {
 			time.Sleep(time.Second)
 			progress("linear", done+1, 9)
 		}
-		require.Equal(t, "   3.0 s  checking linear: 4 of 9 keys are decided\n   6.0 s  checking linear: 7 of 9 keys are decided\n", out.String())
+		require.Equal(t, "   3.0 s  checking linear: 4 of 9 keys done\n   6.0 s  checking linear: 7 of 9 keys done\n", out.String())
 	})
 }

@@ -1,0 +1,95 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+)
+
+// flagGroup is a section of the help of run and up.
+type flagGroup struct{ title, flags string }
+
+// runFlagGroups lists all flags of run and up, except for the options of catalogue entries. The help describes the
+// first group, and only names the flags of the others unless --verbose is given.
+var runFlagGroups = []flagGroup{
+	{"Common flags", "detach target workload nemesis time-limit nodes seed fleet target-flag bug fail-fast out verbose"},
+	{"Load", "clients load rate roam canaries op-timeout"},
+	{"Faults", "hold rest schedule"},
+	{"Cluster", "profile sites sites-apart launch-timeout recover-timeout"},
+	{"Checking", "expect known-bugs accept consistency-model min-rate engine check-timeout check-memory"},
+	{"Output", "format quiet"},
+}
+
+// usage prints the flags of run or up. Cobra has parsed the command line by then, so the help can add the options of
+// the target, workloads and fleet that it names.
+func (f *runFlags) usage(cmd *cobra.Command) error {
+	p, flags, defaults := printUsage(cmd, nil), cmd.Flags(), f.profileDefaults()
+	describe := func(flag *pflag.Flag) console.Row {
+		if f.takes(flag.Name) && defaults[flag.Name] != "" {
+			return flagRow(flag, defaults[flag.Name])
+		}
+		return flagRow(flag, defaultOf(flag))
+	}
+	var more []console.Row
+	for i, g := range runFlagGroups {
+		var rows []console.Row
+		for name := range strings.FieldsSeq(g.flags) {
+			if flag := flags.Lookup(name); flag != nil {
+				rows = append(rows, describe(flag))
+			}
+		}
+		if i == 0 || f.verbose {
+			printSection(p, g.title, rows)
+		} else {
+			more = append(more, console.Row{Name: g.title, Text: "--" + strings.ReplaceAll(g.flags, " ", " --")})
+		}
+	}
+	printSection(p, "More flags, which --help --verbose describes", more)
+
+	target, _, _ := strings.Cut(f.target, "@")
+	named := slices.DeleteFunc(append(f.workloadOwners(), owner{"target", target}, owner{"fleet", f.fleet}),
+		func(o owner) bool { return !flags.Changed(o.kind) })
+	for _, o := range named {
+		var rows []console.Row
+		if declared := f.options.declared[o]; declared != nil {
+			declared.VisitAll(func(flag *pflag.Flag) { rows = append(rows, describe(flag)) })
+		}
+		printSection(p, "Options of "+o.String(), rows)
+	}
+	fmt.Fprintln(p)
+	p.Linef("To see the options of a target, workload or fleet, name it: '%s --target etcd --help'. "+
+		"'sunder list' shows all names.", cmd.CommandPath())
+	return nil
+}
+
+// profileDefaults returns the defaults that the profile sets, for the help. It tries several seeds to tell the
+// constant ones from the randomized ones.
+func (f *runFlags) profileDefaults() map[string]string {
+	const seeds = 20
+	p, ok := profiles[f.profile]
+	if !ok {
+		return nil
+	}
+	name, _, _ := strings.Cut(f.target, "@")
+	defaults := map[string]string{}
+	for seed := range uint64(seeds) {
+		for flag, value := range p.draw(rand.New(rand.NewPCG(seed, streamProfile)), f.Targets[name]) {
+			if defaults[flag] = cmp.Or(defaults[flag], value); defaults[flag] != value {
+				defaults[flag] = "randomized"
+			}
+		}
+	}
+	if f.byHand {
+		delete(defaults, "workload")
+		maps.Copy(defaults, upDefaults)
+	}
+	return defaults
+}

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+)
+
+func TestSummaryOfAValidRun(t *testing.T) {
+	t.Setenv("COLUMNS", "80")
+	dir := recorded(t, "raft-valid")
+	summary := requireExit(t, child.Valid, "check", dir)
+	requireFits(t, summary, 14, 80)
+	checkers, rest, _ := strings.Cut(summary, "\n\n")
+	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){8}$`, checkers+"\n", "one aligned line per checker")
+	// The history has 681 ok and 35 fail, of which 11 are mismatches.
+	require.Contains(t, checkers, "692 calls completed, 24 failed, 1 indeterminate")
+	require.Contains(t, rest, "failover  median 251ms, max 251ms (2 of 5 faults led to a new leader)\n")
+	require.Contains(t, rest, "coverage  9 of 30 goals reached\n\nVALID  raft/register/mix seed 1")
+
+	verbose := requireExit(t, child.Valid, "check", dir, "--verbose")
+	require.NotContains(t, verbose, "…")
+	require.Contains(t, unwrapped(verbose), "cas 135 ok, 11 mismatch, 2 fail, 0 info")
+	require.Contains(t, unwrapped(verbose), "missed: ")
+	require.Regexp(t, `\(\d+\.\d\d s\)`, verbose)
+}
+
+func TestSummaryOfAViolation(t *testing.T) {
+	dir := recorded(t, "raft-ack-before-fsync")
+	summary := requireExit(t, child.Invalid, "check", dir)
+	require.Regexp(t, `(?m)^planted +found `, summary)
+	require.Regexp(t, `(?m)^progress +skipped `, summary)
+	require.Contains(t, summary, "failover  not measured: ")
+	require.Contains(t, summary, "finding: monotonic/forgotten-term\nINVALID  ", "findings stand next to the verdict")
+
+	picture := regexp.MustCompile(`(?m)^    ! `)
+	require.Len(t, picture.FindAllString(summary, -1), 1)
+	require.Len(t, picture.FindAllString(requireExit(t, child.Invalid, "check", dir, "-v"), -1), 3)
+}
+
+func TestIntroduction(t *testing.T) {
+	introduce := func(verbose bool, args string) string {
+		var out strings.Builder
+		p, _ := planned(t, strings.Fields(args)...)
+		p.introduce(console.Printer{Writer: &out}, verbose)
+		return out.String()
+	}
+	require.Equal(t, "Testing raft on 3 nodes (fleet local) for 30s with seed 3.\n"+
+		"Workload: register (27 clients). Nemesis: watch.\n"+
+		"Other settings, server flags included, are randomized; --verbose lists them.\n\n", introduce(false, "--seed 3"))
+	require.Equal(t, "Testing raft on 1 node (fleet local) for 30s with seed 1.\n"+
+		"Workload: register (2 clients). Nemesis: kill. Planted bug: stale-read.\n\n",
+		introduce(false, "--profile fixed --nodes 1 --nemesis kill --bug stale-read --seed 1"))
+	require.Regexp(t, `\nFleet local: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
+		introduce(true, "--seed 3"))
+}

@@ -1,0 +1,21 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	sunder "github.com/sunder-dev/sunder"
+)
+
+func newVersionCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "Print the version",
+		Args:  arguments(cobra.NoArgs),
+		Run: func(cmd *cobra.Command, _ []string) {
+			b := sunder.BuildInfo()
+			fmt.Fprintf(cmd.OutOrStdout(), "sunder %s %s %s %s\n", b["sunder"], b["revision"], b["go"], b["os"])
+		},
+	}
+}

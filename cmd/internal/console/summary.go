@@ -1,0 +1,216 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/waypoint"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
+)
+
+// Summary is the outcome of checking a history.
+type Summary struct {
+	History *history.History
+	Results []checkers.Result
+	// Story explains the violation; it is nil if there is none.
+	Story *story.Story
+	// Verbose adds timings, all evidence, and the coverage goals that were missed, and shortens nothing.
+	Verbose bool
+}
+
+// Summary prints a line for each checker, the measurements, the explanation of a violation, and the findings. Print
+// the verdict next, so that known bugs stand beside it.
+func (p Printer) Summary(s Summary) {
+	width := len("monotonic") // so that most runs have the same layout
+	for _, r := range s.Results {
+		width = max(width, len(r.Name()))
+	}
+	for _, r := range s.Results {
+		name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
+		status := fmt.Sprintf("%-9s", s.status(r))
+		indent := len(name) + len(status)
+		p.item(name+p.colour(r.Verdict, status), indent, s.reason(r, p.column(indent)))
+	}
+	if rows := slices.Concat(s.failover(), s.coverage()); len(rows) > 0 {
+		fmt.Fprintln(p)
+		for _, r := range rows {
+			p.Item(fmt.Sprintf("%-*s ", width, r.Name), r.Text)
+		}
+	}
+	p.timelines(s)
+	if s.Story != nil {
+		fmt.Fprintln(p)
+		p.Linef("%s", s.Story.Headline)
+		for _, fact := range strings.Split(s.Story.Lines(), "\n")[1:] {
+			p.Item("    ", strings.TrimSpace(fact))
+		}
+	}
+	fmt.Fprintln(p)
+	p.findings(s)
+}
+
+// Verdict prints the verdict, and the test that it is about.
+func (p Printer) Verdict(h *history.History, v checkers.Verdict) {
+	word, about := strings.ToUpper(v.String()), ""
+	if t, ok := h.Test(); ok {
+		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, t.Nemesis, t.Seed)
+	}
+	if starved := checkers.Starved(h); starved != "" {
+		about += "; " + starved
+	}
+	p.item(p.colour(v, word)+"  ", len(word)+2, about)
+}
+
+// status returns the word for a result. Two results are about the run and not about the system under test: beside an
+// invalid verdict, "planted valid" and "progress unknown" would read as contradictions.
+func (s Summary) status(r checkers.Result) string {
+	notes := s.History.Notes()
+	failedFast := notes.Test != nil && notes.Test.FailFast && len(notes.Findings) > 0
+	switch {
+	case r.Checker == "planted" && r.Verdict == checkers.Valid:
+		return "found"
+	case r.Checker == "planted":
+		return "missed"
+	case r.Checker == "progress" && r.Verdict == checkers.Unknown && failedFast:
+		return "skipped"
+	}
+	return r.Verdict.String()
+}
+
+// reason returns the text of a result. Only a pass is shortened to fit one line of the given width.
+func (s Summary) reason(r checkers.Result, width int) string {
+	switch {
+	case s.Verbose:
+		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
+	case r.Verdict != checkers.Valid:
+		return r.Why
+	}
+	if counts := attached[map[string]checkers.Counts](checkers.KindCounts, r); len(counts) > 0 {
+		return totals(counts[0])
+	}
+	return Clip(EscapeLine(r.Why), width)
+}
+
+// totals adds up the calls of all operations. A compare-and-set that found another value got a correct answer, so it
+// counts as completed.
+func totals(counts map[string]checkers.Counts) string {
+	var completed, failed, indeterminate int
+	var untested []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		c := counts[name]
+		completed, failed, indeterminate = completed+c.OK+c.Mismatch, failed+c.Fail-c.Mismatch, indeterminate+c.Info
+		if c.OK == 0 {
+			untested = append(untested, name)
+		}
+	}
+	text := fmt.Sprintf("%s completed, %d failed, %d indeterminate", Count(completed, "call"), failed, indeterminate)
+	if len(untested) > 0 {
+		text += "; not tested: " + strings.Join(untested, ", ")
+	}
+	return text
+}
+
+// failover reports the time from a fault to the next leader, with the size of the sample.
+func (s Summary) failover() []Row {
+	measured := attached[checkers.Availability](checkers.KindAvailability, s.Results...)
+	faults := len(s.History.Notes().Faults)
+	if len(measured) == 0 || faults == 0 {
+		return nil
+	}
+	t := measured[0].NewLeader
+	if t.N == 0 {
+		return []Row{{"failover", "not measured: no new term was won during " + Count(faults, "fault")}}
+	}
+	return []Row{{"failover", fmt.Sprintf("median %s, max %s (%d of %s led to a new leader)",
+		t.Median.Round(time.Millisecond), t.Most.Round(time.Millisecond), t.N, Count(faults, "fault"))}}
+}
+
+// coverage reports how much a pass is worth: the coverage goals and API features that the run reached.
+func (s Summary) coverage() (rows []Row) {
+	if c := reports.CoverageOf(s.History); len(c) > 0 {
+		text := fmt.Sprintf("%d of %d goals reached", len(c.Reached()), c.Seen())
+		if !waypoint.TellsLeaders(c) {
+			text += "; no node reported that it leads, so no fault was aimed at a leader"
+		}
+		rows = append(rows, Row{"coverage", text + s.missed(c.Missed())})
+	}
+	if c := reports.APICoverageOf(s.History); len(c) > 0 {
+		var reached int
+		var missed []string
+		for _, group := range c {
+			reached += len(group.Reached)
+			for _, name := range group.Missed {
+				missed = append(missed, group.Name+" "+name)
+			}
+		}
+		text := fmt.Sprintf("%d of %d features exercised", reached, reached+len(missed))
+		rows = append(rows, Row{"API", text + s.missed(missed)})
+	}
+	return rows
+}
+
+func (s Summary) missed(names []string) string {
+	if !s.Verbose || len(names) == 0 {
+		return ""
+	}
+	return "; missed: " + strings.Join(names, "; ")
+}
+
+// timelines prints the evidence of violations as text pictures, which wrapping would destroy.
+func (p Printer) timelines(s Summary) {
+	all := attached[checkers.Timeline](checkers.KindTimeline, s.Results...)
+	for i, t := range all {
+		if i > 0 && !s.Verbose {
+			p.Item("    ", fmt.Sprintf("--verbose and the report show %d more.", len(all)-1))
+			return
+		}
+		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
+	}
+}
+
+// findings lists the distinct findings by signature, and the known bugs that affect the verdict.
+func (p Printer) findings(s Summary) {
+	var rows []Row
+	list := func(label string, findings []checkers.Finding) {
+		for _, f := range findings {
+			row := Row{label, f.Signature}
+			if f.Repeats > 0 {
+				row.Text += fmt.Sprintf(" (%d times)", f.Repeats+1)
+			}
+			if !slices.Contains(rows, row) {
+				rows = append(rows, row)
+			}
+		}
+	}
+	for _, r := range s.Results {
+		list("finding: ", r.Findings)
+		list("tolerated finding: ", r.Tolerated)
+	}
+	for _, sentence := range checkers.KnownBugs(s.History, s.Results) {
+		rows = append(rows, Row{"known bug: ", sentence})
+	}
+	for _, r := range rows {
+		p.Item(r.Name, r.Text)
+	}
+}
+
+// attached decodes the attachments of one kind. An attachment that does not decode is left out: the verdict does not
+// depend on it.
+func attached[T any](kind string, results ...checkers.Result) (all []T) {
+	for _, r := range results {
+		for _, a := range r.Attach {
+			var value T
+			if a.Kind == kind && json.Unmarshal(a.Data, &value) == nil {
+				all = append(all, value)
+			}
+		}
+	}
+	return all
+}
