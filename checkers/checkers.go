@@ -200,13 +200,13 @@ func Default() Registry {
 	stores := &replays{}
 	return Registry{
 		"linear": {
-			About:  "operations on each key are linearizable; linear:register passes over keys that have none of a register's",
+			About:  "the operations on each key are linearizable; linear:register skips keys without register operations",
 			Models: []string{modelRegister},
 			Live:   LiveCalls,
 			New:    func(o Options, model string) Checker { return linear{o, model} },
 		},
 		"leader": {
-			About:  "a term has at most one leader; leader:single: at most one node leads at a time, whatever the term",
+			About:  "each term has at most one leader; leader:single checks that at most one node leads at any time",
 			Models: []string{modelSingle},
 			Live:   LiveNotes,
 			New: func(o Options, model string) Checker {
@@ -222,53 +222,53 @@ func Default() Registry {
 			New:  func(o Options, _ string) Checker { return state{o} },
 		},
 		"wakeup": {
-			About: "clients that wait for a key to change are told when it does, as long as nothing is broken",
+			About: "clients that wait for a key to change are notified, as long as no fault is active",
 			New:   func(o Options, _ string) Checker { return wakeup{o} },
 		},
 		"mutex": {
-			About: "no two clients hold a lock, or lead, at once, as they and the resource see it",
+			About: "no two clients hold the same lock or leadership at once, as seen by the clients and the resource",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return mutex{o} },
 		},
 		"fencing": {
-			About: "tokens grow with each holder of a lock, and the guarded resource never accepts an older one after a newer",
+			About: "fencing tokens increase with each holder, and the resource never accepts an old token after a newer one",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return fencing{o} },
 		},
 		"lease": {
-			About: "a key with a lease is there until its time, and gone in bounded time after it",
+			About: "a leased key exists until its lease expires, and disappears within a bounded time after that",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return lease{o} },
 		},
 		"kv": {
-			About: "all answers of a store with revisions fit one order of its changes, which keeps real time",
+			About: "all responses of a store with revisions match one order of changes that respects real time",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return revisions{o, stores} },
 		},
 		"watch": {
-			About: "watches are sent what happened: all of it, once, by revision, from where they began",
+			About: "a watch receives every change from its start revision on, exactly once and in order",
 			Live:  LiveWhole,
 			New:   func(o Options, _ string) Checker { return watches{o, stores} },
 		},
 		"tree": {
-			About: "all answers of a store like Consul's, refusals and indices included, are linearizable in each tree of keys",
+			About: "all responses of Consul's key-value API, including refusals and indices, are linearizable per tree of keys",
 			New:   func(o Options, _ string) Checker { return tree{o} },
 		},
 		"set": {
-			About: "what was added to a set is in every read after that, once",
+			About: "an element that was added to a set appears exactly once in every later read",
 			Live:  LiveCalls,
 			New:   func(o Options, _ string) Checker { return set{o} },
 		},
 		"session": {
-			About: "of reads that may be stale: what one node answers a client never goes back; how stale they were",
+			About: "stale reads by one client at one node are monotonic; also measures their staleness",
 			New:   func(o Options, _ string) Checker { return session{o} },
 		},
 		"monotonic": {
-			About: "the terms that a node tells of never go back, unless its disk was lost",
+			About: "a node's term never decreases, unless its disk was lost",
 			New:   func(o Options, _ string) Checker { return monotonic{o} },
 		},
 		"log": {
-			About: "no node logs that it panicked, found data corrupted, or raced",
+			About: "no node logs a panic, data corruption or a data race",
 			Live:  LiveNotes,
 			New:   func(Options, string) Checker { return logs{} },
 		},
@@ -278,15 +278,15 @@ func Default() Registry {
 			New:   func(o Options, _ string) Checker { return cycles{o} },
 		},
 		"recovery": {
-			About: "a cluster that is whole again serves in time, writes and locks too; how well it served before",
+			About: "the healed cluster serves again in time, including writes and locks; also measures availability",
 			New:   func(Options, string) Checker { return recovery{} },
 		},
 		"progress": {
-			About: "there was enough load, every fault took effect, and all was read at the end, so that a pass means something",
+			About: "the run tested enough: sufficient load, every fault took effect, and the final reads succeeded",
 			New:   func(Options, string) Checker { return progress{} },
 		},
 		"stats": {
-			About: "counts and latencies; every operation succeeded, under faults too",
+			About: "every kind of operation succeeded at least once, also during faults; reports counts and latencies",
 			New:   func(Options, string) Checker { return stats{} },
 		},
 	}

@@ -13,11 +13,11 @@ import (
 // votes and what they have acknowledged. No consensus survives this on too many nodes (Ongaro's thesis, 11.7.3: a
 // server that loses its disk must not come back under its name), so the fault is used only if it is named explicitly.
 var amnesia = Family{
-	About:  "kill nodes, and restart them as the same members with empty disks; expected to break safety",
+	About:  "kill nodes and restart them with empty disks, as the same members; expected to break safety",
 	Aims:   aims,
 	Unsafe: true,
 	Deeds: harness.Deeds{"amnesia": {
-		About: "end processes, and wipe their disks",
+		About: "kill nodes and wipe their disks",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeWipe},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			_, err := onNodes[struct{}](d)

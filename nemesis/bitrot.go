@@ -22,12 +22,12 @@ var damages = []string{string(harness.BitFlipped), string(harness.PageZeroed), s
 // vote, and few protocols can do anything about that (Alagappan and others, "Protocol-Aware Recovery for
 // Consensus-Based Storage", FAST 2018). So no nemesis does it that was not asked to.
 var bitrot = Family{
-	About:  "end processes, and damage a file that they have stored: a bit, a page, or its end; expected to break safety",
+	About:  "kill nodes and corrupt a stored file: flip a bit, zero a page, or truncate it; expected to break safety",
 	Shapes: damages,
 	Aims:   []string{one, leader, minority},
 	Unsafe: true,
 	Deeds: harness.Deeds{"damage-files": {
-		About: "end processes, and damage a file of each",
+		About: "kill nodes and corrupt one file of each",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeRot},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			s, err := onNodes[damageSettings](d)

@@ -26,12 +26,12 @@ var clockShapes = []string{slowClock, fastClock, jumpedClock}
 // bentClock lets clocks be wrong. Timeouts and leases go by a clock that never jumps, but may run fast or slow; dates
 // and certificates go by one that jumps.
 var bentClock = Family{
-	About:  "let clocks run slow, or fast, or jump; each node's for itself",
+	About:  "slow down, speed up or step the clocks of single nodes",
 	Shapes: clockShapes,
 	Aims:   aims,
 	Rare:   true,
 	Deeds: harness.Deeds{"bend-clock": {
-		About: "let clocks run otherwise",
+		About: "change the rate or offset of clocks",
 		Needs: []harness.Capability{harness.NodeClock},
 		Asks:  []harness.Capability{harness.Clock},
 		Takes: func(d harness.Deed) (history.Takes, error) {

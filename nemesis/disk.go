@@ -19,11 +19,11 @@ const (
 // power ends nodes and takes from them what they had not synced. Whoever acknowledged something, or voted, before it
 // was on the disk has forgotten it when it is started again.
 var power = Family{
-	About:  "end processes, and lose what they wrote and did not sync: all of it, or all but some pages",
+	About:  "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
 	Shapes: []string{lostShape, tornShape},
 	Aims:   aims,
 	Deeds: harness.Deeds{"lose-power": {
-		About: "end processes, and lose what they did not sync",
+		About: "kill nodes and drop their unsynced writes",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			_, err := onNodes[powerSettings](d)
@@ -80,12 +80,12 @@ func drawPower(r *rand.Rand, shape string) (s powerSettings) {
 
 // slowDisk makes syncs late. A server that waits for its disk does nothing else meanwhile, or should not.
 var slowDisk = Family{
-	About:  "let disks be slow: each sync takes a while longer, or none ends until the fault does",
+	About:  "delay each fsync, or block it until the fault is healed",
 	Shapes: []string{"slow", "stalled"},
 	Aims:   aims,
 	Rare:   true,
 	Deeds: harness.Deeds{"slow-syncs": {
-		About: "let syncs to the disk take longer",
+		About: "delay each fsync",
 		Needs: []harness.Capability{harness.NodeDisk},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			s, err := onNodes[syncSettings](d)

@@ -23,12 +23,12 @@ var diskErrorShapes = []string{
 // could not write, but it must not acknowledge this data. To test that, the power fails soon afterwards: when the
 // server is started again, it finds only what it had synced.
 var diskError = Family{
-	About:  "let disks fail a sync, fail all reads or writes, or be full; soon after that, the power fails",
+	About:  "fail one fsync, fail all reads or writes, or fill the disk; a power failure follows",
 	Shapes: diskErrorShapes,
 	Aims:   aims,
 	Rare:   true,
 	Deeds: harness.Deeds{"fail-disk": {
-		About: "let disks fail calls, then end processes, and lose what they did not sync",
+		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			s, err := onNodes[diskErrorSettings](d)

@@ -24,14 +24,14 @@ const (
 // failpoints stops processes at places in their code where something is half done, and where another part of the
 // process, or the next process, finds it in that state. A kill at a random moment hardly ever hits such a place.
 var failpoints = Family{
-	About:  "crash or stall processes at places in their code where something is half done, or return an error there",
+	About:  "crash, stall or return an error at a failpoint in the server's code",
 	Shapes: []string{crashShape, stallShape, errorShape},
 	Detail: checkPoint,
 	Aims:   aims,
 	Weight: 3,
 	Deeds: harness.Deeds{
 		"crash-at": {
-			About: "end processes when they reach a failpoint, and start them again",
+			About: "kill nodes when they reach a failpoint, and restart them",
 			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
 			Asks:  []harness.Capability{harness.Failpoints},
 			Takes: func(d harness.Deed) (history.Takes, error) {
@@ -53,7 +53,7 @@ var failpoints = Family{
 			Do: withSettings(stallAt),
 		},
 		"fail-at": {
-			About: "let the code at a failpoint return an error, then end processes, and start them again",
+			About: "return an error at a failpoint, then kill and restart the nodes",
 			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
 			Asks:  []harness.Capability{harness.Failpoints},
 			Takes: func(d harness.Deed) (history.Takes, error) { // these are errors of storage, at which a server may exit
@@ -76,12 +76,12 @@ var failpoints = Family{
 // failpointPower is a power failure at a failpoint, such as between two writes of which only one is synced. It is a
 // family of its own because it needs disks, which other faults at failpoints do without.
 var failpointPower = Family{
-	About:  "end processes at places in their code where something is half done, and lose what they did not sync",
+	About:  "simulate a power failure at a failpoint in the server's code",
 	Shapes: []string{lostShape, tornShape},
 	Detail: checkPoint,
 	Aims:   aims,
 	Deeds: harness.Deeds{"lose-power-at": {
-		About: "end processes when they reach a failpoint, and lose what they did not sync",
+		About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint, harness.NodeDisk},
 		Asks:  []harness.Capability{harness.Failpoints},
 		Takes: func(d harness.Deed) (history.Takes, error) {

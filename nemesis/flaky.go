@@ -14,11 +14,11 @@ import (
 // flaky cuts the links to and from nodes for short spells, again and again, as a loose cable does (Jepsen's flaky, and
 // what engineers know as flapping).
 var flaky = Family{
-	About: "cut links for short spells, again and again",
+	About: "cut and restore links repeatedly, at short intervals",
 	Aims:  orHolder(aims),
 	Rare:  true,
 	Deeds: harness.Deeds{"flap": {
-		About: "cut links for short spells, again and again",
+		About: "cut and restore links repeatedly, at short intervals",
 		Needs: []harness.Capability{harness.LinkCut},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			if _, err := flapOf(d); err != nil {

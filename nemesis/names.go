@@ -14,12 +14,12 @@ import (
 // systems do, and servers rely on them (Pillai and others, "All File Systems Are Not Created Equal", OSDI 2014). So no
 // nemesis does it that was not asked to.
 var lostNames = Family{
-	About: "end processes, and lose what they did not sync: data, and names of files whose directory they did not sync; " +
+	About: "simulate a power failure that also drops unsynced directory entries; " +
 		"expected to break safety",
 	Aims:   aims,
 	Unsafe: true,
 	Deeds: harness.Deeds{"lose-names": {
-		About: "end processes, and lose what they did not sync, names of files included",
+		About: "kill nodes and drop their unsynced writes and directory entries",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk, harness.NodeFileNames},
 		Takes: func(d harness.Deed) (history.Takes, error) {
 			_, err := onNodes[struct{}](d)

@@ -15,7 +15,7 @@ import (
 var unplug = Family{
 	About: "disconnect nodes from all other nodes and from clients",
 	Aims:  orHolder(aims),
-	Deeds: harness.Deeds{"unplug": holdNodes("pull out nodes' networks", harness.NodeUnplug, harness.State{
+	Deeds: harness.Deeds{"unplug": holdNodes("disconnect nodes from the network", harness.NodeUnplug, harness.State{
 		Name: "unplugged", NoNetwork: true,
 		Enter: func(ctx context.Context, n harness.Node) error {
 			u, ok := n.(harness.Unplugger)
@@ -50,8 +50,8 @@ var (
 )
 
 // delay makes the links to and from nodes slow.
-var delay = linkFamily("delay", "let messages come late", delayShapes, delays, "delay",
-	impairLinks("let messages come late", harness.LinkDelay,
+var delay = linkFamily("delay", "delay messages", delayShapes, delays, "delay",
+	impairLinks("delay messages", harness.LinkDelay,
 		func(s delaySettings) (harness.Impairment, error) {
 			if s.By <= 0 || s.Jitter < 0 || s.By+s.Jitter > harness.Time(longestDelay) {
 				return harness.Impairment{}, fmt.Errorf("by %v, and up to %v more: above 0s, together to %v",

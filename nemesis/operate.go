@@ -14,10 +14,10 @@ import (
 // What operators ask of members while they serve. None of it takes anything from the cluster, and all of it is made to
 // be harmless.
 var (
-	moveLeader = operation("move-leader", "let the leader hand leadership over to another member", harness.MoveLeader)
-	defragment = operation("defragment", "let members rewrite what they store, to give space back", harness.Defragment)
-	snapshot   = operation("snapshot", "save a snapshot of a member's state, and throw it away", harness.SaveSnapshot)
-	compact    = operation("compact", "let the cluster forget all but the newest version of each key", harness.Compact)
+	moveLeader = operation("move-leader", "transfer leadership to another member", harness.MoveLeader)
+	defragment = operation("defragment", "defragment the database of members", harness.Defragment)
+	snapshot   = operation("snapshot", "take a snapshot of a member's state and discard it", harness.SaveSnapshot)
+	compact    = operation("compact", "compact the store, keeping only the newest version of each key", harness.Compact)
 )
 
 // operationTimeout is how long a member may take.

@@ -11,13 +11,13 @@ import (
 // sees links that are slow now and then; what is sent by UDP, such as gossip, is lost, comes twice, or in another
 // order.
 var (
-	loss = often(linkFamily("loss", "lose packets at random", lossShapes, shares, "lose",
+	loss = often(linkFamily("loss", "drop packets at random", lossShapes, shares, "lose",
 		share("lose a share of packets", harness.LinkLoss,
 			func(s float64) harness.Impairment { return harness.Impairment{Loss: s} }, lossy)))
-	reorder = linkFamily("reorder", "let packets overtake others", shareShapes, shares, "reorder",
+	reorder = linkFamily("reorder", "reorder packets", shareShapes, shares, "reorder",
 		share("let a share of packets be overtaken", harness.LinkReorder,
 			func(s float64) harness.Impairment { return harness.Impairment{Reorder: s} }, garbled))
-	duplicate = linkFamily("duplicate", "let packets come twice", shareShapes, shares, "duplicate",
+	duplicate = linkFamily("duplicate", "duplicate packets", shareShapes, shares, "duplicate",
 		share("let a share of packets come twice", harness.LinkDuplicate,
 			func(s float64) harness.Impairment { return harness.Impairment{Duplicate: s} }, garbled))
 	corrupt = linkFamily("corrupt", "flip bits in packets", shareShapes, shares, "corrupt",

@@ -10,7 +10,7 @@ import (
 
 // kill ends nodes at once, as a crash does, and starts them again when healed.
 var kill = Family{
-	About:  "end processes with SIGKILL and start them again",
+	About:  "kill nodes with SIGKILL and restart them",
 	Aims:   orHolder(aims),
 	Weight: 2,
 	Deeds:  harness.Deeds{"kill": holdNodes("end processes", harness.NodeKill, killed)},
@@ -31,7 +31,7 @@ var killed = harness.State{
 
 // pause stops nodes in their tracks and lets them go on when healed.
 var pause = Family{
-	About:  "stop processes and let them go on",
+	About:  "freeze nodes and resume them",
 	Aims:   orHolder(aims),
 	Weight: 2,
 	Deeds: harness.Deeds{"pause": holdNodes("stop processes", harness.NodePause, harness.State{

@@ -14,11 +14,11 @@ import (
 // Changes of members are where consensus is hardest to get right (Ongaro's thesis, chapter 4, and the mistake that was
 // found in it in 2015).
 var replace = Family{
-	About: "kill a member, remove it, and add a new one with an empty disk in its place",
+	About: "kill a member, remove it from the cluster, and add a new one with an empty disk",
 	Aims:  []string{one, leader},
 	Rare:  true,
 	Deeds: harness.Deeds{"replace": {
-		About: "kill a member and remove it, and add it anew",
+		About: "kill a member, remove it, and add it again",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeWipe, harness.NodeRelaunch},
 		Asks:  []harness.Capability{harness.ReplaceMember},
 		Takes: func(d harness.Deed) (history.Takes, error) {

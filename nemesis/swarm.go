@@ -218,8 +218,8 @@ const shortest = 5 * time.Millisecond
 // Directors are the specs of lanes that decide for themselves, and what each does.
 func Directors() map[string]string {
 	return map[string]string{
-		swarmSpec: "draws every few seconds which faults to inject, how many at once, how long, and on which nodes",
-		watchSpec: "takes turns between swarm and scenarios, which wait for elections and writes, and aim at roles",
+		swarmSpec: "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
+		watchSpec: "alternates between swarm and scenarios that time faults to elections and writes; the default",
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // otherVersion restarts members with another version of the server, and with the one that they had when it is healed: a
 // rolling upgrade, half of it, and a downgrade.
 var otherVersion = Family{
-	About: "restart members with another version of the server, and back",
+	About: "restart members with another version of the server, then with the original one",
 	Aims:  []string{one, leader, minority},
 	Deeds: harness.Deeds{"run-version": {
 		About: "restart members with another version of the server",

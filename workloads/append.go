@@ -18,10 +18,10 @@ type lists struct{ transactions }
 
 func appendEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "transactions that append to lists and read them, over several keys",
+		About: "transactions that append to and read lists, across several keys",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			keys := flags.Int("lists", 4, "lists in use at a time")
-			length := flags.Int("list-length", 48, "how long a list gets before another one takes its place, about")
+			length := flags.Int("list-length", 48, "approximate length at which a list is replaced by a new one")
 			return func(uint64) (harness.Workload, error) { return NewAppend(*keys, *length) }
 		},
 	}

@@ -46,7 +46,7 @@ const (
 
 func kvEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "transactions, ranges, the past, leases, compaction and watches of a few keys, in one mix",
+		About: "etcd's key-value API on a few keys: transactions, ranges, past revisions, leases, compaction, watches",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			keys := flags.Int("keys", 10, "keys in use at a time")
 			return func(seed uint64) (harness.Workload, error) { return NewKV(*keys, seed) }

@@ -43,10 +43,10 @@ const (
 
 func leaseEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "keys under leases, which are kept alive, revoked, or run out",
+		About: "keys attached to leases that are renewed, revoked, or left to expire",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
-			keys := flags.Int("leases", 40, "keys that are set under leases")
-			ttl := flags.Duration("lease-ttl", 2*time.Second, "after how long a lease runs out that nobody keeps alive")
+			keys := flags.Int("leases", 40, "number of keys attached to leases")
+			ttl := flags.Duration("lease-ttl", 2*time.Second, "time after which a lease expires unless it is renewed")
 			return func(uint64) (harness.Workload, error) { return NewLeases(*keys, *ttl) }
 		},
 	}

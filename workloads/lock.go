@@ -59,7 +59,7 @@ func DefaultTenures() TenureOptions {
 }
 
 func lockEntry() harness.WorkloadEntry {
-	return tenureEntry(lockWords, "clients acquire locks, write to what the locks guard, and release them")
+	return tenureEntry(lockWords, "clients acquire locks, write to a guarded resource, and release them")
 }
 
 func electionEntry() harness.WorkloadEntry {
@@ -71,16 +71,16 @@ func tenureEntry(words tenureWords, about string) harness.WorkloadEntry {
 		About: about,
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			o := DefaultTenures()
-			flags.IntVar(&o.Names, words.name+"s", o.Names, words.name+"s that clients want")
-			flags.IntVar(&o.Holders, "holders", o.Holders, "processes that the clients are in")
-			flags.IntVar(&o.Writes, "writes", o.Writes, "guarded writes of a holder, on average")
+			flags.IntVar(&o.Names, words.name+"s", o.Names, "number of "+words.name+"s")
+			flags.IntVar(&o.Holders, "holders", o.Holders, "number of processes that the clients run in")
+			flags.IntVar(&o.Writes, "writes", o.Writes, "mean number of guarded writes per holder")
 			flags.DurationVar(&o.TTL, "ttl", o.TTL,
-				"how long a holder may be silent before it loses the lock or the leadership")
+				"time after which a silent holder loses its lock or leadership")
 			flags.BoolVar(&o.Fencing, "fencing", o.Fencing,
-				"let the guarded resource refuse writes with an older token than one before")
+				"make the guarded resource reject writes with an outdated fencing token")
 			flags.StringVar((*string)(&o.Recipe), "recipe", string(o.Recipe),
-				"how clients take locks: own is the target's own locks, lease is a lease record under a key, as in Kubernetes, "+
-					"client-go is that with leaseTransitions as the token")
+				"lock implementation: own (the target's locks), lease (a lease record in a key, as in Kubernetes), "+
+					"or client-go (the same, with leaseTransitions as the fencing token)")
 			return func(uint64) (harness.Workload, error) { return newTenures(o, words) }
 		},
 	}

@@ -80,14 +80,15 @@ func WithoutCAS() Mix { return Mix{read: 50, write: 50} }
 
 func registerEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "reads, writes and compare-and-sets of many keys, several clients on each",
+		About: "reads, writes and compare-and-sets on many keys, with several clients per key",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			o := DefaultRegister()
 			flags.IntVar(&o.Keys, "keys", o.Keys, "keys in use at a time")
-			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey, "calls after which one of these keys is retired, on average")
+			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey,
+				"mean number of calls after which a key is replaced by a new one")
 			flags.BoolVar(&o.Vary, "vary", o.Vary,
-				"every few seconds, draw how many keys are in use and, unless it is given, the mix; add cold keys")
-			flags.Var(&o.Mix, "mix", "`shares` of the operations read, write and cas")
+				"every few seconds, randomize the number of keys and (unless given) the mix; add rarely used keys")
+			flags.Var(&o.Mix, "mix", "relative `weights` of the operations read, write and cas")
 			return func(seed uint64) (harness.Workload, error) {
 				o.Seed = seed
 				return NewRegister(o)

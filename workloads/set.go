@@ -25,9 +25,9 @@ const (
 
 func setEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "unique elements that are added to a set, and the whole of it read",
+		About: "clients add unique elements to a set and read the whole set",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
-			size := flags.Int("set-size", 200, "calls after which a new set takes the place of one")
+			size := flags.Int("set-size", 200, "number of calls after which a set is replaced by a new one")
 			return func(uint64) (harness.Workload, error) { return NewSet(*size) }
 		},
 	}

@@ -27,7 +27,7 @@ type trees struct{}
 
 func treeEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "all of Consul's key-value API on small trees of keys: transactions, listings, sessions, blocking queries",
+		About: "Consul's key-value API on small trees of keys: transactions, listings, sessions, blocking queries",
 		New: func(*flag.FlagSet) func(uint64) (harness.Workload, error) {
 			return func(uint64) (harness.Workload, error) { return trees{}, nil }
 		},

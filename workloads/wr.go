@@ -17,7 +17,7 @@ type registers struct{ transactions }
 
 func wrEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
-		About: "transactions that read and write registers, over several keys",
+		About: "transactions that read and write registers, across several keys",
 		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
 			keys := flags.Int("registers", 4, "registers in use at a time")
 			return func(uint64) (harness.Workload, error) { return NewWR(*keys) }

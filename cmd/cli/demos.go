@@ -1,61 +1,60 @@
 package cli
 
-// demos are those of sunder. They need nothing but sunder, unless they say so.
+// demos returns the built-in demos. They need nothing but sunder, unless their description says so.
 func demos() []Demo {
 	const paused = "--workload lock --nemesis pause@holder=3s/500ms --rate 400 --ttl 1s"
 	return []Demo{
 		{
 			Name:  "split-brain",
-			About: "Bully in a partition of 3 and 2: two leaders, and what one of them acknowledged is lost",
+			About: "Bully election under a 3/2 partition: two leaders, and acknowledged writes are lost",
 			Args:  "--target bully --nemesis partition:halves=4s/1s --expect invalid:leader:single,linear",
-			Lesson: "Whoever does not answer is taken for dead, so each side elects a leader. Without a quorum nothing " +
-				"keeps the smaller side from serving.",
+			Lesson: "Nodes presume that a silent node is dead, so each side elects a leader. Without a quorum, nothing " +
+				"stops the smaller side from serving.",
 		},
 		{
 			Name:  "quorum",
-			About: "Raft in the same partitions: one leader at a time can do anything",
+			About: "Raft under the same partitions: only one leader at a time can commit",
 			Args:  "--target raft --nemesis partition:halves=4s/1s --expect valid",
-			Lesson: "A leader needs a majority for each write, and two majorities have a member in common. The smaller side " +
-				"refuses, which is the price.",
+			Lesson: "A leader needs a majority for each write, and any two majorities share a member. The price is that " +
+				"the smaller side is unavailable.",
 		},
 		{
-			Name: "stale-read",
-			About: "Raft whose leaders answer reads without asking a majority: a leader that was deposed answers with the " +
-				"past",
+			Name:  "stale-read",
+			About: "Raft that answers reads without a quorum: a deposed leader returns stale values",
 			Args: "--target raft --bug read-unconfirmed --target-flag check-quorum=false --nemesis " +
 				"partition:halves@leader=3s/1s --expect invalid:linear",
-			Lesson: "Who leads can be known only at a moment that has passed. A read needs a majority too, or a lease on a " +
-				"clock that can be trusted.",
+			Lesson: "A leader only knows that it led a moment ago. A read needs a majority too, or a lease with a " +
+				"reliable clock.",
 		},
 		{
 			Name:  "two-holders",
-			About: "a lock whose holder is paused for longer than its TTL: two clients hold it, and both write",
+			About: "a lock holder is paused for longer than the TTL: two clients hold the lock, and both write",
 			Args:  paused + " --fencing=false --expect invalid:mutex",
-			Lesson: "The store is right, and the lock is lost all the same: a paused client cannot learn that " +
-				"its time is over. No lock with a TTL can prevent that.",
+			Lesson: "The store is correct, but mutual exclusion still fails: a paused client cannot learn that its lock " +
+				"has expired. No lock with a TTL can prevent that.",
 		},
 		{
 			Name:  "fencing",
-			About: "the same, and the resource checks tokens: the late write is refused",
+			About: "the same pause, but the resource checks fencing tokens: the late write is rejected",
 			Args:  paused + " --fencing --expect valid",
-			Lesson: "Each holder gets a higher token than the one before. A resource that remembers the highest it has seen " +
-				"refuses the writes of all holders before.",
+			Lesson: "Each holder gets a higher token than the previous one. A resource that remembers the highest token " +
+				"rejects the writes of all earlier holders.",
 		},
 		{
 			Name:  "etcd-lock",
-			About: "the same with etcd's own client and lock (builds etcd, once, or takes it from an image)",
+			About: "the same pause with etcd's own client and lock (builds etcd once, or uses an image)",
 			Args:  "--target etcd --workload lock --nemesis pause@holder=4s/1s --fencing=false --expect invalid:mutex",
-			Lesson: "etcd documents it: its lock is safe only with the revision of the lock's key as a token, or as a " +
-				"condition of the transaction that writes.",
+			Lesson: "etcd documents this: its lock is safe only if the revision of the lock's key serves as a fencing " +
+				"token, or as a condition of the transaction that writes.",
 		},
 		{
 			Name: "redis-lock",
-			About: "Redis with Sentinel, and its primary cut off: two primaries, and two holders of one lock (needs " +
+			About: "Redis with Sentinel and an isolated primary: two primaries, and two holders of one lock (needs " +
 				"redis-server and redis-sentinel)",
 			Args: "--target redis --nodes 3 --workload lock --nemesis partition:isolate@leader=7s/3s --fencing=false " +
 				"--time-limit 25s --expect invalid:mutex,leader:single",
-			Lesson: "A primary that acknowledges before anybody else has heard of it cannot be replaced without losing " +
-				"what it acknowledged: locks and the tokens that protect from that, too.",
+			Lesson: "A primary that acknowledges writes before replicating them loses them in a failover. That includes " +
+				"locks, and the fencing tokens that should protect them.",
 		},
 	}
 }

@@ -19,7 +19,7 @@ const Command = "bullyd"
 // Entry is Bully in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About: "the Bully algorithm around a store: two leaders under partitions, by design",
+		About: "a built-in store that elects by the Bully algorithm; partitions give it two leaders, by design",
 		Self:  true,
 		Role: member.Role(Command, "the Bully algorithm", func(flags *flag.FlagSet) func() (member.Begin, error) {
 			rules := declare(flags)
@@ -45,7 +45,7 @@ const (
 )
 
 func declare(flags *flag.FlagSet) *string {
-	return flags.String("rules", RulesBully, "how members elect: bully, or by invitation")
+	return flags.String("rules", RulesBully, "election algorithm: bully or invitation")
 }
 
 // New returns the target. Its terms are no more than numbers of elections, so that one leader a term promises nothing:

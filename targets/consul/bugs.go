@@ -27,7 +27,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-commit-old-term", Layer: "raft", Source: "Raft §5.4.2, Figure 8",
-			About: "a leader commits entries of former terms by counting replicas", Property: "linear or state",
+			About: "a leader commits entries of earlier terms by counting replicas", Property: "linear or state",
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "commitment.go",
 				Old: "	if quorumMatchIndex > c.commitIndex && quorumMatchIndex >= c.startIndex {\n",
@@ -37,7 +37,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-log-not-synced", Layer: "raft", Source: "Raft Figure 2 (persistent state)",
-			About: "acknowledges entries that are not on the disk", Property: "linear or state",
+			About: "acknowledges entries before they are on disk", Property: "linear or state",
 			Edits: []programs.Edit{{
 				Module: walModule, File: "segment/writer.go",
 				Old: "	// Sync file\n	if err := w.wf.Sync(); err != nil {\n",
@@ -55,7 +55,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-read-unconfirmed", Layer: "server", Source: "hashicorp/consul#54",
-			About: "a leader answers consistent reads without asking a quorum whether it leads", Property: "linear",
+			About: "a leader answers consistent reads without confirming its leadership with a quorum", Property: "linear",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/rpc.go",
 				Old: "	future := s.raft.VerifyLeader()\n	if err := future.Error(); err != nil {\n" +
@@ -67,7 +67,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-session-not-renewed", Layer: "server", Source: "hashicorp/consul#912",
-			About: "sessions end at their first time to live, however often clients renew them", Property: "lease",
+			About: "sessions expire after their first TTL, even if clients renew them", Property: "lease",
 			Hunt: "--workload lease",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/session_ttl.go",
@@ -78,7 +78,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-tombstone-missing", Layer: "store", Source: "Consul's blocking queries: a delete raises the index",
-			About: "a delete leaves no tombstone, so the index of a listing goes back", Property: "tree",
+			About: "a delete leaves no tombstone, so the index of a listing decreases", Property: "tree",
 			Hunt: "--workload tree",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/kvs.go",
@@ -89,7 +89,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-txn-half", Layer: "store", Source: "Consul's API, /v1/txn: all or nothing",
-			About: "a transaction that fails leaves what it did before", Property: "cycles", Hunt: "--workload append",
+			About: "a failed transaction keeps its earlier writes", Property: "cycles", Hunt: "--workload append",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/txn.go",
 				Old: "	results, errors := s.txnDispatch(tx, idx, ops)\n	if len(errors) > 0 {\n" +
@@ -101,7 +101,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "consul-vote-not-saved", Layer: "raft", Source: "hashicorp/raft#661",
-			About: "does not save whom it votes for, and votes again in the same term", Property: "leader or linear",
+			About: "does not persist its vote, and votes again in the same term", Property: "leader or linear",
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "raft.go",
 				Old: "	if err := r.persistVote(req.Term, candidateBytes); err != nil {\n",

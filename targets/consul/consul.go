@@ -49,7 +49,7 @@ const firstPreVote = "v1.20.0"
 // Entry is Consul in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About:     "Consul's key-value store: consul, or consul@v1.16.3",
+		About:     "Consul's key-value store; consul@v1.16.3 picks a version",
 		Version:   DefaultVersion,
 		Image:     func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
 		Recipe:    Recipe,

@@ -17,7 +17,7 @@ func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{
 			Name: "etcd-apply-twice", Layer: "server", Source: "etcd-io/etcd#13514",
-			About: "applies again, after a restart, what is in its database already", Property: "state or linear",
+			About: "after a restart, reapplies entries that are already in its database", Property: "state or linear",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/server.go",
 				Old: "		if e.Index > index {\n			shouldApplyV3 = membership.ApplyBoth\n",
@@ -26,7 +26,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-commit-old-term", Layer: "raft", Source: "Raft §5.4.2, Figure 8",
-			About: "a leader commits entries of former terms by counting replicas", Property: "state or linear or log",
+			About: "a leader commits entries of earlier terms by counting replicas", Property: "state or linear or log",
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "raft.go",
 				Old: "	return r.raftLog.maybeCommit(entryID{term: r.Term, index: r.trk.Committed()})\n",
@@ -38,7 +38,8 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-commit-unmatched", Layer: "raft", Source: "Raft Figure 2 (AppendEntries 5)",
-			About: "a follower commits entries of its own that the leader has not compared", Property: "state or linear or log",
+			About:    "a follower commits entries that were not matched against the leader's log",
+			Property: "state or linear or log",
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "log.go",
 				Old: "	l.commitTo(min(committed, lastnewi))\n",
@@ -48,7 +49,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-compact-newest", Layer: "store", Source: "etcd-io/etcd#18089",
-			About: "compaction forgets what was written at the very revision that it keeps", Property: "log or kv or state",
+			About: "compaction drops the write at exactly the compaction revision", Property: "log or kv or state",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/kvstore_compaction.go",
 				Old: "			if _, ok := keep[rev]; !ok {\n",
@@ -57,7 +58,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-index-before-entry", Layer: "server", Source: "etcd-io/etcd#13766",
-			About: "saves that an entry was applied before it is", Property: "state or linear",
+			About: "persists the applied index before the entry is applied", Property: "state or linear",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/server.go",
 				Old: "			s.consistIndex.SetConsistentApplyingIndex(e.Index, e.Term)\n",
@@ -68,7 +69,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-lease-lasting", Layer: "store", Source: "etcd-io/etcd#9935",
-			About: "a new leader never ends the leases of clients that are gone", Property: "recovery or lease",
+			About: "a new leader never expires the leases of clients that are gone", Property: "recovery or lease",
 			Hunt: "--workload lock --nemesis kill@holder=1s/500ms+kill@leader=1s/2s",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "lease/lessor.go",
@@ -90,7 +91,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-lease-without-key", Layer: "store", Source: "etcd-io/etcd#10686",
-			About: "a key that is set again under a lease outlives it", Property: "kv", Hunt: "--workload kv",
+			About: "a key that is rewritten under a lease outlives the lease", Property: "kv", Hunt: "--workload kv",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/kvstore_txn.go",
 				Old: "	if leaseID != lease.NoLease {\n		if tw.s.le == nil {\n			panic(\"no lessor to attach lease\")",
@@ -100,7 +101,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-progress-too-soon", Layer: "watch", Source: "etcd-io/etcd#15220",
-			About: "tells a watch that it is up to date before it has sent all", Property: "watch", Hunt: "--workload kv",
+			About: "sends a progress notification before the events that it covers", Property: "watch", Hunt: "--workload kv",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		if _, ok := s.synced.watchers[w]; !ok {\n			return false\n",
@@ -119,7 +120,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-read-by-lease", Layer: "raft", Source: "Ongaro's thesis 6.4.1",
-			About: "a leader trusts its lease in place of asking a quorum whether it leads", Property: "linear",
+			About: "a leader trusts its lease instead of confirming its leadership with a quorum", Property: "linear",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/bootstrap.go",
 				Old: "	return &raft.Config{\n",
@@ -139,7 +140,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-vote-not-saved", Layer: "server", Source: "Raft §5.2, Figure 2 (persistent state)",
-			About: "forgets in a crash for whom it voted", Property: "leader or linear or state or log",
+			About: "loses its vote in a crash", Property: "leader or linear or state or log",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/raft.go",
 				Old: "				if err := r.storage.Save(rd.HardState, rd.Entries); err != nil {\n",
@@ -158,7 +159,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-wal-not-synced", Layer: "server", Source: "etcd-io/etcd#14370",
-			About: "acknowledges entries that are not on the disk", Property: "linear or state or log",
+			About: "acknowledges entries before they are on disk", Property: "linear or state or log",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/wal/wal.go",
 				Old: "		if mustSync {\n			// gofail: var walBeforeSync struct{}\n",
@@ -167,7 +168,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-watch-goes-back", Layer: "watch", Source: "etcd-io/etcd#15271",
-			About: "a watch of the future is sent the past once its member has got a snapshot", Property: "watch",
+			About: "a watch on a future revision receives past events after its member installs a snapshot", Property: "watch",
 			Hunt: "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
@@ -178,7 +179,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-watch-lost-by-snapshot", Layer: "watch", Source: "etcd-io/etcd#8411",
-			About: "watches miss what a member learns by a snapshot", Property: "watch", Hunt: "--workload kv",
+			About: "watches miss the changes that a member receives in a snapshot", Property: "watch", Hunt: "--workload kv",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "	for wa := range s.synced.watchers {\n		wa.restore = true\n",
@@ -188,7 +189,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "etcd-watch-silent", Layer: "watch", Source: "etcd-io/etcd#4191",
-			About: "a watch that began in the past is sent nothing more once it has caught up", Property: "watch",
+			About: "a watch from a past revision receives no more events once it has caught up", Property: "watch",
 			Hunt: "--workload kv",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",

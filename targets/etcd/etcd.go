@@ -49,7 +49,7 @@ func Recipe(version string) programs.Recipe {
 // Entry is etcd in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About:   "etcd 3.4 to 3.7: etcd, or etcd@v3.5.35",
+		About:   "etcd 3.4 to 3.7; etcd@v3.5.35 picks a version",
 		Version: DefaultVersion,
 		Image:   func(version string) string { return "gcr.io/etcd-development/etcd:" + version },
 		Recipe:  Recipe,
@@ -62,7 +62,7 @@ func Entry() harness.TargetEntry {
 		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			serializable := flags.Bool("serializable", false,
-				"read from the state of the node that is asked, which may be stale")
+				"use serializable reads, which a node answers from its own, possibly stale state")
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				t, err := New(c.Version, *serializable, c.Arguments("--"))
 				if err != nil {

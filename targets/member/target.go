@@ -151,8 +151,8 @@ type Begin func(id string, members []string, seed uint64, remembered json.RawMes
 func Role(name, protocol string, declare func(*flag.FlagSet) func() (Begin, error)) *harness.Role {
 	return &harness.Role{
 		Name: name, About: "Run one member of " + protocol,
-		Help: `'sunder run' starts such members itself; by hand it is useful to look at
-one. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}/cas, GET /status.`,
+		Help: `'sunder run' starts such members itself; start one yourself to
+debug it. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}/cas, GET /status.`,
 		Example: "  sunder " + name + ` --id n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 --dir /tmp
   curl -X PUT -d '{"value": "1"}' http://127.0.0.1:8001/kv/x`,
 		New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {

@@ -52,8 +52,8 @@ const mostReplicas = 5
 // Entry is NATS JetStream in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About: "NATS JetStream: nats, or nats@v2.12.1; acknowledged writes are lost in a power failure, " +
-			"unless --sync always",
+		About: "NATS JetStream (nats@v2.12.1 picks a version); a power failure loses acknowledged writes " +
+			"unless --sync is always",
 		Version: DefaultVersion,
 		Image:   func(version string) string { return "nats:" + strings.TrimPrefix(version, "v") },
 		Recipe: func(version string) programs.Recipe {
@@ -64,7 +64,7 @@ func Entry() harness.TargetEntry {
 		},
 		Shell: func(clients []string) string { return "nats --server " + clients[0] + " stream report" },
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
-			sync := flags.String("sync", "", "how often servers sync what they store: always, or a time (default 2m)")
+			sync := flags.String("sync", "", "how often servers fsync: always, or an interval (default 2m)")
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				if len(c.Flags) > 0 {
 					return nil, errors.New("--target-flag: servers of NATS take no flags; --sync is all that can be chosen")

@@ -22,11 +22,11 @@ const Command = "paxosd"
 
 // about says what each mistake is, and which checkers see it.
 var about = map[core.Bug][2]string{
-	core.ForgetPromise: {"a promise is gone when a member begins again", "state or linear"},
-	core.OwnValue:      {"a new leader proposes what it likes in place of what was accepted", "state or linear"},
+	core.ForgetPromise: {"a promise is lost when a member restarts", "state or linear"},
+	core.OwnValue:      {"a new leader proposes its own value instead of the accepted one", "state or linear"},
 	core.ReuseBallot:   {"two members use the same ballot", "leader or state or linear"},
 	core.MixedQuorum:   {"promises for different ballots are counted together", "state or linear"},
-	core.FewLearn:      {"a value counts as chosen one acceptance too soon", "state or linear"},
+	core.FewLearn:      {"a value counts as chosen with one acceptance less than a majority", "state or linear"},
 }
 
 // hunt is a run that is made to find mistakes of consensus: leaders change all the time.
@@ -55,7 +55,7 @@ func Bugs() (all []harness.Bug) {
 // Entry is Paxos in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About: "Paxos: a log under a leader, with the classic mistakes to plant, or single decrees without one",
+		About: "a built-in Multi-Paxos with classic bugs to plant, or single-decree Paxos without a leader",
 		Self:  true,
 		Role: member.Role(Command, "Paxos", func(flags *flag.FlagSet) func() (member.Begin, error) {
 			decrees := declare(flags)
@@ -84,7 +84,7 @@ const (
 
 func declare(flags *flag.FlagSet) *string {
 	return flags.String("decrees", Multi,
-		"multi: a log under a leader; single: each key is decided by itself, and nobody leads")
+		"multi for a replicated log with a leader, or single for leaderless consensus on each key")
 }
 
 // New returns the target, with bugs planted.

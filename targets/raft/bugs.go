@@ -35,7 +35,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "ack-not-appended", Layer: "core", Source: "Raft §5.3, Figure 2 (AppendEntries 3)",
-			About:    "a follower acknowledges entries, and keeps its own at their indexes",
+			About:    "a follower acknowledges entries but keeps its own conflicting ones",
 			Property: "linear or state", HeldOut: true,
 			Breaks: []string{logMatching, stateMachineSafety, leaderCompleteness},
 		},
@@ -46,17 +46,17 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "ack-on-step-down", Layer: "api", Source: "hashicorp/raft#561",
-			About:    "answers yes to what waits when a leader steps down",
+			About:    "a leader that steps down reports success for its pending requests",
 			Property: "linear",
 		},
 		{
 			Name: "answer-any-serial", Layer: "sessions", Source: "Ongaro's thesis 6.3",
-			About:    "takes the answer to one command of a session for that to another",
+			About:    "answers one command of a session with the result of another",
 			Property: "linear", HeldOut: true,
 		},
 		{
 			Name: "append-unchecked", Layer: "core", Source: "Raft §5.3, Figure 2 (AppendEntries 2)",
-			About:    "does not compare the term of the entry before those that come",
+			About:    "appends entries without checking the term of the preceding entry",
 			Property: "linear or state",
 			Breaks:   []string{logMatching},
 		},
@@ -69,51 +69,51 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "candidate-votes-for-others", Layer: "core", Source: "Raft §5.2",
-			About:    "a candidate votes for itself and for another one",
+			About:    "a candidate votes both for itself and for another candidate",
 			Property: "leader or linear", HeldOut: true,
 			Breaks: []string{electionSafety},
 		},
 		{
 			Name: "cas-compares-early", Layer: "api", Source: "register semantics",
-			About:    "compares when a request comes in, and sets when it is applied",
+			About:    "compare-and-set compares on arrival, but writes when it is applied",
 			Property: "linear", HeldOut: true,
 		},
 		{
 			Name: "cas-unchecked", Layer: "api", Source: "register semantics",
-			About:    "sets without comparing",
+			About:    "compare-and-set writes without comparing",
 			Property: "linear",
 			Hunt:     "--nemesis none --time-limit 10s",
 		},
 		{
 			Name: "change-before-noop", Layer: "members", Source: "raft-dev, 10 July 2015",
-			About:        "changes members before the leader has committed an entry of its own term",
+			About:        "a leader changes the membership before it has committed an entry of its own term",
 			Property:     "linear or state",
 			Breaks:       []string{leaderCompleteness, stateMachineSafety, electionSafety},
 			NotByDefault: true,
 		},
 		{
 			Name: "change-not-rolled-back", Layer: "members", Source: "Ongaro's thesis 4.1",
-			About:        "a change of members stays in force when another leader's entries replace it",
+			About:        "a membership change stays in force after another leader overwrites its entry",
 			Property:     "linear or state",
 			Breaks:       []string{leaderCompleteness, stateMachineSafety, electionSafety},
 			NotByDefault: true,
 		},
 		{
 			Name: "changes-overlap", Layer: "members", Source: "Ongaro's thesis 4.1",
-			About:        "changes members before the last change is committed",
+			About:        "starts a membership change before the previous one is committed",
 			Property:     "linear or state",
 			Breaks:       []string{leaderCompleteness, stateMachineSafety, electionSafety, readFreshness},
 			NotByDefault: true,
 		},
 		{
 			Name: "commit-by-two", Layer: "core", Source: "Raft §5.3",
-			About:    "commits what the leader and one more have, whatever the size of the cluster",
+			About:    "commits an entry once two nodes have it, whatever the size of the cluster",
 			Property: "linear or state", HeldOut: true,
 			Breaks: []string{leaderCompleteness, stateMachineSafety},
 		},
 		{
 			Name: "commit-old-term", Layer: "core", Source: "Raft §5.4.2, Figure 8",
-			About:    "commits entries of former terms by counting replicas (Figure 8)",
+			About:    "commits entries of earlier terms by counting replicas (Figure 8)",
 			Property: "linear or state",
 			Breaks:   []string{leaderCompleteness, readFreshness},
 			Hunt: "--nodes 3 --rate 40 --mix read=50,write=50 --op-timeout 500ms --target-flag " +
@@ -122,7 +122,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "compact-forgets-vote", Layer: "log", Source: "Raft §7, Figure 2 (persistent state)",
-			About:    "a new log file begins without term and vote",
+			About:    "log compaction drops the term and the vote",
 			Property: "leader or linear", HeldOut: true,
 		},
 		{
@@ -144,12 +144,12 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "flush-late", Layer: "log", Source: "Redis, appendfsync everysec; Raft §5",
-			About:    "writes the log to disk twenty times a second",
+			About:    "flushes the log twenty times a second instead of before each answer",
 			Property: "linear or leader", HeldOut: true,
 		},
 		{
 			Name: "follower-lease-read", Layer: "core", Source: "Ongaro's thesis 6.4",
-			About:    "a follower that hears its leader serves reads by itself",
+			About:    "a follower in contact with its leader serves reads from its own state",
 			Property: "linear", HeldOut: true,
 			Breaks: []string{readFreshness},
 		},
@@ -189,7 +189,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "learners-count", Layer: "members", Source: "Ongaro's thesis 4.2.1",
-			About:        "counts what learners have as replicated",
+			About:        "counts learners toward the commit quorum",
 			Property:     "linear or state",
 			Breaks:       []string{leaderCompleteness, stateMachineSafety, electionSafety, readFreshness},
 			NotByDefault: true,
@@ -215,7 +215,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "no-on-step-down", Layer: "api", Source: "hashicorp/consul#2893, hashicorp/raft#561",
-			About:    "says of what waits when a leader steps down that it did not happen",
+			About:    "a leader that steps down reports definite failure for its pending requests",
 			Property: "linear",
 		},
 		{
@@ -227,13 +227,13 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "old-leader-obeyed", Layer: "core", Source: "Raft §5.1, Figure 2 (AppendEntries 1)",
-			About:    "takes in what a leader of a former term sends",
+			About:    "accepts messages from a leader of an earlier term",
 			Property: "linear or state",
 			Breaks:   []string{stateMachineSafety, leaderCompleteness, logMatching},
 		},
 		{
 			Name: "pre-vote-elects", Layer: "core", Source: "Ongaro's thesis 9.6",
-			About:    "takes a majority of pre-votes for an election",
+			About:    "treats a majority of pre-votes as a won election",
 			Property: "leader or linear",
 			Breaks:   []string{electionSafety, leaderCompleteness},
 		},
@@ -262,7 +262,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "read-unconfirmed", Layer: "core", Source: "Raft §8",
-			About:    "a leader serves reads without asking whether it still leads",
+			About:    "a leader serves reads without confirming that it still leads",
 			Property: "linear",
 			Breaks:   []string{readFreshness},
 		},
@@ -273,28 +273,28 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "resend-after-reconnect", Layer: "transport", Source: "Raft §8; Ongaro's thesis 6.3",
-			About:    "a new connection repeats the last forwarded command as another one",
+			About:    "after a reconnect, the last forwarded command is sent again as a new command",
 			Property: "linear", HeldOut: true,
 		},
 		{
 			Name: "restart-commits-all", Layer: "core", Source: "Raft Figure 2 (volatile state)",
-			About:    "takes all that is in the log at the start for committed",
+			About:    "treats the whole log as committed after a restart",
 			Property: "linear or state",
 			Breaks:   []string{leaderCompleteness, readFreshness, stateMachineSafety},
 		},
 		{
 			Name: "retry-is-new", Layer: "sessions", Source: "etcd-io/etcd#14890 and #18424; Raft §8",
-			About:    "proposes a command again as another one",
+			About:    "proposes a retried command as a new command",
 			Property: "linear", HeldOut: true,
 		},
 		{
 			Name: "sessions-expire-by-clock", Layer: "sessions", Source: "Ongaro's thesis 6.3",
-			About:    "nodes forget sessions by their own clocks",
+			About:    "each node expires sessions by its own clock",
 			Property: "linear or state", HeldOut: true,
 		},
 		{
 			Name: "sessions-expire-early", Layer: "sessions", Source: "Ongaro's thesis 6.3",
-			About:    "sessions are forgotten while their commands may still come again",
+			About:    "sessions expire while their commands may still be retried",
 			Property: "linear",
 		},
 		{
@@ -305,7 +305,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "snapshot-behind-its-index", Layer: "snapshots", Source: "etcd-io/etcd#13766; Raft §7",
-			About:    "a snapshot has the state of some time before its index",
+			About:    "a snapshot contains a state older than its index",
 			Property: "linear or state",
 		},
 		{
@@ -315,13 +315,13 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "snapshot-over-newer", Layer: "snapshots", Source: "Raft §7, Figure 13 (InstallSnapshot 6)",
-			About:    "installs every snapshot, and drops a log that is further",
+			About:    "installs every snapshot, even if its own log is newer",
 			Property: "linear or state", HeldOut: true,
 			Breaks: []string{leaderCompleteness, stateMachineSafety, progress},
 		},
 		{
 			Name: "stale-append-truncates", Layer: "core", Source: "Raft §5.3, Figure 2 (AppendEntries 3)",
-			About:    "every message of the leader cuts the log behind it",
+			About:    "every append from the leader truncates the log after its entries, even a stale one",
 			Property: "linear or state",
 			Breaks:   []string{leaderAppendOnly, leaderCompleteness, stateMachineSafety},
 		},
@@ -334,7 +334,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "term-and-vote-apart", Layer: "log", Source: "hashicorp/raft#661",
-			About:    "the vote is stored with the next record, the term at once",
+			About:    "persists the term at once, but the vote only with the next record",
 			Property: "leader",
 		},
 		{
@@ -373,7 +373,7 @@ func Bugs() []harness.Bug {
 		},
 		{
 			Name: "votes-counted-twice", Layer: "core", Source: "ktoso/akka-raft#45",
-			About:    "counts a vote each time that it comes",
+			About:    "counts a duplicated vote twice",
 			Property: "leader or linear", HeldOut: true,
 			Breaks: []string{electionSafety, leaderCompleteness, stateMachineSafety},
 		},

@@ -16,7 +16,7 @@ import (
 // Entry is the built-in Raft in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About: "the built-in Raft, which has bugs to plant",
+		About: "a built-in Raft with bugs to plant",
 		Self:  true,
 		Role:  role(),
 		Bugs:  Bugs(),

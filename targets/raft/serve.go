@@ -79,8 +79,8 @@ func Serve(ctx context.Context, c node.Config, say io.Writer) error {
 func role() *harness.Role {
 	return &harness.Role{
 		Name: "raftd", About: "Run one node of the built-in Raft",
-		Help: `'sunder run' starts such nodes itself; by hand it is
-useful to look at one. The client API is HTTP and JSON: GET, PUT and DELETE /kv/{key},
+		Help: `'sunder run' starts such nodes itself; start one
+yourself to debug it. The client API is HTTP and JSON: GET, PUT and DELETE /kv/{key},
 POST /kv/{key}/cas, GET /status.`,
 		Example: `  sunder raftd --id n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 --dir /tmp/n1
   curl -X PUT -d '{"value": "1"}' http://127.0.0.1:8001/kv/x`,

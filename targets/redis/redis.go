@@ -45,12 +45,12 @@ const (
 // Entry is Redis with Sentinel in a catalogue.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About:     "Redis with Sentinel, as installed on this machine: acknowledged writes are lost when the primary changes",
+		About:     "Redis with Sentinel, as installed on this machine; a failover can lose acknowledged writes",
 		Installed: true,
 		Role: &harness.Role{
 			Name: Command, About: "Run a Redis server with a sentinel beside it, as one member of a cluster",
 			Help: `'sunder run --target redis'
-starts such members itself; by hand it is useful to look at one. Both programs must be on PATH.`,
+starts such members itself; start one yourself to debug it. Both programs must be on PATH.`,
 			Example:   "  sunder redisd --server 127.0.0.1:7001 --sentinel 127.0.0.1:8001 --servers 127.0.0.1:7001 --dir /tmp",
 			Arguments: "-- [FLAGS OF REDIS-SERVER]",
 			New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {
@@ -76,8 +76,9 @@ starts such members itself; by hand it is useful to look at one. Both programs m
 			return "redis-cli -h " + host + " -p " + port + " info replication"
 		},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
-			wait := flags.Int("wait", 0, "replicas that must confirm a write before clients take it as done (WAIT)")
-			replicas := flags.Int("min-replicas-to-write", 0, "connected replicas without which the primary takes no writes")
+			wait := flags.Int("wait", 0, "number of replicas that must confirm each write (WAIT)")
+			replicas := flags.Int("min-replicas-to-write", 0,
+				"number of connected replicas that the primary needs to accept writes")
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				redis.SetLogger(silent{}) // what its client has to say, its errors say
 				if *wait < 0 || *replicas < 0 {

@@ -71,7 +71,7 @@ func Entry() harness.TargetEntry {
 		Role: &harness.Role{
 			Name: Command, About: "Run a ZooKeeper server, as one of an ensemble",
 			Help: `'sunder run --target zookeeper'
-starts such servers itself; by hand it is useful to look at one. It needs java on PATH, and ZooKeeper
+starts such servers itself; start one yourself to debug it. It needs java on PATH, and ZooKeeper
 from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME says.`,
 			Example: `  sunder zookeeperd --id 1 --servers 1=127.0.0.1:2888:3888 --client 127.0.0.1:2181 --dir /tmp/zk
   echo srvr | nc 127.0.0.1 2181`,
@@ -89,7 +89,7 @@ from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME 
 		},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			consistency := flags.String("consistency", "",
-				"consistency of reads: linear (behind a write of the client's own), sync or local (default linear)")
+				"consistency of reads: linear (after a write by the same client), sync or local (default linear)")
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				t, err := New(Consistency(*consistency), c.Arguments(""))
 				if err != nil {

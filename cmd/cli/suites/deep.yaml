@@ -1,4 +1,4 @@
-about: ten minutes of etcd and Consul under each family of faults of disks, clocks and failpoints; --seed gives others
+about: ten minutes of etcd and Consul under disk, clock and failpoint faults; --seed varies the runs
 flags: {time-limit: 60s, profile: fixed, nodes: 3, rate: 200, hold: 3s}
 runs:
   - target: etcd

@@ -1,4 +1,4 @@
-about: a violation of each kind, as docs/gallery.md shows them
+about: one example of each kind of violation
 flags: {profile: fixed, time-limit: 15s}
 runs:
   - nemesis: power@all=300ms/2s

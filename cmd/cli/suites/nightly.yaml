@@ -1,4 +1,4 @@
-about: more than four hours of every target under every family of faults; the seed of the night is added to each
+about: every target under every fault family, for more than four hours; use --seed to vary it each night
 defaults: run
 flags: {time-limit: 90s}
 runs:

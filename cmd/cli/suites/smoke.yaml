@@ -1,4 +1,4 @@
-about: ten minutes that show whether sunder and the machine work; --only local needs no containers
+about: a ten-minute check that sunder works on this machine; --only local needs no containers
 defaults: run
 flags: {time-limit: 15s, profile: fixed}
 runs:

@@ -16,13 +16,13 @@ import (
 // Entry is the docker fleet in a catalogue.
 func Entry() harness.FleetEntry {
 	return harness.FleetEntry{
-		About:  "containers in a network of their own; every link under packet rules",
+		About:  "containers in a private network, with packet rules on each link",
 		Can:    Can(),
 		Weight: 3,
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &options{}
 			flags.StringVar(&o.image, "image", "",
-				"image of the target's nodes, instead of the official one or one that was built here")
+				"container image to run, instead of the official one or the one that sunder built")
 			return o
 		},
 		Examine: examine,

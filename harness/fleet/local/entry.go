@@ -15,12 +15,13 @@ import (
 // Entry is the local fleet in a catalogue.
 func Entry() harness.FleetEntry {
 	return harness.FleetEntry{
-		About:  "child processes on loopback; every link through a proxy of its own",
+		About:  "child processes on the loopback interface, with a TCP proxy on each link",
 		Can:    Can(),
 		Weight: 1,
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &options{}
-			flags.DurationVar(&o.latency, "latency", 0, "how long messages between nodes take, one way")
+			flags.DurationVar(&o.latency, "latency", 0,
+				"one-way latency between nodes (on other fleets, see --sites-apart and --nemesis delay)")
 			return o
 		},
 	}

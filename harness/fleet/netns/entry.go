@@ -23,13 +23,13 @@ import (
 // Entry is the netns fleet in a catalogue.
 func Entry() harness.FleetEntry {
 	return harness.FleetEntry{
-		About:  "processes in network namespaces; every link under packet rules; Linux, no root, no containers",
+		About:  "processes in network namespaces, with packet rules on each link; needs Linux, but no root or containers",
 		Can:    Can(),
 		Weight: 2,
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &options{}
 			flags.StringVar(&o.program, "program", "",
-				"the target's program, instead of one that is built; see 'sunder build'")
+				"server binary to run, instead of the one that sunder builds")
 			return o
 		},
 		Examine: examine,
