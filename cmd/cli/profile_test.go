@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -93,4 +94,27 @@ func TestADrawnWorkload(t *testing.T) {
 	for _, name := range Default().Targets["etcd"].Workloads {
 		require.NotZero(t, drawn[name], drawn)
 	}
+}
+
+// Stored commands and published scores name only a seed, so a seed must keep giving the same settings.
+func TestSeedsKeepTheirSettings(t *testing.T) {
+	var got strings.Builder
+	for _, args := range []string{
+		"", "--target etcd", "--target consul", "--target zookeeper", "--target paxos", "--target redis",
+		"--profile fixed", "--rate 300", "--hold 1s", "--sites 2,1", "--workload lock,register",
+		"--target etcd --clients 8", "--target etcd --nemesis clock", "--target etcd --keys 3",
+	} {
+		for seed := 1; seed <= 3; seed++ {
+			args := fmt.Sprintf("--seed %d %s", seed, args)
+			p, _ := planned(t, strings.Fields(args)...)
+			fmt.Fprintf(&got, "%s\n\t%s\n", strings.TrimSpace(args), p.test.About.Command)
+		}
+	}
+	const golden = "testdata/settings.txt"
+	if *updateDocs {
+		require.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o644))
+	}
+	want, err := os.ReadFile(golden)
+	require.NoError(t, err)
+	require.Equal(t, string(want), got.String(), "if the change is intended, run this test with -update")
 }

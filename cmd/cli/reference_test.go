@@ -21,7 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-var updateDocs = flag.Bool("update", false, "rewrite the generated pages in docs/reference")
+var updateDocs = flag.Bool("update", false, "rewrite docs/reference and testdata/settings.txt")
 
 const updateCommand = "go test ./cmd/cli -run GeneratedTables -update"
 
