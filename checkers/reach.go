@@ -55,6 +55,7 @@ func quorate(faults []history.Fault, nodes []string, part stretch) bool {
 		}
 		taken.Down = append(taken.Down, f.Took.Down...)
 		taken.Stranded = append(taken.Stranded, f.Took.Stranded...)
+		taken.ReadOnly = taken.ReadOnly || f.Took.ReadOnly
 		taken.Cut = append(taken.Cut, slices.Concat(f.Took.Cut, f.Took.Lossy)...)
 	}
 	return taken.Served(nodes)

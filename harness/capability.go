@@ -71,6 +71,9 @@ const (
 	Defragment   Capability = "store.defragment"
 	SaveSnapshot Capability = "store.snapshot"
 	Compact      Capability = "store.compact"
+	// QuotaAlarm: members raise and clear, on request, an alarm that makes the cluster refuse writes. The target has
+	// the method SetQuotaAlarm(ctx context.Context, n Node, id uint64, raised bool) error.
+	QuotaAlarm Capability = "store.quota"
 	// Members can be removed and added, by [Membered].
 	ReplaceMember Capability = "member.replace"
 	// Clock: members go by the clock that their node has, where it has one.

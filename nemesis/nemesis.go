@@ -32,6 +32,8 @@ type Family struct {
 	// Unsafe says that the faults are expected to break what the systems under test promise. They are used only if
 	// the family is named explicitly.
 	Unsafe bool
+	// Explicit says that the random scheduler does not choose the family, although correct systems survive it.
+	Explicit bool
 	// Deeds are the kinds of deeds that the faults are made of.
 	Deeds harness.Deeds
 	// New returns a nemesis with the given shape and aim. An empty one is drawn anew for each
@@ -83,6 +85,7 @@ func Default() Families {
 		"compact":         compact,
 		"defragment":      defragment,
 		"snapshot":        snapshot,
+		"quota":           quota,
 		"replace":         replace,
 		"version":         otherVersion,
 	}

@@ -118,7 +118,7 @@ func TestDirectors(t *testing.T) {
 				require.Equal(t, once, again, "seed %d", seed)
 			}
 			for name, family := range Default() {
-				require.Equal(t, !family.Unsafe, families[name] > 0, name)
+				require.Equal(t, !family.Unsafe && !family.Explicit, families[name] > 0, name)
 			}
 			require.LessOrEqual(t, most, 5, "three, one that is swapped, and slow links")
 			require.GreaterOrEqual(t, most, 3)

@@ -33,6 +33,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 		"etcd":            {slowElections, "--target etcd --nodes 5", "partition:halves leader, pause leader, kill minority"},
 		"etcd, replaced":  {slowElections, "--target etcd --sites 2,1", "replace one, replace leader"},
 		"etcd, versions":  {slowElections, "--target etcd@v3.6.15,v3.6.16", "version one, version leader"},
+		"etcd, quota":     {slowElections, "--target etcd --workload kv", "quota one, quota leader"},
 		"etcd, locks":     {slowElections, "--target etcd --workload lock --ttl 1s", "pause holder, kill leader"},
 		"etcd, internals": {slowElections, "--target etcd", "clock:fast leader, failpoint:crash:raftBeforeSave one, failpoint:stall:raftAfterSave one"},
 		// No partitions: a leader of etcd that was cut off may end leases that are kept alive (docs/track-record.md).

@@ -74,6 +74,7 @@ type Fake struct {
 	dropped map[harness.Link]uint64
 	passed  map[harness.Link]uint64
 	values  map[string][]string // all values of a key, the last one last
+	alarms  map[uint64]bool
 	writes  int
 	term    uint64
 	leader  string
@@ -97,6 +98,7 @@ func New(m Mistakes) *Fake {
 		dropped:  map[harness.Link]uint64{},
 		passed:   map[harness.Link]uint64{},
 		values:   map[string][]string{},
+		alarms:   map[uint64]bool{},
 		outside:  map[string]string{},
 	}
 }
@@ -404,6 +406,7 @@ func (f *Fake) Can() []harness.Capability {
 		harness.Defragment,
 		harness.SaveSnapshot,
 		harness.Compact,
+		harness.QuotaAlarm,
 		harness.ReplaceMember,
 		harness.MixVersions,
 	}

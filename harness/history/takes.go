@@ -47,6 +47,8 @@ type Takes struct {
 	Version []string `json:"version,omitempty"`
 	// Past says that the store may have forgotten all but the newest version of each key.
 	Past bool `json:"past,omitempty"`
+	// ReadOnly says that the whole cluster refuses writes.
+	ReadOnly bool `json:"read_only,omitempty"`
 }
 
 // And returns what two takes come to.
@@ -61,7 +63,7 @@ func (t Takes) And(other Takes) Takes {
 		Erased:   slices.Concat(t.Erased, other.Erased),
 		Version:  slices.Concat(t.Version, other.Version),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
-		Past: t.Past || other.Past,
+		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly,
 	}
 }
 
@@ -73,8 +75,11 @@ func (t Takes) Quorate(nodes []string) bool {
 	})
 }
 
-// Served reports whether, of such nodes, some are not stranded.
+// Served reports whether clients can write: they reach a node that has a quorum, and the cluster is not read-only.
 func (t Takes) Served(nodes []string) bool {
+	if t.ReadOnly {
+		return false
+	}
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n string) bool {
 		return !slices.Contains(t.Down, n) && !slices.Contains(t.Stranded, n) && t.majority(n, nodes)
 	})

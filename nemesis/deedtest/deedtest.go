@@ -110,6 +110,7 @@ func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (take
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	takes.Disk, takes.Clock = append(fake.Wiped(), fake.Slow()...), fake.Bent()
+	takes.ReadOnly = fake.ReadOnly()
 	for _, n := range nodes {
 		to, back := harness.Link{From: history.Clients, To: n}, harness.Link{From: n, To: history.Clients}
 		if fake.State(to).Drop || fake.State(back).Drop { // whether it is down is not to be seen from here
@@ -151,7 +152,7 @@ func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (take
 func same(a, b history.Takes) bool {
 	return equal(a.Down, b.Down) && equal(a.Stranded, b.Stranded) && equal(a.Disk, b.Disk) && equal(a.Clock, b.Clock) &&
 		equal(a.Cut, b.Cut) && equal(a.Lossy, b.Lossy) && equal(a.Slow, b.Slow) &&
-		equal(a.Garbled, b.Garbled) && equal(a.Version, b.Version)
+		equal(a.Garbled, b.Garbled) && equal(a.Version, b.Version) && a.ReadOnly == b.ReadOnly
 }
 
 func equal[T comparable](a, b []T) bool {

@@ -35,6 +35,7 @@ var (
 		"move-leader":   {Kind: "move-leader", Nodes: []string{"n1"}},
 		"compact":       {Kind: "compact", Nodes: []string{"n3"}},
 		"defragment":    {Kind: "defragment", Nodes: []string{"n1", "n2"}},
+		"quota-alarm":   {Kind: "quota-alarm", Nodes: []string{"n2"}},
 		"replace":       {Kind: "replace", Nodes: []string{"n2"}},
 		"run-version":   {Kind: "run-version", Nodes: []string{"n2", "n3"}, With: json.RawMessage(`{"version":"v2"}`)},
 		"lose-names":    {Kind: "lose-names", Nodes: []string{"n3", "n4"}},

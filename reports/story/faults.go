@@ -99,6 +99,8 @@ func what(f history.Fault) string {
 		return nodes(took.Stranded) + " cut off from clients"
 	case len(took.Version) > 0:
 		return names(took.Version) + " ran another version"
+	case took.ReadOnly:
+		return "The cluster refused writes"
 	}
 	return "The fault " + quoted(f.F) + " was in force"
 }

@@ -403,7 +403,7 @@ func (t *Target) Can() []harness.Capability {
 	can := []harness.Capability{
 		harness.KV, harness.CAS, harness.MVCC, harness.Txn, harness.TxnRegister, harness.Lock, harness.Lease, harness.Leader,
 		harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact, harness.Clock, harness.TimeOfDay,
-		harness.Failpoints,
+		harness.Failpoints, harness.QuotaAlarm,
 	}
 	if v, err := parse(t.Version); err == nil && v.minor > 4 { // where a quorum says who is a member
 		can = append(can, harness.ReplaceMember)

@@ -109,7 +109,7 @@ runs:
   - target: etcd
     fleet: netns
     workload: kv
-    nemesis: [failpoint, failpoint-power, "failpoint:error"]
+    nemesis: [failpoint, failpoint-power, "failpoint:error", quota+kill]
   - target: etcd
     fleet: netns
     nemesis: power@all=300ms/3s

@@ -1,0 +1,31 @@
+package harnesstest
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// SetQuotaAlarm raises or clears an alarm; see [harness.QuotaAlarm]. The fake only keeps track of it.
+func (f *Fake) SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error {
+	if f.Mistakes.Inert && raised {
+		return errors.New("the fake ignores faults")
+	}
+	if err := n.(*node).wait(ctx); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if delete(f.alarms, id); raised {
+		f.alarms[id] = true
+	}
+	return nil
+}
+
+// ReadOnly reports whether a quota alarm is raised.
+func (f *Fake) ReadOnly() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.alarms) > 0
+}

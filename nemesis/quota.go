@@ -1,0 +1,86 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// quota raises the alarm by which a cluster refuses writes once its storage quota is exceeded. The alarm is replicated
+// state: members that disagree on it, for example after a restart or a snapshot, apply different writes.
+//
+// Clearing the alarm needs a quorum. The random scheduler cannot promise one in time, so the fault must be named.
+var quota = Family{
+	About:    "raise the alarm for an exceeded storage quota, so that the cluster refuses writes",
+	Aims:     []string{one, leader},
+	Explicit: true,
+	Deeds: harness.Deeds{"quota-alarm": {
+		About: "raise the storage quota alarm through one member",
+		Asks:  []harness.Capability{harness.QuotaAlarm},
+		Takes: func(d harness.Deed) (history.Takes, error) {
+			_, err := onNodes[struct{}](d)
+			if err == nil && len(d.Nodes) > 1 {
+				err = errors.New("it takes exactly one node")
+			}
+			return history.Takes{ReadOnly: true}, err
+		},
+		Do: raiseQuotaAlarm,
+	}},
+	New: func(_, aim string) harness.Nemesis {
+		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
+			aim := draw(r, aim, []string{one, leader})
+			hit := without(up(v, targets(r, v, aim)), v.Stranded)
+			return hitNodes("quota", aim, hit[:min(1, len(hit))])
+		})
+	},
+}
+
+// quotaAlarmer is a target with the capability [harness.QuotaAlarm].
+type quotaAlarmer interface {
+	SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error
+}
+
+// alarmIDs gives each fault an alarm of its own, so that overlapping faults heal independently.
+var alarmIDs atomic.Uint64
+
+func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+	target, ok := in.Target().(quotaAlarmer)
+	if !ok {
+		return fmt.Errorf("the target has no quota alarm: %w", harness.ErrUnsupported)
+	}
+	node, id := in.Node(d.Nodes[0]), alarmIDs.Add(1)
+	// The same member is asked to clear the alarm: a request to raise it that is still under way is then ordered first.
+	in.OnHeal(func(ctx context.Context) error {
+		return retry(ctx, func(ctx context.Context) error { return target.SetQuotaAlarm(ctx, node, id, false) })
+	})
+	err := retry(ctx, func(ctx context.Context) error { return target.SetQuotaAlarm(ctx, node, id, true) })
+	if err != nil {
+		return fmt.Errorf("raise the quota alarm through %s: %w", node.Name(), err)
+	}
+	in.Saw("alarm", id)
+	return nil
+}
+
+// retry repeats an idempotent request until it succeeds or ctx ends.
+func retry(ctx context.Context, request func(context.Context) error) error {
+	const attemptTimeout, pause = 2 * time.Second, 100 * time.Millisecond
+	for {
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		err := request(attempt)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+	}
+}
