@@ -39,7 +39,7 @@ func (c tree) Check(ctx context.Context, h *history.History) Result {
 func treeViolations(b *budget.Budget, h *history.History, trees map[string][]*treecheck.Call) []violation {
 	notes := h.Notes()
 	steady := func(from, to time.Duration) bool {
-		return calm(notes, from, to) == to-from && !elected(notes, from-deposed, to+deposed)
+		return calm(notes.Faults, from, to) == to-from && !elected(notes, from-deposed, to+deposed)
 	}
 	var wrong, regressions []violation
 	roots := slices.SortedFunc(maps.Keys(trees), func(a, b string) int { return trees[a][0].ID - trees[b][0].ID })
@@ -106,7 +106,7 @@ func requireWakeup(notes *history.Notes, c *treecheck.Call) {
 	patience := time.Duration(c.Request.Patience) * time.Millisecond
 	from := c.Begin - recovered
 	if c.Request.After == 0 || patience <= promptly || c.End-c.Begin < patience || c.Answer.Index > c.Request.After ||
-		calm(notes, from, c.End) < c.End-from || elected(notes, from, c.End+deposed) {
+		calm(notes.Faults, from, c.End) < c.End-from || elected(notes, from, c.End+deposed) {
 		return
 	}
 	c.Begin += patience - promptly

@@ -61,7 +61,7 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		b.Step(len(shown) + len(notes.Faults) + len(notes.Claims))
 		gaveUp := min(op.Begin()+time.Duration(asked.Patience)*time.Millisecond, op.End())
 		first := 0 // if there was no fault, nothing can have kept the change from the client's node
-		if from := op.Begin() - recovered; calm(notes, from, gaveUp) < gaveUp-from {
+		if from := op.Begin() - recovered; calm(notes.Faults, from, gaveUp) < gaveUp-from {
 			first = slices.IndexFunc(shown, func(c shownChange) bool {
 				return c.Stamp().Version > asked.Version && c.Node() == op.Node() &&
 					!overlapsAny(restarted[op.Node()], stretch{c.Begin(), op.End()})
@@ -71,7 +71,11 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 			excused++
 			continue
 		}
-		switch late := calm(notes, max(shown[first].End(), op.Begin()), gaveUp); {
+		faults := notes.Faults
+		if said.Version > 0 {
+			faults = stalling(notes, op)
+		}
+		switch late := calm(faults, max(shown[first].End(), op.Begin()), gaveUp); {
 		case late < promptly || elected(notes, op.Begin()-deposed, gaveUp):
 			excused++
 		case Starved(h) != "":
@@ -139,9 +143,27 @@ func untold(h *history.History, waited, change history.Op, late time.Duration) R
 	return r
 }
 
-// calm returns for how much of a part of a run there was no fault.
-func calm(notes *history.Notes, from, to time.Duration) (sum time.Duration) {
-	for _, f := range notes.Faults { // by when they began
+// stalling returns the faults that can explain why the store itself ended a wait with an old version. The member that
+// timed the wait, which is the one called or the leader, had the change. Links between members only delay its answer,
+// and faults of other nodes do not concern it.
+func stalling(notes *history.Notes, wait history.Call) []history.Fault {
+	var leader history.Said[history.Claim]
+	for _, c := range notes.Claims {
+		if c.At <= wait.Begin() && c.What.Term >= leader.What.Term {
+			leader = c
+		}
+	}
+	if leader.Node == "" {
+		return notes.Faults
+	}
+	return slices.DeleteFunc(slices.Clone(notes.Faults), func(f history.Fault) bool {
+		return f.Took.Spares(wait.Node()) && f.Took.Spares(leader.Node)
+	})
+}
+
+// calm returns how much of an interval is free of the given faults, which are sorted by their start.
+func calm(faults []history.Fault, from, to time.Duration) (sum time.Duration) {
+	for _, f := range faults {
 		if f.Began > from {
 			sum += max(0, min(f.Began, to)-from)
 		}

@@ -62,7 +62,7 @@ func TestCalm(t *testing.T) {
 	for _, c := range []struct{ from, to, want time.Duration }{
 		{5, 9, 4}, {5, 12, 5}, {5, 17, 7}, {11, 13, 0}, {14, 16, 1}, {15, 25, 5}, {21, 25, 0},
 	} {
-		require.Equal(t, c.want*time.Second, calm(notes, c.from*time.Second, c.to*time.Second), "from %d to %d", c.from, c.to)
+		require.Equal(t, c.want*time.Second, calm(notes.Faults, c.from*time.Second, c.to*time.Second), "from %d to %d", c.from, c.to)
 	}
 }
 
@@ -91,6 +91,36 @@ func TestWaitersSoonAfterAFault(t *testing.T) {
 		h := historyOf(t, wait, on(node, changed))
 		h.Notes().Faults = []history.Fault{{Began: 2 * time.Second, Healed: 3 * time.Second}}
 		require.Equal(t, want, check(t, "wakeup", h).Verdict, "shown by %s", node)
+	}
+}
+
+// If the store itself answers a wait with an old version, only faults of the node called or of the leader excuse it.
+func TestFaultsThatExcuseAStoreTimedWait(t *testing.T) {
+	cut := history.Takes{Cut: history.Link{From: "n1", To: "n2"}.Both()}
+	for _, tt := range []struct {
+		name, answer, leader string
+		took                 history.Takes
+		want                 Verdict
+	}{
+		{"partition", `{"woken":false,"version":1}`, "n2", cut, Invalid},
+		{"third node down", `{"woken":false,"version":1}`, "n2", history.Takes{Down: []string{"n3"}}, Invalid},
+		{"leader down", `{"woken":false,"version":1}`, "n2", history.Takes{Down: []string{"n2"}}, Unknown},
+		{"leader's clock", `{"woken":false,"version":1}`, "n2", history.Takes{Clock: []string{"n2"}}, Unknown},
+		{"called node down", `{"woken":false,"version":1}`, "n2", history.Takes{Down: []string{"n1"}}, Unknown},
+		{"unknown leader", `{"woken":false,"version":1}`, "", cut, Unknown},
+		{"timed by the client", `{"woken":false}`, "n2", cut, Unknown},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			h := historyOf(t,
+				call{f: "await", key: "k", ask: `{"version":1,"patience_ms":3000}`, tell: tt.answer, start: 4000, end: 7010, kind: ok},
+				call{f: "read", key: "k", tell: "2", start: 4900, end: 5000, kind: ok, version: 2})
+			h.Notes().Faults = []history.Fault{{Began: 5 * time.Second, Healed: 7 * time.Second, Took: tt.took}}
+			if tt.leader != "" {
+				h.Notes().Claims = []history.Said[history.Claim]{{At: time.Second, Node: tt.leader}}
+			}
+			r := check(t, "wakeup", h)
+			require.Equal(t, tt.want, r.Verdict, r.Why)
+		})
 	}
 }
 

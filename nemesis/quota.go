@@ -59,6 +59,8 @@ func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, d harness.Deed)
 	in.OnHeal(func(ctx context.Context) error {
 		return retry(ctx, func(ctx context.Context) error { return target.SetQuotaAlarm(ctx, node, id, false) })
 	})
+	ctx, cancel := context.WithTimeout(ctx, operationTimeout)
+	defer cancel()
 	err := retry(ctx, func(ctx context.Context) error { return target.SetQuotaAlarm(ctx, node, id, true) })
 	if err != nil {
 		return fmt.Errorf("raise the quota alarm through %s: %w", node.Name(), err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -27,7 +28,7 @@ type part struct {
 
 // repertoire returns all scenarios. Those that must win a race get twice the time. Each failpoint makes another case of
 // a crash, and a server has hundreds, so crashes get as much time as all others together where there are failpoints.
-func repertoire(election time.Duration, failpoints bool) []part {
+func repertoire(v harness.View, failpoints bool) []part {
 	restartsWeight, blackoutsWeight := 1.0, 1.0
 	if failpoints {
 		restartsWeight, blackoutsWeight = 3, 8
@@ -44,8 +45,14 @@ func repertoire(election time.Duration, failpoints bool) []part {
 		{scenario: restarts, weight: restartsWeight},
 		{scenario: blackouts, weight: blackoutsWeight},
 	}
-	if election < mostDelay { // or no delay would make anybody miss a leader
+	if electionOf(v) < mostDelay { // or no delay would make anybody miss a leader
 		parts = append(parts, part{scenario: lateLeader, weight: 1})
+	}
+	if v.LogKept > 0 {
+		parts = append(parts, part{scenario: snapshotWhileServing, weight: 6})
+	}
+	if v.Lease > 0 {
+		parts = append(parts, part{scenario: outlastedLeases, weight: 4})
 	}
 	return parts
 }
@@ -67,6 +74,15 @@ func pausedLeader(r *rand.Rand) []step {
 		begin(deafen, oldLeader), begin(suspend, oldLeader), awaitElection, awaitWrite, wait(r, 1, 2),
 		heal(suspend, oldLeader), wait(r, 0.5, 2),
 	}
+}
+
+// outlastedLeases pauses leaders for longer than a lease lasts. When one resumes, all its timers for leases have run out,
+// although its successor has renewed them (Burrows, "The Chubby lock service", §2.9).
+func outlastedLeases(r *rand.Rand) (steps []step) {
+	for range 2 {
+		steps = append(steps, begin(suspend, leader), outlastLease(r), awaitElection, heal(suspend, leader), wait(r, 1, 2))
+	}
+	return steps
 }
 
 // lateLeader delays what a leader sends, so that it arrives in the term of its successor. The successor is then taken
@@ -148,6 +164,15 @@ func catchingUp(r *rand.Rand) []step {
 		maybe(r, begin(crash, hit), heal(crash, hit)),
 		[]step{wait(r, 1, 3)},
 	)
+}
+
+// snapshotWhileServing cuts off followers until the leader has discarded the entries that they lack. Unlike nodes that
+// restart, they install the snapshot under their clients' open watches and sessions (Raft §7).
+func snapshotWhileServing(r *rand.Rand) []step {
+	return []step{
+		begin(cutAway, laggards), awaitBehind(laggards), heal(cutAway, laggards),
+		awaitLogged(history.ToldSendsSnapshot, laggards), wait(r, 2, 4),
+	}
 }
 
 // restarts crashes minorities again and again while the others serve, so that every crash interrupts work. The start

@@ -1,17 +1,20 @@
 package nemesis
 
 import (
+	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
 // plays along.
 func TestScenarios(t *testing.T) {
-	for _, p := range repertoire(0, false) {
+	for _, p := range repertoire(harness.View{Lease: time.Second, LogKept: 100}, false) {
 		for n := leastNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
@@ -47,7 +50,10 @@ func TestLateAnswersOutliveTheLeadersVoice(t *testing.T) {
 }
 
 func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
-	require.Len(t, repertoire(mostDelay, false), len(repertoire(mostDelay/2, false))-1)
+	with := func(election time.Duration) []part {
+		return repertoire(harness.View{Timing: &history.Timing{Election: election}}, false)
+	}
+	require.Len(t, with(mostDelay), len(with(mostDelay/2))-1)
 }
 
 func TestBlackoutsAlsoCutThePower(t *testing.T) {
@@ -56,4 +62,36 @@ func TestBlackoutsAlsoCutThePower(t *testing.T) {
 		families[perform(t, blackouts, seed, ledByN1(3), true)[0].Family] = true
 	}
 	require.Equal(t, map[string]bool{"failpoint": true, "failpoint-power": true}, families)
+}
+
+func TestOutlastLeaseWaitsLongerThanALease(t *testing.T) {
+	v := harness.View{Elapsed: time.Minute, Lease: 2 * time.Second}
+	began := v
+	p, outlast := &play{began: &began}, outlastLease(rand.New(rand.NewPCG(1, 1)))
+	m, done := outlast(p, nil, v)
+	require.False(t, done)
+	require.Greater(t, m.Wait, v.Lease)
+	v.Elapsed += m.Wait
+	_, done = outlast(p, nil, v)
+	require.True(t, done)
+}
+
+func TestAwaitBehind(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		lacks   uint64
+		elapsed time.Duration
+		done    bool
+	}{
+		{"the log is still there", 100, time.Second, false},
+		{"the entries may be in flight", 100 + inFlight, time.Second, false},
+		{"a snapshot is needed", 101 + inFlight, time.Second, true},
+		{"the load is too light", 0, mostStarved, true},
+	} {
+		v := harness.View{Elapsed: tt.elapsed, LogKept: 100, Statuses: map[string]history.Status{
+			"n1": {Applied: 5 + tt.lacks}, "n2": {Applied: 5},
+		}}
+		_, done := awaitBehind(laggards)(&play{began: &harness.View{}, roles: roles{laggards: {"n2"}}}, nil, v)
+		require.Equal(t, tt.done, done, tt.name)
+	}
 }

@@ -121,6 +121,26 @@ func wait(r *rand.Rand, low, high float64) step {
 	}
 }
 
+// outlastLease waits a little longer than the workload's leases last.
+func outlastLease(r *rand.Rand) step {
+	leases := 1.1 + 0.4*r.Float64()
+	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+		left := p.began.Elapsed + time.Duration(leases*float64(v.Lease)) - v.Elapsed
+		return harness.Move{Wait: left}, left <= 0
+	}
+}
+
+// inFlight is how many entries a leader may have written to a link that is cut. They arrive when it is healed.
+const inFlight = 1000
+
+// awaitBehind waits until the nodes of a role need a snapshot to catch up, but no longer than [mostStarved].
+func awaitBehind(role string) step {
+	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+		near := slices.ContainsFunc(p.roles[role], func(n string) bool { return behind(v, n) <= v.LogKept+inFlight })
+		return harness.Move{Wait: lookAgain}, !near || v.Elapsed >= p.began.Elapsed+mostStarved
+	}
+}
+
 // awaitEffect waits until all that was begun or healed has taken effect. For a delay, that takes the delay.
 func awaitEffect(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 	return harness.Move{Wait: lookAgain}, !changing(v)

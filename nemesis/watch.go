@@ -51,7 +51,7 @@ func (w *watch) scenarioIsDue(v harness.View) bool {
 // than long ones.
 func (w *watch) deal(r *rand.Rand, v harness.View) *part {
 	if w.parts == nil {
-		w.parts = repertoire(electionOf(v), w.swarm.families.able(v, "failpoint"))
+		w.parts = repertoire(v, w.swarm.families.able(v, "failpoint"))
 		for i := range w.parts {
 			w.parts[i].had = time.Duration(r.Float64() * patience * float64(electionOf(v)))
 		}

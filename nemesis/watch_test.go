@@ -49,5 +49,5 @@ func TestAnyScenarioMayComeFirst(t *testing.T) {
 			}
 		}
 	}
-	require.Len(t, first, len(repertoire(0, true)))
+	require.Len(t, first, len(repertoire(harness.View{}, true)))
 }

@@ -19,7 +19,8 @@ type Waiter interface {
 	Await(ctx context.Context, key string, version uint64, patience time.Duration) (woken bool, err error)
 }
 
-// ValueWaiter is a [Waiter] whose store answers with the value of the key, which is then checked too.
+// ValueWaiter is a [Waiter] whose store times the wait itself, on the member whose state answers the client's reads,
+// and answers with the value of the key. The value is checked too.
 type ValueWaiter interface {
 	// AwaitValue waits as Await does, and returns what the key holds. The client was woken if its version is higher.
 	AwaitValue(ctx context.Context, key string, version uint64, patience time.Duration) (*string, history.Stamp, error)
@@ -68,7 +69,7 @@ func (w *waits) Operations() []harness.Operation {
 }
 
 // waiters is how many clients there are for each that waits.
-const waiters = 3
+const waiters = 2
 
 // How long a client waits for a change, at the least and at the most, and how much longer for the answer.
 const (
@@ -88,7 +89,7 @@ func (w *waits) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	case last == nil || last.Kind != history.OK || last.Answer.Stamp.Version == 0 || r.IntN(8) == 0:
 		return harness.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
 	}
-	patience := time.Duration(between(r, float64(shortWait), float64(longWait)))
+	patience := shortWait + time.Duration(r.Int64N(int64(longWait-shortWait))) // only a long wait can show a miss
 	value, err := json.Marshal(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})
 	if err != nil {
 		panic(err) // numbers

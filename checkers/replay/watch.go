@@ -350,9 +350,11 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 // etcd looks ten times a second for watches that are behind.
 const silence = 5 * time.Second
 
-// silent looks for a change that a watch was never sent, although nothing kept its member from it.
+// silent looks for a change that a watch was never sent, although its member had it long before the watch ended and
+// before the first fault that affected that member.
 func (w *watched) silent() *Finding {
-	if end := w.call.Result.Watched; end.End != "" || end.Compacted > 0 || w.call.Op.Watch.Slow {
+	asked, end := w.call.Op.Watch, w.call.Result.Watched
+	if end.End != "" && asked.CancelAfter > 0 || end.Compacted > 0 || asked.Slow { // the client may have ignored events
 		return nil
 	}
 	e, c, ok := w.missed(math.MaxInt64)
@@ -360,22 +362,23 @@ func (w *watched) silent() *Finding {
 		return nil
 	}
 	shown := w.shownBy(w.call.Node, c.Revision)
-	since := max(shown, w.call.Begin)
+	since, until := max(shown, w.call.Begin), w.call.End
 	for _, f := range w.conditions.faults {
 		// A connection that was cut for a while may stay quiet for as long again, as TCP waits longer after each attempt.
 		quiet := f.Healed
 		if quiet != history.Never {
 			quiet += f.Healed - f.Began
 		}
-		if f.Began < w.call.End && quiet > w.call.Begin && !f.Took.Spares(w.call.Node) {
-			return nil
+		if quiet > w.call.Begin && !f.Took.Spares(w.call.Node) {
+			until = min(until, f.Began)
 		}
 	}
-	if since > w.call.End-silence {
+	unexplained := end.End != "" && until == w.call.End // the connection may have been dead for long
+	if unexplained || since > until-silence {
 		return nil
 	}
-	f, _ := w.broke(Reliable, c, "was not sent that %s; %s had shown that to others by %s, %s before the watch ended", e,
-		w.call.Node, seconds(shown), seconds(w.call.End-shown))
+	f, _ := w.broke(Reliable, c, "was not sent that %s; %s had shown that to others by %s, and the watch went on "+
+		"undisturbed for %s", e, w.call.Node, seconds(shown), seconds(until-since))
 	return f
 }
 

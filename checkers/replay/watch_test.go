@@ -257,6 +257,8 @@ func TestSilence(t *testing.T) {
 		{name: "of a member that was down", faults: []history.Fault{at(3*s, 16*s, "n1")}},
 		{name: "of a member that is down", faults: []history.Fault{at(3*s, history.Never, "n1")}},
 		{name: "long after a member was down", faults: []history.Fault{at(3*s, 4*s, "n1")}},
+		{name: "long before the member went down", faults: []history.Fault{at(19*s, history.Never, "n1")}, silent: true,
+			spoil: func(_ *Call, _ *mvcc.Watch, sent *mvcc.Watched) { sent.End = "EOF" }},
 		{name: "of a member that had been down", faults: []history.Fault{at(-2*s, -s, "n1")}, silent: true},
 		{name: "while another one was down", faults: []history.Fault{at(3*s, 19*s, "n2")}, silent: true},
 		{name: "while something was asked of some member", faults: []history.Fault{{Began: 3 * s, Healed: 19 * s}}},

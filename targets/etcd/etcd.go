@@ -203,6 +203,9 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	return harness.NodeSpec{Name: p.Node, Command: append(command, t.Flags...), Env: env, DataDir: p.DataDir}
 }
 
+// memorySnapshotCount is how many entries etcd 3.6 and later apply between compactions of the log.
+const memorySnapshotCount = 100
+
 // LogKept implements [harness.Trimmed].
 func (t *Target) LogKept() uint64 {
 	v, _ := parse(t.Version) // New has checked it
@@ -217,6 +220,9 @@ func (t *Target) LogKept() uint64 {
 				every = n
 			}
 		}
+	}
+	if v.minor >= 6 { // which compacts its log in memory more often than it saves a snapshot
+		every = min(every, memorySnapshotCount)
 	}
 	return every + kept
 }
