@@ -52,14 +52,17 @@ type Spread struct {
 	N      int           `json:"n"`
 	Median time.Duration `json:"median_ns"`
 	Most   time.Duration `json:"most_ns"`
+	// MostFrom is when the longest of the periods began.
+	MostFrom time.Duration `json:"most_from_ns,omitempty"`
 }
 
-func spreadOf(times []time.Duration) Spread {
-	if len(times) == 0 {
+func spreadOf(periods []stretch) Spread {
+	if len(periods) == 0 {
 		return Spread{}
 	}
-	slices.Sort(times)
-	return Spread{len(times), times[len(times)/2], times[len(times)-1]}
+	slices.SortFunc(periods, func(a, b stretch) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
+	median, longest := periods[len(periods)/2], periods[len(periods)-1]
+	return Spread{len(periods), median.to - median.from, longest.to - longest.from, longest.from}
 }
 
 // Check implements [Checker].
@@ -264,20 +267,20 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 		}
 		last = max(last, t)
 	}
-	var afterFault, afterHeal, elected []time.Duration
+	var afterFault, afterHeal, elected []stretch
 	elections := Elections(notes)
 	for _, f := range notes.Faults {
 		if f.Confirmed {
 			if i, _ := slices.BinarySearch(served, f.InForce); i < len(served) {
-				afterFault = append(afterFault, served[i]-f.InForce)
+				afterFault = append(afterFault, stretch{f.InForce, served[i]})
 			}
 			if t, ok := NewLeader(elections, f, nil); ok {
-				elected = append(elected, t)
+				elected = append(elected, stretch{f.InForce, f.InForce + t})
 			}
 		}
 		if f.Healed != history.Never {
 			if t := firstAfter(firsts, f.Healed); t != history.Never {
-				afterHeal = append(afterHeal, t-f.Healed)
+				afterHeal = append(afterHeal, stretch{f.Healed, t})
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func repertoire(v harness.View, failpoints bool) []part {
 		parts = append(parts, part{scenario: snapshotWhileServing, weight: 6})
 	}
 	if v.Lease > 0 {
-		parts = append(parts, part{scenario: outlastedLeases, weight: 4})
+		parts = append(parts, part{scenario: outlastedLeases, weight: 6})
 	}
 	return parts
 }

@@ -43,5 +43,5 @@ func TestAPICoverage(t *testing.T) {
 		"range in nested then": {"key", "sort mod"}, "refusal": {"no lease"}, "watch": {"key"},
 		"watch messages": {"periodic progress"},
 	}, reached, "neither a branch that was not taken nor a refused request counts")
-	require.Regexp(t, `^5 of \d+ API features were exercised; not: range: key, range: end, .*, and \d+ more that the report lists$`, c.Sentence())
+	require.Regexp(t, `^5 of \d+ API features were exercised; missed: range: key, range: end, .*, and \d+ more that the report lists$`, c.Sentence())
 }

@@ -8,26 +8,26 @@ import (
 	"time"
 )
 
-// Figure is a figure of two runs, and how much it varies between runs of the same.
+// Figure is one measurement of two runs, with its variation between runs of the same test case.
 type Figure struct {
 	Name string  `json:"name"`
 	A    float64 `json:"a"`
 	B    float64 `json:"b"`
-	// Unit is what it is counted in: "s", "/s", or nothing.
+	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
-	// Noise is the standard deviation over all runs of the same cells that lie beside the two, these included, and Runs
-	// is how many there are. With fewer than three, it is not known, and Noise is 0.
+	// Noise is the standard deviation over all runs of the same test cases in the same directories, and Runs is their
+	// number. Noise is 0 if there are fewer than three.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
 }
 
-// leastNoise is from how many runs on their noise says something.
+// leastNoise is the number of runs needed to estimate the noise.
 const leastNoise = 3
 
-// Beyond reports whether the runs differ by more than runs of the same do: by more than two standard deviations.
+// Beyond reports whether the two runs differ by more than two standard deviations.
 func (f Figure) Beyond() bool { return f.Runs >= leastNoise && math.Abs(f.B-f.A) > 2*f.Noise }
 
-// figures are what is compared of runs.
+// figures are the measurements that [Compare] compares.
 var figures = []struct {
 	name, unit string
 	of         func(Summary) float64
@@ -44,8 +44,8 @@ var figures = []struct {
 	{"checking", "s", func(s Summary) float64 { return s.Check.Seconds() }},
 }
 
-// Compare compares two runs, given their directories. Runs of the same cells in the directories around them show how
-// much each figure varies by chance.
+// Compare compares the runs in two directories. Sibling directories with runs of the same test cases show how much each
+// figure varies by chance.
 func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 	for _, one := range []struct {
 		dir *string
@@ -54,7 +54,7 @@ func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 		if *one.dir, err = filepath.EvalSymlinks(*one.dir); err != nil { // it may be runs/latest
 			return x, y, nil, err
 		}
-		if *one.to, err = summaryIn(*one.dir); err != nil {
+		if *one.to, err = ReadSummary(*one.dir); err != nil {
 			return x, y, nil, err
 		}
 	}
@@ -64,10 +64,10 @@ func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 		of  Summary
 	}{{a, x}, {b, y}} {
 		parent := filepath.Dir(one.dir)
-		entries, _ := os.ReadDir(parent) // without neighbours nothing is known of noise
+		entries, _ := os.ReadDir(parent) // without siblings, the noise is unknown
 		for _, e := range entries {
 			dir := filepath.Join(parent, e.Name())
-			if s, err := summaryIn(dir); e.IsDir() && err == nil &&
+			if s, err := ReadSummary(dir); e.IsDir() && err == nil &&
 				(Found{Summary: s}).Cell() == (Found{Summary: one.of}).Cell() {
 				others[dir] = s
 			}
@@ -93,12 +93,7 @@ func deviation(runs map[string]Summary, of func(Summary) float64) float64 {
 	return math.Sqrt(max(0, (squares-sum*sum/n)/(n-1)))
 }
 
-func summaryIn(dir string) (Summary, error) {
-	r, err := readResults(dir)
-	return r.Summary, err
-}
-
-// Text writes a value of the figure for people.
+// Text formats a value of the figure with its unit.
 func (f Figure) Text(v float64) string {
 	if f.Unit != "s" {
 		return strconv.FormatFloat(math.Round(v), 'f', -1, 64) + f.Unit

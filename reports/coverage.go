@@ -8,13 +8,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/waypoint"
 )
 
-// Coverage is how often a run came to each of the situations that there are.
+// Coverage counts how often a run reached each coverage goal.
 type Coverage []waypoint.Reach
 
-// CoverageOf returns the situations that a recorded run has come to; nil if it has no faults.
+// CoverageOf returns the coverage of a recorded run, or nil if it had no faults.
 func CoverageOf(h *history.History) Coverage { return waypoint.Of(h) }
 
-// Reached returns the names of the situations that were come to.
+// Reached returns the names of the goals that were reached.
 func (c Coverage) Reached() (names []string) {
 	for _, r := range c {
 		if r.Times > 0 {
@@ -24,8 +24,7 @@ func (c Coverage) Reached() (names []string) {
 	return names
 }
 
-// Missed returns the names of the situations that were not reached, although the target tells enough to recognize
-// them.
+// Missed returns the names of the observable goals that were not reached.
 func (c Coverage) Missed() (names []string) {
 	for _, r := range c {
 		if r.Times == 0 && !r.Unseen {
@@ -35,7 +34,7 @@ func (c Coverage) Missed() (names []string) {
 	return names
 }
 
-// Unseen returns the names of those that the target does not tell of.
+// Unseen returns the names of the goals that cannot be observed with this target.
 func (c Coverage) Unseen() (names []string) {
 	for _, r := range c {
 		if r.Unseen {
@@ -45,10 +44,10 @@ func (c Coverage) Unseen() (names []string) {
 	return names
 }
 
-// Seen is how many situations the target tells enough of.
+// Seen returns the number of observable goals.
 func (c Coverage) Seen() int { return len(c) - len(c.Unseen()) }
 
-// And adds up how often two runs reached each situation.
+// And returns the combined coverage of two runs.
 func (c Coverage) And(other Coverage) Coverage {
 	if len(c) == 0 {
 		return other
@@ -64,25 +63,25 @@ func (c Coverage) And(other Coverage) Coverage {
 	return sum
 }
 
-// mostMissed is how many situations that a run did not come to are named in a sentence; the report has all.
+// mostMissed limits the missed goals named in a sentence; the report lists them all.
 const mostMissed = 4
 
-// Sentence says in one line what a run came to, and what it did not: a pass says nothing of that.
+// Sentence summarizes the coverage in one line, including the first few missed goals.
 func (c Coverage) Sentence() string {
 	if len(c) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("%d of %d situations were reached", len(c.Reached()), c.Seen())
+	text := fmt.Sprintf("%d of %d coverage goals were reached", len(c.Reached()), c.Seen())
 	if !waypoint.TellsLeaders(c) {
 		text = "no member reported that it leads, so no fault was aimed at a leader; " + text
 	}
 	return text + notReached(c.Missed())
 }
 
-// notReached ends a sentence with the first few things that a run has missed.
+// notReached returns the end of a sentence that names the first few missed items.
 func notReached(missed []string) (text string) {
 	if len(missed) > 0 {
-		text = "; not: " + strings.Join(missed[:min(len(missed), mostMissed)], ", ")
+		text = "; missed: " + strings.Join(missed[:min(len(missed), mostMissed)], ", ")
 	}
 	if more := len(missed) - mostMissed; more > 0 {
 		text += fmt.Sprintf(", and %d more that the report lists", more)

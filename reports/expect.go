@@ -8,14 +8,14 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 )
 
-// Expectation is how a run should end: "valid"; "invalid"; or "invalid:mutex", which names the checkers that must
-// find a violation, and no others may. A run that is expected to find a violation and finds none has failed.
+// Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
+// that must find a violation. A run fails if an expected violation is not found.
 //
-// "finds:" and "lacks:" are followed by signatures, joined by commas. The run must have a finding with one of them, or
-// none, whatever else it finds. They suit old releases, which have several bugs at once.
+// "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
+// with none of them, whatever else it finds. This suits old releases, which have several bugs at once.
 type Expectation string
 
-// The expectations that name no checker. An empty one is that of any run: valid, or, if a bug was planted, invalid.
+// The expectations without arguments. The empty expectation means valid, or invalid if a bug was planted.
 const (
 	ExpectValid   Expectation = "valid"
 	ExpectInvalid Expectation = "invalid"
@@ -27,7 +27,7 @@ const (
 	lacks = "lacks"
 )
 
-// Check says what is wrong with an expectation, where such checkers are known.
+// Check validates an expectation against the known checkers.
 func (e Expectation) Check(all checkers.Registry) error {
 	verdict, names, named := strings.Cut(string(e), ":")
 	if named && verdict == string(ExpectInvalid) {
@@ -45,7 +45,7 @@ func (e Expectation) Check(all checkers.Registry) error {
 				return err
 			}
 			if anomaly == "" {
-				return fmt.Errorf("%q is no signature; a run prints those of its findings, such as linear/stale-read", signature)
+				return fmt.Errorf("%q is not a signature; use one that a run printed, such as linear/stale-read", signature)
 			}
 		}
 		return nil
@@ -53,7 +53,7 @@ func (e Expectation) Check(all checkers.Registry) error {
 	if e == ExpectValid || e == ExpectInvalid {
 		return nil
 	}
-	return fmt.Errorf("a run is expected to be %s, %s or %s:CHECKER, or it %s:SIGNATURE or %s:SIGNATURE, not %q",
+	return fmt.Errorf("an expectation must be %s, %s, %s:CHECKER, %s:SIGNATURE or %s:SIGNATURE, got %q",
 		ExpectValid, ExpectInvalid, ExpectInvalid, finds, lacks, string(e))
 }
 
@@ -67,7 +67,7 @@ func (e Expectation) AllowsViolation() bool {
 	return e.Violation() || strings.HasPrefix(string(e), lacks+":")
 }
 
-// Unmet says why a run that was judged does not end as expected; empty if it does.
+// Unmet returns why a run does not meet the expectation, or "" if it does.
 func (e Expectation) Unmet(s Summary) string {
 	kind, names, named := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
@@ -92,7 +92,7 @@ func (e Expectation) Unmet(s Summary) string {
 	}
 	for _, name := range wanted {
 		if !slices.Contains(s.Violated, name) {
-			return fmt.Sprintf("%s was to find a violation, and did not: %s", name, s.Why)
+			return fmt.Sprintf("%s was expected to find a violation, but did not: %s", name, s.Why)
 		}
 	}
 	for _, name := range s.Violated {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// ReplaceFile writes a file so that a reader never sees half of it, and two writers do not write one file.
+// ReplaceFile writes a file atomically, by renaming a temporary file.
 func ReplaceFile(path string, write func(io.Writer) error) error {
 	next, err := os.CreateTemp(filepath.Dir(path), ".next-*")
 	if err != nil {

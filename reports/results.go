@@ -1,6 +1,8 @@
-// Package reports defines the files that runs and suites leave, results.json and suite.json: what they contain, and
-// where they are. It reads histories and results, and never a cluster. The packages below it present them: page draws
-// the report of one run, index draws the page over many runs, and server shows both in a browser.
+// Package reports defines the result files of runs and suites, results.json and suite.json. It is meant for users who
+// read or write these files from Go. It works on histories and results only, never on a cluster.
+//
+// Its subpackages present the results: page renders the report of one run, index the overview of many runs, and server
+// serves both.
 package reports
 
 import (
@@ -12,18 +14,18 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The files of a judged run.
+// The files of a checked run.
 const (
 	HTMLFile    = "report.html"
 	ResultsFile = "results.json"
 )
 
-// Run is a judged run.
+// Run is a run and the results of its checkers.
 type Run struct {
 	Dir     string
 	History *history.History
 	Results []checkers.Result
-	// Trouble is what ended the run early, in words; empty if nothing did.
+	// Trouble is the error that ended the run early, if any.
 	Trouble string
 }
 
@@ -36,7 +38,7 @@ type results struct {
 	Results []checkers.Result `json:"results"`
 }
 
-// Place returns the run's directory as it is, without links: it may be runs/latest, or ".".
+// Place returns the absolute path of the run's directory, with symbolic links such as runs/latest resolved.
 func (r Run) Place() (string, error) {
 	dir, err := filepath.EvalSymlinks(r.Dir)
 	if err != nil {
@@ -45,7 +47,7 @@ func (r Run) Place() (string, error) {
 	return filepath.Abs(dir)
 }
 
-// WriteResults writes results.json into the run's directory: whole, or not at all.
+// WriteResults atomically writes results.json into the run's directory.
 func (r Run) WriteResults() error {
 	dir, err := r.Place()
 	if err != nil {
@@ -61,7 +63,7 @@ func (r Run) WriteResults() error {
 	})
 }
 
-// Trouble reads from a run's directory what had ended the run early, if anything had.
+// Trouble returns the error that ended a stored run early, or "".
 func Trouble(dir string) string {
 	old, err := readResults(dir)
 	if err != nil {

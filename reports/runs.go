@@ -16,25 +16,25 @@ import (
 )
 
 const (
-	// maxIndexed is how many runs are read at all, the newest first.
+	// maxIndexed limits the runs that are read; the newest come first.
 	maxIndexed = 5000
-	// Silence is how long a run may write nothing before it is taken for dead. The longest is while it is judged.
+	// Silence is how long a run may go without writing before it is presumed dead. Checking is the longest silent phase.
 	Silence = 10 * time.Minute
 )
 
-// Found is a run that was found in a directory.
+// Found is a run that [ReadRuns] found in a directory.
 type Found struct {
 	Summary
-	Dir    string // below the index, with slashes
+	Dir    string // relative to the index, with slashes
 	Status Status
-	Dead   bool // it ended without results, and so without a report
+	Dead   bool // the run ended without results or a report
 	// Batch groups runs that count as one in the index: those of one suite that differ only in their seeds.
 	Batch   string
 	ofSuite bool
 }
 
-// Cell returns a key that is the same for all runs that are compared with each other: those with the same target,
-// fleet, number of nodes, workload, nemesis and variant. What the seed decided makes no other cell.
+// Cell returns the key of the run's test case: its target, fleet, number of nodes, workload, nemesis and variant.
+// Settings that were chosen at random are not part of it.
 func (r Found) Cell() string {
 	nodes := r.Nodes
 	if r.AnySize {
@@ -43,7 +43,7 @@ func (r Found) Cell() string {
 	return fmt.Sprintf("%q", []any{r.Target, r.Fleet, nodes, r.Workload, r.Nemesis, r.Variant})
 }
 
-// Link leads to the run's report, if there is one.
+// Link returns the relative URL of the run's report, or of its directory if it has none.
 func (r Found) Link() string {
 	if r.Dead {
 		return r.Dir + "/"
@@ -51,38 +51,38 @@ func (r Found) Link() string {
 	return r.Dir + "/" + HTMLFile
 }
 
-// Title says in one line what a run was and how it ended.
+// Title describes a run and its result in one line.
 func (r Found) Title() string {
 	return fmt.Sprintf("%s, seed %d, %s: %s", r.Started.UTC().Format("2006-01-02 15:04:05"), r.Seed, r.Status, r.Why)
 }
 
-// Runs is what there is in a directory: single runs, a suite's, or suites with theirs.
+// Runs are the runs in a directory, including those of suites in its subdirectories.
 type Runs struct {
-	List     []Found   // the newest first
-	Lost     []Outcome // what suites were to run, left nothing, and was not run again since
-	Unread   []string  // what could not be read, and why
+	List     []Found   // newest first
+	Lost     []Outcome // suite runs that left no result and were not repeated
+	Unread   []string  // errors of unreadable runs
 	UnderWay int
-	Skipped  int // directories that were not looked at, as there are too many
+	Skipped  int // directories beyond the limit, which were not read
 }
 
-// errUnderWay says that a run has not ended yet; errNoRun that something is none.
+// Reasons why a directory has no result.
 var (
-	errUnderWay = errors.New("the run is under way")
-	errNoRun    = errors.New("this is no run")
+	errUnderWay = errors.New("the run is in progress")
+	errNoRun    = errors.New("not a run directory")
 )
 
 // foundSuite is a suite in a directory of runs.
 type foundSuite struct {
 	Suite
-	read  map[string]bool // the directories of its runs that could be read
-	alive bool            // it is under way
+	read  map[string]bool // run directories that are accounted for
+	alive bool            // the suite is still running
 }
 
 // ReadRuns reads the summaries of the runs in a directory.
 func ReadRuns(dir string) (Runs, error) {
 	var found Runs
 	var suites []foundSuite
-	// read reads a directory of runs, below which others may be if they are suites.
+	// read reads a directory of runs and, at the top level, the suites in it.
 	var read func(below string, top bool) error
 	read = func(below string, top bool) error {
 		at := filepath.Join(dir, filepath.FromSlash(below))
@@ -107,7 +107,7 @@ func ReadRuns(dir string) (Runs, error) {
 				continue
 			case len(found.List) >= maxIndexed:
 				found.Skipped++
-				s.read[e.Name()] = true // who knows
+				s.read[e.Name()] = true // not read, so not reported as lost
 				continue
 			case top && exists(filepath.Join(at, e.Name(), SuiteFile)):
 				if err := read(name, false); err != nil {
@@ -129,7 +129,7 @@ func ReadRuns(dir string) (Runs, error) {
 				s.alive = s.alive || !s.Done
 			case !errors.Is(err, errNoRun):
 				found.Unread = append(found.Unread, name+": "+err.Error())
-				s.read[e.Name()] = true // that is said already
+				s.read[e.Name()] = true // already reported as unreadable
 			}
 		}
 		if isSuite {
@@ -143,7 +143,7 @@ func ReadRuns(dir string) (Runs, error) {
 	return found, err
 }
 
-// newestFirst sorts directories of runs and suites, whose names have the time in them.
+// newestFirst sorts directories of runs and suites by the timestamps in their names.
 func newestFirst(entries []os.DirEntry) {
 	began := func(e os.DirEntry) string { return strings.TrimPrefix(e.Name(), "suite-") }
 	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return strings.Compare(began(b), began(a)) })
@@ -153,13 +153,13 @@ func newestFirst(entries []os.DirEntry) {
 // suite of the same name.
 func lost(suites []foundSuite) (list []Outcome) {
 	slices.SortStableFunc(suites, func(a, b foundSuite) int { return b.Started.Compare(a.Started) })
-	later := make(map[[2]string]bool) // suites and their classes
+	later := make(map[[2]string]bool) // keyed by suite name and class
 	for _, s := range suites {
 		of := func(o Outcome) string { return cmp.Or(o.Suite, s.Name) }
 		for _, o := range s.Outcomes {
 			class := o.Class
 			if o.Part {
-				class = "" // a later suite has all parts, or says which are missing
+				class = "" // a later suite has all shards, or reports the missing ones
 			}
 			waiting := s.alive && o.Status == NotRun
 			if o.Status != Passed && !waiting && !s.read[o.Dir] && !later[[2]string{of(o), class}] {
@@ -173,7 +173,7 @@ func lost(suites []foundSuite) (list []Outcome) {
 	return list
 }
 
-// readRun reads the summary of one run, and measures it by what a suite, if it is of one, said of it.
+// readRun reads the summary of one run. If the run belongs to the suite s, the suite's expectation decides its status.
 func readRun(dir, name string, s Suite) (Found, error) {
 	run := Found{Dir: name}
 	i := slices.IndexFunc(s.Outcomes, func(o Outcome) bool { return o.Dir == name })
@@ -192,7 +192,7 @@ func readRun(dir, name string, s Suite) (Found, error) {
 	}
 	said := s.Outcomes[i]
 	run.Status = statusOf(r.Summary, r.Trouble != "", Expectation(said.Expect))
-	// The suite has seen how it ended. What its results say may be newer: they can be judged again.
+	// Prefer the results, which may have been checked again since. Only the suite knows about a crash or a skip.
 	if run.Status == Passed && (said.Status == Broken || said.Status == NotRun) {
 		run.Status = said.Status
 	}
@@ -202,8 +202,7 @@ func readRun(dir, name string, s Suite) (Found, error) {
 	return run, nil
 }
 
-// statusOf measures a verdict by what was expected. By itself, a run with a planted bug is as it should be if that
-// was found; if not, its verdict is unknown.
+// statusOf compares a verdict with the expectation. Without one, a run with a planted bug passes if it found the bug.
 func statusOf(s Summary, trouble bool, expect Expectation) Status {
 	planted := expect == "" && s.Bug != ""
 	wanted := expect.Violation() || s.Verdict == checkers.Invalid && expect.AllowsViolation() ||
@@ -228,7 +227,7 @@ func statusOf(s Summary, trouble bool, expect Expectation) Status {
 	}
 }
 
-// deadRun reads what is known of a run that left no results: its controller was killed, or is at work.
+// deadRun describes a run without results, whose controller was killed or is still running.
 func deadRun(dir string, run Found) (Found, error) {
 	b, err := os.ReadFile(filepath.Join(dir, history.TestFile))
 	if err != nil {
@@ -244,11 +243,11 @@ func deadRun(dir string, run Found) (Found, error) {
 			last = info.ModTime()
 		}
 	}
-	if !run.ofSuite && time.Since(last) < Silence { // what a suite speaks of has ended
+	if !run.ofSuite && time.Since(last) < Silence { // a run that a suite lists has ended
 		return run, errUnderWay
 	}
 	run.Summary, run.Status, run.Dead = describe(t), Broken, true
-	run.Why = "it never came to an end: 'sunder report' of its directory judges what was recorded"
+	run.Why = "the run did not finish; run 'sunder report' on its directory to check what was recorded"
 	return run, nil
 }
 
@@ -257,7 +256,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// ReadSummary reads the summary of the run in a directory. It is an error, [fs.ErrNotExist], if that has no results.
+// ReadSummary reads the summary of the run in a directory. It returns [fs.ErrNotExist] if the run has no results.
 func ReadSummary(dir string) (Summary, error) {
 	r, err := readResults(dir)
 	return r.Summary, err
@@ -271,7 +270,7 @@ func readResults(dir string) (results, error) {
 	}
 	r, err := checkers.Decode[results](b)
 	if err == nil && r.Summary.Target == "" {
-		err = errors.New("they do not say of what run they are")
+		err = errors.New("the summary has no target")
 	}
 	if err != nil {
 		return r, fmt.Errorf("%s: %w", path, err)

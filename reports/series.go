@@ -6,21 +6,21 @@ import (
 	"slices"
 )
 
-// Series are the runs beside one that did the same, for links. Each has no Dir if there is none.
+// Series links a run to the other runs of its test case. A missing run has an empty Dir.
 type Series struct {
-	Index                    string // of all runs
+	Index                    string // the URL of the index
 	Previous, Next, LastGood Found
 }
 
-// maxRead is how many of its neighbours a run looks at, in each direction.
+// maxRead limits the sibling directories that are read in each direction.
 const maxRead = 500
 
-// SeriesOf looks for the neighbours of a run in the directory that it is in. Names begin with the time.
+// SeriesOf finds the neighbours of a run among its sibling directories, whose names sort by time.
 func SeriesOf(dir string, run Summary) (s Series) {
 	parent, self := filepath.Dir(filepath.Clean(dir)), filepath.Base(filepath.Clean(dir))
 	entries, err := os.ReadDir(parent)
 	if err != nil {
-		return s // a report is whole without links
+		return s // the links are optional
 	}
 	at := slices.IndexFunc(entries, func(e os.DirEntry) bool { return e.Name() == self })
 	if at < 0 {

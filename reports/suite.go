@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The files that a suite leaves beside its runs.
+// The files that a suite writes next to its runs.
 const (
 	SuiteFile   = "suite.json"
 	JUnitFile   = "junit.xml"
@@ -18,44 +18,44 @@ const (
 	IndexFile   = "index.html"
 )
 
-// Status is how a run of a suite ended, measured by what was expected of it.
+// Status is the result of a run compared with its expectation.
 type Status string
 
 // The statuses. A run that found the violation which it was expected to find has passed.
 const (
 	Passed  Status = "passed"
 	Failed  Status = "failed"
-	Unknown Status = "unknown" // its verdict is
-	Broken  Status = "error"   // it did not come to a verdict
-	NotRun  Status = "not run" // there was no time
+	Unknown Status = "unknown" // the verdict is unknown
+	Broken  Status = "error"   // the run has no verdict
+	NotRun  Status = "not run" // the suite ran out of time
 )
 
-// Statuses returns all of them, the worst first.
+// Statuses returns all statuses, worst first.
 func Statuses() []Status { return []Status{Failed, Broken, Unknown, NotRun, Passed} }
 
-// Outcome is what became of a run of a suite.
+// Outcome is the result of one run of a suite.
 type Outcome struct {
 	Name    string        `json:"name"`
-	Suite   string        `json:"suite,omitempty"` // the suite that it is of
-	Class   string        `json:"class"`           // what runs of the suite with other seeds share
+	Suite   string        `json:"suite,omitempty"` // the name of its suite
+	Class   string        `json:"class"`           // shared by runs that differ only in their seed
 	Status  Status        `json:"status"`
 	Expect  string        `json:"expect"`
 	Why     string        `json:"why"`
 	Command string        `json:"command"`
-	Dir     string        `json:"dir,omitempty"` // of the run, beside the suite's file
+	Dir     string        `json:"dir,omitempty"` // relative to the suite's file
 	Took    time.Duration `json:"took_ns"`
-	// Part says that it stands for a part of the suite of which nothing is known, and not for a run.
+	// Part is set if the outcome stands for a missing shard of the suite, not for a run.
 	Part bool `json:"part,omitempty"`
 }
 
-// Suite is what became of a suite, or of one part of it.
+// Suite is the result of a suite, or of one shard of it.
 type Suite struct {
 	Name string `json:"name"`
-	// Part is the number, from 1, of Parts that the suite was dealt out to; both are 0 for the whole.
+	// Part is the number of the shard, from 1, and Parts the number of shards. Both are 0 for a whole suite.
 	Part    int       `json:"part,omitempty"`
 	Parts   int       `json:"parts,omitempty"`
 	Started time.Time `json:"started"`
-	// Done says that it has ended; else it is under way, or was killed.
+	// Done is set once the suite has finished. Otherwise it is still running, or was killed.
 	Done     bool          `json:"done"`
 	Took     time.Duration `json:"took_ns"`
 	Outcomes []Outcome     `json:"outcomes"`
@@ -71,7 +71,7 @@ func (s Suite) Count(status Status) (n int) {
 	return n
 }
 
-// Worst returns the worst status: failed, then error, then unknown and not run, then passed. Of nothing it is unknown.
+// Worst returns the worst status of any run, in the order of [Statuses]. A suite without runs is Unknown.
 func (s Suite) Worst() Status {
 	for _, status := range Statuses() {
 		if s.Count(status) > 0 {
@@ -81,8 +81,7 @@ func (s Suite) Worst() Status {
 	return Unknown
 }
 
-// Claim begins a suite in a directory, and says there what it is going to run. It is an error, [fs.ErrExist], if the
-// directory has a suite.
+// Claim creates suite.json with the planned runs. It returns [fs.ErrExist] if the directory already has a suite.
 func (s Suite) Claim(dir string) error {
 	f, err := os.OpenFile(filepath.Join(dir, SuiteFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
@@ -94,7 +93,7 @@ func (s Suite) Claim(dir string) error {
 	return s.Save(dir)
 }
 
-// Save writes suite.json in one piece: whoever reads it, and whenever the suite is killed, finds a whole one.
+// Save writes suite.json atomically.
 func (s Suite) Save(dir string) error {
 	b, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
@@ -106,7 +105,7 @@ func (s Suite) Save(dir string) error {
 	)
 }
 
-// ReadSuite reads what a suite left in a directory.
+// ReadSuite reads suite.json from a directory.
 func ReadSuite(dir string) (s Suite, err error) {
 	path := filepath.Join(dir, SuiteFile)
 	b, err := os.ReadFile(path)

@@ -11,22 +11,22 @@ import (
 	"github.com/sunder-dev/sunder/reports/story"
 )
 
-// Summary is what an index says of a run. Times that are not known are 0.
+// Summary is the short description of a run and its result. Unknown durations are 0.
 type Summary struct {
 	Target   string `json:"target"`
 	Fleet    string `json:"fleet"`
 	Nodes    int    `json:"nodes"`
 	Workload string `json:"workload"`
 	Nemesis  string `json:"nemesis"`
-	// Bug names the bugs that were planted, which the run is to find; empty if there were none.
+	// Bug names the planted bugs, if any.
 	Bug string `json:"bug,omitempty"`
-	// Missed says that they were not found, and that nothing else stands against the run.
+	// Missed is set if the planted bugs were not found, and the run is otherwise valid.
 	Missed bool `json:"missed,omitempty"`
 	// Unrelated says that the run has violations, but only of kinds that the planted bugs cannot cause.
 	Unrelated bool `json:"unrelated,omitempty"`
-	// Variant are the options that make it another system that is tested: planted bugs, weaker reads.
+	// Variant lists the options that change the system under test, such as planted bugs and weaker reads.
 	Variant string `json:"variant,omitempty"`
-	// AnySize says that the seed decided how many nodes there were.
+	// AnySize is set if the number of nodes was chosen at random.
 	AnySize  bool             `json:"any_size,omitempty"`
 	Seed     uint64           `json:"seed"`
 	Started  time.Time        `json:"started"`
@@ -34,19 +34,19 @@ type Summary struct {
 	Command  string           `json:"command"`
 	Verdict  checkers.Verdict `json:"verdict"`
 	Why      string           `json:"why"`
-	// Violated are the checkers that found a violation, and Expect how the run was to end; empty if it did not say.
+	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
 	Violated []string    `json:"violated,omitempty"`
 	Expect   Expectation `json:"expect,omitempty"`
 	// Found is the violation whose evidence was complete first; nil if there is none. Violations that a planted bug
 	// cannot cause are left out.
 	Found *Finding `json:"found,omitempty"`
-	// Signatures are those of the distinct violations that count, and KnownBugs says which known bugs the run has found,
+	// Signatures identify the distinct violations that count. KnownBugs describes the known bugs that the run found,
 	// tolerated or avoided.
 	Signatures []string `json:"signatures,omitempty"`
 	KnownBugs  []string `json:"known_bugs,omitempty"`
-	// Story is what happened; nil if nothing broke.
+	// Story explains the worst violation; nil if there is none.
 	Story *story.Story `json:"story,omitempty"`
-	// Coverage are the situations that a run can come to, and how often this one did; nil if it has no faults.
+	// Coverage counts how often each coverage goal was reached; nil if the run had no faults.
 	Coverage Coverage `json:"coverage,omitempty"`
 	// APICoverage is what the workload kv has exercised; nil if it did not run.
 	APICoverage APICoverage `json:"api_coverage,omitempty"`
@@ -54,14 +54,14 @@ type Summary struct {
 	Fail        int         `json:"fail"`
 	Info        int         `json:"info"`
 	Faults      int         `json:"faults"`
-	// Rate is of successful operations, a second of load.
+	// Rate is the number of successful operations per second of load.
 	Rate float64       `json:"rate"`
 	P99  time.Duration `json:"p99_ns"`
-	// NewLeader is the median time from a fault to the first claim to a new term, of the faults that led to
-	// one while they were in force.
+	// NewLeader is the median failover time: from a fault to the first claim of a new term, for faults during which a new
+	// leader was elected.
 	NewLeader time.Duration `json:"new_leader_ns"`
 	Check     time.Duration `json:"check_ns"`
-	// Availability is how well it was served, and Starved why the machine had too little time for it, if it had.
+	// Availability measures outages. Starved says why the machine was too busy for the run, if it was.
 	Availability checkers.Availability `json:"availability"`
 	Starved      string                `json:"starved,omitempty"`
 }
@@ -69,7 +69,7 @@ type Summary struct {
 // Finding is a violation, and the time at which its evidence was complete.
 type Finding struct {
 	Checker string `json:"checker"`
-	// After is how long the load had lasted by then; that something did not happen shows at the end of the run.
+	// After is the duration of the load until then. For a liveness violation, it is the whole run.
 	After time.Duration `json:"after_ns"`
 }
 
@@ -85,7 +85,7 @@ func (r Run) firstFinding() (first *Finding) {
 		if at := result.Complete(r.History); at != history.Never {
 			f.After = max(0, at-load.From)
 		} else {
-			f.After = r.History.End() - load.From // that something did not happen shows at the end
+			f.After = r.History.End() - load.From // a liveness violation shows only at the end
 		}
 		if first == nil || f.After < first.After {
 			first = &f
@@ -94,10 +94,10 @@ func (r Run) firstFinding() (first *Finding) {
 	return first
 }
 
-// variants are the options that a summary names.
+// variants are the options that go into [Summary].Variant.
 var variants = []string{"bug", "serializable", "consistency", "image", "target-flag", "latency", "schedule"}
 
-// describe summarizes what a run was to be.
+// describe fills in the parts of a summary that are known before the run.
 func describe(t history.Test) Summary {
 	s := Summary{
 		Target:   t.Target,
@@ -123,7 +123,7 @@ func describe(t history.Test) Summary {
 	return s
 }
 
-// Summarize makes a run's summary.
+// Summarize returns the summary of a run.
 func (r Run) Summarize() Summary {
 	t, _ := r.History.Test()
 	s := describe(t)
@@ -133,7 +133,7 @@ func (r Run) Summarize() Summary {
 	if s.Story = story.Of(r.History, r.Results); s.Story != nil {
 		s.Why = s.Story.Headline
 	}
-	// A violation is one on any machine.
+	// A busy machine does not excuse a violation.
 	starved := checkers.Starved(r.History)
 	if starved != "" && s.Verdict != checkers.Invalid && !strings.Contains(s.Why, starved) {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + starved + "."
@@ -156,7 +156,7 @@ func (r Run) Summarize() Summary {
 	}
 	var took []time.Duration
 	notes := r.History.Notes()
-	canaryReads := 0 // which are no part of the rate
+	canaryReads := 0 // not counted in the rate
 	for op := range r.History.Calls() {
 		switch op.Kind() {
 		case history.OK:
@@ -184,7 +184,7 @@ func (r Run) Summarize() Summary {
 	for _, result := range r.Results {
 		for _, a := range result.Attach {
 			if a.Kind == checkers.KindAvailability {
-				s.Availability, _ = checkers.Decode[checkers.Availability](a.Data) // the figures alone
+				s.Availability, _ = checkers.Decode[checkers.Availability](a.Data) // zero if malformed
 			}
 		}
 	}
@@ -195,13 +195,13 @@ func (r Run) Summarize() Summary {
 	return s
 }
 
-// Sentence is the reason of the worst result.
+// Sentence returns the reason for the worst result.
 func (r Run) Sentence() string {
 	v, results := checkers.Worst(r.Results), r.Results
 	if v == checkers.Unknown {
-		cause := "stats" // what never succeeded explains what could not be judged
+		cause := "stats" // calls that never succeeded explain why other checkers could not decide
 		if len(r.History.Notes().Exits) > 0 {
-			cause = "progress" // and a node that ended by itself explains both
+			cause = "progress" // an unexpected exit explains both
 		}
 		i := slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == cause && r.Verdict == v })
 		results = results[max(0, i):]
@@ -212,10 +212,10 @@ func (r Run) Sentence() string {
 		}
 	}
 	if v == checkers.Valid && slices.ContainsFunc(results, func(r checkers.Result) bool { return len(r.Tolerated) > 0 }) {
-		return "Apart from known bugs, nothing that was recorded contradicts what the cluster promises."
+		return "No violation was found, apart from known bugs."
 	}
 	if v == checkers.Valid {
-		return "Nothing that was recorded contradicts what the cluster promises."
+		return "No violation was found."
 	}
 	return "Nothing was checked."
 }

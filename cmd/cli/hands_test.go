@@ -43,7 +43,7 @@ func TestASplitByClicking(t *testing.T) {
 
 	p := reportstest.Open(t, base+"#"+token)
 	text := func(script string) string { return reportstest.Eval[string](t, p, script) }
-	require.Eventually(t, func() bool { return text(`document.querySelector('#live a')?.textContent || ''`) == "break it by hand" },
+	require.Eventually(t, func() bool { return text(`document.querySelector('#live a')?.textContent || ''`) == "inject faults" },
 		10*time.Second, 50*time.Millisecond)
 	require.NoError(t, chromedp.Do(p.Context, chromedp.Navigate(text(`document.querySelector('#live a').href`))))
 

@@ -102,7 +102,7 @@ func TestRunForPrograms(t *testing.T) {
 		}
 		page, err := os.ReadFile(index)
 		require.NoError(t, err)
-		require.Contains(t, string(page), "all 1 cells are green", "the bug was planted")
+		require.Contains(t, string(page), "E 1 expected violation", "the bug was planted")
 	}
 }
 

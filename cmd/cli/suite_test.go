@@ -80,7 +80,7 @@ runs:
 	for _, dir := range []string{out, above} {
 		index, err := os.ReadFile(filepath.Join(dir, "index.html"))
 		require.NoError(t, err)
-		require.Contains(t, string(index), "cells are not green")
+		require.Contains(t, string(index), "did not pass")
 	}
 	s, err := reports.ReadSuite(out)
 	require.NoError(t, err)

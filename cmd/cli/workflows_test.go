@@ -222,8 +222,8 @@ func TestNightsTogether(t *testing.T) {
 	night("20200101T000000", reports.Passed, reports.Passed)
 	out, page := night("20200102T000000", reports.Passed, reports.Failed)
 	require.Contains(t, out, "the night ended with 1")
-	require.Contains(t, page, "1 of 2 cells are not green")
-	require.Contains(t, page, `<a href="20200101T000000/run-2/report.html">last green</a>`)
+	require.Contains(t, page, "1 of 2 test cases did not pass")
+	require.Contains(t, page, `<a href="20200101T000000/run-2/report.html">last pass</a>`)
 	require.NoFileExists(t, r.path("nights/20200101T000000/run-2/history.jsonl.zst"), "only the newest night is whole")
 	require.FileExists(t, r.path("nights/20200102T000000/run-2/history.jsonl.zst"))
 

@@ -9,10 +9,10 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// maxMarkdown keeps a job's summary well below what GitHub takes (1 MiB a step, and nothing of more).
+// maxMarkdown keeps a job summary well below GitHub's limit of 1 MiB per step, above which it shows nothing.
 const maxMarkdown = 200 << 10
 
-// marks say how a run ended to those who see no colours.
+// marks are the symbols of the statuses.
 var marks = map[reports.Status]string{
 	reports.Passed:  "✅",
 	reports.Failed:  "❌",
@@ -21,7 +21,7 @@ var marks = map[reports.Status]string{
 	reports.NotRun:  "⏭️",
 }
 
-// Markdown is the summary of a suite: what went wrong first, with what leads to it.
+// Markdown returns the summary of a suite: the failures with their commands, then a table of all runs.
 func Markdown(s reports.Suite) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s %s: %s\n\n", marks[s.Worst()], markdown(s.Name), s.Worst())
@@ -78,48 +78,19 @@ func Markdown(s reports.Suite) string {
 	return b.String()
 }
 
-// markdown makes a text one line that says nothing to a renderer of Markdown.
+// markdown escapes text for Markdown and puts it on one line.
 func markdown(text string) string {
 	return strings.NewReplacer(
-		"\\",
-		`\\`,
-		"\n",
-		" ",
-		"\r",
-		" ",
-		"://",
-		":\u200b//",
-		"www.",
-		"www\u200b.",
-		"|",
-		`\|`,
-		"<",
-		"&lt;",
-		">",
-		"&gt;",
-		"&",
-		"&amp;",
-		"`",
-		"\\`",
-		"*",
-		`\*`,
-		"_",
-		`\_`,
-		"[",
-		`\[`,
-		"]",
-		`\]`,
-		"#",
-		`\#`,
-		"@",
-		"@\u200b",
+		"\n", " ", "\r", " ", "<", "&lt;", ">", "&gt;", "&", "&amp;",
+		`\`, `\\`, "|", `\|`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "#", `\#`,
+		"://", ":\u200b//", "www.", "www\u200b.", "@", "@\u200b", // a zero-width space prevents links and mentions
 	).Replace(text)
 }
 
-// maxAnnotations is how many of a kind GitHub shows of a step.
+// maxAnnotations is how many annotations of one kind GitHub shows per step.
 const maxAnnotations = 10
 
-// Annotations are GitHub's workflow commands for what went wrong.
+// Annotations returns GitHub workflow commands that annotate the failures of a suite.
 func Annotations(s reports.Suite) string {
 	escape := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
@@ -143,7 +114,7 @@ func Annotations(s reports.Suite) string {
 	if skipped := s.Count(reports.NotRun); skipped > 0 {
 		fmt.Fprintf(
 			&b,
-			"::warning title=%s::%s not run, which is no pass\n",
+			"::warning title=%s::%s not run, so the suite did not pass\n",
 			property.Replace(s.Name),
 			view.Count(skipped, "run"),
 		)
@@ -151,7 +122,7 @@ func Annotations(s reports.Suite) string {
 	if n > maxAnnotations {
 		fmt.Fprintf(
 			&b,
-			"::warning title=%s::%d more runs went wrong; see the summary\n",
+			"::warning title=%s::%d more runs did not pass; see the summary\n",
 			property.Replace(s.Name),
 			n-maxAnnotations,
 		)

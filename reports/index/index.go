@@ -1,4 +1,5 @@
-// Package index draws the page over many runs, and writes what a suite leaves for people and for CI systems.
+// Package index renders the overview of many runs, and writes a suite's summaries for CI systems. It is not meant for
+// users.
 package index
 
 import (
@@ -16,63 +17,74 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// maxSquares is how many runs of a cell an index shows, and maxListed how many runs its list has.
+// maxSquares limits the runs shown per test case, and maxListed the rows of the list of runs.
 const (
 	maxSquares = 30
 	maxListed  = 200
 )
 
-// index is what the page over all runs shows.
+// index is the data of the template.
 type index struct {
 	reports.Runs
 	Rows   []indexRow
-	Listed []reports.Found // the newest first
+	Listed []reports.Found // newest first
 	More   int             // runs that are not listed
-	Bad    []red           // whose newest runs are not as they should be
+	Bad    []red           // test cases whose latest runs did not pass
 	Counts map[reports.Status]int
-	Newest time.Time
-	// Script is that of the page, and ScriptHash what its policy lets run.
+	// Expected counts the passed runs that found an expected violation. Counts does not include them.
+	Expected int
+	Newest   time.Time
+	// Script is the page's only script; its Content Security Policy allows it by ScriptHash.
 	Script     template.JS
 	ScriptHash template.HTMLAttr
 	Statuses   []reports.Status
 }
 
-// Green says that there is something, and that nothing is wrong with it.
+// Green reports whether there are runs, and all test cases pass.
 func (x index) Green() bool {
 	return len(x.Rows) > 0 && len(x.Bad) == 0 && len(x.Lost) == 0 && len(x.Unread) == 0
 }
 
-// indexRow is a cell of the matrix: target, workload, nemesis, and what sets it apart.
+// IsExpected is [expected] for the template.
+func (index) IsExpected(r reports.Found) bool { return expected(r) }
+
+// expected reports whether a run passed although it is invalid, such as a demo or a run with a planted bug.
+func expected(r reports.Found) bool {
+	return r.Status == reports.Passed && r.Verdict == checkers.Invalid
+}
+
+// indexRow is a test case and its recent runs.
 type indexRow struct {
 	Target, Workload, Nemesis, Variant string
-	Squares                            []reports.Found  // the oldest first
-	New                                bool             // the newest are worse than those before
-	Flips                              int              // how often good and bad changed
+	Squares                            []reports.Found  // oldest first
+	New                                bool             // the latest batch is the first to fail
+	Flips                              int              // changes between passing and failing
 	UnknownShare                       int              // percent
-	Coverage                           reports.Coverage // of all squares together
+	Coverage                           reports.Coverage // combined over all squares
 	Trends                             []trend
 }
 
-// trend is how a figure went over the runs of a row.
+// trend is the course of one measurement over the runs of a test case.
 type trend struct {
 	Name, Last string
 	Line       string // points of an SVG polyline, 90 by 18
 }
 
-// batch is runs of one cell that count as one: a run, or those of one suite, with other seeds.
+// batch is a group of runs that count as one: a single run, or all seeds of a test case in one suite.
 type batch struct {
-	runs  []reports.Found // the oldest first
+	runs  []reports.Found // oldest first
 	worst reports.Found
-	mixed bool // some are as they should be, and some are not
+	mixed bool // some passed and some did not
 }
 
 func (b batch) good() bool { return b.worst.Status == reports.Passed }
 
-// batches groups the runs of a cell, the oldest first, by the newest run of each.
+// batches groups the runs of a test case, ordered by the latest run of each batch.
 func batches(of []reports.Found) []batch {
 	var all []batch
 	for _, r := range of {
@@ -91,25 +103,25 @@ func batches(of []reports.Found) []batch {
 	return all
 }
 
-// red is a cell whose newest runs did not pass. Found is the worst of them.
+// red is a test case whose latest batch did not pass. Found is the worst run of that batch.
 type red struct {
 	reports.Found
-	Streak   int           // batches in a row, this one included
-	Since    reports.Found // the worst of the first of them
-	LastGood reports.Found // the run before that; without a Dir if there is none
+	Streak   int           // consecutive failing batches
+	Since    reports.Found // the worst run of the first failing batch
+	LastGood reports.Found // the last passing run; Dir is empty if there is none
 }
 
-// Write writes index.html, the page over all run directories in a directory. If there is a page of that name that
-// sunder did not write, Write leaves it as it is and returns an error.
+// Write writes index.html, the overview of all runs in a directory. It refuses to replace a file that sunder did not
+// write.
 func Write(dir string) error {
 	path := filepath.Join(dir, reports.IndexFile)
 	if ours, err := isOurs(path); err != nil || !ours {
-		return cmp.Or(err, fmt.Errorf("%s is not a page that sunder wrote: it stays as it is", path))
+		return cmp.Or(err, fmt.Errorf("%s was not written by sunder, so it was not replaced", path))
 	}
 	return reports.ReplaceFile(path, func(w io.Writer) error { return Draw(dir, w) })
 }
 
-// Draw writes the page over all run directories in a directory, as they are now.
+// Draw renders the overview of all runs in a directory.
 func Draw(dir string, w io.Writer) error {
 	found, err := reports.ReadRuns(dir)
 	if err != nil {
@@ -134,8 +146,12 @@ func newIndex(found reports.Runs) index {
 	}
 	rows := make(map[string]*indexRow)
 	var order []*indexRow
-	for _, r := range slices.Backward(found.List) { // the oldest first
-		x.Counts[r.Status]++
+	for _, r := range slices.Backward(found.List) { // oldest first
+		if expected(r) {
+			x.Expected++
+		} else {
+			x.Counts[r.Status]++
+		}
 		row := rows[r.Cell()]
 		if row == nil {
 			target := r.Target
@@ -177,12 +193,12 @@ func newIndex(found reports.Runs) index {
 	return x
 }
 
-// finish works out what the squares of a row say together, and returns since when they are red, if they are.
+// finish computes the flips and trends of a row, and returns its current streak of failures, if any.
 func (row *indexRow) finish() (r red) {
 	all := batches(row.Squares)
 	for i, b := range all {
 		if b.mixed {
-			row.Flips++ // some seeds find it and some do not
+			row.Flips++ // the result depends on the seed
 		}
 		if i > 0 && b.good() != all[i-1].good() {
 			row.Flips++
@@ -202,7 +218,7 @@ func (row *indexRow) finish() (r red) {
 	return r
 }
 
-// measure works out the figures of the squares.
+// measure computes the coverage and trends of a row.
 func (row *indexRow) measure() {
 	last, unknown := len(row.Squares)-1, 0
 	for _, r := range row.Squares {
@@ -219,7 +235,12 @@ func (row *indexRow) measure() {
 	}{
 		{"p99", func(r reports.Found) float64 { return r.P99.Seconds() }, milliseconds},
 		{"ok/s", func(r reports.Found) float64 { return r.Rate }, func(v float64) string { return fmt.Sprintf("%.0f", v) }},
-		{"new leader", func(r reports.Found) float64 { return r.NewLeader.Seconds() }, milliseconds},
+		{"failover", func(r reports.Found) float64 { return r.NewLeader.Seconds() }, func(v float64) string {
+			if n := row.Squares[last].Availability.NewLeader.N; n > 0 {
+				return fmt.Sprintf("%s (of %d)", milliseconds(v), n)
+			}
+			return milliseconds(v)
+		}},
 		{"check", func(r reports.Found) float64 { return r.Check.Seconds() }, milliseconds},
 	} {
 		var values []float64
@@ -241,7 +262,7 @@ func milliseconds(seconds float64) string {
 	}
 }
 
-// polyline draws values from 0 to the greatest.
+// polyline returns SVG points for values, scaled from 0 to their maximum.
 func polyline(values []float64, width, height float64) string {
 	most := 0.0
 	for _, v := range values {
@@ -257,14 +278,14 @@ func polyline(values []float64, width, height float64) string {
 	return strings.TrimSpace(b.String())
 }
 
-// isOurs says whether a page is one that sunder wrote.
+// isOurs reports whether sunder may overwrite a page.
 func isOurs(path string) (bool, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return true, nil // nobody's
+		return true, nil
 	}
 	return strings.Contains(string(b[:min(len(b), 1000)]), generator), err
 }
 
-// generator marks our pages.
+// generator marks the pages that sunder wrote.
 const generator = `<meta name="generator" content="sunder">`

@@ -89,14 +89,14 @@ func TestAnnotations(t *testing.T) {
 	require.Equal(t, "::error title=raft bug=x::failed: a violation was expected, and none was found%0Asunder run --bug x\n"+
 		"::error title=consul::error: no Docker%0Aat all%0Asunder run\n"+
 		"::error title=etcd::unknown: out of its time budget <b>&\x00\x1b[31m]]>%0Asunder run | x ```\n"+
-		"::warning title=nightly::1 run not run, which is no pass\n", Annotations(s))
+		"::warning title=nightly::1 run not run, so the suite did not pass\n", Annotations(s))
 	for range 20 {
 		s.Outcomes = append(s.Outcomes, reports.Outcome{Name: "a:b,c", Status: reports.Failed, Why: "\n::warning::x"})
 	}
 	lines := strings.Split(strings.TrimSpace(Annotations(s)), "\n")
 	require.Len(t, lines, maxAnnotations+2)
 	require.Contains(t, lines[1], "title=a%3Ab%2Cc::failed: %0A::warning::x")
-	require.Contains(t, lines[maxAnnotations+1], "13 more runs went wrong")
+	require.Contains(t, lines[maxAnnotations+1], "13 more runs did not pass")
 }
 
 // runIn leaves a run in a directory as one that has ended, with its page.
@@ -292,8 +292,21 @@ func TestIndexOfSuites(t *testing.T) {
 func TestAForeignIndexStays(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.IndexFile), []byte("<h1>mine</h1>"), 0o644))
-	require.ErrorContains(t, Write(dir), "is not a page that sunder wrote")
+	require.ErrorContains(t, Write(dir), "was not written by sunder")
 	page, err := os.ReadFile(filepath.Join(dir, reports.IndexFile))
 	require.NoError(t, err)
 	require.Equal(t, "<h1>mine</h1>", string(page))
+}
+
+func TestExpectedViolationsDoNotLookLikePasses(t *testing.T) {
+	dir, day := t.TempDir(), time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
+	runIn(t, dir, "20261101-a", day, checkers.Invalid, map[string]string{"expect": "invalid", "nemesis": "partition"})
+	runIn(t, dir, "20261101-b", day, checkers.Valid, nil)
+	var b strings.Builder
+	require.NoError(t, Draw(dir, &b))
+	require.Contains(t, b.String(), "2 test cases passed")
+	require.Contains(t, b.String(), "✓ 1 passed")
+	require.Contains(t, b.String(), "E 1 expected violation")
+	require.Equal(t, 1, strings.Count(b.String(), `class="square expected"`))
+	require.Equal(t, 1, strings.Count(b.String(), `class="square passed"`))
 }

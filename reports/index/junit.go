@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The elements of JUnit's XML, as the readers of CI systems know them.
+// The elements of JUnit XML that CI systems read.
 type (
 	junitSuites struct {
 		XMLName  xml.Name     `xml:"testsuites"`
@@ -104,7 +104,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 // junitTime returns seconds with at most three decimals, which is all that Jenkins' schema allows.
 func junitTime(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// printable replaces what XML 1.0 has no place for.
+// printable replaces characters that XML 1.0 forbids.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || r < ' ' && r != '\n' && r != '\t' || r == 0xfffe || r == 0xffff {

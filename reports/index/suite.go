@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// WriteSuite writes suite.json, junit.xml and summary.md of a suite that has ended into a directory.
+// WriteSuite writes suite.json, junit.xml and summary.md for a finished suite.
 func WriteSuite(dir string, s reports.Suite) error {
 	s.Done = true
 	return errors.Join(

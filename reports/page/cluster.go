@@ -9,21 +9,21 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
 
-// inForce reports whether a fault is in force at a moment.
+// inForce reports whether a fault is active at the given time.
 func inForce(f history.Fault, at time.Duration) bool {
 	return f.Since() != history.Never && f.Since() <= at && at < f.Healed
 }
 
-// nodeAt is how a node was at a moment, as far as it is known.
+// nodeAt is the known state of a node at some time.
 type nodeAt struct {
 	Name string
-	// Role is what it held itself for: "leads term 5"; empty if nobody knows.
+	// Role is the role that the node reported, such as "leads term 5"; empty if unknown.
 	Role string
-	// Trouble is what was wrong with it: "paused", "cut off from n2 n3"; empty if nothing was.
+	// Trouble lists the faults that affected it, such as "paused" or "cut off from n2 n3".
 	Trouble string
 }
 
-// clusterAt returns how all nodes were at a moment.
+// clusterAt returns the state of every node at the given time.
 func (p *Page) clusterAt(h *history.History, at time.Duration) (all []nodeAt) {
 	for _, name := range p.leaders.nodes {
 		n := nodeAt{Name: name, Role: roleAt(h.Notes(), p.leaders, name, at)}
@@ -39,10 +39,10 @@ func (p *Page) clusterAt(h *history.History, at time.Duration) (all []nodeAt) {
 				troubles = append(troubles, "cut off from "+strings.Join(others, " "))
 			}
 			if slices.Contains(f.Took.Disk, name) {
-				troubles = append(troubles, "its disk is bad")
+				troubles = append(troubles, "disk fault")
 			}
 			if slices.Contains(f.Took.Clock, name) {
-				troubles = append(troubles, "its clock is wrong")
+				troubles = append(troubles, "clock fault")
 			}
 		}
 		slices.Sort(troubles)
@@ -52,11 +52,11 @@ func (p *Page) clusterAt(h *history.History, at time.Duration) (all []nodeAt) {
 	return all
 }
 
-// roleAt says what a node held itself for.
+// roleAt returns the role that a node last reported before the given time.
 func roleAt(notes *history.Notes, l leaders, node string, at time.Duration) string {
 	for _, r := range l.reigns {
-		if r.node == node && r.from <= at && at < r.to {
-			return r.words()
+		if r.Covers(node, at) {
+			return r.Label()
 		}
 	}
 	role := ""

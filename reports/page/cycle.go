@@ -11,28 +11,27 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The geometry of a circle of transactions.
+// Dimensions of the drawing of a dependency cycle.
 const (
 	cycleWidth  = 1100.0
 	cycleRadius = 95.0
 	cycleDot    = 17.0
 )
 
-const cycleCaption = "An arrow leads from a transaction to one that must have come after it: ww, the other one " +
-	"appended after it; wr, the other one read what it had appended; rw, the other one appended what it had not seen. " +
-	"They lead back to where they began."
+const cycleCaption = "An arrow from A to B means that A must precede B. ww: B overwrote or appended to A's write. " +
+	"wr: B read A's write. rw: A did not see B's write. The arrows form a cycle, so no serial order exists."
 
-// cycle shows transactions that cannot have come one after the other: a dot each, and an arrow for each reason.
+// cycle renders a dependency cycle: a node for each transaction and an arrow for each dependency.
 func (p *Page) cycle(of string, data json.RawMessage) error {
 	c, err := checkers.Decode[checkers.Cycle](data)
 	if err != nil {
 		return err
 	}
 	if len(c.Txns) == 0 || len(c.Txns) != len(c.Edges) {
-		return fmt.Errorf("%d transactions, and %d reasons", len(c.Txns), len(c.Edges))
+		return fmt.Errorf("the cycle has %d transactions but %d edges", len(c.Txns), len(c.Edges))
 	}
 	e := Evidence{
-		Of: of, Heading: fmt.Sprintf("%s: %s that cannot have come one after the other", view.Capital(c.Anomaly),
+		Of: of, Heading: fmt.Sprintf("%s: a dependency cycle of %s", view.Capital(c.Anomaly),
 			view.Count(len(c.Txns), "transaction")),
 		Figures: []Figure{{drawing: drawCycle(c), Caption: cycleCaption}},
 		Table:   Table{Head: []string{"From", "To", "Kind", "Why"}},
@@ -54,7 +53,7 @@ func (p *Page) cycle(of string, data json.RawMessage) error {
 func drawCycle(c checkers.Cycle) drawing {
 	n := len(c.Txns)
 	d := drawing{W: cycleWidth, H: 2*cycleRadius + 80,
-		Label: "Transactions in a circle, each of which came before the next"}
+		Label: "A cycle of transactions, each of which must precede the next"}
 	cx, cy := cycleRadius+60, cycleRadius+40
 	at := func(i int) (x, y float64) {
 		angle := 2*math.Pi*float64(i)/float64(n) - math.Pi/2
@@ -63,7 +62,7 @@ func drawCycle(c checkers.Cycle) drawing {
 	for i, edge := range c.Edges {
 		x1, y1 := at(i)
 		x2, y2 := at((i + 1) % n)
-		// Each arrow is bent outwards, so that two between the same transactions are seen.
+		// Bend arrows outwards, so that two arrows between the same transactions do not overlap.
 		mx, my := (x1+x2)/2, (y1+y2)/2
 		dx, dy := x2-x1, y2-y1
 		length := math.Hypot(dx, dy)

@@ -15,12 +15,11 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// Renderer shows one kind of attachment on the page. It decodes the data and adds what it shows: for a violation, an
-// [Evidence] with pictures, a table, and a text to paste. The page itself adds what happened around that time:
-// faults, leaders, and what the nodes wrote.
+// Renderer renders one kind of attachment. It decodes the data and adds it to the page, usually as [Evidence]. The page
+// adds the context: faults, leaders and log lines from the same period.
 type Renderer func(p *Page, of string, data json.RawMessage) error
 
-// Default returns the renderers of sunder, by kind of attachment.
+// Default returns the built-in renderers, by kind of attachment.
 func Default() map[string]Renderer {
 	return map[string]Renderer{
 		checkers.KindTimeline: (*Page).timeline,
@@ -37,42 +36,42 @@ func Default() map[string]Renderer {
 	}
 }
 
-// maxEvidence is how many findings of one checker are shown at most, and allEvidence how many of all checkers
-// together. At least one of each checker is always shown. results.json has all of them.
+// maxEvidence limits the findings shown for one checker, and allEvidence those for all checkers. At least one per
+// checker is shown; results.json has them all.
 const (
 	maxEvidence = 5
 	allEvidence = 30
 )
 
-// Evidence is what one attachment shows, with the moment of the run that it is about.
+// Evidence is a rendered attachment, and the period of the run that it concerns.
 type Evidence struct {
 	Of, Heading string
-	Figures     []Figure // which only this package draws
+	Figures     []Figure // only this package can draw figures
 	Table       Table
 	Text        string
-	From, To    time.Duration // both 0 if it is of no moment
-	Drawn       bool          // its figures show the faults and leaders of that moment
-	// What the page adds.
-	Anchor   string // its place in the page, if it is the first of its checker
-	Window   string // of the run, as the page's address has it
+	From, To    time.Duration // both 0 if it concerns no particular period
+	Drawn       bool          // the figures already show the period's faults and leaders
+	// The page sets the remaining fields.
+	Anchor   string // the HTML id, for a checker's first evidence
+	Window   string // the period as a URL fragment
 	Moment   *drawing
 	Logs     []logLine
 	LogsLeft int
 }
 
-// Figure is a picture with what to know of it. With a summary it is folded behind that.
+// Figure is a drawing with a caption. If it has a summary, it is collapsed under that text.
 type Figure struct {
 	drawing
 	Caption, Summary string
 }
 
-// Table has rows under a head. Without rows it is not shown.
+// Table is a table with a header row. A table without rows is not shown.
 type Table struct {
 	Head []string
 	Rows [][]string
 }
 
-// maxLogBytes bounds what all logs take in a page, as they are written there.
+// maxLogBytes limits the total size of log excerpts in a page, after HTML escaping.
 const maxLogBytes = 2 << 20
 
 // margin is how much of the run is shown around a violation.
@@ -81,7 +80,7 @@ const margin = time.Second
 // Add adds evidence to the page.
 func (p *Page) Add(e Evidence) { p.Evidence = append(p.Evidence, e) }
 
-// show adds all attachments to the page. One that no renderer knows, or that it cannot read, is shown as text.
+// show renders all attachments. An attachment without a working renderer is shown as raw text.
 func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []history.Fault) {
 	for _, result := range r.Results {
 		for _, a := range result.Attach {
@@ -92,7 +91,7 @@ func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []histo
 		}
 	}
 	if len(p.Evidence) > maxEvidence {
-		// Some of each checker's: the first of one explains more than the tenth of another.
+		// Keep a few from every checker: one checker's first finding explains more than another's tenth.
 		kept, most := make(map[string]int), max(1, min(maxEvidence, allEvidence/len(r.Results)))
 		p.Evidence = slices.DeleteFunc(p.Evidence, func(e Evidence) bool { kept[e.Of]++; return kept[e.Of] > most })
 	}
@@ -124,13 +123,13 @@ func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []histo
 	}
 }
 
-// text shows what a checker says in plain words.
+// text renders a plain-text attachment.
 func (p *Page) text(of string, data json.RawMessage) error {
 	text, err := checkers.Decode[string](data)
 	if err != nil {
 		return err
 	}
-	p.Add(Evidence{Of: of, Heading: "What it says", Text: view.Clip(strings.TrimSpace(text), 10_000)})
+	p.Add(Evidence{Of: of, Heading: "Details", Text: view.Clip(strings.TrimSpace(text), 10_000)})
 	return nil
 }
 
@@ -143,7 +142,7 @@ func (p *Page) states(of string, data json.RawMessage) error {
 	e := Evidence{
 		Of:      of,
 		Heading: "The states of nodes have diverged",
-		Table:   Table{Head: []string{"Node", "Place", "Hash of its state", "Seen at", "Event"}},
+		Table:   Table{Head: []string{"Node", "Position", "State hash", "Seen at", "Event"}},
 		From:    seen[0].At,
 		To:      seen[0].At,
 	}
@@ -158,19 +157,19 @@ func (p *Page) states(of string, data json.RawMessage) error {
 	return nil
 }
 
-// exits shows nodes that ended by themselves.
+// exits renders nodes that exited unexpectedly.
 func (p *Page) exits(of string, data json.RawMessage) error {
 	exits, err := checkers.Decode[[]checkers.Exit](data)
 	for _, x := range exits {
 		p.Add(Evidence{
-			Of: of, Heading: fmt.Sprintf("Node %s ended by itself at %s", x.Node, view.At(x.At)),
+			Of: of, Heading: fmt.Sprintf("Node %s exited unexpectedly at %s", x.Node, view.At(x.At)),
 			From: x.At, To: x.At, Text: strings.Join(x.Log, "\n"),
 		})
 	}
 	return err
 }
 
-// alarms shows what nodes logged that is badly wrong with them.
+// alarms renders panics and corruption alarms from the logs.
 func (p *Page) alarms(of string, data json.RawMessage) error {
 	lines, err := checkers.Decode[[]checkers.Exit](data)
 	for _, x := range lines {
@@ -182,25 +181,16 @@ func (p *Page) alarms(of string, data json.RawMessage) error {
 	return err
 }
 
-// availability takes what the review says of how well the run was served.
-func (p *Page) availability(_ string, data json.RawMessage) error {
-	a, err := checkers.Decode[checkers.Availability](data)
-	if err != nil || a.Longest == 0 {
-		return err
+// availability keeps the availability figures for the design review.
+func (p *Page) availability(_ string, data json.RawMessage) (err error) {
+	p.served, err = checkers.Decode[checkers.Availability](data)
+	if err == nil && p.served.Longest > 0 {
+		p.Longest = longestOutage(p.served)
 	}
-	p.Longest = &answer{
-		Question: "What was the longest time without a success?", Answer: fmt.Sprintf("%s, from %s on.",
-			milli(a.Longest), view.At(a.From)),
-		From: a.From, To: a.From + a.Longest,
-	}
-	if s := a.AfterFault; s.N > 0 {
-		p.Longest.Answer += fmt.Sprintf(" Over %s, the next success came %s (median) after the fault began, %s at most.",
-			view.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
-	}
-	return nil
+	return err
 }
 
-// counts shows what became of each kind of operation.
+// counts renders the number of outcomes for each kind of operation.
 func (p *Page) counts(_ string, data json.RawMessage) error {
 	counts, err := checkers.Decode[map[string]checkers.Counts](data)
 	for _, f := range sortedKeys(counts) {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// fold is a time axis on which quiet spans are short: what matters may be a millisecond long, and seconds apart. Each
-// span between two moments that matter has a width that grows with its logarithm.
+// fold is a time axis that compresses quiet periods, because relevant events may last a millisecond and lie seconds
+// apart. The distance between two points grows with the logarithm of the time between them.
 type fold struct {
 	points []time.Duration
 	xs     []float64
@@ -27,7 +27,7 @@ func newFold(points []time.Duration, left, right float64) fold {
 	return f
 }
 
-// x returns the place of a moment; what is outside is at the end.
+// x returns the position of a time, clamped to the ends of the axis.
 func (f fold) x(t time.Duration) float64 {
 	i, found := slices.BinarySearch(f.points, t)
 	switch {

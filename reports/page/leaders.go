@@ -1,91 +1,30 @@
 package page
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// reign is the time during which a node held itself for the leader of a term.
-type reign struct {
-	node     string
-	term     uint64
-	from, to time.Duration
-}
-
-// words say what it is: "leads term 5", or "leads" if it is of no term.
-func (r reign) words() string {
-	if r.term == 0 {
-		return "leads"
-	}
-	return "leads term " + number(r.term)
-}
-
-// reigns works out from claims and statuses who led when. A reign lasts until the node is known to be something else.
-// A status whose term may be wrong can end a reign. It can begin one only if no node claims a term.
-func reigns(h *history.History) []reign {
-	var all []reign
-	open := make(map[string]int) // node -> its reign that has not ended
-	end := func(node string, t time.Duration) {
-		if i, ok := open[node]; ok {
-			all[i].to = t
-			delete(open, node)
-		}
-	}
-	notes := h.Notes()
-	type word struct {
-		index int
-		at    time.Duration
-		node  string
-		term  uint64
-		leads bool
-	}
-	var words []word
-	for _, c := range notes.Claims {
-		words = append(words, word{c.Index, c.At, c.Node, c.What.Term, true})
-	}
-	for _, s := range notes.Statuses {
-		// A vague leader leads some term, and perhaps not this one. Where nobody claims terms, this is all that is known.
-		if leads := s.What.Role == "leader"; !leads || !s.What.Vague || len(notes.Claims) == 0 {
-			words = append(words, word{s.Index, s.At, s.Node, s.What.Term, leads})
-		}
-	}
-	for _, e := range notes.Exits {
-		words = append(words, word{e.Index, e.At, e.Node, 0, false})
-	}
-	for _, f := range notes.Faults {
-		for _, n := range f.Took.Killed {
-			words = append(words, word{f.Index, f.Since(), n, 0, false}) // whoever leads after it says so anew
-		}
-	}
-	slices.SortFunc(words, func(a, b word) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index)) })
-	for _, w := range words {
-		i, reigning := open[w.node]
-		switch {
-		case reigning && w.leads && all[i].term >= w.term:
-			continue // more of the same, or an answer that was overtaken by the log
-		case reigning:
-			end(w.node, w.at)
-		}
-		if w.leads {
-			open[w.node] = len(all)
-			all = append(all, reign{w.node, w.term, w.at, h.End()})
-		}
+// reigns returns the reigns of a history. Those that never ended last until its end.
+func reigns(h *history.History) []leadership.Reign {
+	all := leadership.Reigns(h.Notes())
+	for i := range all {
+		all[i].To = min(all[i].To, h.End())
 	}
 	return all
 }
 
-// leaders is who led which term when, as far as nodes said so.
+// leaders is the leadership history that the nodes reported.
 type leaders struct {
 	nodes  []string
-	sites  map[string]int // by node, from 1; empty if all are in one
-	reigns []reign
+	sites  map[string]int // by node, from 1; empty if there is one site
+	reigns []leadership.Reign
 	split  map[uint64]bool // terms with more than one leader
 }
 
@@ -100,17 +39,17 @@ func leadersOf(h *history.History) leaders {
 		}
 		return l
 	}
-	seen := make(map[string]bool) // a history that does not say which nodes there are
+	seen := make(map[string]bool) // the history has no list of nodes
 	for _, r := range l.reigns {
-		seen[r.node] = true
+		seen[r.Node] = true
 	}
 	l.nodes = sortedKeys(seen)
 	return l
 }
 
-// leaderLanes draws a lane for each node, and in it the terms that it held itself for the leader of.
+// leaderLanes draws a row for each node, with a bar for each term that it led.
 func leaderLanes(d *drawing, a axis, y float64, l leaders) float64 {
-	if len(l.nodes) == 0 || len(l.reigns)+len(l.sites) == 0 { // it does not tell who leads
+	if len(l.nodes) == 0 || len(l.reigns)+len(l.sites) == 0 { // the target does not report leaders
 		return y
 	}
 	heading(d, y, "Leader of term")
@@ -128,24 +67,24 @@ func leaderLanes(d *drawing, a axis, y float64, l leaders) float64 {
 		}
 	}
 	for _, r := range l.reigns {
-		top, known := lane[r.node]
-		if !known || !a.shows(r.from, r.to) {
+		top, known := lane[r.Node]
+		if !known || !a.shows(r.From, r.To) {
 			continue
 		}
-		class, title := "", fmt.Sprintf("%s %s, %s to %s", r.node, r.words(), view.At(r.from), view.At(r.to))
-		if l.split[r.term] {
+		class, title := "", fmt.Sprintf("%s %s, %s to %s", r.Node, r.Label(), view.At(r.From), view.At(r.To))
+		if l.split[r.Term] {
 			class, title = " split", title+" — and so does another node"
 		}
-		x, end := a.x(r.from), a.x(r.to)
+		x, end := a.x(r.From), a.x(r.To)
 		d.box(x, top+2, end-x, laneHeight-4, "leader"+class, title)
-		if text := fmt.Sprint(r.term); end-x > 7*float64(len(text))+4 {
+		if text := fmt.Sprint(r.Term); end-x > 7*float64(len(text))+4 {
 			d.text(x+3, top+13, "onleader"+class, "start", text)
 		}
 	}
 	return y + laneHeight*float64(len(l.nodes)) + panelGap
 }
 
-// claims shows terms with more than one leader, each with its moment.
+// claims renders each term that had more than one leader.
 func (p *Page) claims(of string, data json.RawMessage) error {
 	claims, err := checkers.Decode[[]checkers.Claim](data)
 	if err != nil {
@@ -159,7 +98,7 @@ func (p *Page) claims(of string, data json.RawMessage) error {
 		}
 		e := Evidence{
 			Of: of, Heading: fmt.Sprintf("Term %d has %d leaders", term, n),
-			Table: Table{Head: []string{"Node", "Claimed it at", "By its", "Event"}}, From: claims[0].At, To: claims[n-1].At,
+			Table: Table{Head: []string{"Node", "Claimed at", "Source", "Event"}}, From: claims[0].At, To: claims[n-1].At,
 		}
 		for _, c := range claims[:n] {
 			e.Table.Rows = append(e.Table.Rows, []string{c.Node, view.At(c.At), c.Source, fmt.Sprint(c.Index)})

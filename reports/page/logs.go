@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// logLine is a line that a node wrote, at a time of the run.
+// logLine is a line of a node's log, with its time relative to the start of the run.
 type logLine struct {
 	At   time.Duration
 	Node string
@@ -25,15 +25,15 @@ type logLine struct {
 }
 
 const (
-	maxLogLines = 500    // in a report
-	maxLogText  = 600    // of a line
-	maxLate     = 10_000 // lines after a window before the rest of a file is left unread
+	maxLogLines = 500    // per report
+	maxLogText  = 600    // characters per line
+	maxLate     = 10_000 // consecutive lines past the window, after which reading stops
 )
 
-// namedTime is the time of a line that is JSON, which may have other times before it.
+// namedTime matches the timestamp field of a JSON log line, which may contain other times too.
 var namedTime = regexp.MustCompile(`"(?:@timestamp|ts|time)":\s*"(` + history.Timestamp.String() + `)"`)
 
-// nodeLogs returns what nodes wrote within a window of the run, with their own names for all of them.
+// nodeLogs returns the log lines of a period, with node IDs replaced by node names.
 func (p *Page) nodeLogs(dir string, from, to time.Duration) (lines []logLine, left int) {
 	lines, left = nodeLogs(dir, p.Test.Started, from, to)
 	for i := range lines {
@@ -42,8 +42,8 @@ func (p *Page) nodeLogs(dir string, from, to time.Duration) (lines []logLine, le
 	return lines, left
 }
 
-// nodeLogs returns what nodes wrote within a window of the run, in the order of its time; what has no time of its
-// own goes with the line before. Of too much, the middle is left out.
+// nodeLogs returns the log lines of a period, sorted by time. A line without a timestamp gets that of the previous
+// line. If there are too many lines, the middle ones are dropped.
 func nodeLogs(dir string, started time.Time, from, to time.Duration) (lines []logLine, left int) {
 	logs := filepath.Join(dir, history.LogDir)
 	files, _ := os.ReadDir(logs) // there may be none
@@ -66,11 +66,10 @@ func nodeLogs(dir string, started time.Time, from, to time.Duration) (lines []lo
 	return lines, left
 }
 
-// maxAnswers bounds how many answers are put between the lines of logs.
+// maxAnswers limits the statuses that are shown among the log lines.
 const maxAnswers = 200
 
-// answers returns what nodes said of themselves when they were asked, within a window of the run, as far as it was
-// news.
+// answers returns the changes of node status within a period, formatted as log lines.
 func answers(h *history.History, from, to time.Duration) (lines []logLine) {
 	type said struct {
 		role, leader string
@@ -85,7 +84,7 @@ func answers(h *history.History, from, to time.Duration) (lines []logLine) {
 		if !news || e.At < from || e.At > to || len(lines) == maxAnswers {
 			continue
 		}
-		text := "asked, it answers: " + cmp.Or(s.Role, "not a leader")
+		text := "status: " + cmp.Or(s.Role, "not a leader")
 		if s.Term > 0 {
 			text += fmt.Sprintf(", term %d", s.Term)
 		}
@@ -100,7 +99,7 @@ func answers(h *history.History, from, to time.Duration) (lines []logLine) {
 	return lines
 }
 
-// windowOf reads the first and the last lines of a window of a log.
+// windowOf reads the first and last lines that one log has for a period.
 func windowOf(path, node string, started time.Time, from, to time.Duration) (lines []logLine, skipped int, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -112,7 +111,7 @@ func windowOf(path, node string, started time.Time, from, to time.Duration) (lin
 	for late < maxLate && err == nil {
 		var text []byte
 		if text, err = r.ReadSlice('\n'); errors.Is(err, bufio.ErrBufferFull) {
-			// The rest of an overlong line is of no use to anybody.
+			// Skip the rest of an overlong line.
 			text = bytes.Clone(text[:maxLogText*4])
 			for errors.Is(err, bufio.ErrBufferFull) {
 				_, err = r.ReadSlice('\n')
@@ -122,7 +121,7 @@ func windowOf(path, node string, started time.Time, from, to time.Duration) (lin
 			at = t.Sub(started)
 		}
 		if at > to {
-			late++ // a line may be out of order, or its time be another one
+			late++ // one late line may be out of order, or quote another time
 			continue
 		}
 		late = 0
@@ -136,10 +135,10 @@ func windowOf(path, node string, started time.Time, from, to time.Duration) (lin
 		said := strings.ToValidUTF8(timeless(bytes.TrimRight(text, "\r\n")), "\ufffd")
 		lines = append(lines, logLine{at, node, view.Clip(said, maxLogText)})
 	}
-	return lines, skipped, nil // the end, or a log that is still being written
+	return lines, skipped, nil // a read error is the end of the file, which may still be growing
 }
 
-// timeless is a line without its own time, which is shown beside it as that of the run.
+// timeless removes the timestamp from a line. The page shows the time since the start of the run instead.
 func timeless(line []byte) string {
 	if i := namedTime.FindIndex(line); i != nil {
 		rest := bytes.TrimPrefix(line[i[1]:], []byte(","))
@@ -151,7 +150,7 @@ func timeless(line []byte) string {
 	return string(line)
 }
 
-// timeOf finds the time of a line.
+// timeOf parses the timestamp of a log line.
 func timeOf(text []byte) (time.Time, bool) {
 	stamp := history.Timestamp.Find(text)
 	if m := namedTime.FindSubmatch(text); m != nil {

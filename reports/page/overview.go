@@ -11,20 +11,20 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The geometry of the overview: all its panels share one time axis.
+// Dimensions of the overview. All its panels share one time axis.
 const (
 	overviewWidth = 1100.0
-	gutter        = 90.0               // for names on the left
-	overviewRight = overviewWidth - 22 // half of the longest label fits behind it
+	gutter        = 100.0              // for names on the left
+	overviewRight = overviewWidth - 22 // leaves room for half of the last tick label
 	laneHeight    = 18.0
 	panelHeight   = 110.0
 	panelGap      = 34.0
 	maxBuckets    = 240
-	maxBars       = 5000 // of faults that are drawn even where only zooming shows them
+	maxBars       = 5000 // with more faults than this, those narrower than a pixel are dropped
 )
 
-// overview draws the whole run on one time axis: faults, leaders, throughput, latency.
-// The violation that is told, if there is one, was seen at a moment; otherwise that is [history.Never].
+// overview draws the whole run on one time axis: faults, leaders, throughput and latency. seen is the time of the
+// violation, or [history.Never].
 func overview(h *history.History, faults []history.Fault, l leaders, seen time.Duration) (drawing, figures) {
 	a := axis{0, max(h.End(), time.Millisecond), gutter, overviewRight}
 	d := drawing{
@@ -43,7 +43,7 @@ func overview(h *history.History, faults []history.Fault, l leaders, seen time.D
 	buckets := fill(h, a)
 	load := h.End()
 	if final, ok := h.Notes().Phase(history.PhaseFinal); ok {
-		load = final.From // the last reads come as fast as they can, and would flatten the rest
+		load = final.From // the burst of final reads would flatten the rest of the curve
 	}
 	y = throughput(&d, a, y, buckets, load)
 	y = latency(&d, a, y, buckets)
@@ -60,10 +60,10 @@ func overview(h *history.History, faults []history.Fault, l leaders, seen time.D
 	return d, figuresOf(buckets)
 }
 
-// mostSnapshots is how many are marked: more cannot be told apart.
+// mostSnapshots limits the snapshot marks, since more would merge.
 const mostSnapshots = 500
 
-// snapshots marks, in the lane of each node, when it installed a snapshot of another one.
+// snapshots marks each snapshot installation in the row of its node.
 func snapshots(d *drawing, a axis, top float64, nodes []string, told []history.Said[history.Told]) {
 	marked := 0
 	for _, t := range told {
@@ -77,7 +77,7 @@ func snapshots(d *drawing, a axis, top float64, nodes []string, told []history.S
 	}
 }
 
-// timeScale draws the times of an axis, from the top down to y.
+// timeScale draws the grid lines of an axis down to y, and their labels.
 func timeScale(d *drawing, a axis, y float64) {
 	for _, t := range a.ticks() {
 		d.line(a.x(t), 10, a.x(t), y, "grid")
@@ -85,7 +85,7 @@ func timeScale(d *drawing, a axis, y float64) {
 	}
 }
 
-// moment draws what happened around some part of the run, which is marked: faults and leaders, true to scale.
+// moment draws the faults and leaders around a period, to scale, and shades the period.
 func moment(faults []history.Fault, l leaders, from, to time.Duration) drawing {
 	if to == history.Never {
 		to = from
@@ -101,7 +101,7 @@ func moment(faults []history.Fault, l leaders, from, to time.Duration) drawing {
 	return d
 }
 
-// figures are the numbers behind the curves, for the crosshair: a second, and milliseconds.
+// figures are the values that the crosshair shows. Counts are per second and latencies in milliseconds.
 type figures struct {
 	Width float64   `json:"width"`
 	OK    []float64 `json:"ok"`
@@ -130,7 +130,7 @@ func figuresOf(buckets []bucket) (f figures) {
 
 func heading(d *drawing, y float64, text string) { d.text(4, y-9, "heading", "start", text) }
 
-// legend names the curves of a chart, beside its heading: by class, and in words.
+// legend labels the curves of a chart. Each curve is given as a CSS class and a name.
 func legend(d *drawing, y float64, curves [][2]string) {
 	x := 240.0
 	for _, c := range curves {
@@ -140,26 +140,24 @@ func legend(d *drawing, y float64, curves [][2]string) {
 	}
 }
 
-// laneName is a fault's name where there is little room: of "partition:halves", the shape.
+// laneName returns the family of a fault, such as "partition" for "partition:halves".
 func laneName(fault string) string {
-	if _, shape, ok := strings.Cut(fault, ":"); ok && len(fault) > 12 {
-		return shape
-	}
-	return fault
+	family, _, _ := strings.Cut(fault, ":")
+	return family
 }
 
-// faultLanes draws a lane for each kind of fault.
+// faultLanes draws a row for each family of faults.
 func faultLanes(d *drawing, a axis, y float64, faults []history.Fault) float64 {
 	faults = slices.DeleteFunc(slices.Clone(faults), func(f history.Fault) bool { return !a.shows(f.Began, f.Healed) })
 	if len(faults) == 0 {
 		return y
 	}
 	heading(d, y, "Faults")
-	lanes, drawn := make(map[string]float64), make(map[string]float64) // and where the last one of a lane ends
+	lanes, drawn := make(map[string]float64), make(map[string]float64) // by row: its y, and the right edge of its last bar
 	for _, f := range faults {
-		if _, ok := lanes[f.F]; !ok {
-			lanes[f.F] = y + laneHeight*float64(len(lanes))
-			d.text(gutter-8, lanes[f.F]+13, "name", "end", view.Clip(laneName(f.F), 15))
+		if _, ok := lanes[laneName(f.F)]; !ok {
+			lanes[laneName(f.F)] = y + laneHeight*float64(len(lanes))
+			d.text(gutter-8, lanes[laneName(f.F)]+13, "name", "end", view.Clip(laneName(f.F), 15))
 		}
 	}
 	for _, f := range faults {
@@ -168,11 +166,11 @@ func faultLanes(d *drawing, a axis, y float64, faults []history.Fault) float64 {
 			class, state = "fault unconfirmed", "NOT confirmed"
 		}
 		x, end := a.x(f.Began), a.x(f.Healed)
-		// What is within a pixel of the one before is not seen, unless the picture can be zoomed.
-		if f.Confirmed && end < drawn[f.F]+1 && (d.To == 0 || len(faults) > maxBars) {
+		// A bar within a pixel of the previous one is invisible, unless the picture can be zoomed.
+		if f.Confirmed && end < drawn[laneName(f.F)]+1 && (d.To == 0 || len(faults) > maxBars) {
 			continue
 		}
-		drawn[f.F] = end
+		drawn[laneName(f.F)] = end
 		title := fmt.Sprintf(
 			"%s, %s to %s, %s\n%s",
 			f.F,
@@ -181,15 +179,15 @@ func faultLanes(d *drawing, a axis, y float64, faults []history.Fault) float64 {
 			state,
 			view.Clip(detail(f), 400*100/max(len(faults), 100)),
 		)
-		d.box(x, lanes[f.F]+2, end-x, laneHeight-4, class, title)
+		d.box(x, lanes[laneName(f.F)]+2, end-x, laneHeight-4, class, title)
 		if !f.Confirmed {
-			d.text(x+2, lanes[f.F]+13, "mark", "start", "?")
+			d.text(x+2, lanes[laneName(f.F)]+13, "mark", "start", "?")
 		}
 	}
 	return y + laneHeight*float64(len(lanes)) + panelGap
 }
 
-// bucket is what happened in one slice of the time axis.
+// bucket holds the outcomes and latencies of one slice of time.
 type bucket struct {
 	ok, fail, info int
 	took           []time.Duration
@@ -227,7 +225,7 @@ func fill(h *history.History, a axis) []bucket {
 	return buckets
 }
 
-// throughput draws operations per second by outcome; the scale is that of the load.
+// throughput draws operations per second by outcome, scaled to the peak before the time load.
 func throughput(d *drawing, a axis, y float64, buckets []bucket, load time.Duration) float64 {
 	most := 1.0
 	for _, b := range buckets {
@@ -238,8 +236,8 @@ func throughput(d *drawing, a axis, y float64, buckets []bucket, load time.Durat
 	}
 	most = niceCeiling(most)
 	heading(d, y, "Operations per second")
-	legend(d, y, [][2]string{{"ok", "ok"}, {"fail", "fail: did not happen"},
-		{"info", "info: in doubt, counted when called"}})
+	legend(d, y, [][2]string{{"ok", "ok"}, {"fail", "fail: refused or mismatch"},
+		{"info", "info: indeterminate"}})
 	bottom := y + panelHeight
 	for _, share := range []float64{0, 0.5, 1} {
 		d.line(a.left, bottom-panelHeight*share, a.right, bottom-panelHeight*share, "grid")

@@ -1,4 +1,5 @@
-// Package page draws the page of one run: what happened, and the evidence.
+// Package page renders the HTML report of one run. It is meant for users who add a [Renderer] for the evidence of their
+// own checker.
 package page
 
 import (
@@ -31,29 +32,29 @@ var templates embed.FS
 
 var page = view.Parse("report.html.tmpl", templates)
 
-// script is the one script of the page, and scriptHash what the page's policy lets run.
+// script is the page's only script; its Content Security Policy allows it by scriptHash.
 var script, scriptHash = view.Script(templates, "templates/report.js")
 
-// Page is what the page of a run shows.
+// Page is the data of the report's template.
 type Page struct {
 	Title, Sentence, Trouble string
 	Verdict                  checkers.Verdict
 	Test                     history.Test
-	Known                    bool // whether the history describes its run
+	Known                    bool // whether the history has a description of its run
 	Results                  []checkers.Result
 	Summary                  reports.Summary
-	Shown                    map[string]bool // checkers of which there is evidence
-	AllFaults, Unconfirmed   int             // faults
-	Story                    []told          // the facts of the summary's story
-	Scene                    *drawing        // its picture
+	Shown                    map[string]bool // checkers that have evidence on the page
+	AllFaults, Unconfirmed   int             // numbers of faults
+	Story                    []told          // the sentences of the explanation
+	Scene                    *drawing        // the picture of the explanation
 	Steps                    []step
-	Asked                    string // what makes the run another than the default one: a planted bug, flags
+	Asked                    string // options that differ from the defaults
 	Evidence                 []Evidence
 	Counts                   []counted
 	Overview                 drawing
 	Faults                   []fault
 	NotesError               string
-	Longest                  *answer // what the review says of availability
+	Longest                  *answer // the review's entry on the longest outage
 	Facts                    []fact
 	Files                    []file
 	Duration                 time.Duration
@@ -64,8 +65,9 @@ type Page struct {
 	ScriptHash               template.HTMLAttr
 
 	leaders leaders
+	served  checkers.Availability
 	faults  []history.Fault
-	aliases *strings.Replacer // of nodes, by which logs name them
+	aliases *strings.Replacer // replaces node IDs in logs with node names
 }
 
 type counted struct {
@@ -80,13 +82,13 @@ type fault struct {
 
 type fact struct{ Name, Value string }
 
-// told is a fact of the story, and the part of the run around it, as the page's address has it.
+// told is a sentence of the story, with the period around it as a URL fragment.
 type told struct {
 	Text, Window string
-	ID           int // of its step
+	ID           int // the ID of its step
 }
 
-// aroundFact is how much of the run is shown with a fact of the story.
+// aroundFact is the time shown before and after a fact of the story.
 const aroundFact = 500 * time.Millisecond
 
 type file struct{ Path, Size, SHA256 string }
@@ -94,8 +96,8 @@ type file struct{ Path, Size, SHA256 string }
 // maxFaults bounds the table of faults, which keeps the page small however long the run was.
 const maxFaults = 1000
 
-// Write writes the page of a run into the run's directory, whole, or not at all. Renderers show what checkers attach,
-// by kind; nil are [Default].
+// Write atomically writes the report into the run's directory. renderers are keyed by kind of attachment; nil means
+// [Default].
 func Write(r reports.Run, renderers map[string]Renderer) (err error) {
 	if r.Dir, err = r.Place(); err != nil {
 		return err
@@ -106,12 +108,11 @@ func Write(r reports.Run, renderers map[string]Renderer) (err error) {
 	})
 }
 
-// draw writes the whole page, which is of one piece: nothing is loaded. A picture that crashes is an error like any
-// other.
+// draw writes a self-contained page. It returns a panic in a renderer as an error.
 func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("drawing crashed: %v\n%s", p, debug.Stack())
+			err = fmt.Errorf("rendering the report panicked: %v\n%s", p, debug.Stack())
 		}
 	}()
 	if renderers == nil {
@@ -131,7 +132,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.Test, p.Known = r.History.Test()
 	var names []string
 	for _, a := range notes.Aliases {
-		if len(a.What.Alias) > 3 { // a shorter one may be a part of anything
+		if len(a.What.Alias) > 3 { // shorter IDs would match unrelated text
 			names = append(names, a.What.Alias, a.Node)
 		}
 	}
@@ -147,7 +148,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	}
 	p.Asked = strings.TrimSpace(strings.Replace(" "+s.Variant, " bug="+s.Bug, "", 1))
 	p.Sentence = s.Why
-	if r.Trouble != "" { // which the page says by itself
+	if r.Trouble != "" { // the page shows the error separately
 		p.Sentence = r.Sentence()
 	}
 	p.show(r, renderers, faults)
@@ -160,7 +161,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	}
 	p.Overview, p.Buckets = overview(r.History, faults, p.leaders, seen)
 	if p.Known {
-		p.Review = review(r.History, p.Test, faults, r.Results)
+		p.Review = review(r.History, p.Test, p.served, r.Results)
 		if p.Longest != nil {
 			p.Review = append(p.Review, *p.Longest)
 		}
@@ -173,7 +174,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 			p.Unconfirmed++
 		}
 		if len(p.Faults) == maxFaults {
-			continue // all of them are in the picture, and in the history
+			continue // the picture and the history still have them all
 		}
 		p.Faults = append(p.Faults, fault{f, view.Clip(detail(f), 300), view.Clip(inWords(f.Evidence), 300)})
 	}
@@ -185,9 +186,9 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	return page.Execute(w, p)
 }
 
-// detail says what a fault was aimed at, and what it took.
+// detail describes the nodes that a fault hit, and its impact.
 func detail(f history.Fault) string {
-	if f.Takes == nil { // an earlier sunder recorded it
+	if f.Takes == nil { // an older history
 		return inWords(f.FaultEvent.Fault)
 	}
 	var what struct {
@@ -217,7 +218,7 @@ func detail(f history.Fault) string {
 		}
 	}
 	if len(f.Took.Version) > 0 {
-		add("of another version")
+		add("running another version")
 	}
 	if len(f.Took.Stranded) > 0 {
 		add("cut off from clients")
@@ -225,7 +226,7 @@ func detail(f history.Fault) string {
 	return strings.Join(words, " ")
 }
 
-// Sites says which nodes are near each other; empty if all are.
+// Sites describes the sites of the cluster; it is empty if there is only one.
 func (p Page) Sites() string {
 	var sites []string
 	for _, nodes := range p.Test.Sites {
@@ -237,12 +238,12 @@ func (p Page) Sites() string {
 	return fmt.Sprintf("sites %s, %s apart", strings.Join(sites, " | "), p.Test.SitesApart)
 }
 
-// files lists what lies beside the report.
+// files lists the files of the run directory, except the nodes' data.
 func files(dir string) []file {
 	var files []file
 	_ = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil {
-			return filepath.SkipDir // what cannot be listed is left out
+			return filepath.SkipDir // skip unreadable directories
 		}
 		if d.IsDir() {
 			return nil

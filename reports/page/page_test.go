@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/reportstest"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -197,7 +198,9 @@ func TestReigns(t *testing.T) {
 	b.Add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n2"})
 	b.Note(history.Controller, history.FPhase, "", history.PhaseEnd)
 	ms := time.Millisecond
-	require.Equal(t, []reign{{"n1", 1, 10 * ms, 40 * ms}, {"n2", 2, 30 * ms, 50 * ms}}, reigns(&b.History))
+	require.Equal(t, []leadership.Reign{
+		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 50 * ms},
+	}, reigns(&b.History))
 }
 
 func TestTicksAreRound(t *testing.T) {

@@ -4,33 +4,33 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// answer is what was observed of one question that people who run a consensus ask of it.
+// answer is an entry of the design review: an operator's question, and the observations that answer it.
 type answer struct {
 	Question, Answer string
-	// Look says that this deserves a look. It is no verdict.
+	// Look flags the entry for attention. It does not affect the verdict.
 	Look bool
-	// From and To are where in the run it shows; both 0 if nowhere.
+	// From and To locate the observation in the run; both are 0 if it has no location.
 	From, To time.Duration
 }
 
-// review answers the questions from what was observed, and from nothing else.
-func review(h *history.History, test history.Test, faults []history.Fault, results []checkers.Result) []answer {
+// review answers operators' questions from the history alone.
+func review(h *history.History, test history.Test, served checkers.Availability, results []checkers.Result) []answer {
 	load, ok := h.Notes().Phase(history.PhaseLoad)
 	if !ok {
 		load = history.Span{To: h.End()}
 	}
-	v := observed{h, h.Notes(), test, faults, reigns(h), make(map[string][]reign), load}
+	v := observed{h, h.Notes(), test, h.Notes().Faults, reigns(h), make(map[string][]leadership.Reign), load, served}
 	for _, r := range v.reigns {
-		v.led[r.node] = append(v.led[r.node], r)
+		v.led[r.Node] = append(v.led[r.Node], r)
 	}
 	var answers []answer
 	for _, ask := range []func() (answer, bool){
@@ -48,24 +48,25 @@ func review(h *history.History, test history.Test, faults []history.Fault, resul
 	return answers
 }
 
-// contents are the checkers that compare what was read with what was changed.
+// contents are the checkers that compare reads with writes.
 var contents = []string{"linear", "kv", "set", "cycles"}
 
-// observed is what a review looks at.
+// observed is the input of a review.
 type observed struct {
 	h      *history.History
 	notes  *history.Notes
 	test   history.Test
 	faults []history.Fault
-	reigns []reign
-	led    map[string][]reign // by node
+	reigns []leadership.Reign
+	led    map[string][]leadership.Reign // by node
 	load   history.Span
+	served checkers.Availability
 }
 
 func (v observed) quorum() (answer, bool) {
 	n := len(v.test.Nodes)
 	if n == 0 || v.test.Bug != "" || v.test.Caveat != "" {
-		return answer{}, false // it may count in another way, and nobody has seen how
+		return answer{}, false // the system may not use majority quorums
 	}
 	a := answer{Question: "How large is a quorum?", Answer: fmt.Sprintf("%d of %d nodes; %d may fail.", n/2+1, n, (n-1)/2)}
 	if n%2 == 0 {
@@ -75,17 +76,17 @@ func (v observed) quorum() (answer, bool) {
 	return a, true
 }
 
-// timing compares heartbeats, election timeouts and the time that a change takes, which is the broadcast time and a
-// little more (Raft, section 5.6: broadcast time << election timeout).
+// timing compares the heartbeat interval, the election timeout and the write latency, which approximates the broadcast
+// time (Raft §5.6: broadcast time << election timeout).
 func (v observed) timing() (answer, bool) {
 	if v.test.Timing == nil || v.test.Timing.Heartbeat <= 0 || v.test.Timing.Election <= 0 {
 		return answer{}, false
 	}
 	set := *v.test.Timing
 	beats := float64(set.Election) / float64(set.Heartbeat)
-	a := answer{Question: "Is there room between heartbeats and elections?", Look: beats < 3}
+	a := answer{Question: "Is the election timeout long enough?", Look: beats < 3}
 	a.Answer = fmt.Sprintf(
-		"A heartbeat every %s, an election after %s at the earliest: %.1f heartbeats may be missed before.",
+		"Heartbeats are sent every %s. The election timeout is %s, or %.1f heartbeats.",
 		set.Heartbeat,
 		set.Election,
 		beats,
@@ -99,7 +100,7 @@ func (v observed) timing() (answer, bool) {
 	if len(took) > 0 {
 		change := median(took)
 		a.Answer += fmt.Sprintf(
-			" A change took %s (median), so that a broadcast fits %.0f times into an election timeout.",
+			" The median write took %s, which fits %.0f times into the election timeout.",
 			change.Round(10*time.Microsecond),
 			float64(set.Election)/float64(max(change, 1)),
 		)
@@ -108,10 +109,10 @@ func (v observed) timing() (answer, bool) {
 	return a, true
 }
 
-// reads reports whether the operations of a name change nothing.
+// reads reports whether an operation is read-only.
 func (v observed) reads(f string) bool { return v.notes.ReadOnly(f) }
 
-// timeouts writes a time as a multiple of the election timeout, if that is known.
+// timeouts formats a duration as a multiple of the election timeout, if that is known.
 func (v observed) timeouts(d time.Duration) string {
 	if v.test.Timing == nil || v.test.Timing.Election <= 0 {
 		return ""
@@ -119,27 +120,27 @@ func (v observed) timeouts(d time.Duration) string {
 	return fmt.Sprintf(" (%.1f election timeouts)", float64(d)/float64(v.test.Timing.Election))
 }
 
-// stability counts terms that got a leader, and those of them while no fault was in force.
+// stability counts elections, and flags those that no fault explains.
 func (v observed) stability() (answer, bool) {
 	highest, elections, rejoined := uint64(0), 0, 0
 	var calm []time.Duration
 	for _, r := range v.reigns {
-		if r.term <= highest {
+		if r.Term <= highest {
 			continue
 		}
 		first := highest == 0
-		highest = r.term
-		if first || r.from < v.load.From || r.from > v.load.To {
+		highest = r.Term
+		if first || r.From < v.load.From || r.From > v.load.To {
 			continue
 		}
 		elections++
 		switch {
-		case slices.ContainsFunc(v.faults, func(f history.Fault) bool { return r.from >= f.Began && r.from <= f.Healed }):
+		case slices.ContainsFunc(v.faults, func(f history.Fault) bool { return r.From >= f.Began && r.From <= f.Healed }):
 		case slices.ContainsFunc(v.faults,
-			func(f history.Fault) bool { return r.from > f.Healed && r.from <= f.Healed+time.Second }):
+			func(f history.Fault) bool { return r.From > f.Healed && r.From <= f.Healed+time.Second }):
 			rejoined++
 		default:
-			calm = append(calm, r.from)
+			calm = append(calm, r.From)
 		}
 	}
 	minutes := (v.load.To - v.load.From).Minutes()
@@ -155,11 +156,9 @@ func (v observed) stability() (answer, bool) {
 	case elections == 0:
 		a.Answer += "."
 	case len(calm) == 0 && rejoined == 0:
-		a.Answer += "; each while a fault was in force."
+		a.Answer += "; all during faults."
 	case len(calm) == 0:
-		a.Answer += fmt.Sprintf("; %d of them within a second after a heal, as nodes rejoined, and the others while a "+
-			"fault was in force.",
-			rejoined)
+		a.Answer += fmt.Sprintf("; %d of them within a second after a heal, and the others during faults.", rejoined)
 	default:
 		a.Answer += fmt.Sprintf("; %d of them followed no fault.", len(calm))
 	}
@@ -169,20 +168,19 @@ func (v observed) stability() (answer, bool) {
 	return a, true
 }
 
-// leads says whether a node led at a moment, as far as is known.
+// leads reports whether a node believed itself to be the leader at the given time.
 func (v observed) leads(node string, at time.Duration) bool {
-	led := v.led[node] // one after the other
-	i, _ := slices.BinarySearchFunc(led, at, func(r reign, t time.Duration) int {
-		if r.to <= t {
+	led := v.led[node] // sorted by time
+	i, _ := slices.BinarySearchFunc(led, at, func(r leadership.Reign, t time.Duration) int {
+		if r.To <= t {
 			return -1
 		}
 		return 1
 	})
-	return i < len(led) && led[i].from <= at
+	return i < len(led) && led[i].From <= at
 }
 
-// hit returns the nodes that a fault took from the rest: killed, paused, or in a minority. One that was not seen to
-// act took none, and neither does one that loses some packets.
+// hit returns the nodes that a confirmed fault killed, paused or cut off from the majority.
 func (v observed) hit(f history.Fault) []string {
 	if !f.Confirmed {
 		return nil
@@ -194,7 +192,7 @@ func (v observed) hit(f history.Fault) []string {
 	return slices.DeleteFunc(slices.Clone(members), func(n string) bool { return !f.Took.CutOff(n, members) })
 }
 
-// detection measures how long it took to replace a leader that a fault took away.
+// detection measures the failover time after faults that hit the leader.
 func (v observed) detection() (answer, bool) {
 	var took []time.Duration
 	var slowest history.Fault
@@ -203,7 +201,7 @@ func (v observed) detection() (answer, bool) {
 		taken := v.hit(f)
 		members := v.notes.MembersAt(f.Began)
 		if left := len(members) - len(taken); left <= len(members)/2 {
-			continue // nobody can win an election
+			continue // no election can succeed
 		}
 		if !slices.ContainsFunc(taken, func(n string) bool { return v.leads(n, f.Began) }) {
 			continue
@@ -219,38 +217,33 @@ func (v observed) detection() (answer, bool) {
 	if lost == 0 {
 		return answer{}, false
 	}
-	a := answer{Question: "How soon is a lost leader replaced?"}
+	a := answer{Question: "How long does a failover take?"}
 	if len(took) == 0 {
-		a.Look, a.Answer = true, fmt.Sprintf("%s took the leader away, and nobody replaced it while the fault was in force.",
+		a.Look, a.Answer = true, fmt.Sprintf("%s hit the leader, and no new leader was elected before the heal.",
 			view.Count(lost, "fault"))
 		return a, true
 	}
 	a.Answer = fmt.Sprintf(
-		"%s took the leader away; in %d of them another one led while the fault was in force, after %s (median), %s at "+
-			"most%s.",
+		"%s hit the leader. In %d of them a new leader was elected before the heal, after %s (median), %s at most%s.",
 		view.Count(lost, "fault"),
 		len(took),
 		milli(median(took)),
 		milli(slices.Max(took)),
 		v.timeouts(slices.Max(took)),
 	)
-	if left := lost - len(took); left > 0 {
-		a.Answer += fmt.Sprintf(" %s nobody replaced it in that time.",
-			map[bool]string{true: "Once", false: fmt.Sprintf("%d times", left)}[left == 1])
-	}
 	a.From, a.To = slowest.Began-time.Second/2, slowest.InForce+slices.Max(took)+time.Second/2
 	return a, true
 }
 
 func milli(d time.Duration) string { return d.Round(time.Millisecond).String() }
 
-// followers counts what nodes that did not lead did with changes.
+// followers counts the outcomes of writes that were sent to followers.
 func (v observed) followers() (answer, bool) {
 	if len(v.reigns) == 0 || len(v.test.Nodes) < 2 {
 		return answer{}, false
 	}
 	served, refused, doubt := 0, 0, 0
-	others := func(op history.Call) bool { // another node leads, as far as is known
+	others := func(op history.Call) bool { // whether another node led at the time
 		return slices.ContainsFunc(v.test.Nodes, func(n string) bool { return n != op.Node() && v.leads(n, op.Begin()) })
 	}
 	for op := range v.h.Calls() {
@@ -266,16 +259,15 @@ func (v observed) followers() (answer, bool) {
 			doubt++
 		}
 	}
-	return answer{Question: "What do followers do with changes?", Answer: fmt.Sprintf(
-		"Of the changes that were asked of a node while another one led, %d were made, %d were refused (mismatches among "+
-			"them), and %d are in doubt.",
+	return answer{Question: "What do followers do with writes?", Answer: fmt.Sprintf(
+		"Of the writes sent to followers, %d succeeded, %d were refused (including mismatches), and %d are indeterminate.",
 		served,
 		refused,
 		doubt,
 	)}, true
 }
 
-// minority counts what a side without a quorum answered while it was cut off.
+// minority counts the calls that succeeded on a node which was cut off from the majority.
 func (v observed) minority() (answer, bool) {
 	type stretch struct {
 		nodes    []string
@@ -295,9 +287,9 @@ func (v observed) minority() (answer, bool) {
 	}
 	answered := make(map[string]int)
 	total := 0
-	a := answer{Question: "Does a side without a quorum serve?"}
+	a := answer{Question: "Does a minority serve clients?"}
 	slices.SortFunc(stretches, func(a, b stretch) int { return cmp.Compare(a.from, b.from) })
-	var open []stretch // those that have begun, and not ended, when an operation is called
+	var open []stretch // partitions that are active when the call begins
 	next := 0
 	for op := range v.h.Calls() {
 		for ; next < len(stretches) && stretches[next].from <= op.Begin(); next++ {
@@ -320,12 +312,12 @@ func (v observed) minority() (answer, bool) {
 	}
 	a.Answer = fmt.Sprintf("Nodes were cut off from a majority %s; ", view.Count(len(stretches), "time"))
 	if total == 0 {
-		a.Answer += "no call that began and ended there got an answer."
+		a.Answer += "no call to them succeeded in that time."
 		return a, true
 	}
 	a.Look = true
 	a.Answer += fmt.Sprintf(
-		"%s that began and ended there got an answer: %s.",
+		"%s to them succeeded in that time: %s.",
 		view.Count(total, "call"),
 		listed(answered),
 	)
@@ -340,65 +332,40 @@ func listed(counts map[string]int) string {
 	return strings.Join(words, ", ")
 }
 
-// recovery measures how long it took from a heal until a call succeeded.
+// recovery reports the time from a heal to the first successful call.
 func (v observed) recovery() (answer, bool) {
-	var heals []history.Fault
+	heals := 0
 	for _, f := range v.faults {
 		if f.Healed != history.Never {
-			heals = append(heals, f)
+			heals++
 		}
 	}
-	if len(heals) == 0 {
-		return answer{}, false
+	s := v.served.AfterHeal
+	a := answer{Question: "How soon does the cluster serve after a heal?", Look: s.N < heals}
+	if s.N == 0 {
+		a.Answer = fmt.Sprintf("No call succeeded after any of %s.", view.Count(heals, "heal"))
+		return a, heals > 0 && v.served.Longest > 0
 	}
-	slices.SortFunc(heals, func(a, b history.Fault) int { return cmp.Compare(a.Healed, b.Healed) })
-	first := make([]time.Duration, len(heals)) // return of a call that began after it
-	for i := range first {
-		first[i] = history.Never
-	}
-	for op := range v.h.Calls() {
-		if op.Kind() != history.OK {
-			continue
-		}
-		if i := sort.Search(len(heals), func(i int) bool { return heals[i].Healed > op.Begin() }) - 1; i >= 0 {
-			first[i] = min(first[i], op.End())
-		}
-	}
-	next := history.Never
-	for i := len(first) - 1; i >= 0; i-- {
-		if next = min(next, first[i]); next != history.Never {
-			first[i] = next - heals[i].Healed
-		}
-	}
-	var took []time.Duration
-	a := answer{Question: "How soon does it serve after a fault is healed?"}
-	for i, f := range heals {
-		if first[i] == history.Never {
-			continue
-		}
-		if len(took) == 0 || first[i] > slices.Max(took) {
-			a.From, a.To = f.Healed-time.Second/2, f.Healed+first[i]+time.Second/2
-		}
-		took = append(took, first[i])
-	}
-	if len(took) == 0 {
-		a.Look, a.Answer = true, fmt.Sprintf("No call succeeded after any of %s.", view.Count(len(heals), "heal"))
-		return a, true
-	}
-	a.Answer = fmt.Sprintf(
-		"After %s the first call succeeded within %s (median), %s at most.",
-		view.Count(len(took), "heal"),
-		milli(median(took)),
-		milli(slices.Max(took)),
-	)
-	if missing := len(heals) - len(took); missing > 0 {
-		a.Look = true
-		a.Answer += fmt.Sprintf(" After %s none did.", view.Count(missing, "heal"))
+	a.From, a.To = s.MostFrom-time.Second/2, s.MostFrom+s.Most+time.Second/2
+	a.Answer = fmt.Sprintf("After %s the first call succeeded within %s (median), %s at most.",
+		view.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
+	if a.Look {
+		a.Answer += fmt.Sprintf(" After %s none did.", view.Count(heals-s.N, "heal"))
 	}
 	return a, true
 }
 
-// survival says what became of acknowledged writes, by what a checker of contents found.
+// longestOutage reports the longest period without a successful call.
+func longestOutage(a checkers.Availability) *answer {
+	text := fmt.Sprintf("%s, starting at %s.", milli(a.Longest), view.At(a.From))
+	if s := a.AfterFault; s.N > 0 {
+		text += fmt.Sprintf(" Over %s, the next success came %s (median) after the fault began, %s at most.",
+			view.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
+	}
+	return &answer{Question: "How long was the longest outage?", Answer: text, From: a.From, To: a.From + a.Longest}
+}
+
+// survival reports whether acknowledged writes survived, according to a checker of contents.
 func (v observed) survival(r checkers.Result) answer {
 	writes, reads := 0, 0
 	at := make(map[string]bool) // nodes
@@ -409,7 +376,7 @@ func (v observed) survival(r checkers.Result) answer {
 	for op := range v.h.Calls() {
 		switch {
 		case op.Kind() != history.OK:
-		case op.Begin() >= final: // where transactions only read
+		case op.Begin() >= final: // the final phase only reads
 			reads++
 			at[op.Node()] = true
 		case !v.reads(op.F()):
@@ -417,16 +384,16 @@ func (v observed) survival(r checkers.Result) answer {
 		}
 	}
 	a := answer{
-		Question: "Did acknowledged changes survive?",
+		Question: "Did acknowledged writes survive?",
 		Look:     true,
-		Answer:   view.Count(writes, "change") + " acknowledged. ",
+		Answer:   view.Count(writes, "write") + " acknowledged. ",
 	}
 	if reads == 0 {
-		a.Answer += "Nothing was read at the end, so that nothing is known of the last of them."
+		a.Answer += "There were no final reads, so the last writes were not checked."
 		return a
 	}
 	a.Answer += fmt.Sprintf(
-		"%s at the end, at %d of %s. ",
+		"%s at the end, from %d of %s. ",
 		view.Count(reads, "read"),
 		len(at),
 		view.Count(len(v.test.Nodes), "node"),
@@ -434,11 +401,11 @@ func (v observed) survival(r checkers.Result) answer {
 	switch r.Verdict {
 	case checkers.Valid:
 		a.Look = false
-		a.Answer += "All that was read fits an order of them."
+		a.Answer += "All reads are consistent with the writes."
 	case checkers.Invalid:
-		a.Answer += "What was read does not fit them: see the violation."
+		a.Answer += "Some reads contradict the writes: see the violation."
 	default:
-		a.Answer += "Whether what was read fits them is not known."
+		a.Answer += "The checker could not decide whether the reads match the writes."
 	}
 	return a
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/reportstest"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -33,10 +34,9 @@ func TestReview(t *testing.T) {
 	b.Note(history.Controller, history.FPhase, "", history.PhaseFinal)
 	b.Op(0, "read", "n4", "k", "", "2", history.OK)
 	require.NoError(t, b.History.Notes().Err())
-	faults := b.History.Notes().Faults
 	var text []string
 	looks := 0
-	for _, a := range review(&b.History, test, faults, []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
 		text = append(text, a.Question+" "+a.Answer)
 		if a.Look {
 			looks++
@@ -44,14 +44,14 @@ func TestReview(t *testing.T) {
 	}
 	all := strings.Join(text, "\n")
 	require.Contains(t, all, "3 of 4 nodes; 1 may fail. The number is even: 3 nodes would tolerate as many failures.")
-	require.Contains(t, all, "A heartbeat every 4ms, an election after 10ms at the earliest: 2.5 heartbeats may be missed before. A change took 10ms (median), so that a broadcast fits 1 times")
+	require.Contains(t, all, "Heartbeats are sent every 4ms. The election timeout is 10ms, or 2.5 heartbeats. The median write took 10ms, which fits 1 times")
 	require.Contains(t, all, "10ms at most (1.0 election timeouts).")
 	require.Contains(t, all, "1 election under load")
-	require.Contains(t, all, "; each while a fault was in force.")
-	require.Contains(t, all, "1 fault took the leader away; in 1 of them another one led while the fault was in force, after 10ms")
-	require.Contains(t, all, "Nodes were cut off from a majority 1 time; 1 call that began and ended there got an answer: 1 read.")
+	require.Contains(t, all, "; all during faults.")
+	require.Contains(t, all, "1 fault hit the leader. In 1 of them a new leader was elected before the heal, after 10ms")
+	require.Contains(t, all, "Nodes were cut off from a majority 1 time; 1 call to them succeeded in that time: 1 read.")
 	require.Contains(t, all, "After 1 heal the first call succeeded within 20ms")
-	require.Contains(t, all, "2 changes acknowledged. 1 read at the end, at 1 of 4 nodes. All that was read fits an order of them.")
+	require.Contains(t, all, "2 writes acknowledged. 1 read at the end, from 1 of 4 nodes. All reads are consistent with the writes.")
 	require.Equal(t, 3, looks, "an even number of nodes, no room for a broadcast, and the minority that answered:\n%s", all)
 }
 
@@ -64,19 +64,18 @@ func reviewed(t *testing.T, nodes int, run func(b *reportstest.Builder)) map[str
 	b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
 	run(b)
 	require.NoError(t, b.History.Notes().Err())
-	faults := b.History.Notes().Faults
 	answers := make(map[string]answer)
-	for _, a := range review(&b.History, test, faults, []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
 		answers[a.Question] = a
 	}
 	return answers
 }
 
 const (
-	askDetection = "How soon is a lost leader replaced?"
-	askMinority  = "Does a side without a quorum serve?"
-	askFollowers = "What do followers do with changes?"
-	askSurvival  = "Did acknowledged changes survive?"
+	askDetection = "How long does a failover take?"
+	askMinority  = "Does a minority serve clients?"
+	askFollowers = "What do followers do with writes?"
+	askSurvival  = "Did acknowledged writes survive?"
 )
 
 // The review claims nothing that was not seen.
@@ -90,8 +89,8 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 	})
 	require.NotContains(t, a, askMinority)
 	require.NotContains(t, a, askDetection)
-	require.Contains(t, a[askFollowers].Answer, "0 were made")
-	require.Equal(t, answer{Question: askSurvival, Look: true, Answer: "1 change acknowledged. Nothing was read at the end, so that nothing is known of the last of them."}, a[askSurvival])
+	require.Contains(t, a[askFollowers].Answer, "0 succeeded")
+	require.Equal(t, answer{Question: askSurvival, Look: true, Answer: "1 write acknowledged. There were no final reads, so the last writes were not checked."}, a[askSurvival])
 
 	a = reviewed(t, 3, func(b *reportstest.Builder) { // a fault that did not act
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.Info, "they were all down already")
@@ -104,7 +103,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 		b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 2, Source: "log"})
 		served(b)
 	})
-	require.Contains(t, a[askDetection].Answer, "1 fault took the leader away, and nobody replaced it while the fault was in force.")
+	require.Contains(t, a[askDetection].Answer, "1 fault hit the leader, and no new leader was elected before the heal.")
 
 	a = reviewed(t, 2, func(b *reportstest.Builder) { // without a quorum nobody can win
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.OK, "")
@@ -124,7 +123,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 		if f != "" {
 			b.Op(0, f, "n1", "k", "1", "1", history.OK)
 		}
-		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, nil, []checkers.Result{
+		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, checkers.Availability{}, []checkers.Result{
 			{Checker: "stats", Verdict: checkers.Valid}, {Checker: checker, Verdict: checkers.Valid},
 		})
 		last := answers[len(answers)-1]
@@ -132,7 +131,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 			require.NotEqual(t, askSurvival, last.Question)
 			continue
 		}
-		want := "1 change acknowledged. 1 read at the end, at 1 of 1 node. All that was read fits an order of them."
+		want := "1 write acknowledged. 1 read at the end, from 1 of 1 node. All reads are consistent with the writes."
 		require.Equal(t, answer{Question: askSurvival, Answer: want}, last, checker)
 	}
 }
@@ -147,7 +146,9 @@ func TestVagueStatusesBeginNoReign(t *testing.T) {
 	b.Note(history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
 	b.Note(history.Observer, history.FStatus, "n1", history.Status{Role: "follower", Term: 2, Vague: true})
 	ms := time.Millisecond
-	require.Equal(t, []reign{{"n1", 1, 10 * ms, 40 * ms}, {"n2", 2, 30 * ms, 40 * ms}}, reigns(&b.History))
+	require.Equal(t, []leadership.Reign{
+		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 40 * ms},
+	}, reigns(&b.History))
 }
 
 // Logs are put in the order of their own times, around a moment, and stay text.
@@ -225,4 +226,13 @@ func TestTimesOfLogs(t *testing.T) {
 	require.Zero(t, left)
 	require.Len(t, lines, 1)
 	require.Contains(t, lines[0].Text, "it broke")
+}
+
+// availabilityOf returns the availability that the recovery checker measures in a history.
+func availabilityOf(t *testing.T, h *history.History) checkers.Availability {
+	results, err := checkers.Default().Run(t.Context(), h, []string{"recovery"}, checkers.Defaults())
+	require.NoError(t, err)
+	a, err := checkers.Decode[checkers.Availability](results[0].Attach[0].Data)
+	require.NoError(t, err)
+	return a
 }

@@ -14,36 +14,36 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The geometry of a scene.
+// Dimensions of a scene.
 const (
 	sceneWidth  = 1100.0
 	sceneLeft   = 64.0
 	sceneRight  = sceneWidth - 12
 	sceneRow    = 19.0
-	sceneBar    = 15.0 // the height of a bar, and the size of the box with the number of a fact
-	sceneMargin = 4.0  // between the parts of a mark, and between lanes
+	sceneBar    = 15.0 // the height of a bar, and the size of a fact's number box
+	sceneMargin = 4.0  // between the parts of a mark, and between nodes
 )
 
-// scene is the picture of a story. Each node has a lane. Its top row shows when the node led, and the rows below it
-// show the story's facts, by their numbers, and the node's other faults.
+// scene is the picture of a story. Each node has a lane: the top row shows when it led, and the rows below show the
+// story's numbered facts and the node's other faults.
 type scene struct {
 	drawing
 	fold
 	h        *history.History
 	page     *Page
 	story    *story.Story
-	names    []string            // of the lanes, from the top
+	names    []string            // lane names, from the top
 	rows     map[string][][]mark // by lane
-	colour   map[string]int      // of values
-	used     map[string]bool     // the classes that the legend must explain
+	colour   map[string]int      // by value
+	used     map[string]bool     // CSS classes that the legend must explain
 	held     []checkers.Tenure
 	from, to time.Duration
 }
 
-// aroundScene is how much is shown before the first fact and after the last one.
+// aroundScene is the time shown before the first fact and after the last.
 const aroundScene = 50 * time.Millisecond
 
-// drawScene draws the facts of a story; nil if it has none.
+// drawScene draws the facts of a story. It returns nil if there are none.
 func (p *Page) drawScene(h *history.History, s *story.Story) *drawing {
 	if s == nil || len(s.Facts) == 0 || len(p.leaders.nodes) == 0 {
 		return nil
@@ -53,7 +53,7 @@ func (p *Page) drawScene(h *history.History, s *story.Story) *drawing {
 		rows: map[string][][]mark{}, colour: map[string]int{}, used: map[string]bool{},
 	}
 	c.W, c.Wide = sceneWidth, 720
-	c.Label = "What happened, one lane per node; the numbers are those of the sentences above"
+	c.Label = "What happened, one row per node; the numbers refer to the sentences above"
 	c.measure()
 	c.placeFacts()
 	c.placeOtherFaults()
@@ -66,7 +66,7 @@ func (p *Page) drawScene(h *history.History, s *story.Story) *drawing {
 	return &c.drawing
 }
 
-// call returns the call that a fact is about, or false if it is about none.
+// call returns the client call that a fact refers to, if any.
 func (c *scene) call(f story.Fact) (history.Op, bool) {
 	if f.Index < 0 || f.Index >= c.h.Len() || c.h.Event(f.Index).Process < 0 {
 		return history.Op{}, false
@@ -74,12 +74,12 @@ func (c *scene) call(f story.Fact) (history.Op, bool) {
 	return c.h.Op(c.h.Invocation(f.Index)), true
 }
 
-// measure makes the time axis from the moments that matter.
+// measure builds the time axis from the times of the facts.
 func (c *scene) measure() {
 	var points []time.Duration
 	for _, f := range c.story.Facts {
 		points = append(points, f.At)
-		if op, ok := c.call(f); ok && !c.h.Notes().Lasts(op.Call.F) { // which may have begun long before
+		if op, ok := c.call(f); ok && !c.h.Notes().Lasts(op.Call.F) { // a watch may have begun long before
 			points = append(points, op.Call.At)
 		}
 	}
@@ -134,13 +134,13 @@ func (c *scene) mark(m mark, y float64) {
 	}
 }
 
-// shape draws a bar, and notes its class for the legend.
+// shape draws a bar, and records its class for the legend.
 func (c *scene) shape(x, y, width float64, class, title string) {
 	c.used[class] = true
 	c.box(x, y, width, sceneBar, class, title)
 }
 
-// The classes of the shapes that the legend explains.
+// CSS classes of the shapes that the legend explains.
 const (
 	classCulprit  = "number culprit"
 	classLeader   = "leader"
@@ -155,12 +155,12 @@ const (
 )
 
 var sceneLegend = []struct{ class, text string }{
-	{classCulprit, "blamed by the proof"}, {classLeader, "leader"}, {classDeposed, "deposed, and does not know"},
+	{classCulprit, "blamed by the proof"}, {classLeader, "leader"}, {classDeposed, "deposed but unaware"},
 	{classSplit, "term with two leaders"}, {classHolder, "holds the lock"}, {classShared, "another client holds it too"},
-	{classDead, "process ended"}, {classPaused, "paused or down"}, {classCut, "cut off"}, {classImpaired, "other fault"},
+	{classDead, "process killed"}, {classPaused, "paused or down"}, {classCut, "cut off"}, {classImpaired, "other fault"},
 }
 
-// legend explains the classes that the picture uses, and no others. It returns where it ends.
+// legend explains the classes that the picture uses, and returns its lower edge.
 func (c *scene) legend(y float64) float64 {
 	x := sceneLeft
 	for _, entry := range sceneLegend {
@@ -178,10 +178,10 @@ func (c *scene) legend(y float64) float64 {
 	return y + sceneRow
 }
 
-// widthOf is about how wide a label is.
+// widthOf estimates the width of a label.
 func widthOf(label string) float64 { return letterWidth * float64(utf8.RuneCountInString(label)) }
 
-// times names the moments that matter, as far as there is room, and says where the axis is folded.
+// times labels the points of the axis where there is room, and marks long compressed periods.
 func (c *scene) times(y float64) {
 	labelled := -100.0
 	for i, x := range c.xs {

@@ -11,20 +11,20 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// mark is an operation, a fault or an observation in a lane: a bar, unless it is an observation, and a caption. The
-// marks of a row do not overlap.
+// mark is an operation, a fault or an observation in a lane. It has a caption and, unless it is an observation, a bar.
+// Marks in one row never overlap.
 type mark struct {
-	from, to     float64 // of the bar
+	from, to     float64 // the ends of the bar
 	class, title string
-	// The caption is the number of the fact, if it is one, and a label.
+	// The caption consists of the fact's number, if any, and a label.
 	number  int
 	label   string
 	culprit bool
-	caption float64 // where it begins
-	before  bool    // it is before the bar, and ends with the number
+	caption float64 // the caption's left edge
+	before  bool    // the caption is left of the bar, with the number last
 }
 
-// maxLabel bounds the letters of a label, so that it fits on one side of any point.
+// maxLabel limits the length of a label, so that it always fits on one side of its bar.
 const maxLabel = 64
 
 func (m mark) captionWidth() float64 {
@@ -34,7 +34,7 @@ func (m mark) captionWidth() float64 {
 	return sceneBar + sceneMargin + widthOf(m.label)
 }
 
-// captioned returns the mark with its caption inside the bar, after it or before it, wherever there is room first.
+// captioned places the caption in the first position with enough room: inside the bar, after it, or before it.
 func (m mark) captioned() mark {
 	m.label = view.Clip(m.label, maxLabel)
 	switch width := m.captionWidth(); {
@@ -87,7 +87,7 @@ func (c *scene) placeFacts() {
 	}
 }
 
-// fault returns the fault that a fact is about, or false if it is about none.
+// fault returns the fault that a fact refers to, if any.
 func (c *scene) fault(f story.Fact) (history.Fault, bool) {
 	i := slices.IndexFunc(c.page.faults, func(fault history.Fault) bool { return fault.Index == f.Index })
 	if i < 0 {
@@ -96,7 +96,7 @@ func (c *scene) fault(f story.Fact) (history.Fault, bool) {
 	return c.page.faults[i], true
 }
 
-// lanesOf returns the nodes that a fact is about. A fault that names none is about all.
+// lanesOf returns the nodes that a fact concerns. A fault that names no node concerns all.
 func (c *scene) lanesOf(f story.Fact) []string {
 	if fault, ok := c.fault(f); ok {
 		if nodes := hitBy(fault.Took); len(nodes) > 0 {
@@ -110,7 +110,7 @@ func (c *scene) lanesOf(f story.Fact) []string {
 	return []string{c.h.Event(f.Index).Node}
 }
 
-// hitBy returns the nodes in whose lanes a fault is drawn. Of a partition, these are the smaller side.
+// hitBy returns the nodes in whose lanes a fault is drawn. For a partition, that is the smaller side.
 func hitBy(t history.Takes) []string {
 	nodes := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Version,
 		impact.Isolated(t.Cut), impact.Isolated(slices.Concat(t.Lossy, t.Slow, t.Garbled)))
@@ -128,7 +128,7 @@ func (c *scene) factMark(f story.Fact, name string) mark {
 		return mark{from: c.x(f.At), to: c.x(f.At), label: f.Label}
 	}
 	m := mark{from: c.x(op.Call.At), to: c.x(op.Return.At), class: "op", label: strings.ReplaceAll(f.Label, "->", "→")}
-	if c.h.Notes().Lasts(op.Call.F) { // it goes on after it was wrong
+	if c.h.Notes().Lasts(op.Call.F) { // a watch continues after the violation
 		m.to = c.x(f.At)
 	}
 	m.to = max(m.to, m.from+sceneMargin)
@@ -164,11 +164,11 @@ func (c *scene) faultMark(f history.Fault, name string) mark {
 	return m
 }
 
-// maxOtherRows is up to how many rows a lane grows for faults that are not facts of the story.
+// maxOtherRows limits the rows that a lane uses for faults which the story does not mention.
 const maxOtherRows = 3
 
-// placeOtherFaults places the remaining faults that took a node down or cut it off in the period of the violation, the
-// latest first, as far as there is room. They have no numbers, and labels only inside their bars.
+// placeOtherFaults adds the other crashes and partitions from the period of the violation, latest first, while there is
+// room. They have no number, and a label only if it fits inside the bar.
 func (c *scene) placeOtherFaults() {
 	for _, f := range slices.Backward(c.page.faults) {
 		if c.tells(f) || f.Since() > c.story.At || f.Healed < max(c.story.From, c.from) {

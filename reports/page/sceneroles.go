@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// roles draws the top row of a lane: when the node led, or its client held a lock.
+// roles draws the top row of a lane: when the node led, or when its client held a lock.
 func (c *scene) roles(name string, y float64) {
 	for _, r := range c.page.leaders.reigns {
-		if r.node == name && r.to >= c.from && r.from <= c.to {
+		if r.Node == name && r.To >= c.from && r.From <= c.to {
 			c.reign(r, y)
 		}
 	}
@@ -24,29 +25,29 @@ func (c *scene) roles(name string, y float64) {
 	}
 }
 
-// reign draws that a node believed itself to be the leader. It is deposed once another node has won a later term.
-func (c *scene) reign(r reign, y float64) {
-	title := fmt.Sprintf("%s %s, %s to %s", r.node, r.words(), view.At(r.from), view.At(r.to))
-	class, deposed := classLeader, r.to
-	if c.page.leaders.split[r.term] {
+// reign draws a period of leadership. The node is shown as deposed once another node has won a later term.
+func (c *scene) reign(r leadership.Reign, y float64) {
+	title := fmt.Sprintf("%s %s, %s to %s", r.Node, r.Label(), view.At(r.From), view.At(r.To))
+	class, deposed := classLeader, r.To
+	if c.page.leaders.split[r.Term] {
 		class = classSplit
 	}
 	for _, next := range c.page.leaders.reigns {
-		if next.node != r.node && next.from > r.from && (next.term > r.term || r.term == 0) {
-			deposed = min(deposed, next.from)
+		if next.Node != r.Node && next.From > r.From && (next.Term > r.Term || r.Term == 0) {
+			deposed = min(deposed, next.From)
 		}
 	}
-	from, middle, to := c.x(r.from), c.x(deposed), c.x(r.to)
+	from, middle, to := c.x(r.From), c.x(deposed), c.x(r.To)
 	if deposed > c.from {
-		c.role(from, middle, y, class, title, r.words(), number(r.term))
+		c.role(from, middle, y, class, title, r.Label(), number(r.Term))
 	}
-	if deposed < min(r.to, c.to) {
+	if deposed < min(r.To, c.to) {
 		c.role(middle, to, y, classDeposed, title+"; deposed at "+view.At(deposed),
-			"deposed, but believes it "+r.words(), "deposed")
+			"deposed, but believes it "+r.Label(), "deposed")
 	}
 }
 
-// tenure draws that a client held a lock, and when another client held it too.
+// tenure draws a period in which a client held a lock, and marks any overlap with the next holder.
 func (c *scene) tenure(one checkers.Tenure, y float64) {
 	title := fmt.Sprintf("%s held %s with token %d, %s to %s", client(one), one.Lock, one.Token, view.At(one.From),
 		view.At(one.Until))
@@ -65,7 +66,7 @@ func (c *scene) tenure(one checkers.Tenure, y float64) {
 	}
 }
 
-// role draws a bar in the top row of a lane, with the first of some labels that fits.
+// role draws a bar in the top row of a lane, with the first label that fits.
 func (c *scene) role(from, to, y float64, class, title string, labels ...string) {
 	c.shape(from, y+2, to-from, class, title)
 	text := map[string]string{classLeader: "onleader", classHolder: "onleader"}[class]
@@ -77,7 +78,7 @@ func (c *scene) role(from, to, y float64, class, title string, labels ...string)
 	}
 }
 
-// held returns the tenures whose beginning a story tells.
+// held returns the lock tenures whose start is a fact of the story.
 func (p *Page) held(s *story.Story) (told []checkers.Tenure) {
 	for _, r := range p.Results {
 		for _, a := range r.Attach {
@@ -86,7 +87,7 @@ func (p *Page) held(s *story.Story) (told []checkers.Tenure) {
 			}
 			all, err := checkers.Decode[checkers.Tenures](a.Data)
 			if err != nil {
-				continue // the evidence says so
+				continue // the evidence section shows it as raw text
 			}
 			for _, one := range all.All {
 				if slices.ContainsFunc(s.Facts, func(f story.Fact) bool { return f.Index == one.Index }) {

@@ -12,18 +12,18 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// step is a moment of a run, with all that is known of it, as a debugger shows it.
+// step is the state of the cluster at one event, like a frame in a debugger.
 type step struct {
 	// ID is the index of its event, and At its time.
 	ID   int
 	At   time.Duration
 	What string
-	// Told says that the story tells of it.
+	// Told is set if the event is a fact of the story.
 	Told  bool
 	Nodes []nodeAt
-	// Links are those that are not whole, in words; empty if all are.
+	// Links describes the impaired links.
 	Links []string
-	// Open are the calls that were under way, the oldest first, and More how many there were beside them.
+	// Open lists the oldest pending calls, and More counts the rest.
 	Open []string
 	More int
 	Logs []logLine
@@ -35,7 +35,7 @@ const (
 	maxStepLogs = 6
 )
 
-// steps returns the moments that lead through what went wrong, or, if nothing did, through the first faults of a run.
+// steps returns the events that lead to the violation or, in a run without one, the first faults and elections.
 func (p *Page) steps(h *history.History, dir string) []step {
 	var all []step
 	from, to := time.Duration(0), history.Never
@@ -73,7 +73,7 @@ func (p *Page) steps(h *history.History, dir string) []step {
 	return all
 }
 
-// tell makes steps of the facts of a story. A call is one where it was answered.
+// tell converts the facts of a story to steps.
 func (p *Page) tell(h *history.History, facts []story.Fact) (all []step) {
 	for _, f := range facts {
 		all = append(all, step{ID: f.Index, At: f.At, What: f.Text, Told: true})
@@ -81,7 +81,7 @@ func (p *Page) tell(h *history.History, facts []story.Fact) (all []step) {
 	return all
 }
 
-// fewer leaves out steps of which the story does not tell, the farthest from its end first.
+// fewer drops the earliest steps that are not facts of the story, until maxSteps remain.
 func fewer(all []step) []step {
 	told := 0
 	for _, s := range all {
@@ -102,7 +102,7 @@ func fewer(all []step) []step {
 	return all
 }
 
-// linksAt returns the links that were not whole at a moment.
+// linksAt describes the links that were impaired at the given time.
 func (p *Page) linksAt(at time.Duration) (words []string) {
 	for _, f := range p.faults {
 		if !inForce(f, at) {
@@ -125,7 +125,7 @@ func (p *Page) linksAt(at time.Duration) (words []string) {
 	return words
 }
 
-// underWay adds the calls that were open at each step, in one pass over all calls.
+// underWay adds the pending calls to each step, in one pass over all calls.
 func underWay(h *history.History, all []step) {
 	if len(all) == 0 {
 		return
@@ -137,7 +137,7 @@ func underWay(h *history.History, all []step) {
 		i, _ := slices.BinarySearchFunc(all, c.Begin(), func(s step, t time.Duration) int { return cmp.Compare(s.At, t) })
 		for ; i < len(all) && all[i].At <= c.End(); i++ {
 			if c.End() == history.Never && all[i].At-c.Begin() > 2*time.Second {
-				break // its client gave it up long ago
+				break // the client timed out long ago
 			}
 			if len(all[i].Open) == maxOpen {
 				all[i].More++
@@ -146,21 +146,21 @@ func underWay(h *history.History, all []step) {
 			op := h.Op(c.Index())
 			text, _ := callWords(op)
 			if c.Begin() < all[i].At && all[i].At < c.End() && c.Kind() == history.OK {
-				text = openWords(op) // what it will be answered is not known yet
+				text = openWords(op) // the response is still unknown at this step
 			}
 			all[i].Open = append(all[i].Open, fmt.Sprintf("%s at %s since %s", text, c.Node(), view.At(c.Begin())))
 		}
 	}
 }
 
-// openWords says what a call asks for.
+// openWords labels a call without its response.
 func openWords(op history.Op) string {
 	op.Return = history.Event{Kind: history.Info}
 	text, _ := callWords(op)
-	return strings.TrimSuffix(strings.TrimSuffix(text, " (in doubt)"), " → ?")
+	return strings.TrimSuffix(strings.TrimSuffix(text, " (indeterminate)"), " → ?")
 }
 
-// stepLogs adds what nodes wrote since the step before.
+// stepLogs adds to each step the log lines since the previous one.
 func (p *Page) stepLogs(all []step, dir string) {
 	if len(all) == 0 || !p.Known {
 		return

@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// drawing is a picture made of plain shapes. The template writes it as inline SVG and escapes
-// every text in it: much of it comes from a target.
+// drawing is a picture made of basic shapes. The template writes it as inline SVG and escapes all text, which may come
+// from a target.
 type drawing struct {
 	W, H  float64
-	Label string // for those who do not see it
+	Label string // for screen readers
 	Rects []rect
 	Lines []line
 	Paths []stroke
 	Texts []label
-	// To, in seconds, is the end of the time axis between Left and Right, if the picture has one that a
-	// script may zoom into.
+	// To, Left and Right describe the time axis of a zoomable picture: it runs from 0 to To seconds, between the x
+	// coordinates Left and Right.
 	To, Left, Right float64
-	// Wide is how wide the picture is at least shown, in CSS pixels; narrower screens scroll.
+	// Wide is the minimum width in CSS pixels; narrower screens scroll.
 	Wide float64
 }
 
@@ -40,7 +40,7 @@ type label struct {
 	Class, Anchor, Text string
 }
 
-// box adds a rectangle that is wide enough to be seen.
+// box adds a rectangle, widened if it would be invisible.
 func (d *drawing) box(x, y, w, h float64, class, title string) {
 	d.Rects = append(d.Rects, rect{round(x), round(y), round(max(w, 1.5)), round(h), class, title})
 }
@@ -53,7 +53,7 @@ func (d *drawing) text(x, y float64, class, anchor, text string) {
 	d.Texts = append(d.Texts, label{round(x), round(y), class, anchor, text})
 }
 
-// curve adds a line through points; where y is not a number, it is interrupted.
+// curve adds a line through points, with a gap wherever y is NaN.
 func (d *drawing) curve(xs, ys []float64, class string) {
 	var b strings.Builder
 	down := false
@@ -76,7 +76,7 @@ func (d *drawing) curve(xs, ys []float64, class string) {
 
 func round(x float64) float64 { return math.Round(x*10) / 10 }
 
-// axis maps times to places from left to right.
+// axis maps times linearly to x coordinates.
 type axis struct {
 	from, to    time.Duration
 	left, right float64
@@ -90,10 +90,10 @@ func (a axis) x(t time.Duration) float64 {
 	return a.left + (a.right-a.left)*float64(t-a.from)/float64(a.to-a.from)
 }
 
-// shows says whether any of a time is on the axis.
+// shows reports whether a period overlaps the axis.
 func (a axis) shows(from, to time.Duration) bool { return to >= a.from && from <= a.to }
 
-// ticks returns round times that divide the axis into some ten parts.
+// ticks returns round times that divide the axis into about ten parts.
 func (a axis) ticks() []time.Duration {
 	span := a.to - a.from
 	step := time.Millisecond

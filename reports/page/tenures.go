@@ -10,19 +10,17 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// mostAround is how much of the time before and after another client got the lock is shown at most.
+// mostAround limits the time shown before and after the second client acquired the lock.
 const mostAround = 5 * time.Second
 
-// maxOverlaps bounds the table of holders that did not know.
+// maxOverlaps limits the rows of the table of overlapping holders.
 const maxOverlaps = 20
 
-const tenuresCaption = "Who held the lock: a bar begins when a client was answered that it has the lock, and ends " +
-	"when it called to release it, or learned that it had lost it; the number is its token. Red is the time in which " +
-	"its holder did not know that another client had acquired the lock. Marks are writes to what the lock guards: a " +
-	"line was accepted, a cross refused."
+const tenuresCaption = "Each bar is a client's tenure of the lock, labelled with its fencing token. It ends when the " +
+	"client releases the lock or learns that it has lost it. Red marks the time in which another client held it too. " +
+	"A line is a write that the guarded resource accepted, and a cross one that it refused."
 
-// tenures shows a holder that did not know that another client had the lock, with the faults and the leaders of that
-// time.
+// tenures renders two clients that held a lock at once, with the faults and leaders of that period.
 func (p *Page) tenures(of string, data json.RawMessage) error {
 	t, err := checkers.Decode[checkers.Tenures](data)
 	if err != nil || len(t.Overlaps) == 0 {
@@ -30,9 +28,9 @@ func (p *Page) tenures(of string, data json.RawMessage) error {
 	}
 	var table Table
 	table.Head = []string{
-		"Lock", "Holder", "Token", "Held from", "Next acquired it", "Token", "Learned of it", "Writes meanwhile",
+		"Lock", "Holder", "Token", "Held from", "Next holder", "Token", "Loss noticed", "Late writes",
 	}
-	shown, worst := t.Overlaps[0], 0 // of writes that came too late
+	shown, worst := t.Overlaps[0], 0 // show the overlap with the most late writes
 	for i, o := range t.Overlaps {
 		if o.Holder < 0 || o.Holder >= len(t.All) || o.Next < 0 || o.Next >= len(t.All) {
 			return fmt.Errorf("there is no tenure %d or %d", o.Holder, o.Next)
@@ -73,14 +71,14 @@ func (p *Page) tenures(of string, data json.RawMessage) error {
 
 func client(t checkers.Tenure) string { return fmt.Sprintf("process %d at %s", t.Process, t.Node) }
 
-// drawTenures draws who held a lock in a part of the run, what they wrote, and the faults and leaders of that time.
+// drawTenures draws the holders of a lock in a period, their writes, and the faults and leaders.
 func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Duration) drawing {
 	a := axis{max(from-margin, 0), to + margin, gutter + 40, overviewRight}
 	d := drawing{W: overviewWidth, Label: fmt.Sprintf("Who held %s from %s to %s", lock, view.At(a.from), view.At(a.to))}
 	y := faultLanes(&d, a, 24, p.faults)
 	y = leaderLanes(&d, a, y, p.leaders)
-	heading(&d, y, "Who held "+view.Clip(lock, 40))
-	overlaps := make(map[int]checkers.Tenure) // by holder: who got it
+	heading(&d, y, "Holders of "+view.Clip(lock, 40))
+	overlaps := make(map[int]checkers.Tenure) // by holder: the next holder
 	for _, o := range t.Overlaps {
 		overlaps[o.Holder] = t.All[o.Next]
 	}
@@ -123,7 +121,7 @@ func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Durati
 		}
 	}
 	bottom := y + laneHeight*float64(len(lanes)) + panelGap
-	heading(&d, bottom, "What was written")
+	heading(&d, bottom, "Writes to the resource")
 	d.text(a.left-8, bottom+13, "name", "end", "guard")
 	for _, w := range t.Writes {
 		if w.Lock != lock || w.At < a.from || w.At > a.to || w.Tenure < 0 || w.Tenure >= len(t.All) {
@@ -143,10 +141,10 @@ func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Durati
 	return d
 }
 
-// endings say how tenures end.
+// endings describe how a tenure ended.
 var endings = map[checkers.Ending]string{
-	checkers.Released:   "it released it",
-	checkers.Told:       "it learned that it had lost it",
-	checkers.Refused:    "its write was refused",
-	checkers.NotHeardOf: "it was not heard of again",
+	checkers.Released:   "released",
+	checkers.Told:       "notified of the loss",
+	checkers.Refused:    "a write was refused",
+	checkers.NotHeardOf: "no further calls",
 }

@@ -15,21 +15,20 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The geometry of a timeline's picture.
+// Dimensions of a timeline.
 const (
 	timelineWidth = 1100.0
 	rowHeight     = 34.0
 	barHeight     = 22.0
 	processGutter = 130.0
-	letterWidth   = 6.4 // of text in bars, about
-	spanWidth     = 30  // of a span between two ends in a crowded picture, about
+	letterWidth   = 6.4 // approximate
+	spanWidth     = 30  // approximate room per call or return in a crowded picture
 )
 
-const timelineCaption = "Each bar is a call, from its invocation to its answer; one that fades to the right is " +
-	"in doubt, and may take effect at any time. " +
-	"Which call ended before which other began is exact; the axis is not to scale, since quiet spans are drawn short."
+const timelineCaption = "Each bar is a call, from its invocation to its response. A dashed bar is indeterminate: it " +
+	"may take effect at any later time. The order of calls is exact, but quiet periods are compressed."
 
-// timeline shows operations on a key that no order explains.
+// timeline renders a set of operations that has no legal order.
 func (p *Page) timeline(of string, data json.RawMessage) error {
 	t, err := checkers.Decode[checkers.Timeline](data)
 	if err != nil {
@@ -38,7 +37,7 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 	e := Evidence{
 		Of: of,
 		Heading: fmt.Sprintf("%s: %d of its %d operations, %s", view.Capital(t.Subject()), len(t.Ops), t.Whole,
-			cmp.Or(t.About, "and no order explains them")),
+			cmp.Or(t.About, "which have no legal order")),
 		Figures: []Figure{{drawing: drawTimeline(t.Key, t.Ops, nil, timelineWidth)}},
 		Text:    t.Text(),
 	}
@@ -46,13 +45,13 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 	if len(t.Near) > 0 {
 		e.Figures = append(e.Figures, Figure{
 			drawing: drawTimeline(t.Key, t.Ops, t.Near, spanWidth*float64(len(t.Near)+len(t.Ops))*2),
-			Summary: fmt.Sprintf("With the %d operations on the key that were called next to the impossible one", len(t.Near)),
+			Summary: fmt.Sprintf("With the %d nearest other operations on the key", len(t.Near)),
 		})
 	}
 	for _, o := range t.Ops {
-		if o.Culprit { // from here on it was impossible, and not from the first write
+		if o.Culprit { // the period of interest is the impossible call, not the whole set
 			if e.From, e.To = o.Call, o.Return; e.To == history.Never {
-				e.To = e.From // results of another sunder may say so
+				e.To = e.From // results of older releases
 			}
 		}
 	}
@@ -60,15 +59,14 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 	return nil
 }
 
-// drawTimeline draws operations as bars, a row a process, and others near them. Their order in time and which of
-// them overlap is exact; the lengths are not: what matters may be a millisecond long and seconds apart, so the axis
-// gives each span between two ends a width that grows with its logarithm, and names the times.
+// drawTimeline draws operations, and others near them, as bars with one row per process. Order and overlap are exact,
+// but lengths are not; see [fold].
 func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) drawing {
 	all := slices.Concat(ops, near)
 	slices.SortStableFunc(all, func(a, b checkers.TimelineOp) int { return a.Index - b.Index })
 	width = max(width, timelineWidth)
-	s := newStretch(all, width)
-	d := drawing{W: width, Label: "Operations on key " + key + " as bars over time, a row a process"}
+	s := timelineAxis(all, width)
+	d := drawing{W: width, Label: "Operations on key " + key + " as bars over time, one row per process"}
 	if width > timelineWidth {
 		d.Wide = width
 	}
@@ -115,7 +113,7 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 			class,
 			fmt.Sprintf("%s\nprocess %s at %s\n%s to %s", o.Text, o.Client(), o.Node, view.At(o.Call), view.At(o.Return)),
 		)
-		// The text may run on beyond its bar, but not into the next of its row.
+		// The text may extend past its bar, but not into the next bar of the row.
 		room := width - x
 		for _, next := range all[i+1:] {
 			if next.Process == o.Process {
@@ -131,41 +129,15 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 	return d
 }
 
-// stretch is a time axis whose scale differs from span to span.
-type stretch struct {
-	points []time.Duration
-	xs     []float64
-	end    float64
-}
-
-func newStretch(ops []checkers.TimelineOp, width float64) *stretch {
-	s := &stretch{end: width - 10}
+// timelineAxis returns an axis through all calls and returns. It leaves room on the right for indeterminate calls and
+// for the text of the last bar.
+func timelineAxis(ops []checkers.TimelineOp, width float64) fold {
+	var points []time.Duration
 	for _, o := range ops {
-		s.points = append(s.points, o.Call)
+		points = append(points, o.Call)
 		if o.Return != history.Never {
-			s.points = append(s.points, o.Return)
+			points = append(points, o.Return)
 		}
 	}
-	slices.Sort(s.points)
-	s.points = slices.Compact(s.points)
-	weights := []float64{0}
-	total := 0.0
-	for i := 1; i < len(s.points); i++ {
-		w := 1 + math.Log10(1+float64(s.points[i]-s.points[i-1])/float64(time.Millisecond))
-		total += w
-		weights = append(weights, total)
-	}
-	// The rest is for what is in doubt, and for the text of the last bar.
-	for _, w := range weights {
-		s.xs = append(s.xs, processGutter+10+(width-processGutter-220)*w/max(total, 1))
-	}
-	return s
-}
-
-func (s *stretch) x(t time.Duration) float64 {
-	i, found := slices.BinarySearch(s.points, t)
-	if !found {
-		return s.end
-	}
-	return s.xs[i]
+	return newFold(points, processGutter+10, width-210)
 }

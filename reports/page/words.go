@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// inWords writes a JSON object for people: names and values, and of a list of objects how many there are. What is no
-// object stays as it is.
+// inWords formats a JSON object as names and values. A list of objects is replaced by its length. Other JSON is
+// returned unchanged.
 func inWords(data json.RawMessage) string {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
@@ -19,7 +19,7 @@ func inWords(data json.RawMessage) string {
 	return words(object)
 }
 
-// words is empty for what says nothing.
+// words formats a decoded JSON value; null and empty values give "".
 func words(v any) string {
 	switch v := v.(type) {
 	case nil:

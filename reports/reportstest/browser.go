@@ -17,10 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Hostile is what a target may say to break a page.
+// Hostile is text from a target that would inject a script into a page that failed to escape it.
 const Hostile = `</script><script>window.pwned=1</script><img src=x onerror="window.pwned=2">&lt;b&gt; {{.}} ${1}`
 
-// browser opens pages as people do: from files, in a real browser. In CI there must be one.
+// browser starts Chromium. Without Chromium, the test is skipped, or fails in CI.
 func browser(t testing.TB) context.Context {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
@@ -44,7 +44,7 @@ func browser(t testing.TB) context.Context {
 	return ctx
 }
 
-// Tab is a page that was opened, and what it complained of or asked for.
+// Tab is an open page, with its console errors and network requests.
 type Tab struct {
 	Context    context.Context
 	mu         sync.Mutex
@@ -60,7 +60,7 @@ func Open(t testing.TB, url string) *Tab {
 		defer p.mu.Unlock()
 		*list = append(*list, text)
 	}
-	require.NoError(t, chromedp.Do(p.Context)) // there is a tab from here on
+	require.NoError(t, chromedp.Do(p.Context)) // creates the tab
 	require.NoError(t, chromedp.Listen(p.Context, func(event any) {
 		switch e := event.(type) {
 		case *runtime.EventConsoleAPICalled:
@@ -79,7 +79,7 @@ func Open(t testing.TB, url string) *Tab {
 	return p
 }
 
-// Eval returns what a script says.
+// Eval returns the value of a JavaScript expression.
 func Eval[T any](t testing.TB, p *Tab, script string) T {
 	t.Helper()
 	v, err := chromedp.Run(p.Context, chromedp.Evaluate[T](script))
@@ -93,7 +93,7 @@ func (p *Tab) Press(t testing.TB, keys string) {
 	require.NoError(t, chromedp.Do(p.Context, chromedp.Focus(chromedp.CSS("svg[data-to]")), chromedp.KeyEvent(keys)))
 }
 
-// Wrong lists what was complained of, and what was asked for but the page.
+// Wrong lists the page's console errors, and its requests for anything other than itself.
 func (p *Tab) Wrong(url string) (list []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

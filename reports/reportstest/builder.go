@@ -1,5 +1,5 @@
-// Package reportstest has what the tests of several houses of reports need: histories that are made up, runs that have
-// ended, and a browser.
+// Package reportstest has helpers for sunder's own tests of reports: synthetic histories, finished runs and a browser.
+// It is not meant for users.
 package reportstest
 
 import (
@@ -21,7 +21,7 @@ import (
 // Builder makes a history event by event.
 type Builder struct {
 	t testing.TB
-	// History is what was added so far, up to At.
+	// History has the events added so far; At is the time of the last.
 	History history.History
 	At      time.Duration
 	// Step is the time between events.
@@ -46,7 +46,7 @@ func (b *Builder) Note(process int, f, node string, value any) {
 	b.Add(history.Event{Process: process, Kind: history.Note, F: f, Node: node, Value: v})
 }
 
-// Op appends an operation: its call, and its end.
+// Op appends the invocation and the completion of an operation.
 func (b *Builder) Op(process int, f, node, key, ask, tell string, kind history.Kind) {
 	e := history.Event{Process: process, Kind: history.Invoke, F: f, Node: node, Key: key, Value: json.RawMessage(ask)}
 	b.Add(e)
@@ -54,7 +54,7 @@ func (b *Builder) Op(process int, f, node, key, ask, tell string, kind history.K
 	b.Add(e)
 }
 
-// Fault appends a fault that begins.
+// Fault appends the injection of a fault.
 func (b *Builder) Fault(id int, f, detail string, kind history.Kind, err string) {
 	b.Add(
 		history.Event{
@@ -90,7 +90,7 @@ func (b *Builder) Heal(id int) {
 	)
 }
 
-// AViolation is a run that breaks everything at once. Names may be hostile.
+// AViolation returns a history with several kinds of violation. Its arguments may be hostile text.
 func AViolation(t testing.TB, key, value, node string) *history.History {
 	b := NewBuilder(t)
 	b.Note(history.Controller, history.FTest, "", history.Test{
@@ -128,7 +128,7 @@ func AViolation(t testing.TB, key, value, node string) *history.History {
 	return &b.History
 }
 
-// RunIn leaves a run in a directory as one that has ended, with its results.
+// RunIn writes a finished run with the given verdict into a directory.
 func RunIn(
 	t testing.TB,
 	dir, name string,

@@ -16,7 +16,7 @@ var templates embed.FS
 
 var pageTemplate = view.Parse("score.html.tmpl", templates)
 
-// page is what the template shows.
+// page is the data of the template.
 type page struct {
 	Score
 	Profiles []profileColumn
@@ -36,7 +36,7 @@ type profileColumn struct {
 type bugRow struct {
 	Bug     string
 	HeldOut bool
-	Cells   []*Row // by profile; nil if it was not looked for
+	Cells   []*Row // by profile; nil if the profile has no run of this bug
 }
 
 type compared struct {
@@ -44,7 +44,7 @@ type compared struct {
 	Comparison
 }
 
-// reachedRow says in how many runs of each profile a situation was reached.
+// reachedRow has, for each profile, the share of runs that reached a coverage goal.
 type reachedRow struct {
 	Name   string
 	Shares []float64
@@ -90,7 +90,7 @@ func (s Score) WritePage(w io.Writer) error {
 	return pageTemplate.Execute(w, p)
 }
 
-// reached counts the situations that runs came to, by profile.
+// reached computes how often each profile reached each coverage goal.
 func (s Score) reached() (rows []reachedRow) {
 	counts, totals := make(map[string][]int), make([]int, len(s.Profiles))
 	for _, r := range s.Runs {
@@ -117,10 +117,10 @@ func (s Score) reached() (rows []reachedRow) {
 	return rows
 }
 
-// Percent writes a share for people.
+// Percent formats a share as a percentage.
 func Percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
-// Seconds writes a time to detection; 0 is one that is not known, as too few runs found it.
+// Seconds formats a time to detection. Zero means that too few runs found the bug.
 func Seconds(d time.Duration) string {
 	if d == 0 {
 		return "–"
@@ -136,7 +136,7 @@ func (page) Percent(share float64) string { return Percent(share) }
 // Seconds is [Seconds].
 func (page) Seconds(d time.Duration) string { return Seconds(d) }
 
-// Kind is how a cell is coloured.
+// Kind returns the CSS class of a table cell.
 func (page) Kind(r *Row) string {
 	switch {
 	case r.Share() >= 0.9:
@@ -147,5 +147,5 @@ func (page) Kind(r *Row) string {
 	return "bad"
 }
 
-// Width is how long the bar of a cell is, in percent.
+// Width returns the length of a cell's bar, in percent.
 func (page) Width(r *Row) float64 { return 100 * r.Share() }

@@ -1,5 +1,5 @@
-// Package score knows what a score of runs is: planted bugs, and right systems, under the same settings; how many were
-// found, how soon, and how sure that is. It draws the page of it.
+// Package score computes and renders the results of 'sunder score': how often and how soon runs find planted bugs, and
+// how often control runs raise a false alarm. It is not meant for users.
 package score
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Schema is the version of score.json as it is written here.
+// Schema is the version of score.json that this package writes.
 const Schema = 1
 
 // The files of a score.
@@ -25,17 +25,17 @@ const (
 	HTMLFile = "score.html"
 )
 
-// Score is what a score has come to so far.
+// Score is the content of score.json: the runs made so far.
 type Score struct {
 	Schema  int               `json:"schema"` // [Schema]
 	Started time.Time         `json:"started"`
 	Build   map[string]string `json:"build,omitempty"`
-	// Limit is for how long a run looks for a bug.
+	// Limit is the time limit of each run.
 	Limit    time.Duration `json:"limit_ns"`
 	Target   string        `json:"target,omitempty"`
 	Profiles []string      `json:"profiles"`
 	Runs     []Run         `json:"runs"`
-	// Former are the scores before this one, the oldest first, for trends.
+	// Former summarizes earlier scores, oldest first, for trends.
 	Former []Former `json:"former,omitempty"`
 }
 
@@ -57,33 +57,33 @@ const (
 // Run is one run of a score.
 type Run struct {
 	Profile string `json:"profile"`
-	// Bug is the planted one; empty for a right system.
+	// Bug is the planted bug; empty for a control run.
 	Bug     string `json:"bug,omitempty"`
 	HeldOut bool   `json:"held_out,omitempty"`
 	Seed    uint64 `json:"seed"`
 	Status  Status `json:"status"`
-	// After is how long the load had lasted when the violation was there, or in all if there was none.
+	// After is the duration of the load until the violation, or its whole duration if there was none.
 	After   time.Duration `json:"after_ns"`
-	Checker string        `json:"checker,omitempty"` // that saw it first
+	Checker string        `json:"checker,omitempty"` // the first to detect it
 	Why     string        `json:"why"`
 	CPU     time.Duration `json:"cpu_ns"` // of controller and nodes
-	Rate    float64       `json:"rate"`   // of successful operations, a second
-	// Reached are the situations that the run came to.
+	Rate    float64       `json:"rate"`   // successful operations per second
+	// Reached are the coverage goals that the run reached.
 	Reached []string `json:"reached,omitempty"`
 	Command string   `json:"command"`
 	Dir     string   `json:"dir,omitempty"` // if it was kept
 }
 
-// key is what two runs of a score must not share.
+// key identifies a run within a score.
 func (r Run) key() string { return fmt.Sprintf("%q %q %d", r.Profile, r.Bug, r.Seed) }
 
-// Has reports whether a run has been made, and came to its end.
+// Has reports whether the score has a completed run with these settings.
 func (s *Score) Has(profile, bug string, seed uint64) bool {
 	want := Run{Profile: profile, Bug: bug, Seed: seed}.key()
 	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.key() == want && r.Status != Broken })
 }
 
-// Add adds a run, in the place of a broken one of the same if there is any.
+// Add adds a run. It replaces a broken run with the same settings.
 func (s *Score) Add(run Run) {
 	same := func(r Run) bool { return r.key() == run.key() && r.Status == Broken }
 	s.Runs = append(slices.DeleteFunc(s.Runs, same), run)
@@ -103,7 +103,7 @@ func (s *Score) Merge(other Score) {
 	}
 }
 
-// Read reads a score from its file, or from the directory that it is in.
+// Read reads a score from its file, or from the directory of that file.
 func Read(path string) (s Score, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, File)
@@ -116,7 +116,7 @@ func Read(path string) (s Score, err error) {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Schema != Schema {
-		return s, fmt.Errorf("%s: it is of version %d, and only version 1 is known", path, s.Schema)
+		return s, fmt.Errorf("%s: the file has version %d, but this sunder reads only version 1", path, s.Schema)
 	}
 	return s, nil
 }
@@ -137,42 +137,41 @@ func (s Score) Save(dir string) error {
 	)
 }
 
-// Row is what a profile came to with one bug.
+// Row is the result of a profile for one bug.
 type Row struct {
 	Bug     string
 	HeldOut bool
-	// Runs are those that came to a verdict, and Found those of them that found it.
+	// Runs counts the runs with a verdict, and Found those that found the bug.
 	Runs, Found int
-	// Low and High are the 95 % interval of the share.
+	// Low and High are the 95 % confidence interval of the share.
 	Low, High float64
-	// Median and P90 are the time after which half, and nine in ten, of the runs have found it, by Kaplan and Meier; 0 if
-	// fewer have.
+	// Median and P90 are Kaplan-Meier quantiles of the time to detection; 0 if too few runs found the bug.
 	Median, P90 time.Duration
-	// First are the checkers that saw it first, the most frequent one first.
+	// First lists the checkers that detected the bug first, most frequent first.
 	First []string
 }
 
-// Share is the part of the runs that found the bug.
+// Share returns the fraction of runs that found the bug.
 func (r Row) Share() float64 { return float64(r.Found) / float64(max(1, r.Runs)) }
 
-// Totals are what a profile came to with a group of bugs.
+// Totals are the results of a profile for a group of bugs.
 type Totals struct {
 	Bugs, Runs, Found int
-	// Recall is the mean over bugs of the share of runs that found each; Low and High are the 95 % interval of the share
-	// over all runs.
+	// Recall is the mean, over all bugs, of the share of runs that found the bug. Low and High are the 95 % confidence
+	// interval of the share over all runs.
 	Recall, Low, High float64
-	// Sure is how many of the bugs were found in at least nine of ten of their runs.
+	// Sure counts the bugs that were found in at least 90 % of their runs.
 	Sure        int
 	Median, P90 time.Duration
-	CPU         time.Duration // a run, on average
+	CPU         time.Duration // mean per run
 }
 
-// Right is what a profile came to with right systems.
+// Right is the result of a profile's control runs, which have no planted bug.
 type Right struct {
 	Runs, Passed, Alarms, Unsure, Broken int
-	// Most is the highest share of false alarms that so many runs do not rule out, with 95 % confidence.
+	// Most is the upper bound of the false alarm rate, at 95 % confidence.
 	Most float64
-	Rate float64 // of successful operations, a second, on average
+	Rate float64 // mean successful operations per second
 	CPU  time.Duration
 }
 
@@ -186,7 +185,7 @@ func (s Score) Of(profile string) (runs []Run) {
 	return runs
 }
 
-// Rows returns what a profile came to with each bug, in order.
+// Rows returns the results of a profile for each bug, sorted by name.
 func (s Score) Rows(profile string) []Row {
 	byBug := make(map[string][]Run)
 	for _, r := range s.Of(profile) {
@@ -216,7 +215,7 @@ func (s Score) Rows(profile string) []Row {
 	return rows
 }
 
-// Totals returns what a profile came to with the bugs that were held out, or with the others.
+// Totals returns the results of a profile for the held-out bugs, or for the others.
 func (s Score) Totals(profile string, heldOut bool) (t Totals) {
 	var runs []Run
 	for _, r := range s.Of(profile) {
@@ -243,7 +242,7 @@ func (s Score) Totals(profile string, heldOut bool) (t Totals) {
 	return t
 }
 
-// Right returns what a profile came to with right systems.
+// Right returns the result of a profile's control runs.
 func (s Score) Right(profile string) (t Right) {
 	for _, r := range s.Of(profile) {
 		if r.Bug != "" {
@@ -269,8 +268,7 @@ func (s Score) Right(profile string) (t Right) {
 	return t
 }
 
-// lostByChance is how likely it may be by chance that a bug is found so much less often than before, for it to count as
-// lost.
+// lostByChance is the significance level at which a drop in the detection rate counts as a regression.
 const lostByChance = 0.05
 
 // Lost returns the bugs that this score finds less often under a profile than a former score did, by more than chance
@@ -293,12 +291,12 @@ func (s Score) Lost(former Score, profile string) (lost []string) {
 	return lost
 }
 
-// Whole reports whether every run came to a verdict.
+// Whole reports whether every run reached a verdict.
 func (s Score) Whole() bool {
 	return !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Status == Broken })
 }
 
-// Former is a score of another day, in short.
+// Former is the summary of an earlier score.
 type Former struct {
 	Started        time.Time     `json:"started"`
 	Revision       string        `json:"revision,omitempty"`
@@ -309,7 +307,7 @@ type Former struct {
 	Alarms, Rights int
 }
 
-// InShort returns the score as those after it remember it, for each profile.
+// InShort summarizes the score for each profile.
 func (s Score) InShort() (all []Former) {
 	for _, p := range s.Profiles {
 		t, h, r := s.Totals(p, false), s.Totals(p, true), s.Right(p)

@@ -90,7 +90,7 @@ func TestMergeAndSave(t *testing.T) {
 	require.Equal(t, s, again)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, File), []byte(`{"schema":2}`), 0o600))
 	_, err = Read(dir)
-	require.ErrorContains(t, err, "only version 1 is known")
+	require.ErrorContains(t, err, "reads only version 1")
 }
 
 func TestPage(t *testing.T) {

@@ -19,11 +19,11 @@ func wilson(hits, of int) (low, high float64) {
 	return max(0, middle-half), min(1, middle+half)
 }
 
-// quantile returns the time after which a share of the runs has found its bug, by the estimator of Kaplan and Meier
-// (1958): a run that ended without finding it says only that it takes longer. It is 0 if so many never did.
+// quantile returns the time by which a share of the runs has found its bug, or 0 if too few did. It uses the
+// Kaplan-Meier estimator, in which a run that ended without a finding is censored.
 func quantile(runs []Run, share float64) time.Duration {
 	sorted := slices.Clone(runs)
-	// Of those at one time, finds come before ends.
+	// At equal times, detections come before censored runs.
 	slices.SortFunc(sorted, func(a, b Run) int {
 		switch {
 		case a.After != b.After:
@@ -36,7 +36,7 @@ func quantile(runs []Run, share float64) time.Duration {
 			return 1
 		}
 	})
-	missing := 1.0 // the part that has not found it yet
+	missing := 1.0 // the share of runs without a finding so far
 	for i, r := range sorted {
 		if r.Status != Found {
 			continue
@@ -49,15 +49,15 @@ func quantile(runs []Run, share float64) time.Duration {
 	return 0
 }
 
-// Comparison is what two profiles came to with the same bugs and seeds.
+// Comparison compares two profiles on the same bugs and seeds.
 type Comparison struct {
 	Pairs int
-	// Only1 and Only2 are the pairs in which one of them alone found the bug.
+	// Only1 and Only2 count the pairs in which only the first, or only the second, profile found the bug.
 	Only1, Only2 int
-	// P is how likely it is that they differ so much by chance (McNemar's exact test, two-sided), and PTime the same of
-	// the times (log-rank test).
+	// P is the p-value of the difference in detections (McNemar's exact test, two-sided), and PTime that of the
+	// difference in times (log-rank test).
 	P, PTime float64
-	// Mean1 and Mean2 are the times to detection, on average, where a bug that was not found counts as found at the end.
+	// Mean1 and Mean2 are the mean times to detection. A miss counts as a detection at the end of its run.
 	Mean1, Mean2 time.Duration
 }
 
@@ -96,10 +96,10 @@ func (s Score) Compare(first, second string) (c Comparison) {
 	return c
 }
 
-// fisher returns how likely it is that no more than found1 of of1 runs find what found2 of of2 others do, if both are
-// as likely to.
+// fisher returns the one-sided p-value of Fisher's exact test: the probability of at most found1 detections in of1
+// runs, if the rate equals that of found2 in of2.
 func fisher(found1, of1, found2, of2 int) (p float64) {
-	choose := func(n, k int) float64 { // its logarithm
+	choose := func(n, k int) float64 { // the logarithm of n choose k
 		a, _ := math.Lgamma(float64(n + 1))
 		b, _ := math.Lgamma(float64(k + 1))
 		c, _ := math.Lgamma(float64(n - k + 1))
@@ -112,7 +112,7 @@ func fisher(found1, of1, found2, of2 int) (p float64) {
 	return min(1, p)
 }
 
-// mcnemar returns how likely it is that of a+b coins so many fall on one side.
+// mcnemar returns the two-sided p-value of a split of a to b among fair coin tosses.
 func mcnemar(a, b int) float64 {
 	n, tail := a+b, 0.0
 	for k := range min(a, b) + 1 {
@@ -124,7 +124,7 @@ func mcnemar(a, b int) float64 {
 	return min(1, 2*tail)
 }
 
-// logRank returns how likely it is that two groups of times differ so much by chance (Mantel 1966).
+// logRank returns the p-value of the log-rank test for two groups of runs (Mantel 1966).
 func logRank(a, b []Run) float64 {
 	var times []time.Duration
 	for _, r := range slices.Concat(a, b) {
@@ -151,7 +151,7 @@ func logRank(a, b []Run) float64 {
 	return math.Erfc(math.Abs(observed-expected) / math.Sqrt(variance) / math.Sqrt2)
 }
 
-// at returns how many runs were still looking at a time, and how many found their bug then.
+// at returns the number of runs still going at time t, and the number that found their bug at t.
 func at(runs []Run, t time.Duration) (looking, found float64) {
 	for _, r := range runs {
 		if r.After >= t {

@@ -45,7 +45,7 @@ func TestServedInABrowser(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return reportstest.Eval[bool](t, p, `document.querySelector('iframe').contentDocument?.querySelectorAll('a.square').length === 1`)
 	}, 10*time.Second, 10*time.Millisecond, "the index is shown below what is under way")
-	require.Equal(t, "no run is under way", reportstest.Eval[string](t, p, `document.getElementById('live').textContent`))
+	require.Equal(t, "no run is in progress", reportstest.Eval[string](t, p, `document.getElementById('live').textContent`))
 }
 
 // The page shows who leads, and who only believes it; what is clicked is asked for; and nothing that a node says is

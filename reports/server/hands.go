@@ -12,25 +12,25 @@ import (
 	"path/filepath"
 )
 
-// Hands break and heal a cluster that somebody keeps running.
+// Hands inject and heal faults manually in a cluster that 'sunder up' keeps running.
 type Hands interface {
-	// Do has a line carried out, and returns what came of it. An error is about the line.
+	// Do executes a command line and returns its output, or why the command failed.
 	Do(ctx context.Context, line string) (string, error)
-	// State is how the cluster fares, as JSON. An error that wraps [ErrNobody] says that it is down.
+	// State returns the state of the cluster as JSON. The error wraps [ErrNobody] if the cluster is not running.
 	State(ctx context.Context) (json.RawMessage, error)
 }
 
-// tokenHeader has the server's token: who has it may break clusters, and nobody else.
+// tokenHeader carries the token that authorizes fault injection.
 const tokenHeader = "X-Sunder-Token"
 
 //go:embed hands.html hands.js hands.css
 var handsFiles embed.FS
 
-// handsPolicy lets the page load what is ours, and nothing else.
+// handsPolicy is the Content Security Policy of the page, which allows only its own files.
 const handsPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
 	"base-uri 'none'; form-action 'none'"
 
-// handle adds what it takes to break clusters from a page.
+// handle registers the routes for manual fault injection.
 func (s Server) handle(mux *http.ServeMux) {
 	mux.HandleFunc("GET /hands/{run}", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", handsPolicy)
@@ -48,16 +48,16 @@ func (s Server) handle(mux *http.ServeMux) {
 		case errors.Is(err, ErrNobody):
 			w.WriteHeader(http.StatusNoContent)
 			return
-		case err != nil: // it does not serve yet, or goes down
+		case err != nil: // the cluster is starting or stopping
 			w.WriteHeader(http.StatusAccepted)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(state) // who asked may be gone
+		_, _ = w.Write(state) // the client may have gone
 	})
 	mux.HandleFunc("POST /api/runs/{run}/do", func(w http.ResponseWriter, r *http.Request) {
 		if s.Token == "" || subtle.ConstantTimeCompare([]byte(r.Header.Get(tokenHeader)), []byte(s.Token)) != 1 {
-			http.Error(w, "open the address that 'sunder serve' printed: it has the token that this takes", http.StatusForbidden)
+			http.Error(w, "the token is missing or wrong; open the address that 'sunder serve' printed", http.StatusForbidden)
 			return
 		}
 		line, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4096))
@@ -71,11 +71,11 @@ func (s Server) handle(mux *http.ServeMux) {
 			w.WriteHeader(http.StatusUnprocessableEntity)
 			text = fmt.Sprintln(err)
 		}
-		_, _ = io.WriteString(w, text) // who asked may be gone
+		_, _ = io.WriteString(w, text) // the client may have gone
 	})
 }
 
-// of returns the hands of the run that is asked for; its directory is one of ours.
+// of returns the [Hands] of the requested run, which must be directly inside the served directory.
 func (s Server) of(r *http.Request) Hands {
 	run := r.PathValue("run")
 	if !filepath.IsLocal(run) || run != filepath.Base(run) {
@@ -84,11 +84,11 @@ func (s Server) of(r *http.Request) Hands {
 	return s.Hands(run)
 }
 
-// nobody holds anything up.
+// nobody is the [Hands] of a run without a live cluster.
 type nobody struct{}
 
-// ErrNobody says that nobody keeps the cluster of a run running, any more or at all.
-var ErrNobody = errors.New("no cluster can be broken by hand here")
+// ErrNobody means that a run has no live cluster.
+var ErrNobody = errors.New("this run has no live cluster")
 
 func (nobody) Do(context.Context, string) (string, error)     { return "", ErrNobody }
 func (nobody) State(context.Context) (json.RawMessage, error) { return nil, ErrNobody }

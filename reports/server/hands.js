@@ -16,7 +16,7 @@ const chosen = new Set();
 let faults = [], last = null;
 const rates = []; // of calls
 
-get('title').textContent = 'by hand: ' + decodeURIComponent(run);
+get('title').textContent = 'manual faults: ' + decodeURIComponent(run);
 
 // draw draws the nodes on a circle, and the links between them, once.
 function draw(names) {
@@ -82,7 +82,7 @@ async function order(line) {
 // choose returns the nodes that are chosen, which are not any more then.
 function choose() {
   if (!chosen.size) {
-    get('log').prepend(Object.assign(document.createElement('li'), {textContent: 'choose nodes first: click them', className: 'wrong'}));
+    get('log').prepend(Object.assign(document.createElement('li'), {textContent: 'click nodes to select them first', className: 'wrong'}));
     return null;
   }
   const whom = [...chosen];
@@ -133,7 +133,7 @@ function show(s) {
     });
   }));
   get('clock').textContent = (s.elapsed_ns / 1e9).toFixed(1) + ' s';
-  get('counts').textContent = `${s.ok} ok, ${s.fail} fail, ${s.info} in doubt`;
+  get('counts').textContent = `${s.ok} ok, ${s.fail} fail, ${s.info} indeterminate`;
   get('finding').hidden = !s.finding;
   get('finding').textContent = s.finding ? '✗ ' + s.finding : '';
   if (last && s.elapsed_ns > last.elapsed_ns) {
@@ -161,9 +161,9 @@ async function look() {
     else if (answer.status === 202) get('clock').textContent = last ? 'shutting down' : 'starting';
     else if (last) {
       ended = true;
-      get('clock').textContent = 'it is down: ';
+      get('clock').textContent = 'the cluster has stopped: ';
       get('clock').append(Object.assign(document.createElement('a'), {href: `/${run}/report.html`, textContent: 'the report'}));
-    } else get('clock').textContent = 'no cluster is up here';
+    } else get('clock').textContent = 'this run has no live cluster';
   } catch (e) {
     get('clock').textContent = e.message;
   }

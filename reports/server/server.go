@@ -1,4 +1,4 @@
-// Package server shows a directory of runs on loopback.
+// Package server implements 'sunder serve', which serves a directory of runs on loopback. It is not meant for users.
 package server
 
 import (
@@ -25,23 +25,22 @@ import (
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// Server shows a directory of runs on loopback: the index, the reports as they are on disk, the progress of runs that
-// are under way, parts of histories, and runs as archives. It writes nothing. While somebody keeps a cluster running,
-// it also has a page from which faults can be injected into that cluster.
+// Server serves a directory of runs: the index, the reports, live progress, parts of histories, and zip archives. It
+// writes nothing. For a cluster that 'sunder up' keeps running, it also has a page that injects faults.
 type Server struct {
 	Dir string
-	// Hands returns who keeps the cluster of a run running, by its directory's name; nil if nobody does.
+	// Hands returns the controls of a run's live cluster, given the name of its directory. It may be nil.
 	Hands func(run string) Hands
-	// Token is what a page must show to break anything; without one, none can.
+	// Token authorizes fault injection. If it is empty, no faults can be injected.
 	Token string
-	// Interval is how often news of runs that are under way are sent; 0 is every second.
+	// Interval is how often live progress is sent; 0 means every second.
 	Interval time.Duration
 }
 
-// Handler returns the server's handler. It answers only what was asked of a loopback name, so that no page from
-// elsewhere can read the runs by way of somebody's browser (DNS rebinding).
+// Handler returns the server's handler. It answers only requests for a loopback host name, which prevents DNS rebinding
+// attacks.
 func (s Server) Handler() (http.Handler, error) {
-	root, err := os.OpenRoot(s.Dir) // no path leads out of it
+	root, err := os.OpenRoot(s.Dir) // prevents path traversal
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +53,8 @@ func (s Server) Handler() (http.Handler, error) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		_, _ = io.WriteString(w, livePage)
 	})
-	mux.HandleFunc("GET /index.html", func(w http.ResponseWriter, _ *http.Request) { // as it is now, whatever is on disk
+	// rendered fresh, ignoring the file on disk
+	mux.HandleFunc("GET /index.html", func(w http.ResponseWriter, _ *http.Request) {
 		var page bytes.Buffer
 		if err := index.Draw(s.Dir, &page); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -70,8 +70,7 @@ func (s Server) Handler() (http.Handler, error) {
 	return loopbackOnly(mux), nil
 }
 
-// harmless makes sure that files which sunder did not write cannot run scripts in the browser, as our own pages do.
-// The logs and the data of a node contain whatever the target wrote.
+// harmless stops browsers from running scripts in files that sunder did not write, such as a target's logs and data.
 func harmless(files http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		dir, name := path.Split(r.URL.Path)
@@ -104,18 +103,18 @@ func loopbackOnly(next http.Handler) http.Handler {
 	})
 }
 
-// progress is what a run that is under way has come to.
+// progress is the state of a run in progress.
 type progress struct {
 	Run    string  `json:"run"`
-	At     float64 `json:"at"` // seconds of the run
+	At     float64 `json:"at"` // seconds since the start of the run
 	Phase  string  `json:"phase"`
 	OK     int     `json:"ok"`
 	Fail   int     `json:"fail"`
 	Info   int     `json:"info"`
 	Faults int     `json:"faults"`
-	// ByHand says that somebody holds the cluster up, to be broken by hand.
+	// ByHand is set if the cluster accepts manual faults.
 	ByHand bool `json:"by_hand,omitempty"`
-	// Found says which violation was found first; empty if none was.
+	// Found describes the first violation, if any.
 	Found string `json:"found,omitempty"`
 
 	offset int64
@@ -150,13 +149,13 @@ func (s Server) live(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// underWay returns the progress of the runs that have no results yet, also of those of suites. It reads on in each
-// history from where it stopped the last time.
+// underWay returns the progress of all runs without results, including those of suites. It continues reading each
+// history where it last stopped.
 func (s Server) underWay(ctx context.Context, known map[string]*progress) []*progress {
 	list := []*progress{}
 	var look func(below string, suites bool)
 	look = func(below string, suites bool) {
-		entries, _ := os.ReadDir(filepath.Join(s.Dir, below)) // what cannot be read is not under way
+		entries, _ := os.ReadDir(filepath.Join(s.Dir, below)) // skip unreadable directories
 		for _, e := range entries {
 			name := filepath.Join(below, e.Name())
 			switch dir := filepath.Join(s.Dir, name); {
@@ -181,10 +180,10 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 	return list
 }
 
-// handsPatience bounds the look at a cluster that is held up: others are shown in the same stream.
+// handsPatience limits the wait for a live cluster's state, so that it does not delay the other runs' progress.
 const handsPatience = 500 * time.Millisecond
 
-// readOn counts the lines that have come since. It is an error if there is no history, or nobody writes it any more.
+// readOn counts the events appended since the last call. It fails if the history is missing or has stopped growing.
 func (p *progress) readOn(path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -220,7 +219,7 @@ func (p *progress) readOn(path string) error {
 		p.At = time.Duration(e.At).Seconds()
 		switch {
 		case e.Process == history.Controller && e.F == history.FPhase:
-			_ = json.Unmarshal(e.Value, &p.Phase) // or it stays what it was
+			_ = json.Unmarshal(e.Value, &p.Phase) // keep the old phase if it is malformed
 		case e.Process == history.Controller && e.F == history.FFinding && p.Found == "":
 			var f history.Finding
 			if json.Unmarshal(e.Value, &f) == nil {
@@ -240,10 +239,10 @@ func (p *progress) readOn(path string) error {
 	return nil
 }
 
-// maxEvents bounds the answer to a query.
+// maxEvents limits the events in one response.
 const maxEvents = 10_000
 
-// events answers with a part of a run's history: ?from= and ?to= in seconds, ?key=, ?process=, ?limit=.
+// events serves part of a run's history, selected by ?from= and ?to= (seconds), ?key=, ?process= and ?limit=.
 func events(runs fs.FS, w http.ResponseWriter, r *http.Request) {
 	number := func(name string, otherwise float64) (float64, error) {
 		text := r.URL.Query().Get(name)
@@ -319,7 +318,7 @@ func archive(runs fs.FS, w http.ResponseWriter, r *http.Request) {
 	z := zip.NewWriter(w)
 	err := fs.WalkDir(runs, run, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
-			return err // links and sockets of a target's are nobody's evidence
+			return err // skip symbolic links and sockets
 		}
 		from, err := runs.Open(name)
 		if err != nil {
@@ -333,16 +332,16 @@ func archive(runs fs.FS, w http.ResponseWriter, r *http.Request) {
 		return err
 	})
 	if errors.Join(err, z.Close()) != nil {
-		panic(http.ErrAbortHandler) // so that what was sent is not taken for a whole archive
+		panic(http.ErrAbortHandler) // so that a partial archive does not look complete
 	}
 }
 
-// livePage shows what is under way, and the index below.
+// livePage shows the runs in progress above the index.
 //
 //go:embed live.html
 var livePage string
 
-// errEnded says that nobody writes a history any more.
+// errEnded means that a history has stopped growing.
 var errEnded = errors.New("the run has ended")
 
 func exists(path string) bool {

@@ -12,26 +12,26 @@ type Class string
 
 // The classes.
 const (
-	DoubleLeader    Class = "double leader"   // two in one term
-	LeadersAtOnce   Class = "leaders at once" // in two terms, of a target that promises one at a time
+	DoubleLeader    Class = "double leader"   // two leaders in one term
+	LeadersAtOnce   Class = "leaders at once" // in different terms, for a target that promises one at a time
 	DivergedState   Class = "diverged state"
 	ForgottenTerm   Class = "forgotten term"
 	Panic           Class = "panic"
 	LostWrite       Class = "lost write"
-	RepeatedWrite   Class = "repeated write" // one that took effect twice
+	RepeatedWrite   Class = "repeated write" // a write that took effect twice
 	DoubleHolder    Class = "double holder"
 	StaleToken      Class = "stale token"
 	LostUpdate      Class = "lost update"
-	DirtyRead       Class = "dirty read"   // of a write that had failed
+	DirtyRead       Class = "dirty read"   // a read of a failed write
 	Phantom         Class = "phantom"      // a value that no operation wrote
-	WrongAnswer     Class = "wrong answer" // of a store, about a revision
+	WrongAnswer     Class = "wrong answer" // a response that contradicts the store's model
 	NotSerializable Class = "not serializable"
 	BrokenWatch     Class = "broken watch"
 	StaleRead       Class = "stale read"
 	NotLinearizable Class = "not linearizable"
 	BrokenLease     Class = "broken lease"
 	NoRecovery      Class = "no recovery"
-	Violation       Class = "violation" // of a checker that is not known here
+	Violation       Class = "violation" // from a checker that this package does not know
 )
 
 // kind is how an anomaly is presented: its class, and the first words of its headline.
@@ -44,7 +44,7 @@ type kind struct {
 // transactional stands for all anomalies of transactions in kinds.
 const transactional = "transactions"
 
-// kinds are all anomalies, the worst first.
+// kinds lists all anomalies, worst first.
 var kinds = []kind{
 	{checkers.DoubleLeader, DoubleLeader, "Double leader"},
 	{checkers.LeadersAtOnce, LeadersAtOnce, "Two leaders at once"},

@@ -11,7 +11,7 @@ import (
 
 // clue is an error in the consensus protocol that the history shows before a violation.
 type clue struct {
-	// period is when the error came about. It replaces the period of the violation as the context of the story.
+	// period is when the error happened. It replaces the period of the violation as the context of the story.
 	period
 	sentence string // for the headline
 	facts    []Fact
@@ -134,7 +134,7 @@ func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 	return clue{}, false
 }
 
-// candidacy returns the log that the winner of an election had as a candidate; false if the history does not say.
+// candidacy returns the end of the log that an election's winner had as a candidate, if the history has it.
 func candidacy(notes *history.Notes, c history.Said[history.Claim]) (log history.Told, ok bool) {
 	recorded := false // an empty log looks like one that is not recorded
 	for _, t := range notes.Told {
@@ -147,7 +147,7 @@ func candidacy(notes *history.Notes, c history.Said[history.Claim]) (log history
 	return log, ok && recorded
 }
 
-// compareLogs says which log is more up to date.
+// compareLogs orders logs by how up to date they are (Raft §5.4.1).
 func compareLogs(a, b history.Told) int {
 	return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
 }

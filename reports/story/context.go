@@ -9,6 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
+	"github.com/sunder-dev/sunder/reports/internal/leadership"
 )
 
 // period is the part of a run in which something went wrong, and the nodes that were involved, the blamed one first.
@@ -21,8 +22,8 @@ type period struct {
 // before is how long before a period a fault or an election still counts as context.
 const before = time.Second
 
-// periodOf returns the period of a violation. Diverged states are often seen long after they came about, so their
-// period ends with the first violation of any kind since the states last agreed.
+// periodOf returns the period of a violation. Divergence is often detected long after it happened, so its period ends
+// with the first violation of any kind since the states last agreed.
 func periodOf(v violation, all []violation) period {
 	p := period{v.From, v.At, v.Nodes}
 	if v.Anomaly.Name != checkers.DivergedState {
@@ -36,7 +37,7 @@ func periodOf(v violation, all []violation) period {
 	return p
 }
 
-// The context of a story has at most so many faults, and so many elections beside that of the blamed node.
+// Limits on the context of a story. The blamed node's own election does not count.
 const (
 	mostFaults    = 2
 	mostElections = 2
@@ -100,22 +101,14 @@ func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
 		if len(p.nodes) == 0 || c.Node != p.nodes[0] {
 			continue
 		}
-		if i < first && stillLeads(notes, c, p.from) {
+		if i < first && slices.ContainsFunc(leadership.Reigns(notes), func(r leadership.Reign) bool {
+			return r.Covers(c.Node, p.from)
+		}) {
 			return append([]history.Said[history.Claim]{c}, all[first:]...)
 		}
 		break
 	}
 	return all[first:]
-}
-
-// stillLeads reports whether the winner of an election had neither been killed nor reported another role by some time.
-func stillLeads(notes *history.Notes, c history.Said[history.Claim], by time.Duration) bool {
-	killed := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Killed, c.Node) && f.Began > c.At && f.Began <= by
-	})
-	return !killed && !slices.ContainsFunc(notes.Statuses, func(s history.Said[history.Status]) bool {
-		return s.Node == c.Node && s.At > c.At && s.At <= by && s.What.Role != "leader"
-	})
 }
 
 // faultsIn returns the faults of a period that matter most: those that hit the involved nodes or the leaders hardest,
@@ -149,14 +142,14 @@ func faultsIn(notes *history.Notes, p period, leaders []string) []history.Fault 
 	return faults
 }
 
-// How hard a fault hits a node.
+// How severely a fault affects a node.
 const (
 	unaffected = 0
 	impaired   = 1 // its links, disk or clock work badly, or it is on the larger side of a partition
 	stopped    = 3 // it is down, or on the smaller side of a partition
 )
 
-// severity says how hard a fault hits the worst hit of some nodes.
+// severity returns the worst effect of a fault on any of the nodes.
 func severity(took history.Takes, nodes []string) int {
 	has := func(n string) bool { return slices.Contains(nodes, n) }
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
 
-// FaultSentence says what a fault did to whom, and from when to when.
+// FaultSentence describes a fault: its effect, its nodes and its duration.
 func FaultSentence(f history.Fault) string {
 	if ended := ending(f); ended != "" {
 		if f.Healed == history.Never {
@@ -25,7 +25,7 @@ func FaultSentence(f history.Fault) string {
 	return fmt.Sprintf("%s from %s%s.", what(f), seconds(f.Since()), until)
 }
 
-// ending says how a fault ended processes; empty if it ended none.
+// ending describes how a fault killed processes; it is empty if none was killed.
 func ending(f history.Fault) string {
 	took := f.Took
 	killed := took.Killed
@@ -52,7 +52,7 @@ func diskFailed(f history.Fault) bool {
 	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Failed) == len(f.Took.Down)
 }
 
-// failpoint says at which place in the code of a node it ended, if it is one node.
+// failpoint names the failpoint at which a fault killed a single node.
 func failpoint(f history.Fault) string {
 	var seen struct {
 		At map[string]string `json:"stood_at"`
@@ -67,10 +67,10 @@ func failpoint(f history.Fault) string {
 	return fmt.Sprintf(" at the failpoint %q", at)
 }
 
-// mostOfAName is how long the name of a failpoint may be to be told.
+// mostOfAName is the longest failpoint name that a sentence quotes.
 const mostOfAName = 100
 
-// what says what a fault took.
+// what describes the impact of a fault.
 func what(f history.Fault) string {
 	took := f.Took
 	switch {
@@ -102,7 +102,7 @@ func what(f history.Fault) string {
 	case took.ReadOnly:
 		return "The cluster refused writes"
 	}
-	return "The fault " + quoted(f.F) + " was in force"
+	return "The fault " + quoted(f.F) + " was active"
 }
 
 // nodes begins a sentence about nodes: "n1 was", "n1 and n2 were".

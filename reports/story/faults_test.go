@@ -52,8 +52,8 @@ func TestFaultSentence(t *testing.T) {
 		"Links lost packets (n1>n2) from 1.000 s to 2.000 s.":                  {"loss", history.Takes{Lossy: links("n1", "n2")}},
 		"Links were slow (n1>n2, n2>n1, n1>n3, n3>n1 and 2 more) from 1.000 s": {"delay", history.Takes{Slow: both("n1", "n2", "n1", "n3", "n1", "n4")}},
 		"Links garbled packets (n1>n2) from 1.000 s to 2.000 s.":               {"reorder", history.Takes{Garbled: links("n1", "n2")}},
-		"The fault failpoint:stall was in force from 1.000 s to 2.000 s.":      {"failpoint:stall", history.Takes{}},
-		"The fault compact was in force from 1.000 s to 2.000 s.":              {"compact", history.Takes{}},
+		"The fault failpoint:stall was active from 1.000 s to 2.000 s.":        {"failpoint:stall", history.Takes{}},
+		"The fault compact was active from 1.000 s to 2.000 s.":                {"compact", history.Takes{}},
 	} {
 		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Took: f.takes, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
 	}

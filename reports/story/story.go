@@ -1,6 +1,8 @@
-// Package story presents the worst finding of a run as a headline and a few dated facts: the events of its proof, and
-// the faults, elections and protocol errors that preceded it. All facts are in the history. A story does not claim that
-// one event caused another, and it leaves out whatever began after the violation.
+// Package story explains the worst finding of a run with a headline and a few timed facts: the events of its proof, and
+// the faults, elections and protocol errors that preceded it. All facts come from the history. A story does not claim
+// that one event caused another, and it omits everything that began after the violation.
+//
+// Users need this package only to read the story in results.json.
 package story
 
 import (
@@ -14,27 +16,27 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Story is what happened.
+// Story is the explanation of a violation.
 type Story struct {
-	// Class is what kind of violation it is: [StaleRead], [DoubleLeader].
+	// Class is the kind of violation, such as [StaleRead].
 	Class Class `json:"class"`
-	// Checker found it.
+	// Checker is the checker that found it.
 	Checker string `json:"checker"`
 	// Headline is one sentence: who did what, when, and what contradicts it.
 	Headline string `json:"headline"`
 	// Facts are the proof and what preceded it, ordered by time.
 	Facts []Fact `json:"facts"`
-	// Calm says that no fault was in force from a second before From until At.
+	// Calm is set if no fault was active from a second before From until At.
 	Calm bool `json:"calm,omitempty"`
 	// Anomaly is the name of the finding's [checkers.Anomaly]. It is more specific than Class.
 	Anomaly string `json:"anomaly,omitempty"`
-	// From and At bound the period in which the violation came about. If a protocol error preceded the violation, the
+	// From and At bound the period in which the violation happened. If a protocol error preceded the violation, the
 	// period ends with that error.
 	From time.Duration `json:"from_ns,omitempty"`
 	At   time.Duration `json:"at_ns,omitempty"`
 }
 
-// Lines are the facts, a line each, indented, as they follow the headline; empty of a run in which nothing broke.
+// Lines returns the facts as indented lines, to follow the headline. It returns "" for a nil story.
 func (s *Story) Lines() string {
 	if s == nil {
 		return ""
@@ -44,12 +46,12 @@ func (s *Story) Lines() string {
 		b.WriteString("\n    " + f.Text)
 	}
 	if s.Calm {
-		b.WriteString("\n    No fault was in force then, nor in the second before.")
+		b.WriteString("\n    No fault was active then, or in the second before.")
 	}
 	return b.String()
 }
 
-// Chain is all facts in one line.
+// Chain returns all facts on one line.
 func (s *Story) Chain() string {
 	if s == nil {
 		return ""
@@ -61,7 +63,7 @@ func (s *Story) Chain() string {
 	return strings.Join(words, " ")
 }
 
-// Fact is something that was seen.
+// Fact is an observation from the history.
 type Fact struct {
 	At    time.Duration `json:"at_ns"`
 	Text  string        `json:"text"`  // a sentence, with its time
@@ -72,7 +74,7 @@ type Fact struct {
 	Culprit bool `json:"culprit,omitempty"`
 }
 
-// Of returns the story of the worst finding, and of equally bad ones the earliest; nil if there is no violation.
+// Of returns the story of the worst finding, or of the earliest among equals. It returns nil if there is no violation.
 func Of(h *history.History, results []checkers.Result) *Story {
 	var all []violation
 	for _, r := range results {
@@ -116,8 +118,7 @@ type violation struct {
 	checker string
 }
 
-// A story has at most so many facts, and so many events of the proof among them. The evidence in the report has the
-// whole proof.
+// Limits on the facts of a story, and on the proof events among them. The report's evidence has the whole proof.
 const (
 	most      = 10
 	mostProof = 6
@@ -146,7 +147,7 @@ func proofOf(h *history.History, f checkers.Finding) (facts []Fact) {
 	return facts
 }
 
-// quoteAlarm makes the log line that the story blames its headline.
+// quoteAlarm puts the blamed log line into the headline.
 func (s *Story) quoteAlarm(notes *history.Notes) {
 	const mostOfALine = 160
 	for _, a := range notes.Alarms {

@@ -342,6 +342,6 @@ func TestACalmViolation(t *testing.T) {
 		require.NoError(t, err)
 		s := Of(h, results)
 		require.Equal(t, calm, s.Calm, s.Lines())
-		require.Equal(t, calm, strings.Contains(s.Lines(), "No fault was in force then"))
+		require.Equal(t, calm, strings.Contains(s.Lines(), "No fault was active then"))
 	}
 }

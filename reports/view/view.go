@@ -1,4 +1,4 @@
-// Package view has what all pages share: the style, and how times and numbers are written.
+// Package view has the style sheet and the formatting helpers that all pages share. It is not meant for users.
 package view
 
 import (
@@ -21,14 +21,14 @@ import (
 //go:embed style.css.tmpl
 var style embed.FS
 
-// Parse returns the template of a page, with the functions and the style that all have.
+// Parse returns the template of a page, with the shared functions and style sheet.
 func Parse(name string, files fs.FS) *template.Template {
 	return template.Must(
 		template.Must(template.New(name).Funcs(functions).ParseFS(style, "*.tmpl")).ParseFS(files, "templates/*.tmpl"),
 	)
 }
 
-// Script returns the script of a page, and what the page's policy names it by: nothing else runs there.
+// Script returns an embedded script, and its hash for the page's Content Security Policy.
 func Script(files embed.FS, path string) (script template.JS, hash template.HTMLAttr) {
 	text, err := files.ReadFile(path)
 	if err != nil {
@@ -53,7 +53,7 @@ var functions = template.FuncMap{
 	"class":  func(s reports.Status) string { return strings.ReplaceAll(string(s), " ", "-") },
 }
 
-// Window writes a part of the run as the page's address has it; "" if there is none.
+// Window formats a period as a URL fragment, or returns "" for an empty period.
 func Window(from, to time.Duration) string {
 	if to == 0 || from == history.Never {
 		return ""
@@ -64,7 +64,7 @@ func Window(from, to time.Duration) string {
 	return fmt.Sprintf("%.3f-%.3f", max(from, 0).Seconds(), to.Seconds())
 }
 
-// At writes a time of the run for people.
+// At formats a time of the run in seconds.
 func At(t time.Duration) string {
 	if t == history.Never {
 		return "the end"
@@ -80,13 +80,13 @@ func Clip(s string, n int) string {
 	return s
 }
 
-// Capital begins a sentence.
+// Capital capitalizes the first letter.
 func Capital(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
-// Count is a number of things in words.
+// Count returns a number with its noun, such as "1 node" or "3 nodes".
 func Count(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing

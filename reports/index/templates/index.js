@@ -1,4 +1,4 @@
-// The page is whole without this: it adds a field that leaves the rows with all of its words, such as "etcd stale read".
+// Adds a filter that shows only the rows containing all of its words, such as "etcd stale read". The page works without it.
 (() => {
   'use strict';
   const place = document.getElementById('filter'), rows = [...document.querySelectorAll('tbody tr')];

@@ -12,13 +12,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Group is a request at one position, or a kind of answer, with all of its features.
+// Group is a kind of request at one position, or a kind of response, with its features.
 type Group struct {
 	Name     string
 	Features []string
 }
 
-// Feature is one of a group.
+// Feature identifies a feature within its group.
 type Feature struct{ Group, Name string }
 
 // The groups that are not the fields of one message.
