@@ -48,7 +48,7 @@ func repertoire(v harness.View, failpoints bool) []part {
 	if electionOf(v) < mostDelay { // or no delay would make anybody miss a leader
 		parts = append(parts, part{scenario: lateLeader, weight: 1})
 	}
-	if v.LogKept > 0 {
+	if watches := slices.Contains(v.Can, harness.MVCC) || slices.Contains(v.Can, harness.Await); watches && v.LogKept > 0 {
 		parts = append(parts, part{scenario: snapshotWhileServing, weight: 6})
 	}
 	if v.Lease > 0 {

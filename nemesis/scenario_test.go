@@ -14,7 +14,7 @@ import (
 // Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
 // plays along.
 func TestScenarios(t *testing.T) {
-	for _, p := range repertoire(harness.View{Lease: time.Second, LogKept: 100}, false) {
+	for _, p := range repertoire(harness.View{Lease: time.Second, LogKept: 100, Can: []harness.Capability{harness.MVCC}}, false) {
 		for n := leastNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))

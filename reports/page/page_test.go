@@ -146,7 +146,7 @@ func TestExitsAreShown(t *testing.T) {
 	require.NoError(t, Write(reports.Run{Dir: dir, History: &b.History, Results: results}, nil))
 	page, err := os.ReadFile(filepath.Join(dir, reports.HTMLFile))
 	require.NoError(t, err)
-	require.Contains(t, string(page), "Node n1 ended by itself at 0.030 s")
+	require.Contains(t, string(page), "Node n1 exited unexpectedly at 0.030 s")
 	require.Contains(t, string(page), "panic: tocommit is out of range")
 }
 
@@ -270,7 +270,7 @@ func TestFaultsInWords(t *testing.T) {
 	}
 	require.Equal(t, "n1 (leader) 2 links cut", of(`{"aim":"leader","nodes":["n1"],"deeds":[{}]}`, &history.Takes{Cut: links}))
 	require.Equal(t, "n1 n2 (minority)", of(`{"aim":"minority","nodes":["n1","n2"]}`, &history.Takes{Down: []string{"n1", "n2"}}))
-	require.Equal(t, "1 link garbled of another version", of(`{}`, &history.Takes{Garbled: links[:1], Version: []string{"n1"}}))
+	require.Equal(t, "1 link garbled running another version", of(`{}`, &history.Takes{Garbled: links[:1], Version: []string{"n1"}}))
 	require.Equal(t, "2 links slow", of(`{}`, &history.Takes{Slow: links}))
 	require.Equal(t, "nodes n1", of(`{"nodes":["n1"]}`, nil))
 }

@@ -209,7 +209,7 @@ func TestAnswers(t *testing.T) {
 	}
 	b.Note(history.Observer, history.FStatus, "n1", history.Status{Role: "follower", Term: 3})
 	ms := time.Millisecond
-	require.Equal(t, []logLine{{10 * ms, "n1", "asked, it answers: leader, term 2, leader n1, committed 7, applied 6"}, {40 * ms, "n1", "asked, it answers: follower, term 3, committed 0, applied 0"}}, answers(&b.History, 0, time.Second))
+	require.Equal(t, []logLine{{10 * ms, "n1", "status: leader, term 2, leader n1, committed 7, applied 6"}, {40 * ms, "n1", "status: follower, term 3, committed 0, applied 0"}}, answers(&b.History, 0, time.Second))
 	require.Len(t, answers(&b.History, 20*ms, time.Second), 1)
 	require.Empty(t, answers(&b.History, 0, 5*ms))
 }

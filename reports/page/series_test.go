@@ -23,7 +23,7 @@ func TestReportsLeadToOthers(t *testing.T) {
 	links := func(name string) []string {
 		page, err := os.ReadFile(filepath.Join(dir, name, reports.HTMLFile))
 		require.NoError(t, err)
-		return regexp.MustCompile(`(?:\.\./[^"]*|(?:Previous|Last green|Next)[^<]*)`).FindAllString(string(page), -1)
+		return regexp.MustCompile(`(?:\.\./[^"]*|(?:Previous|Last pass|Next)[^<]*)`).FindAllString(string(page), -1)
 	}
 	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid, checkers.Valid} {
 		runIn(t, dir, fmt.Sprintf("2026110%d", i), day.AddDate(0, 0, i), v, nil)
@@ -35,7 +35,7 @@ func TestReportsLeadToOthers(t *testing.T) {
 	require.NoError(t, os.Symlink("20261102", filepath.Join(dir, "latest")))
 	runIn(t, dir, "latest", day.AddDate(0, 0, 2), checkers.Invalid, nil) // as 'sunder report runs/latest' does
 	require.Equal(t, []string{
-		"../index.html", "../20261101/report.html", "Previous: ? unknown", "../20261100/report.html", "Last green: 2026-11-01 00:00", "../20261103/report.html", "Next: ✓ passed",
+		"../index.html", "../20261101/report.html", "Previous: ? unknown", "../20261100/report.html", "Last pass: 2026-11-01 00:00", "../20261103/report.html", "Next: ✓ passed",
 	}, links("20261102"))
 }
 
