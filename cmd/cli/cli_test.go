@@ -88,7 +88,7 @@ func TestBadUsage(t *testing.T) {
 		"no such workload": {[]string{"run", "--workload", "register,regster"}, `unknown workload "regster"`},
 		"two with holders": {[]string{"run", "--workload", "lock,election"}, "lock and election both start client processes"},
 		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use tolerate or fail"},
-		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is no signature`},
+		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is not a signature`},
 		"twice":            {[]string{"run", "--target", "etcd@v3.6.16,v3.6.16"}, "names a version twice"},
 		"too far":          {[]string{"run", "--target", "etcd@v3.4.30,v3.6.16"}, "v3.4.30 and v3.6.16 do not fit together"},
 		"kept versions":    {[]string{"run", "--target", "etcd@v3.5.35,v3.6.16", "--fleet", "docker"}, "target etcd needs node.relaunch, which fleet docker does not have; use --fleet netns"},

@@ -75,7 +75,7 @@ func TestParseRefuses(t *testing.T) {
 		"runs:\n  - target: {a: 1}": "a value or a list of values is expected",
 		"runs:\n  - seed: [1, x]":   `s.yaml:2:11: a seed is a number from 0, not "x"`,
 		"runs:\n  - seed: -1":       `a seed is a number from 0, not "-1"`,
-		"runs:\n  - expect: fail":   `s.yaml:2:13: a run is expected to be valid, invalid or invalid:CHECKER, or it finds:SIGNATURE or lacks:SIGNATURE, not "fail"`,
+		"runs:\n  - expect: fail":   `s.yaml:2:13: an expectation must be valid, invalid, invalid:CHECKER, finds:SIGNATURE or lacks:SIGNATURE, got "fail"`,
 		"runs:\n  - flags:\n      bugg: stale-read":      `s.yaml:3:13: there is no flag "bugg"`,
 		"flags:\n  bugg: stale-read\nruns:\n  - seed: 1": `s.yaml:2:9: there is no flag "bugg"`,
 		"runs:\n  - seed: 1\n  - target: [raft, mysql]":  `raft/auto/register/mix seed 1 is there twice`,
