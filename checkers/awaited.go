@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -82,7 +83,7 @@ func (all awaitedValues) invalid(anomaly, but string, said history.Woken, proof 
 	wait := proof[len(proof)-1]
 	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s answered a wait for %s with %s at version %d at %s, but %s",
 		quoted(wait.Node()), named(wait.Key()), quoted(said.Value), said.Version, seconds(wait.End()), but)}
-	t := Timeline{Key: clip(wait.Key(), maxText), About: "of a wait that returned a wrong value", Whole: all.h.Len()}
+	t := Timeline{Key: foreign.Clip(wait.Key(), maxText), About: "of a wait that returned a wrong value", Whole: all.h.Len()}
 	for _, c := range proof {
 		line := newTimelineOp(all.h.Op(c.Index()), c.F())
 		line.Culprit = c == wait

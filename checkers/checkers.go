@@ -19,6 +19,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/checkers/serial"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -407,17 +408,10 @@ func guard(ctx context.Context, name string, c Checker, h *history.History) (r R
 // maxText bounds what is said of one value: a target may answer anything.
 const maxText = 200
 
-func clip(s string, n int) string {
-	if r := []rune(s); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return s
-}
-
 // quoted prepares a string from outside sunder for a sentence. It clips the string. If the string contains something
 // that a terminal or a CI system might interpret, or if it is unclear where it ends, it is put in quotes and escaped.
 func quoted(s string) string {
-	s = clip(s, maxText)
+	s = foreign.Clip(s, maxText)
 	if s == "" || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) ||
 		strings.Contains(s, "::") || strings.TrimSpace(s) != s {
 		return strconv.QuoteToGraphic(s)
@@ -428,20 +422,13 @@ func quoted(s string) string {
 // caveated adds to a violation what the target documents about its guarantees, for example that reads may be stale.
 func caveated(h *history.History, r Result) Result {
 	if t, ok := h.Test(); ok && t.Caveat != "" && r.Verdict == Invalid {
-		r.Why += "; " + clip(t.Caveat, maxText)
+		r.Why += "; " + foreign.Clip(t.Caveat, maxText)
 	}
 	return r
 }
 
-// printable is a sentence in which there are words of a target: clipped, and without what a terminal might obey.
-func printable(s string) string {
-	return clip(strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, s), 4*maxText)
-}
+// printable prepares a sentence that contains text from a target.
+func printable(s string) string { return foreign.Printable(s, 4*maxText) }
 
 // seconds writes a time of the history for people.
 func seconds(t time.Duration) string {

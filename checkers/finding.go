@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -54,7 +55,7 @@ type Evidence struct {
 // newFinding returns a finding that lasts from its first event to its culprit.
 func newFinding(a Anomaly, key string, proof ...Evidence) Finding {
 	slices.SortStableFunc(proof, func(a, b Evidence) int { return cmp.Compare(a.At, b.At) })
-	f := Finding{Anomaly: a, Key: clip(key, maxText), Proof: proof}
+	f := Finding{Anomaly: a, Key: foreign.Clip(key, maxText), Proof: proof}
 	if len(proof) == 0 {
 		return f
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -383,7 +384,7 @@ func (o thinAir) Error() string {
 func (o thinAir) invalid() Result {
 	op := newTimelineOp(o.Op, quoted(describe(o.Op)))
 	op.Culprit = true
-	t := Timeline{Key: clip(o.Call.Key, maxText), About: "which found what is not there", Whole: 1, Ops: []TimelineOp{op}}
+	t := Timeline{Key: foreign.Clip(o.Call.Key, maxText), About: "which found what is not there", Whole: 1, Ops: []TimelineOp{op}}
 	return Result{
 		Verdict: Invalid, Why: o.Error(), Ops: []int{o.Call.Index}, Attach: attach(KindTimeline, t),
 		Findings: []Finding{t.finding(Anomaly{Name: PhantomValue, Why: o.Error()})},
@@ -393,7 +394,7 @@ func (o thinAir) invalid() Result {
 // invalid is the result that something is wrong with a lease.
 func (l *granted) invalid(f *finding) Result {
 	t := Timeline{
-		Key: clip(l.key, maxText), About: "how its lease was broken",
+		Key: foreign.Clip(l.key, maxText), About: "how its lease was broken",
 		Whole: 1 + len(l.extends) + len(l.revokes) + len(l.gone),
 	}
 	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (value %d) %s", named(l.key), l.value, f.why)}

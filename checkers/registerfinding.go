@@ -7,6 +7,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/internal/classify"
 	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -170,7 +171,7 @@ func holding(value string) string {
 	if value == "" || value == "null" {
 		return "nothing"
 	}
-	return quoted(clip(value, maxValue))
+	return quoted(foreign.Clip(value, maxValue))
 }
 
 // anomaly names the violation, and describes it by the operations that satisfy the definition.

@@ -30,7 +30,7 @@ type keyed struct {
 func registers(h *history.History, initial json.RawMessage, model string) ([]*keyed, error) {
 	passed := make([]bool, h.KeyIDs()) // keys that are of another model
 	if model == modelRegister {
-		foreign(h, passed)
+		markOtherKeys(h, passed)
 	}
 	var keys []*keyed
 	byID := make([]*keyed, h.KeyIDs())
@@ -65,8 +65,8 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 // modelRegister is the model of linear.
 const modelRegister = "register"
 
-// foreign finds the keys on which there are operations, and none of a register's.
-func foreign(h *history.History, keys []bool) {
+// markOtherKeys marks the keys that have operations, but no register operations.
+func markOtherKeys(h *history.History, keys []bool) {
 	ours := make([]bool, len(keys))
 	for c := range h.Calls() {
 		switch c.F() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -58,7 +59,7 @@ func (c *setCheck) explain(v *setViolation) Result {
 	}
 	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s of %s %s (%s)", element, of, v.how, where)}
 	t := Timeline{
-		Key: clip(read.Call.Key, maxText), Of: of, About: "about one element", Whole: c.h.CallsOf(c.h.Call(v.read).KeyID()),
+		Key: foreign.Clip(read.Call.Key, maxText), Of: of, About: "about one element", Whole: c.h.CallsOf(c.h.Call(v.read).KeyID()),
 		Anomaly: &Anomaly{Name: v.anomaly, Why: r.Why},
 	}
 	for _, index := range []int{v.other, v.read} {

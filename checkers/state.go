@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -246,7 +247,7 @@ func divergence(first, second Sighting, byHash map[string][]Sighting, hashes []s
 			seconds(first.At), seconds(second.At))
 	}
 	had := func(s Sighting) Evidence {
-		return observation(s.Index, s.Node, s.At, fmt.Sprintf("had hash %s for %s", quoted(clip(s.Hash, maxValue)), s.Place))
+		return observation(s.Index, s.Node, s.At, fmt.Sprintf("had hash %s for %s", quoted(foreign.Clip(s.Hash, maxValue)), s.Place))
 	}
 	f := newFinding(Anomaly{Name: DivergedState, Why: why}, "", had(common), had(odd).blamed())
 	f.At = second.At

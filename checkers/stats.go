@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -155,5 +156,5 @@ func commonest(f string, errs map[string]int) string {
 	if most == "" {
 		return ""
 	}
-	return fmt.Sprintf("most calls of %s failed with %q; ", quoted(f), clip(most, maxText))
+	return fmt.Sprintf("most calls of %s failed with %q; ", quoted(f), foreign.Clip(most, maxText))
 }

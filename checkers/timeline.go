@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -85,7 +86,7 @@ const maxNear = 40
 
 // newTimeline draws a proof from the history of its key.
 func newTimeline(ctx context.Context, h *history.History, k *keyed, d register.Decision, p register.Proof) Timeline {
-	t := Timeline{Key: clip(k.name, maxText), Whole: len(k.ops), Engine: string(d.Engine), ByVersion: d.ByVersion}
+	t := Timeline{Key: foreign.Clip(k.name, maxText), Whole: len(k.ops), Engine: string(d.Engine), ByVersion: d.ByVersion}
 	for _, o := range p.Ops {
 		whole := h.Op(int(o.ID))
 		text := quoted(describe(whole))
@@ -120,7 +121,7 @@ func newTimelineOp(o history.Op, text string) TimelineOp {
 		Index:   o.Call.Index,
 		Process: o.Call.Process,
 		Node:    o.Call.Node,
-		Text:    clip(text, maxText),
+		Text:    foreign.Clip(text, maxText),
 		Call:    o.Call.At,
 		Return:  o.Return.At,
 
@@ -147,7 +148,7 @@ func (t *Timeline) explain(ctx context.Context, k *keyed, d register.Decision, p
 	}
 	legal, all := p.Alternatives(ctx, k.ops, d, register.Limits{Configs: firstConfigs})
 	for _, v := range legal {
-		t.Legal = append(t.Legal, clip(k.text(v), maxText))
+		t.Legal = append(t.Legal, foreign.Clip(k.text(v), maxText))
 	}
 	t.MoreLegal = len(legal) > 0 && !all
 }

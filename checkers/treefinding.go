@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/internal/treecheck"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
 )
@@ -44,7 +45,7 @@ func indexWentBack(h *history.History, root string, whole int, proof []*treechec
 func treeResult(h *history.History, root string, whole int, a Anomaly, variant string, proof []*treecheck.Call) Result {
 	r := Result{Verdict: Invalid, Why: a.Why}
 	t := Timeline{
-		Key: clip(root, maxText), Of: "tree " + quoted(root), About: "that lead up to the answer", Whole: whole,
+		Key: foreign.Clip(root, maxText), Of: "tree " + quoted(root), About: "that lead up to the answer", Whole: whole,
 	}
 	proof = proof[max(0, len(proof)-maxTimeline):]
 	for i, c := range proof {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -64,7 +65,7 @@ func (o *observer) alarm(node string, line []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.alarmed[node]++; o.alarmed[node] <= mostAlarms {
-		text := strings.ToValidUTF8(string(line[:min(len(line), longestAlarm)]), "\uFFFD")
+		text := strings.ToValidUTF8(foreign.Clip(string(line), longestAlarm), "\uFFFD")
 		o.note(node, history.FAlarm, history.Alarm{What: what, Line: text})
 	}
 }

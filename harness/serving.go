@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -143,18 +143,10 @@ func (c *Cluster) lastWords(node string) string {
 		if lines := c.LastWords(node); len(lines) > 0 {
 			said := fmt.Sprintf("; the last that %s wrote is", node)
 			for _, line := range lines {
-				said += "\n  | " + strings.Map(printable, line)
+				said += "\n  | " + foreign.Printable(line, maxLine)
 			}
 			return said
 		}
 	}
 	return fmt.Sprintf("; %s wrote nothing", node)
-}
-
-// printable keeps what a node wrote from commanding a terminal.
-func printable(r rune) rune {
-	if unicode.IsControl(r) {
-		return ' '
-	}
-	return r
 }

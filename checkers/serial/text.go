@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // Limits on what a message shows: the characters of a value, and the last elements of a list.
@@ -15,11 +16,7 @@ const (
 )
 
 func (t *Transactions) valueText(id canonical.ID) string {
-	text := t.values.Text(id)
-	if short := fmt.Sprintf("%.*s", maxValueText, text); short != text {
-		return short + "…"
-	}
-	return text
+	return foreign.Clip(t.values.Text(id), maxValueText)
 }
 
 // keyText returns the name of a key, without quotes if it needs no escapes.

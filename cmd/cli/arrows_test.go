@@ -16,6 +16,7 @@ func TestArrows(t *testing.T) {
 	may := map[string][]string{
 		"harness/history":         {"harness/internal/limits"},
 		"harness/internal/limits": {},
+		"harness/foreign":         {},
 		"harness/history/jepsen":  {"harness/history", "harness/internal/limits"},
 		"harness":                 {"harness/clock", "harness/failpoint", "harness/history", "harness/internal/limits", "harness/programs"},
 		"harness/waypoint":        {"harness/history"},
@@ -124,7 +125,7 @@ func TestArrows(t *testing.T) {
 		}
 		require.True(t, known, "%s: say here what it may import", name)
 		for _, imported := range p.Imports {
-			if ours, ok := strings.CutPrefix(imported, module); ok {
+			if ours, ok := strings.CutPrefix(imported, module); ok && ours != "harness/foreign" { // a leaf for everyone
 				require.Contains(t, allowed, ours, "%s must not import %s", name, ours)
 			}
 		}

@@ -82,7 +82,7 @@ func decodeAny(line []byte, r *raw) error {
 		bit := fieldOf(name)
 		switch {
 		case bit == 0:
-			return fmt.Errorf("%w: unknown field %s", errLine, clipped(name))
+			return fmt.Errorf("%w: unknown field %s", errLine, quote(name))
 		case r.has&bit != 0:
 			return fmt.Errorf("%w: field %q comes twice", errLine, name)
 		case !d.eat(':'):
@@ -119,7 +119,7 @@ func (d *decoder) field(bit int, r *raw) (err error) {
 		if name, err = d.str(); err == nil {
 			var ok bool
 			if r.kind, ok = kindOf(name); !ok {
-				err = fmt.Errorf("%s is none of invoke, ok, fail, info, note", clipped(name))
+				err = fmt.Errorf("%s is none of invoke, ok, fail, info, note", quote(name))
 			}
 		}
 	case fieldF:

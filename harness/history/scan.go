@@ -189,7 +189,7 @@ scan:
 	}
 	v := bytes.TrimRight(d.buf[start:d.pos], " \t\r")
 	if !json.Valid(v) {
-		return nil, fmt.Errorf("%s is not JSON", clipped(v))
+		return nil, fmt.Errorf("%s is not JSON", quote(v))
 	}
 	return v, nil
 }

@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"strconv"
 	"strings"
+
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // once reads a note that comes once.
@@ -64,10 +67,10 @@ func Strictly[T any](text json.RawMessage, required ...string) (v T, err error) 
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&v); err != nil {
-		return v, fmt.Errorf("%s: %w", clipped(text), err)
+		return v, fmt.Errorf("%s: %w", quote(text), err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return v, fmt.Errorf("%s: there is more after it", clipped(text))
+		return v, fmt.Errorf("%s: there is more after it", quote(text))
 	}
 	if t := reflect.TypeFor[T](); t.Kind() == reflect.Struct {
 		if string(bytes.TrimSpace(text)) == "null" {
@@ -97,7 +100,7 @@ func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 		}
 		name, _ := token.(string)
 		if !known[name] {
-			return fmt.Errorf("%s: field %s is unknown, or comes twice", clipped(text), quote(name))
+			return fmt.Errorf("%s: field %s is unknown, or comes twice", quote(text), quote(name))
 		}
 		known[name] = false
 		var skipped json.RawMessage
@@ -107,26 +110,14 @@ func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 	}
 	for _, name := range required {
 		if known[name] {
-			return fmt.Errorf("%s: field %s is missing", clipped(text), quote(name))
+			return fmt.Errorf("%s: field %s is missing", quote(text), quote(name))
 		}
 	}
 	return nil
 }
 
-// maxQuoted bounds what is said of a foreign text.
+// maxQuoted is the length to which an error message shortens text from a file.
 const maxQuoted = 80
 
-func clipped(text json.RawMessage) string {
-	if len(text) > maxQuoted {
-		return quote(string(text[:maxQuoted]) + "…")
-	}
-	return quote(string(text))
-}
-
-// quote writes a foreign text so that it is taken for nothing else.
-func quote(text string) string {
-	if len(text) > maxQuoted+len("…") {
-		text = text[:maxQuoted] + "…"
-	}
-	return fmt.Sprintf("%q", text)
-}
+// quote shortens and quotes text from a file, for an error message.
+func quote[T ~string | ~[]byte](text T) string { return strconv.Quote(foreign.Clip(string(text), maxQuoted)) }

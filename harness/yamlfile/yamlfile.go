@@ -17,6 +17,7 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
@@ -86,7 +87,8 @@ func check(text []byte) error {
 	}
 	file, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return errors.New(clip(strings.TrimSpace(yaml.FormatError(err, false, true))))
+		// The parser quotes whole lines, which may be long.
+		return errors.New(foreign.Clip(strings.TrimSpace(yaml.FormatError(err, false, true)), 1000))
 	}
 	seen := false
 	for _, doc := range file.Docs {
@@ -102,15 +104,6 @@ func check(text []byte) error {
 		}
 	}
 	return nil
-}
-
-// clip bounds a message of the parser, which quotes whole lines.
-func clip(message string) string {
-	const most = 1000
-	if len(message) <= most {
-		return message
-	}
-	return strings.ToValidUTF8(message[:most], "") + "…"
 }
 
 // Locate returns the line and column of the value at a path such as "runs[2].seed", in a text that [Check] returned.

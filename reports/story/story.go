@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -155,7 +156,7 @@ func (s *Story) quoteAlarm(notes *history.Notes) {
 		if i < 0 {
 			continue
 		}
-		line := strings.TrimRight(clipped(a.What.Line, mostOfALine), ".…")
+		line := strings.TrimRight(foreign.Printable(a.What.Line, mostOfALine), ".…")
 		s.Facts[i].Text = fmt.Sprintf("%s logged at %s: %s.", quoted(a.Node), seconds(a.At), line)
 		s.Facts[i].Label = quoted(a.What.What)
 		s.Headline = fmt.Sprintf("%s: at %s, %s logged \"%s\".", capital(quoted(a.What.What)), seconds(a.At),

@@ -6,6 +6,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // seconds formats a time of the run.
@@ -31,18 +33,4 @@ func names(all []string) string {
 const mostText = 40
 
 // quoted makes a word of the history safe for a sentence.
-func quoted(s string) string { return clipped(s, mostText) }
-
-// clipped replaces the characters of a foreign text that are not printable, and shortens it to most characters.
-func clipped(s string, most int) string {
-	clean := strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return '\uFFFD'
-		}
-		return r
-	}, strings.ToValidUTF8(s, "\uFFFD"))
-	if runes := []rune(clean); len(runes) > most {
-		clean = string(runes[:most]) + "…"
-	}
-	return clean
-}
+func quoted(s string) string { return foreign.Printable(s, mostText) }

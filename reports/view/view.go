@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -73,12 +74,7 @@ func At(t time.Duration) string {
 }
 
 // Clip shortens a text to n runes.
-func Clip(s string, n int) string {
-	if r := []rune(s); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return s
-}
+func Clip(s string, n int) string { return foreign.Clip(s, n) }
 
 // Capital capitalizes the first letter.
 func Capital(s string) string {

@@ -1,6 +1,7 @@
 package described
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -89,8 +90,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 
 // verdict makes an error of an answer that is no yes.
 func verdict(r Request, code int, body []byte) error {
-	text := strings.ToValidUTF8(string(body[:min(len(body), 200)]), "")
-	err := fmt.Errorf("%d: %s", code, text)
+	err := fmt.Errorf("%d: %s", code, shortened(bytes.TrimSpace(body)))
 	if slices.Contains(r.Failed, code) {
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // as the description says
 	}

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"syscall"
 	"time"
-	"unicode"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -216,20 +216,8 @@ func (p *driven) CompareAndSet(ctx context.Context, key, old, value string) (his
 	return history.Stamp{}, err
 }
 
-// shortened is the beginning of what a program of somebody else's says.
-func shortened(text []byte) string {
-	return plain(text[:min(len(text), 200)])
-}
-
-// plain is text without what terminals obey.
-func plain(text []byte) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(string(text), ""))
-}
+// shortened returns the start of a program's output, for an error message.
+func shortened(text []byte) string { return foreign.Printable(string(text), 200) }
 
 // lastWords keeps the end of what is written to it.
 type lastWords struct {
@@ -250,5 +238,5 @@ func (l *lastWords) Write(p []byte) (int, error) {
 func (l *lastWords) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return strings.TrimSpace(plain(l.text))
+	return strings.TrimSpace(foreign.Printable(string(l.text), len(l.text)))
 }

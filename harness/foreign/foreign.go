@@ -1,0 +1,35 @@
+// Package foreign makes text from outside sunder, such as a server's answer, safe to put into a message.
+//
+// It is not meant for users. It is exported only because several top-level directories share it.
+package foreign
+
+import (
+	"strings"
+	"unicode"
+)
+
+// Clip shortens s to at most n characters. A shortened text ends with an ellipsis.
+func Clip(s string, n int) string {
+	count, cut := 0, 0
+	for i := range s {
+		if count == n {
+			return s[:cut] + "…"
+		}
+		count, cut = count+1, i
+	}
+	return s
+}
+
+// Printable is like [Clip], and also replaces everything that a terminal might interpret: white space with a space,
+// and other unprintable characters and invalid UTF-8 with U+FFFD.
+func Printable(s string, n int) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsPrint(r):
+			return r
+		case unicode.IsSpace(r):
+			return ' '
+		}
+		return unicode.ReplacementChar
+	}, Clip(s, n))
+}
