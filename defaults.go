@@ -27,7 +27,6 @@ import (
 // The defaults of tests.
 const (
 	DefaultNodes     = 5
-	DefaultClients   = 30
 	DefaultTimeLimit = 30 * time.Second
 	DefaultOpTimeout = time.Second
 	DefaultPatience  = 30 * time.Second // for launch and recovery
@@ -37,6 +36,15 @@ const (
 	DefaultRest      = time.Second
 	// DefaultOut is where run directories are made.
 	DefaultOut = "runs"
+)
+
+// The default number of clients. [Run] uses DefaultClients. On the command line it depends on the profile: swarm
+// chooses it at random from a range, and fixed uses FixedClientsPerNode for each node and workload.
+const (
+	DefaultClients      = 30
+	SwarmMinClients     = 20
+	SwarmMaxClients     = 80
+	FixedClientsPerNode = 2
 )
 
 // TidesMinRate is how many calls a second must succeed of a load that is low at times.

@@ -23,7 +23,8 @@ import (
 // in an election. The client that succeeds writes to the resource that the lock guards, and then gives up the lock.
 type tenures struct {
 	TenureOptions
-	words tenureWords
+	words        tenureWords
+	hostedTarget string // see Host
 }
 
 // tenureWords are the names that lock and election have for what is the same in both.
@@ -107,7 +108,7 @@ func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
 	if err := o.Recipe.Check(); err != nil {
 		return nil, err
 	}
-	return &tenures{o, words}, nil
+	return &tenures{TenureOptions: o, words: words}, nil
 }
 
 // Operations implements [harness.Operator].
@@ -221,11 +222,7 @@ const guardName = "guard"
 // Companions implements [harness.Accompanied].
 func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 	port := t.Target.Ports()[0]
-	target := t.About.Target
-	if spec := t.About.Options["target"]; spec != "" {
-		target = spec // which may be a file that describes it
-	}
-	env := companionEnv(t)
+	target, env := cmp.Or(w.hostedTarget, t.About.Target), w.companionEnv(t)
 	all := []harness.Companion{{
 		Name: guardName,
 		Spec: func(p harness.Placement) harness.NodeSpec {

@@ -78,6 +78,14 @@ func DefaultRegister() RegisterOptions {
 // WithoutCAS is the mix for targets that cannot compare and set.
 func WithoutCAS() Mix { return Mix{read: 50, write: 50} }
 
+// OptionsWithout returns the options that let the workload run on a target without the missing capabilities, or nil.
+func (*register) OptionsWithout(missing []harness.Capability) map[string]string {
+	if !slices.Equal(missing, []harness.Capability{harness.CAS}) {
+		return nil
+	}
+	return map[string]string{"mix": WithoutCAS().String()}
+}
+
 func registerEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
 		About: "reads, writes and compare-and-sets on many keys, with several clients per key",

@@ -85,12 +85,13 @@ func serveHolder(config []byte, newTarget func(name string) (harness.Target, err
 // selfServing is a target whose package calls [ServeIfNode] in a process with a certain environment.
 type selfServing interface{ CompanionEnv() []string }
 
-// byCommandLine reports whether a test comes from the command line, which serves companions by its own commands.
-func byCommandLine(t *harness.Test) bool { return t.About.Options["target"] != "" }
+// Host tells the workload that the running program serves the companions without [ServeIfNode], and finds the target by
+// this name, which may be the path of a target description.
+func (w *tenures) Host(target string) { w.hostedTarget = target }
 
 // companionEnv returns the environment of a test's companions; nil if the target does not serve them itself.
-func companionEnv(t *harness.Test) []string {
-	if s, ok := t.Target.(selfServing); ok && !byCommandLine(t) {
+func (w *tenures) companionEnv(t *harness.Test) []string {
+	if s, ok := t.Target.(selfServing); ok && w.hostedTarget == "" {
 		return s.CompanionEnv()
 	}
 	return nil
@@ -99,7 +100,7 @@ func companionEnv(t *harness.Test) []string {
 // CheckProgram returns an error if the running program is a test binary that would run its tests again instead of
 // serving the companions of t. Package sunder calls it before a run on the local fleet.
 func (w *tenures) CheckProgram(t *harness.Test) error {
-	if !testing.Testing() || servesCompanions.Load() || byCommandLine(t) || companionEnv(t) != nil {
+	if !testing.Testing() || servesCompanions.Load() || w.hostedTarget != "" || w.companionEnv(t) != nil {
 		return nil
 	}
 	ignored, err := ignoresCompanionCommands()

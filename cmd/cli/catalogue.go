@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
@@ -85,7 +87,7 @@ func (c Catalogue) findTarget(spec string) (name string, versions []string, entr
 		return name, []string{""}, entry, err
 	}
 	name, version, versioned := strings.Cut(spec, "@")
-	entry, err = find("target", c.Targets, name)
+	entry, err = suggest.Find("target", c.Targets, name)
 	switch {
 	case err != nil:
 		return "", nil, entry, err
@@ -99,21 +101,6 @@ func (c Catalogue) findTarget(spec string) (name string, versions []string, entr
 		return "", nil, entry, fmt.Errorf("%s names a version twice; name each once", spec)
 	}
 	return name, versions, entry, nil
-}
-
-// find returns an entry by its name.
-func find[E any](kind string, entries map[string]E, name string) (E, error) {
-	entry, ok := entries[name]
-	if !ok {
-		return entry, unknown(kind, name, sorted(entries))
-	}
-	return entry, nil
-}
-
-// unknown says that nothing has a name, what has one, and what was probably meant.
-func unknown(kind, name string, known []string) error {
-	return fmt.Errorf("unknown %s %q%s", kind, name,
-		cmp.Or(meant(name, known), "; use one of "+strings.Join(known, ", ")))
 }
 
 // names lists the names of entries for help texts.
@@ -148,7 +135,7 @@ func (c Catalogue) unknownBug(target string, bugs []string) error {
 			return fmt.Errorf("bug %s belongs to target %s, not to %s; use --target %[2]s", name, other, target)
 		default:
 			return fmt.Errorf("unknown bug %q%s", name,
-				cmp.Or(meant(name, own), "; 'sunder list bugs --target "+target+"' shows the names"))
+				cmp.Or(suggest.DidYouMean(name, own), "; 'sunder list bugs --target "+target+"' shows the names"))
 		}
 	}
 	return nil
@@ -171,7 +158,17 @@ func (b plantedBug) command() string { return "sunder run " + strings.Join(b.arg
 func (b plantedBug) args() []string {
 	args := []string{"--target", b.Target, "--bug", b.Name}
 	if b.Hunt != "" { // it says all that matters
-		args = append(args, "--profile", profileFixed)
+		args = append(args, "--profile", spec.ProfileFixed)
 	}
 	return append(args, strings.Fields(b.Hunt)...)
+}
+
+// huntOf returns the command of a run that is made to find a planted bug; empty if there is none, or several.
+func (c Catalogue) huntOf(bugs []string) string {
+	for _, b := range c.planted() {
+		if slices.Equal(bugs, []string{b.Name}) && b.Hunt != "" {
+			return b.command()
+		}
+	}
+	return ""
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -45,7 +46,7 @@ history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 			for _, name := range only {
 				if _, _, err := a.Checkers.Find(name); err != nil {
 					family, _, _ := strings.Cut(name, ":")
-					return usage(cmd, fmt.Errorf("--checker: %w%s", err, meant(family, sorted(a.Checkers))))
+					return usage(cmd, fmt.Errorf("--checker: %w%s", err, suggest.DidYouMean(family, sorted(a.Checkers))))
 				}
 			}
 			h, _, err := open(args[0], from, cmd.ErrOrStderr())
@@ -195,4 +196,21 @@ func (a app) judgeForPrograms(cmd *cobra.Command, h *history.History, names []st
 		return err
 	}
 	return verdictError(verdict)
+}
+
+// viewOf returns the part of a history that belongs to a workload, or all of it if no workload is named.
+func viewOf(h *history.History, workload string) (*history.History, error) {
+	if workload == "" {
+		return h, nil
+	}
+	for _, view := range h.ByWorkload() {
+		if t, _ := view.Test(); t.Workload == workload {
+			return view, nil
+		}
+	}
+	t, _ := h.Test()
+	if t.Workload == "" {
+		return nil, errors.New("--workload: the history does not say which workloads it has")
+	}
+	return nil, fmt.Errorf("--workload: the history has no workload %q; it has %q", workload, t.Workload)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/harness"
 )
 
 // checkFlags are the flags that say how to check.
@@ -49,6 +50,20 @@ func (f *checkFlags) appliesTo(names []string) error {
 			"remove the flag, or use a workload with transactions", strings.Join(names, ", "))
 	}
 	return nil
+}
+
+// appliesToTest is appliesTo for the checkers of a test's workloads, if they name any.
+func (f *checkFlags) appliesToTest(test *harness.Test) error {
+	var names []string
+	for _, w := range test.AllWorkloads() {
+		if judged, ok := w.Workload.(harness.Judged); ok {
+			names = append(names, judged.Checkers()...)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return f.appliesTo(names)
 }
 
 // options returns what the flags say; how far a long check is gets written to w.

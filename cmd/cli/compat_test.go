@@ -20,6 +20,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -95,9 +96,9 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 	}
 	v.add("suite", a.suiteNames()...)
 	v.add("run --target", sorted(a.Targets)...)
-	v.add("run --fleet", append(sorted(a.Fleets), fleetAuto)...)
+	v.add("run --fleet", append(sorted(a.Fleets), spec.FleetAuto)...)
 	v.add("run --workload", sorted(a.Workloads)...)
-	v.add("run --profile", sorted(profiles)...)
+	v.add("run --profile", sorted(spec.Profiles)...)
 	for _, b := range a.planted() {
 		v.add("run --target "+b.Target+" --bug", b.Name)
 	}
@@ -113,7 +114,7 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 			return a.try(strings.Fields("--profile fixed " + args + " " + value))
 		})
 	}
-	probeRun("--load", loadSteady, loadTides)
+	probeRun("--load", spec.LoadSteady, spec.LoadTides)
 	probeRun("--expect", "valid", "invalid", "invalid:linear")
 	probeRun("--mix", "read=2,write=1,cas=1")
 	probeOptions := func(entry string, declare func(*flag.FlagSet)) {
@@ -154,7 +155,7 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 // nemesisCandidates returns every family with each variant and each target selector, and every form of combination
 // and trigger.
 func nemesisCandidates(a app) []string {
-	names := append(a.nemesisNames(), "kill,pause", "kill+pause", "kill=1s/2s", "kill@n1,n2", "failpoint:crash:raftBeforeSave")
+	names := append(spec.NemesisNames(a.Nemeses), "kill,pause", "kill+pause", "kill=1s/2s", "kill@n1,n2", "failpoint:crash:raftBeforeSave")
 	for name, f := range a.Nemeses {
 		for _, shape := range f.Shapes {
 			names = append(names, name+":"+shape)

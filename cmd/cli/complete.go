@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
 // complete lets shells complete the values of a command's flags, as far as it has them.
@@ -17,11 +17,11 @@ func (a app) complete(cmd *cobra.Command) {
 	}
 	all := map[string][]string{
 		"target":   sorted(a.Targets),
-		"fleet":    append(sorted(a.Fleets), fleetAuto),
+		"fleet":    append(sorted(a.Fleets), spec.FleetAuto),
 		"workload": sorted(a.Workloads),
-		"nemesis":  a.nemesisNames(),
-		"profile":  sorted(profiles),
-		"load":     {loadSteady, loadTides},
+		"nemesis":  spec.NemesisNames(a.Nemeses),
+		"profile":  sorted(spec.Profiles),
+		"load":     {spec.LoadSteady, spec.LoadTides},
 		"bug":      bugs,
 		"checker":  sorted(a.Checkers),
 		"format":   {string(printedText), string(printedJSON)},
@@ -47,8 +47,3 @@ func (a app) complete(cmd *cobra.Command) {
 }
 
 func sorted[E any](entries map[string]E) []string { return slices.Sorted(maps.Keys(entries)) }
-
-// nemesisNames are the words that --nemesis begins with.
-func (a app) nemesisNames() []string {
-	return slices.Concat(a.Nemeses.Names(), sorted(nemesis.Directors()), sorted(nemesis.Lists()), []string{"none"})
-}

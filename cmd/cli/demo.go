@@ -11,6 +11,8 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 )
 
 // Demo is a run that shows something, in less than a minute.
@@ -27,7 +29,7 @@ const demoLimit = "20s"
 
 // args are the arguments of the run.
 func (d Demo) args() []string {
-	return append([]string{"--profile", profileFixed, "--time-limit", demoLimit, "--seed", "1"}, strings.Fields(d.Args)...)
+	return append([]string{"--profile", spec.ProfileFixed, "--time-limit", demoLimit, "--seed", "1"}, strings.Fields(d.Args)...)
 }
 
 // command is the command of the run.
@@ -64,7 +66,7 @@ is one run of less than a minute, with a report. Without a name, list the demos.
 					return a.show(cmd, d, out)
 				}
 			}
-			return usage(cmd, unknown("demo", args[0], names))
+			return usage(cmd, suggest.Unknown("demo", args[0], names))
 		},
 	}
 	cmd.Flags().StringVarP(&out, "out", "o", sunder.DefaultOut, "`directory` for results")

@@ -9,10 +9,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/nemesis"
 )
@@ -32,7 +35,7 @@ type listed struct {
 type listFlags struct {
 	app
 	format outputFormat
-	only   fit // the filters; an empty field matches everything
+	only   spec.Combination // the filters; an empty field matches everything
 }
 
 func (a app) newListCommand() *cobra.Command {
@@ -104,8 +107,9 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 func (f *listFlags) check(part string) error {
 	switch {
 	case part != "" && !slices.Contains(listParts, part):
-		return unknown("part", part, listParts)
-	case part == "matrix", f.only == fit{}, part == "bugs" && f.only == fit{Target: f.only.Target}:
+		return suggest.Unknown("part", part, listParts)
+	case part == "matrix", f.only == spec.Combination{},
+		part == "bugs" && f.only == spec.Combination{Target: f.only.Target}:
 	default:
 		return errors.New("these filters apply to 'sunder list matrix', and --target also to 'sunder list bugs'")
 	}
@@ -113,7 +117,7 @@ func (f *listFlags) check(part string) error {
 		if name == "" || slices.Contains(names, name) {
 			return nil
 		}
-		return unknown(kind, name, names)
+		return suggest.Unknown(kind, name, names)
 	}
 	return cmp.Or(
 		known("target", f.only.Target, sorted(f.Targets)), known("workload", f.only.Workload, sorted(f.Workloads)),
@@ -134,7 +138,7 @@ func (f *listFlags) entries(part string) ([]listed, error) {
 		maps.Copy(about, nemesis.Directors())
 		each(f.Nemeses, func(name string, e nemesis.Family) { about[name] = e.About })
 	case "profiles":
-		each(profiles, func(name string, p profile) { about[name] = p.about })
+		each(spec.Profiles, func(name string, p spec.Profile) { about[name] = p.About })
 	case "checkers":
 		each(f.Checkers, func(name string, e checkers.Entry) { about[name] = e.About })
 	case "suites":
@@ -157,9 +161,9 @@ func (f *listFlags) bugs() []plantedBug {
 }
 
 // cases returns the entries of the matrix that match the filters.
-func (f *listFlags) cases() ([]fit, error) {
+func (f *listFlags) cases() ([]spec.Combination, error) {
 	all, err := f.matrix()
-	return slices.DeleteFunc(all, func(c fit) bool {
+	return slices.DeleteFunc(all, func(c spec.Combination) bool {
 		return !matches(f.only.Target, c.Target) || !matches(f.only.Workload, c.Workload) ||
 			!matches(f.only.Nemesis, c.Nemesis) || !matches(f.only.Fleet, c.Fleet)
 	}), err
@@ -222,7 +226,7 @@ func (f *listFlags) printJSON(cmd *cobra.Command, part string) (err error) {
 }
 
 // printMatrix prints, for each target, workload and fleet, the faults that work and the reasons why others do not.
-func printMatrix(p console.Printer, cases []fit) {
+func printMatrix(p console.Printer, cases []spec.Combination) {
 	var order []string
 	works, reasons := map[string][]string{}, map[string][]string{}
 	for _, c := range cases {
@@ -249,4 +253,21 @@ func each[E any](entries map[string]E, do func(name string, e E)) {
 	for _, name := range sorted(entries) {
 		do(name, entries[name])
 	}
+}
+
+// matrix returns every combination of target, workload, fault family and fleet, each with its default options.
+func (c Catalogue) matrix() (all []spec.Combination, err error) {
+	options := newEntryOptions(c, pflag.NewFlagSet("", pflag.ContinueOnError))
+	for _, name := range sorted(c.Targets) {
+		t, err := options.targets[name](harness.TargetConfig{Version: c.Targets[name].Version})
+		if err != nil {
+			return nil, fmt.Errorf("target %s: %w", name, err)
+		}
+		rows, err := options.parts(c).Matrix(spec.Target{Target: t, Name: name})
+		if err = errors.Join(err, closeTarget(t)); err != nil {
+			return nil, err
+		}
+		all = append(all, rows...)
+	}
+	return all, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -45,7 +46,7 @@ func TestListMatrixFilters(t *testing.T) {
 	require.Equal(t, "raft register local not supported no: nemesis unplug needs node.unplug, which fleet local does not have",
 		unwrapped(requireExit(t, child.Valid, args...)))
 
-	var document struct{ Matrix []fit }
+	var document struct{ Matrix []spec.Combination }
 	args = strings.Fields("list matrix --target raft --nemesis kill --format json")
 	require.NoError(t, json.Unmarshal([]byte(requireExit(t, child.Valid, args...)), &document))
 	require.Len(t, document.Matrix, len(Default().Workloads)*len(Default().Fleets))

@@ -9,20 +9,16 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 )
-
-// owner is an entry that has options.
-type owner struct{ kind, name string } // "target", "etcd"
-
-func (o owner) String() string { return o.kind + " " + o.name }
 
 // entryOptions are the options of all entries that a run can choose from, as flags of one command. Entries may have
 // options of the same name: the flag is then that of each.
 type entryOptions struct {
 	flags     *pflag.FlagSet
-	owners    map[string][]owner       // by flag
-	declared  map[owner]*pflag.FlagSet // each entry's options, with its own help and defaults
+	owners    map[string][]spec.Owner       // by flag
+	declared  map[spec.Owner]*pflag.FlagSet // each entry's options, with its own help and defaults
 	targets   map[string]func(harness.TargetConfig) (harness.Target, error)
 	fleets    map[string]harness.FleetOptions
 	workloads map[string]func(seed uint64) (harness.Workload, error)
@@ -31,17 +27,18 @@ type entryOptions struct {
 // newEntryOptions declares the options of all entries on a command's flags.
 func newEntryOptions(c Catalogue, flags *pflag.FlagSet) *entryOptions {
 	o := &entryOptions{
-		flags: flags, owners: map[string][]owner{}, fleets: map[string]harness.FleetOptions{},
-		declared:  map[owner]*pflag.FlagSet{},
+		flags: flags, owners: map[string][]spec.Owner{}, fleets: map[string]harness.FleetOptions{},
+		declared:  map[spec.Owner]*pflag.FlagSet{},
 		targets:   map[string]func(harness.TargetConfig) (harness.Target, error){},
 		workloads: map[string]func(uint64) (harness.Workload, error){},
 	}
 	declare := func(kind, name string, declare func(*flag.FlagSet)) {
+		by := spec.Owner{Kind: kind, Name: name}
 		set := flag.NewFlagSet(name, flag.ContinueOnError)
 		declare(set)
-		o.declared[owner{kind, name}] = pflag.NewFlagSet(name, pflag.ContinueOnError)
-		o.declared[owner{kind, name}].AddGoFlagSet(set)
-		set.VisitAll(func(f *flag.Flag) { o.add(owner{kind, name}, f) })
+		o.declared[by] = pflag.NewFlagSet(name, pflag.ContinueOnError)
+		o.declared[by].AddGoFlagSet(set)
+		set.VisitAll(func(f *flag.Flag) { o.add(by, f) })
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
 		declare("target", name, func(set *flag.FlagSet) { o.targets[name] = c.Targets[name].New(set) })
@@ -56,7 +53,7 @@ func newEntryOptions(c Catalogue, flags *pflag.FlagSet) *entryOptions {
 }
 
 // add makes an option a flag of the command, or of the flag that is there another entry's too.
-func (o *entryOptions) add(by owner, f *flag.Flag) {
+func (o *entryOptions) add(by spec.Owner, f *flag.Flag) {
 	theirs := pflag.PFlagFromGoFlag(f)
 	there := o.flags.Lookup(f.Name)
 	switch {
@@ -72,36 +69,11 @@ func (o *entryOptions) add(by owner, f *flag.Flag) {
 	o.owners[f.Name] = append(o.owners[f.Name], by)
 }
 
-// foreign returns an error if a flag was given that is an option of other entries, and not of the chosen ones.
-func (o *entryOptions) foreign(chosen ...owner) (err error) {
-	o.flags.Visit(func(f *pflag.Flag) {
-		owners := o.owners[f.Name]
-		if owners == nil || err != nil ||
-			slices.ContainsFunc(owners, func(by owner) bool { return slices.Contains(chosen, by) }) {
-			return
-		}
-		var words []string
-		for _, by := range owners {
-			words = append(words, by.String())
-		}
-		has := slices.IndexFunc(chosen, func(c owner) bool { return c.kind == owners[0].kind })
-		err = fmt.Errorf("--%s is an option of %s, but this run uses %s; remove the flag",
-			f.Name, strings.Join(words, " and "), chosen[has])
-	})
-	return err
-}
-
-// given reports whether any flag was given that is an entry's.
-func (o *entryOptions) given(by owner) bool { return o.firstGiven(by) != "" }
-
-// firstGiven returns the name of an option of an entry that was given, or "" if there is none.
-func (o *entryOptions) firstGiven(by owner) (name string) {
-	o.flags.Visit(func(f *pflag.Flag) {
-		if name == "" && slices.Contains(o.owners[f.Name], by) {
-			name = f.Name
-		}
-	})
-	return name
+// parts returns the catalogue's entries with these options.
+func (o *entryOptions) parts(c Catalogue) spec.Parts {
+	return spec.Parts{
+		Fleets: c.Fleets, FleetOptions: o.fleets, Workloads: o.workloads, Nemeses: c.Nemeses, Owners: o.owners,
+	}
 }
 
 // sharedValue is the value of a flag that is one option of several entries.

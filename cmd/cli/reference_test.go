@@ -16,6 +16,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -165,7 +166,7 @@ func faultsPage(_ *testing.T, m *markdown, a app) {
 	var rows [][]string
 	each(a.Nemeses, func(name string, f nemesis.Family) {
 		about := f.About
-		if f.Unsafe {
+		if f.Unsafe || f.Explicit {
 			about += " (only if named)"
 		}
 		rows = append(rows, []string{code(name), about, code(f.Shapes...), code(f.Aims...), code(f.Needs()...)})
@@ -235,7 +236,7 @@ func targetsPage(_ *testing.T, m *markdown, a app) {
 	})
 	m.text("## Fleets")
 	m.text("`--fleet auto`, the default, takes the first fleet below that supports the run and works on this machine.")
-	for _, name := range a.fleetsByWeight() {
+	for _, name := range spec.ByWeight(a.Fleets) {
 		e := a.Fleets[name]
 		m.text("### %s", name)
 		m.text("%s", sentenceOf(e.About))

@@ -11,48 +11,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
-
-// runFlags are what can be chosen of a run.
-type runFlags struct {
-	target, fleet, workload, nemesis string
-	nodes, clients                   int
-	sites                            []int
-	sitesApart                       time.Duration
-	rate, minRate                    float64
-	timeLimit, opTimeout             time.Duration
-	hold, rest                       time.Duration
-	launchTimeout, recoverTimeout    time.Duration
-	seed                             uint64
-	profile, load                    string
-	roam, canaries                   bool
-	bugs                             []string
-	schedule                         string
-	targetFlags                      map[string]string
-	out                              string
-	check                            checkFlags
-	quiet, verbose, failFast         bool
-	lesson                           string
-	expect                           reports.Expectation
-	format                           outputFormat
-
-	app
-	options *entryOptions
-	// byHand lets somebody break the cluster while it is up.
-	byHand bool
-}
 
 func (a app) newRunCommand() *cobra.Command { return a.newRun(&runFlags{app: a}) }
 
@@ -78,65 +48,9 @@ fix how calls and faults interleave, so it finds a bug again often, not always.`
 	return cmd
 }
 
-// declare declares the flags of a run, and the options of all catalogue entries.
-func (f *runFlags) declare(flags *pflag.FlagSet) {
-	flags.StringVar(&f.target, "target", "raft", "system under test: "+names(f.Targets)+
-		", or a YAML file; etcd@v3.5.35 picks a version, and etcd@v3.5.35,v3.6.16 mixes two")
-	flags.StringVar(&f.fleet, "fleet", fleetAuto,
-		"where nodes run: "+names(f.Fleets)+"; auto picks the lightest that works")
-	flags.StringVar(&f.workload, "workload", "register",
-		"what clients do: "+names(f.Workloads)+"; join several with commas")
-	flags.StringVar(&f.nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"a,b alternate and a+b overlap; watch picks among all safe faults, none injects no faults")
-	flags.IntVar(&f.nodes, "nodes", sunder.DefaultNodes, "number of nodes")
-	flags.IntSliceVar(&f.sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
-	flags.DurationVar(&f.sitesApart, "sites-apart", defaultApart, "one-way latency between sites")
-	flags.IntVar(&f.clients, "clients", 0, "number of concurrent clients; 0 means two per node and workload")
-	flags.Float64Var(&f.rate, "rate", 2000,
-		"calls per second of all clients under a steady load, which this flag selects; 0 means no limit")
-	flags.StringVar(&f.profile, "profile", sunder.DefaultProfile,
-		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
-	flags.StringVar(&f.load, "load", loadSteady,
-		"load pattern: steady keeps --rate; tides varies the rate and the number of active clients every few seconds")
-	flags.BoolVar(&f.roam, "roam", false,
-		"let some clients follow the leader or move between nodes, instead of each staying with one node")
-	flags.BoolVar(&f.canaries, "canaries", false,
-		"add a client at each node that keeps reading while the others are blocked, if the workload supports it")
-	flags.Float64Var(&f.minRate, "min-rate", checkers.DefaultMinRate,
-		"successful calls per second, while a quorum is reachable, below which the verdict is unknown; "+
-			"unless given, it is at most a quarter of --rate, and 20 with --load tides")
-	flags.DurationVar(&f.timeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
-	flags.DurationVar(&f.opTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
-	flags.DurationVar(&f.hold, "hold", sunder.DefaultHold,
-		"mean duration of a fault; without --nemesis, this flag selects mix (partition,kill,pause)")
-	flags.DurationVar(&f.rest, "rest", sunder.DefaultRest, "mean pause between faults, extended until the cluster "+
-		"serves again; 0s means no pause; without --nemesis, this flag selects mix")
-	flags.DurationVar(&f.launchTimeout, "launch-timeout", sunder.DefaultPatience,
-		"how long the cluster may take to start and answer calls")
-	flags.DurationVar(&f.recoverTimeout, "recover-timeout", sunder.DefaultPatience,
-		"how long the healed cluster may take to answer calls again")
-	flags.Uint64Var(&f.seed, "seed", 0, "seed of settings, calls and faults (default random)")
-	flags.StringVar(&f.schedule, "schedule", "",
-		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
-	flags.StringSliceVar(&f.bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
-	flags.StringToStringVar(&f.targetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
-	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "`directory` for results")
-	f.check.add(flags)
-	flags.StringVar((*string)(&f.expect), "expect", "",
-		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
-			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
-	flags.BoolVar(&f.failFast, "fail-fast", false, "stop the load at the first violation")
-	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
-	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
-	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report, which demos set")
-	flags.Lookup("lesson").Hidden = true
-	f.format.add(flags)
-	f.options = newEntryOptions(f.Catalogue, flags)
-}
-
 func (f *runFlags) run(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("seed") {
-		f.seed = uint64(rand.Uint32()) // the one draw that no seed decides; it is printed and recorded
+		f.spec.Seed = uint64(rand.Uint32()) // the one draw that no seed decides; it is printed and recorded
 	}
 	repeat := f.commandLine("sunder "+cmd.Name(), cmd.Flags()) // before the profile adds its settings
 	p, err := f.plan(cmd.Flags())
@@ -155,8 +69,8 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		p.introduce(console.New(cmd.ErrOrStderr()), f.verbose)
 	}
 	if isEnclosed && !enclosed.Inside() {
-		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.seed, 10), "--fleet", test.About.Fleet)
-		if f.byHand {
+		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.spec.Seed, 10), "--fleet", test.About.Fleet)
+		if f.spec.Manual {
 			config.Typed = terminalInput()
 		}
 		code, err := enclosed.Enter(cmd.Context(), config, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
@@ -183,12 +97,12 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if f.format == printedJSON { // the document alone is on standard output
 		say = cmd.ErrOrStderr()
 	}
-	if f.byHand {
+	if f.spec.Manual {
 		letGo := f.letHandsAct(cmd, say, test, fleet)
 		defer letGo()
 	}
 	options := f.check.options(cmd.ErrOrStderr())
-	if f.expect.AllowsViolation() && len(f.bugs) == 0 && !cmd.Flags().Changed("known-bugs") {
+	if f.spec.Expect.AllowsViolation() && len(f.spec.Bugs) == 0 && !f.spec.Given["known-bugs"] {
 		options.FailOnKnownBugs = true
 	}
 	runner := f.runner(options, cmd.ErrOrStderr())
@@ -220,7 +134,7 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.why))
 	}
 	switch _, serverFlags := p.drawn["target-flag"]; {
-	case len(p.drawn) == 0 || p.profile == profileFixed:
+	case len(p.drawn) == 0 || p.profile == spec.ProfileFixed:
 	case verbose:
 		out.Linef("Randomized from the seed: %s", p.drawnWords())
 	case serverFlags:
@@ -252,8 +166,8 @@ func (f *runFlags) say(out console.Printer, o sunder.Outcome) {
 		}
 	}
 	out.Verdict(o.History, o.Verdict)
-	if f.expect.AllowsViolation() && o.Trouble == nil && f.expect.Unmet(o.Summary) == "" {
-		out.Linef("as expected: %s", f.expect)
+	if f.spec.Expect.AllowsViolation() && o.Trouble == nil && f.spec.Expect.Unmet(o.Summary) == "" {
+		out.Linef("as expected: %s", f.spec.Expect)
 	}
 }
 
@@ -272,11 +186,11 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		}
 	}
 	switch {
-	case f.expect.AllowsViolation() && err != nil: // whatever was found, the run did not come to its end
+	case f.spec.Expect.AllowsViolation() && err != nil: // whatever was found, the run did not come to its end
 		return err
-	case f.expect.AllowsViolation() && o.Results != nil:
-		if unmet := f.expect.Unmet(o.Summary); unmet != "" {
-			printError(cmd.ErrOrStderr(), fmt.Errorf("not as expected (%s): %s", f.expect, unmet))
+	case f.spec.Expect.AllowsViolation() && o.Results != nil:
+		if unmet := f.spec.Expect.Unmet(o.Summary); unmet != "" {
+			printError(cmd.ErrOrStderr(), fmt.Errorf("not as expected (%s): %s", f.spec.Expect, unmet))
 			if o.Verdict == checkers.Unknown {
 				return verdictError(checkers.Unknown)
 			}

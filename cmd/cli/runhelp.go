@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
 // flagGroup is a section of the help of run and up.
@@ -33,7 +33,7 @@ var runFlagGroups = []flagGroup{
 func (f *runFlags) usage(cmd *cobra.Command) error {
 	p, flags, defaults := printUsage(cmd, nil), cmd.Flags(), f.profileDefaults()
 	describe := func(flag *pflag.Flag) console.Row {
-		if f.takes(flag.Name) && defaults[flag.Name] != "" {
+		if f.spec.Parts.Applies(flag.Name, f.spec.Workload) && defaults[flag.Name] != "" {
 			return flagRow(flag, defaults[flag.Name])
 		}
 		return flagRow(flag, defaultOf(flag))
@@ -54,9 +54,10 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 	}
 	printSection(p, "More flags, which --help --verbose describes", more)
 
-	target, _, _ := strings.Cut(f.target, "@")
-	named := slices.DeleteFunc(append(f.workloadOwners(), owner{"target", target}, owner{"fleet", f.fleet}),
-		func(o owner) bool { return !flags.Changed(o.kind) })
+	target, _, _ := strings.Cut(f.spec.Target, "@")
+	named := slices.DeleteFunc(
+		slices.Concat(spec.Owners("workload", f.spec.Workload), spec.Owners("target", target), spec.Owners("fleet", f.spec.Fleet)),
+		func(o spec.Owner) bool { return !flags.Changed(o.Kind) })
 	for _, o := range named {
 		var rows []console.Row
 		if declared := f.options.declared[o]; declared != nil {
@@ -74,20 +75,20 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 // constant ones from the randomized ones.
 func (f *runFlags) profileDefaults() map[string]string {
 	const seeds = 20
-	p, ok := profiles[f.profile]
+	p, ok := spec.Profiles[f.spec.Profile]
 	if !ok {
 		return nil
 	}
-	name, _, _ := strings.Cut(f.target, "@")
+	name, _, _ := strings.Cut(f.spec.Target, "@")
 	defaults := map[string]string{}
 	for seed := range uint64(seeds) {
-		for flag, value := range p.draw(rand.New(rand.NewPCG(seed, streamProfile)), f.Targets[name]) {
+		for flag, value := range p.Settings(seed, f.Targets[name]) {
 			if defaults[flag] = cmp.Or(defaults[flag], value); defaults[flag] != value {
 				defaults[flag] = "randomized"
 			}
 		}
 	}
-	if f.byHand {
+	if f.spec.Manual {
 		delete(defaults, "workload")
 		maps.Copy(defaults, upDefaults)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -59,7 +61,7 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 		return usage(cmd, fmt.Errorf("%s was not made by 'sunder run', which cannot repeat it: replay its faults with "+
 			"'sunder run --schedule %s' and its --target, and shrink that run", dir, dir))
 	}
-	if strings.Contains(test.Nemesis, byHandNemesis) {
+	if strings.Contains(test.Nemesis, spec.ManualNemesis) {
 		return usage(cmd, fmt.Errorf("%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
 			"--schedule %s', and shrink that run", dir, dir))
 	}
@@ -100,24 +102,18 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 
 // changed returns the options of a run that are not the defaults, and those that may be made smaller.
 func (a app) changed(options map[string]string) map[string]string {
-	flags := map[string]string{"profile": profileFixed} // what was drawn is in the options
+	flags := map[string]string{"profile": spec.ProfileFixed} // what was drawn is in the options
 	defaults := runFlags{app: a}
 	all := a.newRun(&defaults).Flags()
-	run := defaults
-	run.workload = options["workload"]
+	applies := defaults.spec.Parts.Applies
+	shrinkable := []string{"seed", "nodes", "clients", "keys", "time-limit", "nemesis"}
 	all.VisitAll(func(f *pflag.Flag) {
 		value, known := options[f.Name]
 		switch {
 		case f.Name == "nemesis" && options["schedule"] != "": // which has the faults
 		case !known, f.Name == "out", f.Name == "profile", f.Name == "quiet", f.Name == "format", f.Name == "expect",
 			strings.HasPrefix(f.Name, "check-"):
-		case value != flagValue(f),
-			f.Name == "seed",
-			f.Name == "nodes",
-			f.Name == "clients",
-			f.Name == "keys" && run.takes(f.Name),
-			f.Name == "time-limit",
-			f.Name == "nemesis":
+		case value != flagValue(f), slices.Contains(shrinkable, f.Name) && applies(f.Name, options["workload"]):
 			flags[f.Name] = value
 		}
 	})

@@ -8,22 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-)
 
-// meant returns the end of an error message that suggests the names close to a mistyped one: "; did you mean etcd?".
-// It is empty if no name is close.
-func meant(typed string, names []string) string {
-	among := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra exports its edit distance only for commands
-	for _, name := range names {
-		among.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
-	}
-	near := among.SuggestionsFor(typed)
-	if len(near) == 0 || typed == "" {
-		return ""
-	}
-	slices.Sort(near)
-	return "; did you mean " + strings.Join(near, " or ") + "?"
-}
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+)
 
 // subcommands rejects the arguments of a command that only has subcommands, and suggests one of those.
 func subcommands(cmd *cobra.Command, args []string) error {
@@ -36,7 +24,7 @@ func subcommands(cmd *cobra.Command, args []string) error {
 			names = append(names, c.Name())
 		}
 	}
-	return usage(cmd, fmt.Errorf("there is no command %q%s", args[0], meant(args[0], names)))
+	return usage(cmd, fmt.Errorf("there is no command %q%s", args[0], suggest.DidYouMean(args[0], names)))
 }
 
 // wrongFlag turns an error in the flags into a usage error, and suggests a flag for a mistyped one.
@@ -48,7 +36,7 @@ func wrongFlag(cmd *cobra.Command, err error) error {
 				names = append(names, "--"+f.Name)
 			}
 		})
-		err = fmt.Errorf("%w%s", err, meant("--"+unknown.GetSpecifiedName(), names))
+		err = fmt.Errorf("%w%s", err, suggest.DidYouMean("--"+unknown.GetSpecifiedName(), names))
 	}
 	return usage(cmd, err)
 }
@@ -77,7 +65,7 @@ func (a app) noRunArguments(cmd *cobra.Command, args []string) error {
 	case isTarget || a.described(value):
 	case isWorkload:
 		flag = "workload"
-	case slices.Contains(a.nemesisNames(), name):
+	case slices.Contains(spec.NemesisNames(a.Nemeses), name):
 		flag = "nemesis"
 	case slices.ContainsFunc(a.planted(), func(b plantedBug) bool { return b.Name == name }):
 		flag = "bug"

@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -59,7 +60,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 		}
 		r := run{
 			Target: b.Target,
-			Flags:  map[string]string{"bug": b.Name, "profile": profileFixed},
+			Flags:  map[string]string{"bug": b.Name, "profile": spec.ProfileFixed},
 			Expect: reports.ExpectInvalid,
 		}
 		flags.Visit(func(f *pflag.Flag) { r.Flags[f.Name] = flagValue(f) })

@@ -20,17 +20,15 @@ import (
 	"golang.org/x/term"
 
 	"github.com/sunder-dev/sunder/cmd/byhand"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 )
 
 // upDefaults are what a cluster that is held up has for flags of a run. Clients call a little all the while, so that
 // what is done by hand can be judged.
 var upDefaults = map[string]string{
-	"nemesis": "none", "profile": profileFixed, "rate": "100", "time-limit": "12h",
+	"nemesis": "none", "profile": spec.ProfileFixed, "rate": "100", "time-limit": "12h",
 }
-
-// byHandNemesis is what the nemesis of a run is called that somebody broke by hand.
-const byHandNemesis = "by-hand"
 
 // detachedEnv tells a process that nobody types anything.
 const detachedEnv = "SUNDER_UP_DETACHED"
@@ -40,7 +38,7 @@ const upLog = "up.log"
 
 func (a app) newUpCommand() *cobra.Command {
 	detach := false
-	f := &runFlags{app: a, byHand: true}
+	f := &runFlags{app: a, spec: spec.Spec{Manual: true}}
 	cmd := a.newRun(f)
 	cmd.Use, cmd.Short = "up", "Start a cluster and keep it running for manual faults"
 	cmd.Long = `Start a cluster and inject faults at a prompt, or with 'sunder do'. Clients keep

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/pflag"
+
+	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+)
+
+// runFlags are the flags of run and up: the specification of the test, and how to check it and print the results.
+type runFlags struct {
+	app
+	spec           spec.Spec
+	options        *entryOptions
+	check          checkFlags
+	out, lesson    string
+	quiet, verbose bool
+	format         outputFormat
+}
+
+// defaultApart is a typical latency between neighbouring regions.
+const defaultApart = 10 * time.Millisecond
+
+// declare declares the flags of a run, and the options of all catalogue entries.
+func (f *runFlags) declare(flags *pflag.FlagSet) {
+	s := &f.spec
+	flags.StringVar(&s.Target, "target", "raft", "system under test: "+names(f.Targets)+
+		", or a YAML file; etcd@v3.5.35 picks a version, and etcd@v3.5.35,v3.6.16 mixes two")
+	flags.StringVar(&s.Fleet, "fleet", spec.FleetAuto,
+		"where nodes run: "+names(f.Fleets)+"; auto picks the lightest that works")
+	flags.StringVar(&s.Workload, "workload", "register",
+		"what clients do: "+names(f.Workloads)+"; join several with commas")
+	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
+		"a,b alternate and a+b overlap; watch picks among all safe faults, none injects no faults")
+	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
+	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
+	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")
+	flags.IntVar(&s.Clients, "clients", 0, "number of concurrent clients; 0 means two per node and workload")
+	flags.Float64Var(&s.Rate, "rate", 2000,
+		"calls per second of all clients under a steady load, which this flag selects; 0 means no limit")
+	flags.StringVar(&s.Profile, "profile", sunder.DefaultProfile,
+		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
+	flags.StringVar(&s.Load, "load", spec.LoadSteady,
+		"load pattern: steady keeps --rate; tides varies the rate and the number of active clients every few seconds")
+	flags.BoolVar(&s.Roam, "roam", false,
+		"let some clients follow the leader or move between nodes, instead of each staying with one node")
+	flags.BoolVar(&s.Canaries, "canaries", false,
+		"add a client at each node that keeps reading while the others are blocked, if the workload supports it")
+	flags.Float64Var(&s.MinRate, "min-rate", checkers.DefaultMinRate,
+		"successful calls per second, while a quorum is reachable, below which the verdict is unknown; "+
+			"unless given, it is at most a quarter of --rate, and 20 with --load tides")
+	flags.DurationVar(&s.TimeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
+	flags.DurationVar(&s.OpTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
+	flags.DurationVar(&s.Hold, "hold", sunder.DefaultHold,
+		"mean duration of a fault; without --nemesis, this flag selects mix (partition,kill,pause)")
+	flags.DurationVar(&s.Rest, "rest", sunder.DefaultRest, "mean pause between faults, extended until the cluster "+
+		"serves again; 0s means no pause; without --nemesis, this flag selects mix")
+	flags.DurationVar(&s.LaunchTimeout, "launch-timeout", sunder.DefaultPatience,
+		"how long the cluster may take to start and answer calls")
+	flags.DurationVar(&s.RecoverTimeout, "recover-timeout", sunder.DefaultPatience,
+		"how long the healed cluster may take to answer calls again")
+	flags.Uint64Var(&s.Seed, "seed", 0, "seed of settings, calls and faults (default random)")
+	flags.StringVar(&s.Schedule, "schedule", "",
+		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
+	flags.StringSliceVar(&s.Bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
+	flags.StringToStringVar(&s.TargetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
+	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "`directory` for results")
+	f.check.add(flags)
+	flags.StringVar((*string)(&s.Expect), "expect", "",
+		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
+			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
+	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
+	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report, which demos set")
+	flags.Lookup("lesson").Hidden = true
+	f.format.add(flags)
+	f.options = newEntryOptions(f.Catalogue, flags)
+	s.Parts = f.options.parts(f.Catalogue)
+}

@@ -1,0 +1,108 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis"
+)
+
+// setFaults sets the test's schedule or fault streams, checks that the target supports them, and returns their demands.
+func (s *Spec) setFaults(test *harness.Test, target Target) (demands []demand, err error) {
+	test.Lanes = sunder.NoFaults()
+	if s.Schedule != "" {
+		return s.setSchedule(test, target)
+	}
+	lanes, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
+	if err != nil {
+		return nil, fmt.Errorf("%w%s", err, s.suggestFamily())
+	}
+	test.Lanes = append(test.Lanes, lanes...)
+	for _, l := range lanes {
+		if l.Direct != nil && len(lanes) == 1 && (s.Given["hold"] || s.Given["rest"]) {
+			return nil, fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
+				"remove them, or use another --nemesis, such as mix", l.Name)
+		}
+		if layout := test.Layout(); l.Direct == nil && s.Nodes >= 1 && !harness.CanAct(l.Nemesis, layout) {
+			return nil, s.whyInapplicable(l, layout)
+		}
+		d := demand{"nemesis " + l.Name, l.Needs()}
+		if err := errors.Join(target.fitSelector(d.name, l.Aiming), target.fitFault(d)); err != nil {
+			return nil, fmt.Errorf("--nemesis: %w%s", err, target.advice(slices.Concat(l.Aiming, d.needs)))
+		}
+		demands = append(demands, d)
+	}
+	return demands, nil
+}
+
+func (s *Spec) setSchedule(test *harness.Test, target Target) (demands []demand, err error) {
+	if s.Given["nemesis"] {
+		return nil, errors.New("--schedule and --nemesis both choose the faults; give only one of them")
+	}
+	if test.Schedule, err = s.Parts.Nemeses.ReadSchedule(s.Schedule); err != nil {
+		return nil, fmt.Errorf("--schedule: %w", err)
+	}
+	test.About.Nemesis = "schedule"
+	for _, f := range test.Schedule.Faults {
+		d := demand{"fault " + f.Name(), f.Needs(test.Deeds)}
+		if f.Pick != nil {
+			err = target.fitSelector(d.name, f.Pick.Aiming)
+		}
+		if err = cmp.Or(err, target.fitFault(d)); err != nil {
+			return nil, fmt.Errorf("--schedule: %w", err)
+		}
+		demands = append(demands, d)
+	}
+	return demands, nil
+}
+
+// whyInapplicable explains why a nemesis finds nothing to act on in a cluster.
+func (s *Spec) whyInapplicable(l harness.Lane, layout harness.Layout) error {
+	if len(layout.Companions) == 0 {
+		if layout.Companions = []string{"c1"}; harness.CanAct(l.Nemesis, layout) {
+			return fmt.Errorf("--nemesis: %s aims at a client that holds a lock or leads, and workload %s has none; "+
+				"use --workload lock or --workload election", l.Name, s.Workload)
+		}
+	}
+	return fmt.Errorf("--nemesis: %s cannot be applied to %s; use more nodes (--nodes), several "+
+		"sites (--sites), or another nemesis", l.Name, console.Count(s.Nodes, "node"))
+}
+
+// NemesisNames returns the names that a nemesis expression can consist of.
+func NemesisNames(families nemesis.Families) []string {
+	return slices.Concat(families.Names(), slices.Sorted(maps.Keys(nemesis.Directors())),
+		slices.Sorted(maps.Keys(nemesis.Lists())), []string{"none"})
+}
+
+// suggestFamily suggests a correction for the first unknown family in the nemesis expression, if there is one.
+func (s *Spec) suggestFamily() string {
+	known := NemesisNames(s.Parts.Nemeses)
+	for part := range strings.FieldsFuncSeq(s.Nemesis, func(r rune) bool { return r == ',' || r == '+' }) {
+		if family := part[:strings.IndexAny(part+":", ":@=")]; !slices.Contains(known, family) {
+			return suggest.DidYouMean(family, known)
+		}
+	}
+	return ""
+}
+
+// mayNeed returns the capabilities that the test's faults need, including faults that are only chosen during the run.
+func (s *Spec) mayNeed(test *harness.Test, known []demand) (needs []harness.Capability) {
+	for _, d := range known {
+		needs = append(needs, d.needs...)
+	}
+	random := slices.ContainsFunc(test.Lanes, func(l harness.Lane) bool { return l.Direct != nil })
+	for _, family := range s.Parts.Nemeses {
+		if s.Manual || random && !family.Unsafe && !family.Explicit { // the random scheduler skips these two kinds
+			needs = append(needs, family.Needs()...)
+		}
+	}
+	return harness.CanOn(needs, test.Target) // the target may be exempt from some faults
+}

@@ -1,0 +1,105 @@
+package spec
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// FleetAuto selects the lightest fleet that supports the test.
+const FleetAuto = "auto"
+
+// Placement says where a test can run. Whether the fleets work on this machine has not been checked.
+type Placement struct {
+	Fleets []string // the preferred one first
+	Why    string   // explains the preference
+	Config harness.FleetConfig
+}
+
+// ByWeight returns the names of fleets, the lightest first.
+func ByWeight(fleets map[string]harness.FleetEntry) []string {
+	return slices.SortedFunc(maps.Keys(fleets), func(a, b string) int {
+		return cmp.Or(cmp.Compare(fleets[a].Weight, fleets[b].Weight), strings.Compare(a, b))
+	})
+}
+
+// place returns the fleets that meet the test's demands and accept its options. There is at least one.
+func (s *Spec) place(test *harness.Test, target Target, demands []demand) (p Placement, err error) {
+	if test.Sites.Apart > 0 {
+		demands = append(demands, demand{"--sites", []harness.Capability{harness.LinkDelay}})
+	}
+	p.Config = harness.FleetConfig{
+		Target: target.Entry, Version: target.Entry.Built(target.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
+		Sunder: test.About.Build["sunder"], Nodes: s.Nodes, Faults: s.mayNeed(test, demands),
+	}
+	if timed, ok := test.Target.(harness.Timed); ok {
+		p.Config.Timing = new(timed.Timing())
+	}
+	if p.Fleets, p.Why, err = s.capableFleets(target.fleetDemands(demands...)); err != nil {
+		return p, err
+	}
+	var first error
+	p.Fleets = slices.DeleteFunc(p.Fleets, func(fleet string) bool {
+		err := s.checkOptions(append(Owners("workload", s.Workload), Owner{"target", target.Name}, Owner{"fleet", fleet}))
+		if err == nil {
+			err = s.Parts.FleetOptions[fleet].Check(p.Config)
+		}
+		first = cmp.Or(first, err)
+		return err != nil
+	})
+	if len(p.Fleets) == 0 {
+		return p, first
+	}
+	return p, nil
+}
+
+// capableFleets returns the named fleet, or all that meet the demands, the lightest first. If options of some fleets
+// were given, only those fleets are considered.
+func (s *Spec) capableFleets(demands []demand) (fit []string, why string, err error) {
+	if s.Fleet != FleetAuto {
+		if _, ok := s.Parts.Fleets[s.Fleet]; !ok {
+			known := append(slices.Sorted(maps.Keys(s.Parts.Fleets)), FleetAuto)
+			return nil, "", fmt.Errorf("--fleet: %w", suggest.Unknown("fleet", s.Fleet, known))
+		}
+		if err := s.Parts.fitFleet(s.Fleet, demands); err != nil {
+			return nil, "", fmt.Errorf("--fleet %s: %w%s", s.Fleet, err, s.Parts.suggestFleets(demands))
+		}
+		return []string{s.Fleet}, "chosen by --fleet", nil
+	}
+	candidates := ByWeight(s.Parts.Fleets)
+	option := func(fleet string) string { return s.givenOption(Owner{"fleet", fleet}) }
+	wanted := slices.DeleteFunc(slices.Clone(candidates), func(fleet string) bool { return option(fleet) == "" })
+	if len(wanted) > 0 {
+		candidates, why = wanted, "it has the options that you gave"
+	}
+	for _, name := range candidates {
+		unfit := s.Parts.fitFleet(name, demands)
+		if err = cmp.Or(err, unfit); unfit == nil {
+			fit = append(fit, name)
+		}
+	}
+	switch {
+	case len(fit) == 0 && len(wanted) > 0: // another fleet would reject the option, so do not suggest one
+		return nil, "", fmt.Errorf("--%s is an option of fleet %s, which cannot run this test: %w; remove --%[1]s",
+			option(wanted[0]), wanted[0], err)
+	case len(fit) == 0:
+		return nil, "", fmt.Errorf("%w%s", err, s.Parts.suggestFleets(demands))
+	case err != nil:
+		why = cmp.Or(why, err.Error()+"; this is the lightest fleet that fits")
+	}
+	return fit, cmp.Or(why, "the lightest fleet that supports this test"), nil
+}
+
+// suggestFleets names the fleets that meet the demands, as the end of an error.
+func (p Parts) suggestFleets(demands []demand) string {
+	fit := slices.DeleteFunc(ByWeight(p.Fleets), func(name string) bool { return p.fitFleet(name, demands) != nil })
+	if len(fit) == 0 {
+		return "; no fleet supports this combination (see 'sunder list matrix')"
+	}
+	return "; use --fleet " + strings.Join(fit, " or ")
+}

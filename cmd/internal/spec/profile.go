@@ -1,0 +1,143 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// Profile chooses the settings that the user did not give.
+type Profile struct {
+	About  string
+	choose func(r *rand.Rand, target harness.TargetEntry) Settings
+}
+
+// ProfileFixed is the profile that randomizes nothing.
+const ProfileFixed = "fixed"
+
+// Profiles are all profiles, by name.
+var Profiles = map[string]Profile{
+	ProfileFixed: {
+		"constant settings: five nodes, ten clients, 2000 calls per second, one fault at a time",
+		func(*rand.Rand, harness.TargetEntry) Settings { return Settings{"nemesis": "mix"} },
+	},
+	"swarm": {
+		"settings randomized from the seed: nodes, timeouts, load, faults, and the workloads of some targets",
+		swarm,
+	},
+}
+
+// Settings returns the profile's settings for a seed, regardless of those that the user gave.
+func (p Profile) Settings(seed uint64, target harness.TargetEntry) Settings {
+	const stream = 5 << 32 // independent of the other uses of the seed
+	return p.choose(rand.New(rand.NewPCG(seed, stream)), target)
+}
+
+// swarm favours settings that are known to expose bugs (swarm testing: Groce and others, ISSTA 2012): small clusters,
+// sometimes of even size, and loads from a trickle to saturation. Stored commands rely on the order in which it uses r.
+// It also sets options that several workloads share; each applies only to a workload that declares it.
+func swarm(r *rand.Rand, target harness.TargetEntry) Settings {
+	between := func(low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }
+	clients := int(between(sunder.SwarmMinClients, sunder.SwarmMaxClients))
+	if target.MostClients > 0 {
+		clients = min(clients, target.MostClients)
+	}
+	chosen := Settings{
+		"nodes":      []string{"3", "3", "3", "3", "5", "5", "5", "5", "5", "4"}[r.IntN(10)],
+		"clients":    strconv.Itoa(clients),
+		"load":       LoadTides,
+		"canaries":   "true",
+		"roam":       "true",
+		"op-timeout": time.Duration(between(0.25, 2) * float64(time.Second)).Round(10 * time.Millisecond).String(),
+		"nemesis":    sunder.DefaultNemesis,
+		"keys":       strconv.Itoa(int(between(4, 13))),
+		"vary":       "true",
+	}
+	if len(target.Workloads) > 0 {
+		chosen["workload"] = target.Workloads[r.IntN(len(target.Workloads))]
+	}
+	if target.Draw != nil {
+		if flags := (harness.TargetConfig{Flags: target.Draw(r)}).Arguments(""); len(flags) > 0 {
+			chosen["target-flag"] = strings.Join(flags, ",")
+		}
+	}
+	chosen["ops-per-key"] = strconv.Itoa(int(between(200, 2000)))
+	return chosen
+}
+
+// clientsPerWorkload is the number of clients that a profile adds for each workload after the first.
+const clientsPerWorkload = 6
+
+// Randomize returns the profile's settings, without those that were given or that conflict with a given one.
+func (s *Spec) Randomize(target harness.TargetEntry) (Settings, error) {
+	p, err := suggest.Find("profile", Profiles, s.Profile)
+	if err != nil {
+		return nil, fmt.Errorf("--profile: %w", err)
+	}
+	chosen := p.Settings(s.Seed, target)
+	if s.Given["hold"] || s.Given["rest"] { // the default nemesis would ignore them
+		chosen["nemesis"] = "mix"
+	}
+	maps.DeleteFunc(chosen, func(name, _ string) bool { return s.Given[name] || s.pins(name) })
+	workloads := s.Workload
+	if list := chosen["workload"]; list != "" {
+		workloads = strings.Join(s.suitable(strings.Split(list, ",")), ",")
+		chosen["workload"] = workloads
+	}
+	if clients, err := strconv.Atoi(chosen["clients"]); err == nil {
+		chosen["clients"] = strconv.Itoa(clients + clientsPerWorkload*strings.Count(workloads, ","))
+	}
+	maps.DeleteFunc(chosen, func(name, _ string) bool { return !s.Parts.Applies(name, workloads) })
+	return chosen, nil
+}
+
+// pins reports whether the given settings require another setting to keep its default.
+func (s *Spec) pins(name string) bool {
+	switch name {
+	case "nemesis":
+		return s.Schedule != "" || s.Manual
+	case "nodes": // a schedule names nodes
+		return s.Schedule != ""
+	case "load":
+		return s.Given["rate"]
+	case "target-flag": // a short timeout may not tolerate the latency
+		return s.Given["latency"] || s.Given["sites"]
+	case "canaries": // they add to the rate, to the clients and to the share of reads
+		return s.Given["rate"] || s.Given["clients"] || s.Given["mix"]
+	case "workload":
+		for workload := range s.Parts.Workloads {
+			if s.givenOption(Owner{"workload", workload}) != "" {
+				return true
+			}
+		}
+		_, checkers, _ := strings.Cut(string(s.Expect), ":") // another workload would have other checkers
+		few := s.Given["clients"] && s.Clients < 3           // some workloads need clients that only wait or watch
+		return s.Manual || few || checkers != ""
+	}
+	return false
+}
+
+// suitable returns those of a target's default workloads that suit the given settings. The first always does.
+func (s *Spec) suitable(names []string) []string {
+	if s.Schedule != "" || s.Given["clients"] && s.Clients < clientsPerWorkload*len(names) {
+		return names[:1]
+	}
+	lanes, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Build reports the error
+	if !slices.ContainsFunc(lanes, func(l harness.Lane) bool { return slices.Contains(l.Needs(), harness.NodeClock) }) {
+		return names
+	}
+	// Leases and locks are safe only if clocks agree.
+	return append(names[:1:1], slices.DeleteFunc(names[1:], func(name string) bool {
+		w, err := s.workload(name)
+		return err == nil && (slices.Contains(w.Needs(), harness.Lease) || slices.Contains(w.Needs(), harness.Lock))
+	})...)
+}

@@ -1,0 +1,42 @@
+// Package suggest words the errors for mistyped names.
+package suggest
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// DidYouMean returns the end of an error message that suggests the names close to a mistyped one:
+// "; did you mean etcd?". It is empty if no name is close.
+func DidYouMean(typed string, names []string) string {
+	among := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra exports its edit distance only for commands
+	for _, name := range names {
+		among.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+	}
+	near := among.SuggestionsFor(typed)
+	if len(near) == 0 || typed == "" {
+		return ""
+	}
+	slices.Sort(near)
+	return "; did you mean " + strings.Join(near, " or ") + "?"
+}
+
+// Unknown returns the error for an unknown name. It suggests close names, or else lists the known ones.
+func Unknown(kind, name string, known []string) error {
+	return fmt.Errorf("unknown %s %q%s", kind, name,
+		cmp.Or(DidYouMean(name, known), "; use one of "+strings.Join(known, ", ")))
+}
+
+// Find returns the named entry, or the error of [Unknown].
+func Find[E any](kind string, entries map[string]E, name string) (E, error) {
+	entry, ok := entries[name]
+	if !ok {
+		return entry, Unknown(kind, name, slices.Sorted(maps.Keys(entries)))
+	}
+	return entry, nil
+}
