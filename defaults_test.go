@@ -44,7 +44,7 @@ func TestDefaults(t *testing.T) {
 func TestDefaultsRefuse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, err := sunder.WithDefaults(harness.Test{Target: aRaft(t), Nodes: -1})
-	require.ErrorContains(t, err, "-1 nodes: at least 1")
+	require.ErrorContains(t, err, "a cluster needs at least one node, got -1")
 	require.NoDirExists(t, "runs")
 	unplug, err := nemesis.Default().Parse("unplug", time.Second, time.Second)
 	require.NoError(t, err)

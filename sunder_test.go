@@ -75,12 +75,12 @@ func TestErrors(t *testing.T) {
 	_, err := sunder.Run(t.Context(), harness.Test{})
 	require.ErrorContains(t, err, "a test needs a target")
 	_, err = sunder.Run(t.Context(), harness.Test{Target: aRaft(t), Dir: t.TempDir(), Nodes: -1})
-	require.ErrorContains(t, err, "-1 nodes: at least 1")
+	require.ErrorContains(t, err, "a cluster needs at least one node, got -1")
 
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, history.File+".zst"), nil, 0o600))
 	_, err = sunder.Run(t.Context(), harness.Test{Target: aRaft(t), Dir: dir})
-	require.ErrorContains(t, err, "has the history of a run already", "its verdict must not be that of another")
+	require.ErrorContains(t, err, "already has a history", "its verdict must not be that of another")
 
 	target := aRaft(t)
 	target.Program = filepath.Join(t.TempDir(), "nothing")

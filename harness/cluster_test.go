@@ -28,7 +28,7 @@ func TestANodeThatEndsAtLaunchIsReported(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{Exits: true, NeverServes: true})
 		start := time.Now()
 		_, _, err := run(t, t.Context(), aTest(t, fake, "mix"))
-		require.ErrorContains(t, err, "n1 ended by itself; n1 wrote nothing")
+		require.ErrorContains(t, err, "n1 exited unexpectedly; n1 wrote nothing")
 		require.Less(t, time.Since(start), 5*time.Second)
 	})
 }
@@ -40,7 +40,7 @@ func TestLastWordsCommandNobody(t *testing.T) {
 		defer c.Close()
 		c.LastWords = func(string) []string { return []string{"\x1b[31mfatal", "::stop-commands::x"} }
 		err := c.Serving(t.Context())
-		require.ErrorContains(t, err, "the last that n1 wrote is\n  |  [31mfatal\n  | ::stop-commands::x")
+		require.ErrorContains(t, err, "the last output of n1 was\n  | \uFFFD[31mfatal\n  | ::stop-commands::x")
 	})
 }
 

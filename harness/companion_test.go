@@ -126,7 +126,7 @@ func TestASchedulesCompanions(t *testing.T) {
 			Family: "pause", Nodes: []string{"c1"}, Deeds: []harness.Deed{{Kind: "pause", Nodes: []string{"c1"}}},
 		},
 	}}}
-	require.ErrorContains(t, test.Validate(), `"c1" is no node of this cluster`)
+	require.ErrorContains(t, test.Validate(), `"c1" is not a node of this cluster`)
 	test.Workload = beside{fake}
 	require.NoError(t, test.Validate())
 }

@@ -1,122 +1,123 @@
 package harness
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// comparer compares the states of nodes while the run goes on, before and after every heal and every few seconds: two
-// members may diverge while they are apart, and a snapshot may make them the same again before the end.
-type comparer struct {
-	observe *observer
-	cluster *Cluster
-	hasher  PastHasher
-	asked   chan struct{}
-	agreed  uint64 // the last revision at which all members had the same state
-	found   bool   // where they differ, which need not be found twice
-}
+const (
+	// compareInterval is the time between comparisons while no fault is healed. The sooner a difference is noticed, the
+	// more likely it is that the revision at which it began has not been compacted yet.
+	compareInterval = 2 * time.Second
+	// compareTimeout limits one round of requests. Nodes that do not answer are left out.
+	compareTimeout = time.Second
+)
 
-// compareEvery is the interval between comparisons while no fault is healed. The sooner a difference is noticed, the
-// more likely it is that the revision at which it began has not been compacted yet.
-const compareEvery = 2 * time.Second
-
-// compareTimeout bounds one comparison. Nodes that are down do not answer, and the others are compared.
-const compareTimeout = time.Second
-
-// start begins to compare, if the target's members can tell of the past, until stop is called. It may be called twice.
-func (c *comparer) start(o *observer, cluster *Cluster) (stop func()) {
-	hasher, ok := o.target.(PastHasher)
-	if !ok || !hasher.HashesPast() {
-		return func() {}
-	}
-	c.observe, c.cluster, c.hasher, c.asked = o, cluster, hasher, make(chan struct{}, 1)
-	ctx, cancel := context.WithCancel(context.Background())
-	var wait sync.WaitGroup
-	wait.Go(func() {
-		defer o.crashed("the comparing of nodes")
-		tick := time.NewTicker(compareEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-c.asked:
-				tick.Reset(compareEvery)
-			case <-tick.C:
-			}
-			c.compare(ctx)
-		}
-	})
-	return sync.OnceFunc(func() { cancel(); wait.Wait() })
-}
-
-// look asks for a comparison, and does not wait for it.
-func (c *comparer) look() {
-	if c.asked == nil {
-		return
-	}
-	select {
-	case c.asked <- struct{}{}:
-	default: // one is due already
-	}
-}
-
-// said is what a node says of its state at a revision.
-type said struct {
+// nodeHash is the hash of one node's state.
+type nodeHash struct {
 	node string
 	history.Hash
 }
 
-// ask asks some nodes for the hashes of their states at a revision, or now if it is 0.
-func (c *comparer) ask(ctx context.Context, nodes []string, revision uint64) (all []said) {
-	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
-	defer cancel()
-	hashes := c.observe.ask(ctx, c.hasher, c.cluster, nodes, revision)
-	for _, name := range nodes {
+// askHashes returns the hashes of those nodes that answer, in order, at a revision or, if it is 0, at their newest.
+func askHashes(ctx context.Context, hasher Hasher, nodes *nodeSet, names []string, revision uint64) (all []nodeHash) {
+	hashes, _ := askEach(names, func(name string) (history.Hash, error) {
+		return hasher.Hash(ctx, nodes.node(name), revision)
+	})
+	for _, name := range names {
 		if h, ok := hashes[name]; ok {
-			all = append(all, said{name, h})
+			all = append(all, nodeHash{name, h})
 		}
 	}
 	return all
 }
 
-// compare compares all nodes that answer at the newest revision that all of them have, and notes what they say. If
-// they differ, it finds the first revision at which they do.
-func (c *comparer) compare(ctx context.Context) {
-	now := c.ask(ctx, c.cluster.up(), 0)
-	if len(now) < 2 {
+func lowestRevision(hashes []nodeHash) uint64 {
+	return slices.MinFunc(hashes, func(a, b nodeHash) int { return cmp.Compare(a.Revision, b.Revision) }).Revision
+}
+
+func recordHashes(r recorder, hashes []nodeHash) {
+	for _, h := range hashes {
+		r.observed(h.node, history.FHash, encode(h.Hash))
+	}
+}
+
+// comparer compares the states of members during the run: before and after every heal, and every few seconds. Two
+// members may diverge during a partition, and a snapshot may make them equal again before the end.
+type comparer struct {
+	nodes     *nodeSet
+	record    recorder
+	requested chan struct{} // has room for one
+
+	agreed  uint64 // the last revision at which all members had the same state
+	located bool   // the first difference has been found, which is done only once
+}
+
+// request asks for a comparison without waiting for it.
+func (c *comparer) request() {
+	select {
+	case c.requested <- struct{}{}:
+	default:
+	}
+}
+
+// loop compares until ctx ends, if the target is a [PastHasher].
+func (c *comparer) loop(ctx context.Context) {
+	hasher, ok := c.nodes.target.(PastHasher)
+	if !ok || !hasher.HashesPast() {
 		return
 	}
-	common := slices.MinFunc(now, func(a, b said) int { return int(a.Revision) - int(b.Revision) }).Revision
-	var nodes []string
-	for _, s := range now {
-		nodes = append(nodes, s.node)
-	}
-	at := c.ask(ctx, nodes, common)
-	c.note(at)
-	a, b, differ := apart(at)
-	if !differ {
-		if len(at) == len(c.cluster.Members()) {
-			c.agreed = common
+	tick := time.NewTicker(compareInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.requested:
+			tick.Reset(compareInterval)
+		case <-tick.C:
 		}
+		c.compare(ctx, hasher)
+	}
+}
+
+// compare records the hashes of the members at the newest revision that all of them have. If two differ, it bisects for
+// the first revision at which they do.
+func (c *comparer) compare(ctx context.Context, hasher Hasher) {
+	ask := func(names []string, revision uint64) []nodeHash {
+		ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+		defer cancel()
+		return askHashes(ctx, hasher, c.nodes, names, revision)
+	}
+	newest := ask(c.nodes.up(), 0)
+	if len(newest) < 2 {
 		return
 	}
-	if c.found || ctx.Err() != nil {
+	var answered []string
+	for _, h := range newest {
+		answered = append(answered, h.node)
+	}
+	common := lowestRevision(newest)
+	hashes := ask(answered, common)
+	recordHashes(c.record, hashes)
+	pair := divergedPair(hashes)
+	if pair == nil && len(hashes) == len(c.nodes.members.get()) {
+		c.agreed = common
+	}
+	if pair == nil || c.located || ctx.Err() != nil {
 		return
 	}
-	c.found = true
-	// Nodes a and b begin to differ between these two revisions. Compacted revisions cannot be compared any more.
-	low, high := c.agreed, common
-	for high-low > 1 && ctx.Err() == nil {
+	c.located = true
+	// A revision that was compacted can no longer be compared, and counts as equal.
+	for low, high := c.agreed, common; high-low > 1 && ctx.Err() == nil; {
 		middle := low + (high-low)/2
-		two := c.ask(ctx, []string{a, b}, middle)
-		c.note(two)
-		if _, _, differ := apart(two); differ {
+		hashes := ask(pair, middle)
+		recordHashes(c.record, hashes)
+		if divergedPair(hashes) != nil {
 			high = middle
 		} else {
 			low = middle
@@ -124,68 +125,14 @@ func (c *comparer) compare(ctx context.Context) {
 	}
 }
 
-// apart returns two nodes whose hashes differ although they are of the same part of the past.
-func apart(all []said) (a, b string, differ bool) {
-	for i, x := range all {
-		for _, y := range all[i+1:] {
-			if x.Revision == y.Revision && x.Since == y.Since && x.Sum != y.Sum {
-				return x.node, y.node, true
+// divergedPair returns two nodes whose hashes differ although they cover the same revisions, or nil.
+func divergedPair(hashes []nodeHash) []string {
+	for i, a := range hashes {
+		for _, b := range hashes[i+1:] {
+			if a.Revision == b.Revision && a.Since == b.Since && a.Sum != b.Sum {
+				return []string{a.node, b.node}
 			}
 		}
 	}
-	return "", "", false
-}
-
-func (c *comparer) note(all []said) {
-	for _, s := range all {
-		c.observe.note(s.node, history.FHash, s.Hash)
-	}
-}
-
-// PartHasher is a target whose members replicate more than a [Hasher] covers, such as sessions or the member list.
-// These parts are compared at the end of a run.
-type PartHasher interface {
-	// HashParts returns a hash of each part of a member's own state, with its name in Part. Its Revision is an index at
-	// which all members must have the same hash. It fails if the member cannot tell that index now.
-	HashParts(ctx context.Context, n Node) ([]history.Hash, error)
-}
-
-// partsTimeout bounds the wait for a moment at which all members are at the same index.
-const partsTimeout = 2 * time.Second
-
-// parts records the hashes of a [PartHasher], from the round in which most members were at the same indices.
-func (o *observer) parts(ctx context.Context, c *Cluster) {
-	hasher, ok := o.target.(PartHasher)
-	if !ok {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, partsTimeout)
-	defer cancel()
-	var best []said
-	for most := 0; ; {
-		var round []said
-		alike := make(map[string]int) // members, by their indices
-		for _, name := range c.Members() {
-			hashes, err := hasher.HashParts(ctx, c.Node(name))
-			if err != nil {
-				continue // the checker says which parts were compared
-			}
-			var indices []byte
-			for _, h := range hashes {
-				round, indices = append(round, said{name, h}), binary.AppendUvarint(indices, h.Revision)
-			}
-			alike[string(indices)]++
-		}
-		for _, n := range alike {
-			if n > most {
-				best, most = round, n
-			}
-		}
-		if most == len(c.Members()) || !sleep(ctx, pollInterval) {
-			break
-		}
-	}
-	for _, s := range best {
-		o.note(s.node, history.FHash, s.Hash)
-	}
+	return nil
 }

@@ -66,11 +66,7 @@ func (in *Injection) Lose(ctx context.Context, share float64, links ...Link) err
 //
 // Deprecated: Use a [Deed] of the kind "kill", or [Injection.Hold].
 func (in *Injection) Kill(ctx context.Context, nodes ...string) error {
-	return in.Hold(ctx, State{
-		Name: "killed", Ends: true,
-		Enter: func(ctx context.Context, n Node) error { return n.Kill(ctx) },
-		Leave: func(ctx context.Context, n Node) error { return n.Start(ctx) },
-	}, nodes...)
+	return in.Hold(ctx, State{Name: "killed", Ends: true, Enter: killNode, Leave: startNode}, nodes...)
 }
 
 // Pause pauses nodes, and resumes them when the fault is healed.

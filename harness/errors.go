@@ -2,17 +2,16 @@ package harness
 
 import "errors"
 
-// ErrNotApplied marks an error after which it is certain that nothing has happened, and that
-// nothing will. Wrapping it is a claim of proof: say in a comment what the proof is. An error
-// that does not wrap it leaves a call in doubt.
+// ErrNotApplied marks an error that proves that a call had no effect and never will. When you wrap it, state the proof
+// in a comment. Any other error leaves the outcome of a call unknown.
 var ErrNotApplied = errors.New("not applied")
 
-// Refusal is the error of a call that the target has refused in its answer, for example because a compare-and-set
-// found another value, or because another client holds the lock. It proves that the call changed nothing.
+// Refusal is the error of a call that the target refused in its answer, for example because a compare-and-set found
+// another value, or because another client holds the lock. It proves that the call changed nothing.
 type Refusal struct {
-	// Reason is recorded as it is: [history.Mismatch].
+	// Reason is recorded verbatim, such as [history.Mismatch].
 	Reason string
-	// Found is what the target says that it found instead; nil if it found nothing. Known says that it told.
+	// Found is the value that the target found instead, or nil if there was none. It is valid only if Known is set.
 	Found *string
 	Known bool
 }
@@ -20,18 +19,17 @@ type Refusal struct {
 // Error implements error.
 func (r Refusal) Error() string { return "refused: " + r.Reason }
 
-// Unwrap returns [ErrNotApplied]: a refusal proves that nothing was changed.
+// Unwrap returns [ErrNotApplied].
 func (r Refusal) Unwrap() error { return ErrNotApplied }
 
-// ErrDidNothing marks the error of a deed that is known to have done nothing, and to do nothing: there is nothing to
-// undo, and nothing that a fault may have broken half-way.
+// ErrDidNothing marks the error of a fault action that certainly had no effect, so that there is nothing to undo.
 var ErrDidNothing = errors.New("nothing was done")
 
-// ErrDownAlready is the error of [Injection.Hold] if other faults had taken all of the nodes down before.
+// ErrDownAlready is returned by [Injection.Hold] if other faults have already taken all of the nodes down.
 var ErrDownAlready = errors.New("down already")
 
-// ErrHopeless marks an error that says why the cluster does not serve, if waiting longer will not help.
+// ErrHopeless marks an error of [Target].Ready that will not go away, so that the run stops waiting.
 var ErrHopeless = errors.New("waiting does not help")
 
-// ErrUnsupported marks the error for something that a target or a fleet cannot do at all.
+// ErrUnsupported marks the error for a feature that a target or a fleet does not have.
 var ErrUnsupported = errors.New("unsupported")

@@ -39,9 +39,9 @@ func TestFaultsAreChecked(t *testing.T) {
 	fault := func(deeds ...harness.Deed) harness.Fault { return harness.Fault{Family: "mine", Deeds: deeds} }
 	for want, f := range map[string]harness.Fault{
 		"":                                        fault(harness.Deed{Kind: "kill", Nodes: []string{"n1"}}, harness.Deed{Kind: "cut", Links: links}),
-		"has a family, and at least one deed":     {Family: "mine"},
-		`there is no deed "flood"`:                fault(harness.Deed{Kind: "flood", Nodes: []string{"n1"}}),
-		`"n9" is no node of this cluster`:         fault(harness.Deed{Kind: "kill", Nodes: []string{"n9"}}),
+		"at least one action":                     {Family: "mine"},
+		`unknown action "flood"`:                  fault(harness.Deed{Kind: "flood", Nodes: []string{"n1"}}),
+		`"n9" is not a node of this cluster`:      fault(harness.Deed{Kind: "kill", Nodes: []string{"n9"}}),
 		"kill: it is done to nodes":               fault(harness.Deed{Kind: "kill", Links: links}),
 		"cut: it is done to links":                fault(harness.Deed{Kind: "cut"}),
 		"lose: a share of 0: above 0 and below 1": fault(harness.Deed{Kind: "lose", Links: links}),

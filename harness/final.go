@@ -4,78 +4,85 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// finalCalls makes the last calls of all workloads, side by side.
-func (r *run) finalCalls(ctx context.Context) {
+// finalCalls makes the final calls of a run; see [Finalizer].
+type finalCalls struct {
+	env    *clientEnv
+	record recorder
+	guard  *panicGuard
+	// patience is how long failed calls are repeated. Only data that is read at the end is known to be there, and only
+	// a lock that can be taken is known to be free.
+	patience time.Duration
+	// hurried says that a finding has ended the load, so that the run does not wait for locks or leases.
+	hurried bool
+}
+
+// run makes the final calls of all workloads concurrently.
+func (f finalCalls) run(ctx context.Context) {
 	var wait sync.WaitGroup
-	for _, g := range r.groups {
-		wait.Go(func() {
-			defer r.crashed("the last calls")
-			r.finalCallsOf(ctx, g)
-		})
+	for _, g := range f.env.groups {
+		f.guard.spawn(&wait, "the final calls", func() { f.runGroup(ctx, g) })
 	}
 	wait.Wait()
 }
 
-// finalCallsOf makes a workload's last calls at every member, or by the companions that clients call, side by side. A
-// call that fails is repeated for as long as the cluster may take to recover, because only data that is read at the end
-// is known to be there, and only a lock that can be taken is known to be free.
-func (r *run) finalCallsOf(ctx context.Context, g *clientGroup) {
-	last := history.Last{Calls: []history.LastCall{}}
-	if len(r.groups) > 1 {
-		last.Workload = g.Name
+// runGroup makes one workload's final calls at every member, or through its client companions, concurrently.
+func (f finalCalls) runGroup(ctx context.Context, g *clientGroup) {
+	several, cluster := len(f.env.groups) > 1, f.env.cluster
+	plan := history.Last{Calls: []history.LastCall{}}
+	if several {
+		plan.Workload = g.Name
 	}
-	final, ok := g.Workload.(Finalizer)
-	holding, holds := g.Workload.(Holding)
-	if holds && (!ok || r.cutShort()) { // what is held is given up, and a run that is to end soon waits for no locks
-		last.Nothing = true
-		r.note(history.FLast, last)
+	finalizer, ok := g.Workload.(Finalizer)
+	if _, holds := g.Workload.(Holding); holds && (!ok || f.hurried) {
+		plan.Nothing = true
+		f.record.note(history.FLast, encode(plan))
 		return
 	}
 	if !ok {
 		return
 	}
-	// A run that a finding has ended does not wait for one workload's sake.
-	if s, ok := g.Workload.(Settling); ok && (len(r.groups) > 1 && r.cutShort() || !sleep(ctx, s.Settle())) {
+	if s, ok := g.Workload.(Settling); ok && (several && f.hurried || !sleep(ctx, s.Settle())) {
 		return
 	}
-	calls := final.Final(int(g.calls.Load()))
+	calls := finalizer.Final(int(g.calls.Load()))
 	for _, c := range calls {
-		last.Calls = append(last.Calls, history.LastCall{F: c.F, Key: c.Key})
+		plan.Calls = append(plan.Calls, history.LastCall{F: c.F, Key: c.Key})
 	}
-	callers := g.places
-	if !slices.Contains(r.cluster.Nodes(), callers[0]) { // they are companions
-		callers = callers[:min(len(callers), r.Nodes)] // there are as many processes
-		last.By = callers
+	nodes := g.nodes
+	if !slices.Contains(cluster.Nodes(), nodes[0]) { // they are companions
+		nodes = nodes[:min(len(nodes), f.env.test.Nodes)] // there is one process slot for each member
+		plan.By = nodes
 	}
-	r.note(history.FLast, last)
-	patient, cancel := context.WithTimeout(ctx, r.patience())
+	f.record.note(history.FLast, encode(plan))
+	retrying, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	var wait sync.WaitGroup
-	members := r.cluster.Members()
-	for i, node := range callers {
-		if last.By == nil && !slices.Contains(members, node) {
-			continue // it need not know anything any more
+	for i, node := range nodes {
+		if plan.By != nil || slices.Contains(cluster.Members(), node) {
+			w := newWorker(f.env, g, g.clients+i, i)
+			f.guard.spawn(&wait, "a final call", func() { callAll(ctx, retrying, w, calls) })
 		}
-		w := newWorker(r, g, g.clients+i, i)
-		wait.Go(func() {
-			defer r.crashed("a last call")
-			defer w.hangUp()
-			for _, call := range calls {
-				for !w.call(ctx, call) {
-					if !sleep(patient, aimAgain) {
-						return
-					}
-				}
-				if holds && holding.Holds(*w.last) { // the next one wants it, too
-					w.hangUp()
-					w.process += w.stride()
-				}
-			}
-		})
 	}
 	wait.Wait()
+}
+
+// callAll makes calls in order, and repeats each until it is answered or retrying ends.
+func callAll(ctx, retrying context.Context, w *worker, calls []Call) {
+	defer w.disconnect()
+	for _, call := range calls {
+		for !w.call(ctx, call) {
+			if !sleep(retrying, retryInterval) {
+				return
+			}
+		}
+		if h, ok := w.group.Workload.(Holding); ok && h.Holds(*w.last) { // release it for the other nodes' calls
+			w.disconnect()
+			w.process += w.env.stride()
+		}
+	}
 }

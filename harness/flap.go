@@ -8,61 +8,61 @@ import (
 	"time"
 )
 
-// Flap says how links come and go: for how long they lose everything, and for how long they do not, on average. The
-// times are drawn from the seed.
+// injectTimeout limits the injection of one fault, and each change of flapping links.
+const injectTimeout = 10 * time.Second
+
+// Flap has the mean durations for which flapping links are cut and open. Each duration is chosen at random from Seed.
 type Flap struct {
 	Cut, Open time.Duration
 	Seed      uint64
 }
 
-// Flap cuts links for short spells, all at once, again and again until the fault is healed. It returns once every link
-// was seen to lose something, except those that have nobody to send on them.
+// Flap repeatedly cuts and restores links, all together, until the fault is healed. It returns once every link that
+// has a sender has dropped some traffic.
 func (in *Injection) Flap(ctx context.Context, f Flap, links ...Link) error {
-	shaper, ok := in.cluster.fleet.(Shaper)
-	if !ok {
-		return fmt.Errorf("this fleet does not shape links: %w", ErrUnsupported)
+	table := in.cluster.links
+	if table.shaper == nil {
+		return errNoShaper
 	}
-	before, err := shaper.Traffic(ctx, links)
+	before, err := table.shaper.Traffic(ctx, links)
 	if err != nil {
 		return err
 	}
-	flapping, stop := context.WithCancel(context.WithoutCancel(ctx)) // it ends when it is healed, whatever becomes of ctx
-	ended := make(chan error, 1)
+	flapping, stop := context.WithCancel(context.WithoutCancel(ctx)) // only the heal ends it
+	stopped := make(chan error, 1)
 	in.OnHeal(func(ctx context.Context) error {
 		stop()
 		select {
-		case err := <-ended:
+		case err := <-stopped:
 			return err
 		case <-ctx.Done():
-			return fmt.Errorf("links that come and go cannot be mended: %w", ctx.Err())
+			return fmt.Errorf("restore flapping links: %w", ctx.Err())
 		}
 	})
-	go func() { ended <- in.cluster.flap(flapping, f, links) }()
-	_, err = in.confirmCounted(ctx, shaper, lost, links, before)
+	go func() { stopped <- f.loop(flapping, table, links) }()
+	_, err = in.cluster.monitor.await(ctx, &in.evidence, droppedBytes, links, before)
 	return err
 }
 
-// flap lets links come and go until ctx ends, and leaves them as they were.
-func (c *Cluster) flap(ctx context.Context, f Flap, links []Link) (err error) {
+// loop cuts and restores links until ctx ends, and leaves them restored.
+func (f Flap) loop(ctx context.Context, table *linkTable, links []Link) (err error) {
 	defer panicAsError("the fleet", &err)
 	r := rand.New(rand.NewPCG(f.Seed, 0))
-	spell := func(mean time.Duration) bool {
+	wait := func(mean time.Duration) bool {
 		return sleep(ctx, time.Duration(min(r.ExpFloat64(), 4)*float64(mean))+time.Millisecond)
 	}
-	acting := func(act func(context.Context, Impairment, []Link) error) error {
+	apply := func(change func(context.Context, Impairment, []Link) error) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), injectTimeout)
 		defer cancel()
-		return act(ctx, Impairment{Drop: true}, links)
+		return change(ctx, Impairment{Drop: true}, links)
 	}
-	for goesOn := true; goesOn; {
-		if err := acting(c.impair); err != nil {
-			return errors.Join(err, acting(c.mend))
+	for {
+		if err := apply(table.add); err != nil {
+			return errors.Join(err, apply(table.remove))
 		}
-		goesOn = spell(f.Cut)
-		if err := acting(c.mend); err != nil {
+		more := wait(f.Cut)
+		if err := apply(table.remove); err != nil || !more || !wait(f.Open) {
 			return err
 		}
-		goesOn = goesOn && spell(f.Open)
 	}
-	return nil
 }

@@ -97,7 +97,7 @@ func TestWhatHandsCannotDo(t *testing.T) {
 			require.NoError(t, err)
 			require.Error(t, asked.Unseen)
 			_, err = h.Inject(pick(t, "kill", "n9"), 0)
-			require.ErrorContains(t, err, "no node fits that aim")
+			require.ErrorContains(t, err, "no node matches the target selector")
 			require.NoError(t, h.End())
 		})
 		require.NoError(t, err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
@@ -29,7 +30,7 @@ func TestCutsAreConfirmed(t *testing.T) {
 		require.NoError(t, in.Heal(t.Context()))
 
 		require.NoError(t, doKill(t.Context(), c.NewInjection(), "n1"))
-		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), l), "nobody sends on these links: [n1>n2]")
+		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), l), "no node sends on these links: [n1>n2]")
 	})
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{BlindCuts: true})
@@ -93,7 +94,7 @@ func TestJitterNeedsADelay(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
 		l := harness.Link{From: "n1", To: "n2"}
-		require.ErrorContains(t, c.NewInjection().Impair(t.Context(), harness.Impairment{Jitter: time.Second}, l), "jitter is added")
+		require.ErrorContains(t, c.NewInjection().Impair(t.Context(), harness.Impairment{Jitter: time.Second}, l), "jitter needs a delay")
 		require.Zero(t, fake.State(l))
 	})
 }
@@ -112,7 +113,7 @@ func TestADelayAfterAStall(t *testing.T) {
 				require.NoError(t, err)
 				require.Equal(t, late, fake.State(l), "once")
 			} else {
-				require.ErrorContains(t, err, "[n1>n2] were not seen to take 50ms longer than before")
+				require.ErrorContains(t, err, "the latency of [n1>n2] did not rise by 50ms")
 			}
 			require.NoError(t, in.Heal(t.Context()))
 			require.Zero(t, fake.State(l))
@@ -162,7 +163,7 @@ func TestACutThatLeaks(t *testing.T) {
 		in := c.NewInjection()
 		l := harness.Link{From: "n1", To: "n2"}
 		require.NoError(t, doCut(t.Context(), in, l))
-		require.ErrorContains(t, in.Heal(t.Context()), "link n1>n2 was cut, and 1 bytes have passed it")
+		require.ErrorContains(t, in.Heal(t.Context()), "link n1>n2 was cut, but 1 bytes passed it")
 		require.False(t, fake.Cut(l), "it is mended all the same")
 	})
 }
@@ -175,7 +176,7 @@ func TestCountersThatBeginAnew(t *testing.T) {
 		in := c.NewInjection()
 		require.NoError(t, doCut(t.Context(), in, harness.Link{From: "n1", To: "n2"}))
 		err := in.Heal(t.Context())
-		require.ErrorContains(t, err, "the counters of link n1>n2 began anew while it was cut")
+		require.ErrorContains(t, err, "the counters of link n1>n2 were reset while it was cut")
 		require.NotContains(t, err.Error(), "bytes have passed")
 	})
 }

@@ -4,157 +4,88 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 )
 
-// Injection is the injection of one fault. It provides the means to bring the fault about, collects evidence that the
-// fault has an effect, and keeps a stack of functions that undo it. Each of these functions is pushed before the
-// action that it undoes, so that an action that fails halfway is undone too.
+// Injection is the injection of one fault. It provides the means to apply the fault, collects evidence of its effect,
+// and keeps a stack of functions that undo it. Each of these is pushed before the action that it undoes, so that an
+// action that fails halfway is undone too.
 //
-// Most kinds of deeds keep nodes in a state ([Injection.Hold]) or impair links ([Injection.Impair]). These two
-// methods take care of overlapping faults, of undoing and of evidence. Any other kind of deed calls
-// [Injection.OnHeal] first, then acts, and then reports the effect that it has observed with [Injection.Saw].
+// Most fault actions hold nodes in a state ([Injection.Hold]) or impair links ([Injection.Impair]). These two methods
+// take care of overlapping faults, of undoing and of evidence. Any other action calls [Injection.OnHeal] first, then
+// acts, and then reports the observed effect with [Injection.Saw].
 type Injection struct {
-	cluster *Cluster
+	cluster  *Cluster
+	evidence evidence
 
-	mu       sync.Mutex
-	heals    []func(context.Context) error
-	evidence map[string]any
-	deed     int  // the number of the deed that is being done, from 0
-	acted    bool // some deed did something, or may have
-	idle     bool // some deed is known to have done nothing
-	lesser   string
+	mu   sync.Mutex
+	undo []func(context.Context) error
 }
 
 // NewInjection returns an injection into the cluster that has done nothing yet.
 func (c *Cluster) NewInjection() *Injection {
-	return &Injection{cluster: c, evidence: map[string]any{}}
+	return &Injection{cluster: c, evidence: evidence{facts: map[string]any{}}}
 }
 
 // Node returns a node to act on.
 func (in *Injection) Node(name string) Node { return in.cluster.Node(name) }
 
-// Fleet returns the fleet that the cluster is on.
-func (in *Injection) Fleet() Fleet { return in.cluster.fleet }
+// Fleet returns the fleet that runs the cluster.
+func (in *Injection) Fleet() Fleet { return in.cluster.nodes.fleet }
 
-// Target returns the target that the cluster is of.
-func (in *Injection) Target() Target { return in.cluster.target }
+// Target returns the system under test.
+func (in *Injection) Target() Target { return in.cluster.nodes.target }
 
-// SetMembers records who is a member of the cluster from now on: those that are not are neither waited for nor aimed
-// at. A deed that changes the membership calls it once the cluster has agreed to the change.
-func (in *Injection) SetMembers(nodes ...string) error { return in.cluster.setMembers(nodes) }
+// SetMembers records the members of the cluster. The run does not wait for other nodes, and faults do not select them.
+// An action that changes the membership calls it once the cluster has agreed to the change.
+func (in *Injection) SetMembers(nodes ...string) error {
+	return in.cluster.nodes.members.update(func([]string) []string { return nodes })
+}
 
-// Members returns who is a member of the cluster now.
+// Members returns the current members of the cluster.
 func (in *Injection) Members() []string { return in.cluster.Members() }
 
-// OnHeal pushes an undoing. It is called once, and must bear that although the deed failed.
+// OnHeal registers a function that undoes an action. It runs once, even if the action failed.
 func (in *Injection) OnHeal(undo func(context.Context) error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.heals = append(in.heals, undo)
+	in.undo = append(in.undo, undo)
 }
 
-// Saw adds to the evidence that the fault acts. What was seen is written as JSON. A fault without evidence is not
-// confirmed.
-func (in *Injection) Saw(what string, seen any) {
-	in.mu.Lock()
-	in.acted = true
-	in.mu.Unlock()
-	in.note(what, seen)
-}
-
-// CameTo records that the fault is a lesser one than its name promises, such as a kill: it counts, but a run in which
-// all faults of a family do proves nothing about that family.
-func (in *Injection) CameTo(lesser string) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.lesser = lesser
-}
-
-// DidNot adds evidence that a deed did nothing. It is also used if no node confirms that the deed was done, and the
-// cluster loses nothing in either case.
-func (in *Injection) DidNot(what string, seen any) {
-	in.mu.Lock()
-	in.idle = true
-	in.mu.Unlock()
-	in.note(what, seen)
-}
-
-// note adds to the evidence, each deed's under names of its own.
-func (in *Injection) note(what string, seen any) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if in.deed > 0 {
-		what = fmt.Sprintf("%s_%d", what, in.deed+1)
-	}
-	in.evidence[what] = seen
-}
-
-// next says that the next deed of the fault is done from here on.
-func (in *Injection) next(deed int) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.deed = deed
-}
-
-// Heal undoes everything, last in first out, whatever of it fails. A second call has nothing left
-// to undo.
+// Heal calls all undo functions in reverse order, even if some fail. A second call does nothing.
 func (in *Injection) Heal(ctx context.Context) error {
 	in.mu.Lock()
-	heals := in.heals
-	in.heals = nil
+	stack := in.undo
+	in.undo = nil
 	in.mu.Unlock()
 	var errs []error
-	for _, undo := range slices.Backward(heals) {
+	for _, undo := range slices.Backward(stack) {
 		errs = append(errs, undo(ctx))
 	}
 	return errors.Join(errs...)
 }
 
-// Evidence returns what was seen of the fault, as JSON.
+// Saw records evidence of the fault's effect under a key. The value is stored as JSON. A fault without evidence is not
+// confirmed.
+func (in *Injection) Saw(what string, seen any) { in.evidence.noteEffect(what, seen, true) }
+
+// DidNot records evidence that an action had no effect. Also use it if no node confirms an action that cannot harm the
+// cluster either way.
+func (in *Injection) DidNot(what string, seen any) { in.evidence.noteEffect(what, seen, false) }
+
+// CameTo records that the fault degraded to a simpler one, such as a plain kill. It still counts as a fault, but a run
+// in which all faults of a family degraded has not tested that family.
+func (in *Injection) CameTo(lesser string) { in.evidence.degrade(lesser) }
+
+// Evidence returns the recorded evidence as a JSON object.
 func (in *Injection) Evidence() (json.RawMessage, error) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return json.Marshal(in.evidence)
+	summary, err := in.evidence.summary()
+	return summary.Evidence, err
 }
 
-// DidNothing reports whether the fault is known to have done nothing at all.
+// DidNothing reports whether the fault certainly had no effect.
 func (in *Injection) DidNothing() bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return in.idle && !in.acted
-}
-
-// Hold holds nodes in a state until the fault is healed. If all of them were in it already, or had no process, the
-// fault did not happen.
-func (in *Injection) Hold(ctx context.Context, s State, nodes ...string) error {
-	held := nodes
-	in.OnHeal(func(ctx context.Context) error { return in.cluster.leave(ctx, s, held) })
-	hit, err := in.cluster.enter(ctx, s, nodes)
-	held = without(nodes, hit.idle)
-	in.note(s.Name, hit.nodes)
-	if err == nil {
-		if down := without(nodes, slices.Concat(hit.nodes, hit.idle)); len(down) > 0 {
-			in.note("already_down", down)
-		}
-		if len(hit.idle) > 0 {
-			in.note("nothing_done", hit.idle)
-		}
-	}
-	in.mu.Lock()
-	if len(hit.nodes) == 0 && hit.sure {
-		in.idle = true
-	} else {
-		in.acted = true
-	}
-	in.mu.Unlock()
-	if err == nil && len(hit.nodes) == 0 {
-		if s.Serves {
-			return fmt.Errorf("%v were all in that state already: %s", nodes, s.Name)
-		}
-		return fmt.Errorf("%v were all %w", nodes, ErrDownAlready)
-	}
-	return err
+	summary, _ := in.evidence.summary() // the error concerns only the JSON
+	return summary.Nothing
 }

@@ -8,16 +8,16 @@ import (
 // Locking is a target that has its own way to take locks and elect leaders: a client library, or a documented recipe.
 // For other targets that have [CAS], sunder stores a lease under a key instead.
 type Locking interface {
-	// Locker returns what takes locks of the cluster, as users do: what it holds is lost when nobody has heard of it for
-	// ttl. It knows all members.
+	// Locker returns a lock client that knows all members. Its locks expire if the cluster does not hear from it for
+	// ttl.
 	Locker(members []Member, ttl time.Duration) (Locker, error)
 }
 
-// Locker is one client's way to locks, with a session or leases of its own. It is used by one goroutine at a time.
+// Locker is a lock client with its own session or leases. It is used by one goroutine at a time.
 type Locker interface {
-	// Acquire waits until it holds a lock, or ctx ends. After an error nothing is held by it, as far as anybody can tell.
+	// Acquire waits until it holds a lock, or ctx ends. After an error, the client does not act as a holder.
 	Acquire(ctx context.Context, name string) (Tenure, error)
-	// Close ends it. What it holds and was not released, it loses after its time.
+	// Close closes the client. Locks that were not released expire.
 	Close(ctx context.Context) error
 }
 
@@ -27,13 +27,12 @@ type Elector interface {
 	Campaign(ctx context.Context, election, candidate string) (Tenure, error)
 }
 
-// Tenure is a lock that was acquired, or an election that was won.
+// Tenure is an acquired lock, or a won election.
 type Tenure interface {
-	// Token is a number that is higher for each later holder: a resource that remembers the highest one can refuse the
-	// writes of all holders before (fencing).
+	// Token returns the fencing token, which is higher for each later holder. A resource that remembers the highest
+	// token can refuse the writes of earlier holders.
 	Token() uint64
-	// Lost is closed when the holder is told, or finds out by its own clock, that it may hold it no more.
+	// Lost is closed when the holder learns, from the cluster or from its own clock, that the lock may have expired.
 	Lost() <-chan struct{}
-	// Release gives it up.
 	Release(ctx context.Context) error
 }

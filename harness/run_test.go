@@ -312,7 +312,7 @@ func TestAPanicEndsTheRun(t *testing.T) {
 func TestMeddlingIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Meddled: true}), "none"))
-		require.ErrorContains(t, err, "somebody else has interfered with the cluster: n2 was disconnected")
+		require.ErrorContains(t, err, "another program has interfered with the cluster: n2 was disconnected")
 		require.Equal(t, checkers.Unknown, results["recovery"].Verdict)
 		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
 	})

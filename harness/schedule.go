@@ -12,10 +12,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// ScheduleVersion is that of schedules as they are described here.
+// ScheduleVersion is the version of the schedule format.
 const ScheduleVersion = 1
 
-// Schedule is the faults of a run with their times, so that another run does the same to its nodes.
+// Schedule is a list of faults with their times. It lets a run repeat the faults of another.
 type Schedule struct {
 	Version int         `json:"version"`
 	Nodes   []string    `json:"nodes,omitempty"`
@@ -25,18 +25,18 @@ type Schedule struct {
 // Scheduled is one fault of a schedule.
 type Scheduled struct {
 	Lane string `json:"lane,omitempty"`
-	// At is when the fault is begun, after the begin of the load; if it waits for something, when it begins to wait.
+	// At is when the fault is injected, counted from the start of the load. If When is set, At is when the wait for
+	// that event starts.
 	At   Time     `json:"at"`
 	When *Trigger `json:"when,omitempty"`
-	// For is how long it is held.
+	// For is how long the fault is held.
 	For Time `json:"for"`
-	// Fault is what is done.
+	// Fault is the fault to inject. If it is nil, the nemesis of Pick chooses one when it is due.
 	Fault *Fault `json:"fault,omitempty"`
-	// Pick picks the fault when it is time, if there is none yet.
-	Pick *Lane `json:"-"`
+	Pick  *Lane  `json:"-"`
 }
 
-// Time is a time that is written as people do: "2.5s".
+// Time is a duration that is encoded as text, such as "2.5s".
 type Time time.Duration
 
 // MarshalText implements [encoding.TextMarshaler].
@@ -49,8 +49,8 @@ func (t *Time) UnmarshalText(text []byte) error {
 	return err
 }
 
-// ScheduleOf returns the schedule of the faults of a recorded run. Faults that are known to have done nothing are left
-// out, and one that the run did not live to heal is held to its end.
+// ScheduleOf returns the schedule of a recorded run. Faults that certainly had no effect are left out. A fault that was
+// never healed is held until the end of the history.
 func ScheduleOf(h *history.History) (*Schedule, error) {
 	notes := h.Notes()
 	if err := notes.Err(); err != nil {
@@ -58,7 +58,7 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 	}
 	load, ok := notes.Phase(history.PhaseLoad)
 	if !ok || notes.Test == nil {
-		return nil, errors.New("the history is not that of a run under load")
+		return nil, errors.New("the history has no load phase")
 	}
 	s := &Schedule{Version: ScheduleVersion, Nodes: notes.Test.Nodes, Faults: []Scheduled{}}
 	for _, f := range notes.Faults {
@@ -67,10 +67,10 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 		}
 		var what Fault
 		if json.Unmarshal(f.FaultEvent.Fault, &what) == nil && f.Takes != nil && len(what.Deeds) == 0 {
-			continue // it was planned, and never picked
+			continue // it was scheduled, but never chosen
 		}
 		if err := json.Unmarshal(f.FaultEvent.Fault, &what); err != nil || len(what.Deeds) == 0 {
-			return nil, fmt.Errorf("fault %d (%s) does not tell its deeds: it was recorded by an earlier sunder", f.ID, f.F)
+			return nil, fmt.Errorf("fault %d (%s) does not list its actions, because an earlier sunder recorded it", f.ID, f.F)
 		}
 		begun := min(f.InForce, h.End())
 		s.Faults = append(s.Faults, Scheduled{
@@ -80,17 +80,17 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 	return s, nil
 }
 
-// Check says what is wrong with a schedule for such a cluster, with the given deeds, where faults may begin until the
-// load has lasted for some time. It names the fault.
+// Check validates a schedule for a cluster with this layout and these kinds of actions. Faults must start before until,
+// counted from the start of the load.
 func (s *Schedule) Check(deeds Deeds, l Layout, until time.Duration) error {
 	if s.Version != ScheduleVersion {
-		return fmt.Errorf("the schedule is of version %d, and only version %d is known", s.Version, ScheduleVersion)
+		return fmt.Errorf("the schedule has version %d, but only version %d is supported", s.Version, ScheduleVersion)
 	}
 	if len(s.Faults) == 0 {
 		return errors.New("the schedule has no faults")
 	}
 	if s.Nodes != nil && !slices.Equal(s.Nodes, l.Nodes) {
-		return fmt.Errorf("the schedule is of a cluster of %d nodes, %v, and this one has %v: use --nodes %d",
+		return fmt.Errorf("the schedule is for a cluster of %d nodes, %v, but this one has %v; use --nodes %d",
 			len(s.Nodes), s.Nodes, l.Nodes, len(s.Nodes))
 	}
 	var errs []error
@@ -105,28 +105,28 @@ func (s *Schedule) Check(deeds Deeds, l Layout, until time.Duration) error {
 func (f Scheduled) check(deeds Deeds, l Layout, until time.Duration) error {
 	switch {
 	case f.Fault == nil && f.Pick == nil:
-		return errors.New("it does not say what is to be done")
+		return errors.New("it names no fault")
 	case f.At < 0 || f.For <= 0:
-		return fmt.Errorf("it begins at %v and is held for %v: not below 0s, and above 0s",
+		return fmt.Errorf(`"at" must not be negative and "for" must be positive, got %v and %v`,
 			time.Duration(f.At), time.Duration(f.For))
 	case time.Duration(f.At) >= until:
-		return fmt.Errorf("it begins at %v, and faults end %v after the load has begun: use a longer --time-limit",
+		return fmt.Errorf("it begins at %v, but faults end %v after the start of the load; use a longer --time-limit",
 			time.Duration(f.At), until)
-	case time.Duration(f.For) > until+longestOver:
-		return fmt.Errorf("it is held for %v, and faults end %v after the load has begun: use a longer --time-limit",
+	case time.Duration(f.For) > until+maxOverrun:
+		return fmt.Errorf("it is held for %v, but faults end %v after the start of the load; use a longer --time-limit",
 			time.Duration(f.For), until)
 	case f.Fault != nil:
 		return deeds.Check(*f.Fault, slices.Concat(l.Nodes, l.Companions))
 	case !CanAct(f.Pick.Nemesis, l):
-		return fmt.Errorf("%s can do nothing to %v", f.Pick.Name, l.Nodes)
+		return fmt.Errorf("%s is not possible on the nodes %v", f.Pick.Name, l.Nodes)
 	}
 	return nil
 }
 
-// longestOver is how much longer a scheduled fault may be held than the time in which faults may begin.
-const longestOver = 5 * time.Second
+// maxOverrun is how much longer a scheduled fault may be held than the time in which faults may begin.
+const maxOverrun = 5 * time.Second
 
-// Needs returns what a fault of a schedule needs: its deeds, or those of whoever picks it, and to be aimed.
+// Needs returns the capabilities that the fault needs.
 func (f Scheduled) Needs(deeds Deeds) []Capability {
 	switch {
 	case f.Fault == nil && f.Pick == nil:
@@ -137,7 +137,7 @@ func (f Scheduled) Needs(deeds Deeds) []Capability {
 	return deeds.Needs(*f.Fault)
 }
 
-// Name is what a fault of a schedule is called.
+// Name returns the name of the fault, or of the nemesis that will choose it.
 func (f Scheduled) Name() string {
 	switch {
 	case f.Fault == nil && f.Pick == nil:
@@ -148,7 +148,7 @@ func (f Scheduled) Name() string {
 	return f.Fault.Name()
 }
 
-// Write leaves the schedule in a file, a fault a line.
+// Write writes the schedule to a file, with one fault on each line.
 func (s *Schedule) Write(path string) error {
 	head, err := json.Marshal(s.Nodes)
 	if err != nil {
@@ -162,11 +162,7 @@ func (s *Schedule) Write(path string) error {
 		}
 		faults = append(faults, "\n  "+string(text))
 	}
-	text := fmt.Sprintf(
-		"{\n \"version\": %d,\n \"nodes\": %s,\n \"faults\": [%s\n ]\n}\n",
-		s.Version,
-		head,
-		strings.Join(faults, ","),
-	)
+	const layout = "{\n \"version\": %d,\n \"nodes\": %s,\n \"faults\": [%s\n ]\n}\n"
+	text := fmt.Sprintf(layout, s.Version, head, strings.Join(faults, ","))
 	return os.WriteFile(path, []byte(text), 0o644)
 }

@@ -97,14 +97,14 @@ func TestSchedulesAreChecked(t *testing.T) {
 	}
 	second := harness.Time(time.Second)
 	for want, c := range map[string]*harness.Schedule{
-		"":                            s(1, harness.NodeNames(5), harness.Scheduled{At: second, For: second, Fault: kill}),
-		"of version 2":                s(2, nil, harness.Scheduled{At: second, For: second, Fault: kill}),
-		"has no faults":               s(1, nil),
-		"use --nodes 3":               s(1, harness.NodeNames(3), harness.Scheduled{At: second, For: second, Fault: kill}),
-		"fault 2 of the schedule: it": s(1, nil, harness.Scheduled{At: second, For: second, Fault: kill}, harness.Scheduled{At: second, For: second}),
-		"held for 0s":                 s(1, nil, harness.Scheduled{At: second, Fault: kill}),
-		"use a longer --time-limit":   s(1, nil, harness.Scheduled{At: 60 * second, For: second, Fault: kill}),
-		`there is no deed "flood"`: s(1, nil, harness.Scheduled{For: second, Fault: &harness.Fault{
+		"":                                s(1, harness.NodeNames(5), harness.Scheduled{At: second, For: second, Fault: kill}),
+		"has version 2":                   s(2, nil, harness.Scheduled{At: second, For: second, Fault: kill}),
+		"has no faults":                   s(1, nil),
+		"use --nodes 3":                   s(1, harness.NodeNames(3), harness.Scheduled{At: second, For: second, Fault: kill}),
+		"fault 2 of the schedule: it":     s(1, nil, harness.Scheduled{At: second, For: second, Fault: kill}, harness.Scheduled{At: second, For: second}),
+		"must be positive, got 1s and 0s": s(1, nil, harness.Scheduled{At: second, Fault: kill}),
+		"use a longer --time-limit":       s(1, nil, harness.Scheduled{At: 60 * second, For: second, Fault: kill}),
+		`unknown action "flood"`: s(1, nil, harness.Scheduled{For: second, Fault: &harness.Fault{
 			Family: "flood", Deeds: []harness.Deed{{Kind: "flood"}}}}),
 	} {
 		err := c.Check(deeds, harness.Layout{Nodes: harness.NodeNames(5)}, 30*time.Second)
@@ -115,7 +115,7 @@ func TestSchedulesAreChecked(t *testing.T) {
 		}
 	}
 	err := s(1, nil, harness.Scheduled{For: second, Fault: kill}).Check(deeds, harness.Layout{Nodes: harness.NodeNames(3)}, time.Minute)
-	require.ErrorContains(t, err, `"n4" is no node of this cluster`)
+	require.ErrorContains(t, err, `"n4" is not a node of this cluster`)
 }
 
 func ExampleTime() {
@@ -136,7 +136,7 @@ func TestAMissedFaultIsNoPass(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, h.Notes().Err())
 		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
-		require.Contains(t, results["progress"].Why, "it was never begun: behind:100000000 never fired")
+		require.Contains(t, results["progress"].Why, "it was never injected: behind:100000000 never fired")
 		left, err := harness.ScheduleOf(h)
 		require.NoError(t, err)
 		require.Len(t, left.Faults, 1, "what was done")

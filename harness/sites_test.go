@@ -35,11 +35,11 @@ func TestSites(t *testing.T) {
 
 func TestSitesThatMakeNoSense(t *testing.T) {
 	for want, sites := range map[string]harness.Sites{
-		"":                             {Sizes: []int{3, 1, 1}, Apart: time.Second},
-		"a site of 0 nodes":            {Sizes: []int{5, 0}},
-		"are no two or more sites":     {Sizes: []int{5}},
-		"no two or more sites of 5":    {Sizes: []int{2, 2}},
-		"sites -1s apart: not below 0": {Sizes: []int{3, 2}, Apart: -time.Second},
+		"":                                      {Sizes: []int{3, 1, 1}, Apart: time.Second},
+		"a site needs at least one node, got 0": {Sizes: []int{5, 0}},
+		"two or more sites with 5 nodes in total, got [5]":   {Sizes: []int{5}},
+		"two or more sites with 5 nodes in total, got [2 2]": {Sizes: []int{2, 2}},
+		"must not be negative, got -1s":                      {Sizes: []int{3, 2}, Apart: -time.Second},
 	} {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Sites = sites

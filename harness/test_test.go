@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
@@ -12,16 +13,16 @@ func TestTestsAreValidated(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	require.NoError(t, aTest(t, fake, "mix").Validate())
 	for want, spoil := range map[string]func(*harness.Test){
-		"needs a target":             func(t *harness.Test) { t.Target = nil },
-		"0 nodes":                    func(t *harness.Test) { t.Nodes = 0 },
-		"0 clients":                  func(t *harness.Test) { t.Clients = 0 },
-		"a rate of -1":               func(t *harness.Test) { t.Rate = -1 },
-		"a time limit of 0s":         func(t *harness.Test) { t.TimeLimit = 0 },
-		"operation timeout of 0s":    func(t *harness.Test) { t.OpTimeout = 0 },
-		"timeouts for launch":        func(t *harness.Test) { t.RecoverTimeout = 0 },
-		"a fault that is held for 0": func(t *harness.Test) { t.Lanes[0].Hold = 0 },
-		"a rest of -1":               func(t *harness.Test) { t.Lanes[0].Rest = -1 },
-		"is missing":                 func(t *harness.Test) { t.Lanes[0].Nemesis = nil },
+		"needs a target":                          func(t *harness.Test) { t.Target = nil },
+		"at least one node, got 0":                func(t *harness.Test) { t.Nodes = 0 },
+		"at least one client, got 0":              func(t *harness.Test) { t.Clients = 0 },
+		"the rate must not be negative, got -1":   func(t *harness.Test) { t.Rate = -1 },
+		"the time limit must be positive, got 0s": func(t *harness.Test) { t.TimeLimit = 0 },
+		"the operation timeout must be positive":  func(t *harness.Test) { t.OpTimeout = 0 },
+		"timeouts for launch":                     func(t *harness.Test) { t.RecoverTimeout = 0 },
+		"the hold time must be positive, got 0":   func(t *harness.Test) { t.Lanes[0].Hold = 0 },
+		"the rest time must not be negative":      func(t *harness.Test) { t.Lanes[0].Rest = -1 },
+		"is missing":                              func(t *harness.Test) { t.Lanes[0].Nemesis = nil },
 	} {
 		test := aTest(t, fake, "mix")
 		spoil(test)

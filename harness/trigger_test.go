@@ -34,15 +34,15 @@ func TestTriggersAreText(t *testing.T) {
 		require.Equal(t, got, again)
 	}
 	for text, want := range map[string]string{
-		"":                       "there is no such event",
-		"noon":                   "there is no such event; there are leader-elected, role-changed, behind:ENTRIES, write-acknowledged, fault:NAME",
+		"":                       "unknown event",
+		"noon":                   "unknown event; use one of leader-elected, role-changed, behind:ENTRIES, write-acknowledged, fault:NAME",
 		"leader-elected:n1":      "takes no argument",
 		"logged:lunch":           "logged needs one of candidate, vote, ",
 		"behind":                 "behind needs a number of entries",
 		"behind:0":               "behind needs a number of entries",
-		"fault":                  "fault needs the name of one",
-		"leader-elected/soon":    "is no time to wait",
-		"write-acknowledged/-1s": "is no time to wait",
+		"fault":                  "fault needs a name",
+		"leader-elected/soon":    "is not a valid delay",
+		"write-acknowledged/-1s": "is not a valid delay",
 	} {
 		_, err := ParseTrigger(text)
 		require.ErrorContains(t, err, want, text)
@@ -71,24 +71,24 @@ func TestTriggersFire(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			trigger, err := ParseTrigger(text + "/1s")
 			require.NoError(t, err)
-			var e events
+			e := newEvents()
 			start, fired := time.Now(), time.Duration(0)
 			go func() {
-				if e.await(t.Context(), trigger, e.until()) {
+				if e.await(t.Context(), e.snapshot(), trigger) {
 					fired = time.Since(start)
 				}
 			}()
 			for other, tell := range tells { // each of the others is nothing to it
 				if other != text {
 					time.Sleep(time.Millisecond)
-					tell(&e)
+					tell(e)
 				}
 			}
 			e.status("n1", history.Status{Applied: 149})
 			synctest.Wait()
 			require.Zero(t, fired, text)
 			begun := time.Since(start)
-			tells[text](&e)
+			tells[text](e)
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
 			require.Equal(t, begun+time.Second, fired, text)
@@ -100,7 +100,7 @@ func TestTriggersFire(t *testing.T) {
 // in force.
 func TestTriggersWaitForWhatIsToCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var e events
+		e := newEvents()
 		e.elected()
 		e.wrote("put")
 		e.fault("lane", Fault{Family: "kill"}, +1)
@@ -109,10 +109,10 @@ func TestTriggersWaitForWhatIsToCome(t *testing.T) {
 			trigger, err := ParseTrigger(text)
 			require.NoError(t, err)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			require.False(t, e.await(ctx, trigger, e.until()), text)
+			require.False(t, e.await(ctx, e.snapshot(), trigger), text)
 			cancel()
 		}
 		e.fault("lane", Fault{Family: "kill"}, +1)
-		require.True(t, e.await(t.Context(), Trigger{Event: FaultInForce, Fault: "kill"}, happened{}))
+		require.True(t, e.await(t.Context(), nil, Trigger{Event: FaultInForce, Fault: "kill"}))
 	})
 }

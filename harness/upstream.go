@@ -32,12 +32,6 @@ type Tracked interface {
 	UpstreamBugs() (bugs []UpstreamBug, versions []string)
 }
 
-// Avoider is a workload that can leave out the requests that provoke an [UpstreamBug].
-type Avoider interface {
-	// Avoid is called before the first call. It reports whether the workload has such requests, and leaves them out.
-	Avoid(trigger string) bool
-}
-
 // affects reports whether a release has the bug, and which later release of its series is the first without it.
 func (b UpstreamBug) affects(version string) (affected bool, fixedIn string) {
 	if !semver.IsValid(version) || semver.Compare(version, b.Since) < 0 {

@@ -47,7 +47,7 @@ func TestVersionsThatAreRefused(t *testing.T) {
 		defer c.Close()
 		most, rest := c.NewInjection(), c.NewInjection()
 		require.NoError(t, most.RunVersion(t.Context(), "v2", "n1", "n2", "n3", "n4"))
-		require.ErrorContains(t, rest.RunVersion(t.Context(), "v2", "n5"), "[n5] are all that are of the version that was launched")
+		require.ErrorContains(t, rest.RunVersion(t.Context(), "v2", "n5"), "without [n5] no member would run the version that was launched")
 		require.True(t, rest.DidNothing())
 		require.NoError(t, rest.Heal(t.Context()))
 		require.NoError(t, most.Heal(t.Context()))
@@ -56,7 +56,7 @@ func TestVersionsThatAreRefused(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{WrongVersion: true})
 		defer c.Close()
 		in := c.NewInjection()
-		require.ErrorContains(t, in.RunVersion(t.Context(), "v2", "n1"), "n1 is to be v2, and says that it is v1")
+		require.ErrorContains(t, in.RunVersion(t.Context(), "v2", "n1"), "n1 should run v2, but reports v1")
 		require.NoError(t, in.Heal(t.Context()))
 	})
 }

@@ -9,13 +9,12 @@ import (
 	"strconv"
 )
 
-// WatchdogEnv names the environment variable that contains the number of a file descriptor. The process of a node
-// reads from it until the end of the file. The end means that the controller is gone, for whatever reason, and that
-// the process must end too.
+// WatchdogEnv names the environment variable that contains the file descriptor of a pipe from the controller. A node
+// reads from the pipe until it is closed, which means that the controller has died and the node must exit too.
 const WatchdogEnv = "SUNDER_WATCHDOG_FD"
 
-// Watchdog returns a context that ends with the controller, if a controller started us: the pipe
-// that it holds ends when it does, however it does.
+// Watchdog returns a context that ends when the controller that started this process dies, for whatever reason. If no
+// controller started it, Watchdog returns ctx.
 func Watchdog(ctx context.Context) (context.Context, error) {
 	number := os.Getenv(WatchdogEnv)
 	if number == "" {

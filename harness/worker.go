@@ -3,7 +3,6 @@ package harness
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -12,64 +11,78 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// worker is a client: it makes one call at a time, at one node. After a call in doubt, which may still take effect,
-// it continues as a new process, because the old process must never call again.
+// loadCheckInterval is the longest time that a waiting client goes without checking whether the load has changed.
+const loadCheckInterval = 100 * time.Millisecond
+
+// routing is how a client chooses the node that it calls.
+type routing uint8
+
+const (
+	sticky       routing = iota // always the same node
+	followLeader                // the leader, if one is known
+	hopping                     // another node now and then
+)
+
+// meanHopCalls is the mean number of calls after which a hopping client changes its node.
+const meanHopCalls = 50
+
+// worker is a client. It makes one call at a time. After an indeterminate call, which may still take effect, it
+// continues as a new process, because the old process must never call again.
 type worker struct {
-	*run
+	env      *clientEnv
 	group    *clientGroup
 	index    int // in its group
 	rank     int
-	node     string // that it calls
-	home     string // that it calls if nothing leads it elsewhere
+	routing  routing
+	home     string // the node of a sticky client
+	node     string // the node that it calls now
 	rand     *rand.Rand
 	seq      int
 	process  int
 	client   Client
 	last     *Outcome
 	failures int // calls in a row that did not succeed
-	habit    habit
 }
 
-func newWorker(r *run, g *clientGroup, index, node int) *worker {
-	home := g.places[node%len(g.places)]
-	rank, slot := rankOf(index, len(g.places)), g.first+index
-	return &worker{
-		run: r, group: g, index: index, rank: rank, node: home, home: home, process: slot,
-		rand: rand.New(rand.NewPCG(r.Seed, streamWorkers+uint64(slot))), habit: r.habitOf(rank),
+func newWorker(env *clientEnv, g *clientGroup, index, node int) *worker {
+	home, slot := g.nodes[node%len(g.nodes)], g.first+index
+	w := &worker{
+		env: env, group: g, index: index, rank: rankOf(index, len(g.nodes)), home: home, node: home, process: slot,
+		rand: rand.New(rand.NewPCG(env.test.Seed, randomWorkers+uint64(slot))),
 	}
+	if env.test.Roam {
+		w.routing = [...]routing{sticky, followLeader, sticky, hopping, sticky}[w.rank%5]
+	}
+	return w
 }
 
-// rankOf returns the rank of a worker, of whom one after the other is at one place after the other. It counts along the
-// diagonal: if roles went by the index, all workers of a role could be at the same place.
-func rankOf(index, places int) int { return index/places + index%places }
+// rankOf returns [Turn].Rank. Clients are assigned to nodes round robin, so roles that went by the index could put all
+// clients of one role on the same node. The rank counts along the diagonal instead.
+func rankOf(index, nodes int) int { return index/nodes + index%nodes }
 
-// stride is the distance between the processes of one worker: no two workers share a process.
-func (r *run) stride() int { return r.Clients + len(r.groups)*r.Nodes }
-
-// work makes calls until loading ends. A call that is under way then goes on to its end, unless
-// running ends too.
+// work makes calls until loading ends. A call that is under way then continues, unless running ends too.
 func (w *worker) work(loading, running context.Context) {
-	defer w.hangUp()
+	defer w.disconnect()
 	var load Load
 	var due time.Time
 	for loading.Err() == nil {
-		if now := w.group.share(w.loadNow(), w.Clients); now != load {
-			load, due = now, w.pace(time.Now(), now)
+		if now := w.group.share(w.env.load(), w.env.test.Clients); now != load {
+			load, due = now, w.nextDue(time.Now(), now)
 		}
 		wait := time.Until(due)
 		if w.index >= load.Clients {
-			wait = lookAgain
+			wait = loadCheckInterval
 		}
-		if wait > 0 { // the load may be another one by then
-			if !sleep(loading, min(wait, lookAgain)) {
+		if wait > 0 {
+			if !sleep(loading, min(wait, loadCheckInterval)) {
 				return
 			}
-			if w.index >= load.Clients || wait > lookAgain {
+			if w.index >= load.Clients || wait > loadCheckInterval {
 				continue
 			}
 		}
-		if node := w.wander(w.rand, load.Crowd, load.Node); node != w.node {
-			w.hangUp()
+		if node := w.route(load); node != w.node {
+			w.disconnect()
 			w.node = node
 		}
 		call := w.group.Next(w.rand, w.turn())
@@ -77,16 +90,41 @@ func (w *worker) work(loading, running context.Context) {
 		if call.Lasting {
 			during = loading
 		}
-		succeeded := w.call(during, call)
-		if due = w.pace(due, load); succeeded {
+		answered := w.call(during, call)
+		if due = w.nextDue(due, load); answered {
 			w.failures = 0
 			continue
 		}
-		if !sleep(loading, backOff(w.failures, timingOf(w.Target))) {
+		if !sleep(loading, backOff(w.failures, timingOf(w.env.test.Target))) {
 			return
 		}
 		w.failures++
 	}
+}
+
+// route returns the node for the next call.
+func (w *worker) route(load Load) string {
+	nodes, routing, stuck := w.env.cluster.Nodes(), w.routing, w.failures >= 2
+	switch {
+	case w.group.accompanied:
+		return w.home // companions have no leader
+	case load.Crowd == AtLeader:
+		routing = followLeader
+	case load.Crowd == AtOne && !stuck:
+		return nodes[load.Node%len(nodes)]
+	case load.Crowd == AtOne:
+		routing = hopping
+	case routing == sticky:
+		return w.home
+	}
+	if stuck || routing == hopping && (w.failures > 0 || w.rand.IntN(meanHopCalls) == 0) {
+		return nodes[w.rand.IntN(len(nodes))]
+	}
+	if routing == followLeader {
+		leader, _ := w.env.leader()
+		return cmp.Or(leader, w.node)
+	}
+	return w.node
 }
 
 // turn begins the worker's next turn.
@@ -94,7 +132,7 @@ func (w *worker) turn() Turn {
 	w.seq++
 	return Turn{
 		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.group.calls.Load()),
-		Elapsed: time.Since(w.loadBegan), Last: w.last, Seen: w.lastSeen, Alone: len(w.groups) == 1,
+		Elapsed: time.Since(w.env.began), Last: w.last, Seen: w.group.lastSeen, Alone: len(w.env.groups) == 1,
 	}
 }
 
@@ -109,9 +147,9 @@ func backOff(before int, timing *history.Timing) time.Duration {
 	return min(shortest<<min(before, 10), longest)
 }
 
-// pace returns when the next call is due. On average, all workers together keep the rate; the intervals are random,
+// nextDue returns when the next call is due. On average, all workers together keep the rate; the intervals are random,
 // so that the workers do not call at the same moments. Lost time is not made up for.
-func (w *worker) pace(last time.Time, load Load) time.Time {
+func (w *worker) nextDue(last time.Time, load Load) time.Time {
 	now := time.Now()
 	if load.Rate == 0 {
 		return now
@@ -123,16 +161,9 @@ func (w *worker) pace(last time.Time, load Load) time.Time {
 	return now
 }
 
-func (w *worker) lastSeen(key string) (json.RawMessage, bool) {
-	v, ok := w.group.seen.Load(key)
-	if !ok {
-		return nil, false
-	}
-	return v.(json.RawMessage), true
-}
-
-// call makes one call, and counts it toward the progress of the run. It reports false if the call did not succeed.
-func (w *worker) call(ctx context.Context, call Call) bool {
+// call makes one call, and counts it toward the progress of the run. It reports whether the call succeeded or was
+// refused.
+func (w *worker) call(ctx context.Context, call Call) (answered bool) {
 	outcome := w.attempt(ctx, call)
 	refusal, refused := errors.AsType[Refusal](outcome.Err)
 	if outcome.Kind != history.Fail || refused {
@@ -140,79 +171,61 @@ func (w *worker) call(ctx context.Context, call Call) bool {
 	}
 	switch outcome.Kind {
 	case history.OK:
-		w.ok.Add(1)
+		w.env.ok.Add(1)
 		if !call.ReadOnly {
-			w.events.wrote(call.F)
+			w.env.events.wrote(call.F)
 		}
 	case history.Fail:
-		w.fail.Add(1)
+		w.env.fail.Add(1)
 		if refusal.Reason == history.Mismatch {
-			w.mismatch.Add(1)
+			w.env.mismatch.Add(1)
 		}
 	default:
-		w.info.Add(1)
+		w.env.info.Add(1)
 	}
 	return outcome.Err == nil || refused
 }
 
 // attempt makes one call and records it. A call for which no connection can be made has failed.
 func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout, w.OpTimeout))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout, w.env.test.OpTimeout))
 	defer cancel()
 	err := w.connect(ctx)
 	call.Process = w.process
 	e := history.Event{Process: w.process, Kind: history.Invoke, F: call.F, Node: w.node, Key: call.Key, Value: call.Value}
-	w.log.Append(e)
+	w.env.log.Append(e)
 	var answer Answer
 	if err == nil {
 		answer, err = w.group.Invoke(ctx, w.client, call)
 	}
 	e.Kind, e.Value, e.Err, e.Stamp = outcomeOf(call, err), answer.Value, "", answer.Stamp
-	var refusal Refusal
-	refused := errors.As(err, &refusal)
+	refusal, refused := errors.AsType[Refusal](err)
 	switch {
 	case refused:
 		e.Err = refusal.Reason
 	case e.Kind == history.Fail:
-		e.Err, e.Value = err.Error(), nil // it has not happened
+		e.Err, e.Value = err.Error(), nil
 	case err != nil:
 		e.Err = err.Error()
-	case answer.Value != nil && !call.Lasting: // whose answer is not what the key holds
+	case answer.Value != nil && !call.Lasting: // the answer of a watch is not the key's value
 		w.group.seen.Store(call.Key, answer.Value)
 	}
-	w.log.Append(e)
+	w.env.log.Append(e)
 	w.last = &Outcome{Call: call, Kind: e.Kind, Answer: answer, Err: err}
-	w.held(*w.last)
+	if h, ok := w.group.Workload.(Holding); ok {
+		w.env.cluster.holders.set(w.group.first+w.index, w.node, h.Holds(*w.last))
+	}
 	if e.Kind == history.Info {
-		w.process += w.stride()
+		w.process += w.env.stride()
 	}
 	if err != nil && !refused {
-		w.hangUp() // whatever is wrong with the connection, the next call has a new one
+		w.disconnect() // the connection may be broken
 	}
 	return w.last
 }
 
-// connect dials the member or the companion that the worker calls, unless it is connected.
-func (w *worker) connect(ctx context.Context) error {
-	if w.client != nil {
-		return nil
-	}
-	dial := w.Target.Dial
-	for _, c := range w.cluster.Companions {
-		if c.Name == w.node {
-			dial = c.Dial
-		}
-	}
-	client, err := dial(ctx, w.cluster.Node(w.node))
-	if err != nil {
-		return fmt.Errorf("%w: connect: %s", ErrNotApplied, err.Error()) // not wrapped: it is no refusal of the call
-	}
-	w.client = client
-	return nil
-}
-
-// outcomeOf distinguishes calls that failed from calls that are in doubt. A call that ended with an error is in
-// doubt, unless the error proves that nothing happened, or the call could not change anything.
+// outcomeOf classifies a call. One that ended with an error is indeterminate, unless the error proves that nothing
+// happened, or the call could not change anything.
 func outcomeOf(call Call, err error) history.Kind {
 	switch {
 	case err == nil:
@@ -224,9 +237,28 @@ func outcomeOf(call Call, err error) history.Kind {
 	}
 }
 
-func (w *worker) hangUp() {
+// connect dials the member or the companion that the worker calls, unless it is connected.
+func (w *worker) connect(ctx context.Context) error {
 	if w.client != nil {
-		_ = w.client.Close() // nothing of the client is used again
+		return nil
+	}
+	dial := w.env.test.Target.Dial
+	for _, c := range w.env.cluster.Companions {
+		if c.Name == w.node {
+			dial = c.Dial
+		}
+	}
+	client, err := dial(ctx, w.env.cluster.Node(w.node))
+	if err != nil {
+		return fmt.Errorf("%w: connect: %s", ErrNotApplied, err.Error()) // not wrapped, lest it pass for a [Refusal]
+	}
+	w.client = client
+	return nil
+}
+
+func (w *worker) disconnect() {
+	if w.client != nil {
+		_ = w.client.Close() // the client is never used again
 		w.client = nil
 	}
 }

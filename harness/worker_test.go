@@ -51,26 +51,6 @@ func TestClientsBackOff(t *testing.T) {
 	}
 }
 
-func TestTapCutsLines(t *testing.T) {
-	var out bytes.Buffer
-	var lines []string
-	w := &tap{Writer: &out, see: func(line []byte) { lines = append(lines, string(line)) }}
-	for _, part := range []string{"on", "e\ntwo\nthr", "", "ee\n\nunfinished"} {
-		n, err := w.Write([]byte(part))
-		require.NoError(t, err)
-		require.Equal(t, len(part), n)
-	}
-	require.Equal(t, []string{"one", "two", "three", ""}, lines)
-	require.Equal(t, "one\ntwo\nthree\n\nunfinished", out.String())
-
-	// A line without end takes no more memory than is looked at.
-	for range 100 {
-		_, err := w.Write(bytes.Repeat([]byte("x"), 10_000))
-		require.NoError(t, err)
-	}
-	require.LessOrEqual(t, len(w.line), maxLogLine)
-}
-
 // scripted is a workload whose calls and answers a test makes up.
 type scripted struct {
 	next   func(t Turn) Call
@@ -94,14 +74,9 @@ func (noClient) Close() error                               { return nil }
 func TestAWorkersCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var file bytes.Buffer
-		start := time.Now()
 		var lasts []*Outcome
-		r := &run{
-			Test:    &Test{Target: noClient{}, OpTimeout: time.Second, Clients: 1, Nodes: 1},
-			log:     history.NewLog(&file, func() time.Duration { return time.Since(start) }),
-			cluster: &Cluster{names: []string{"n1"}, members: map[string]*member{"n1": {}}},
-		}
-		r.Workload = scripted{
+		test := &Test{Target: noClient{}, OpTimeout: time.Second, Clients: 1, Nodes: 1}
+		test.Workload = scripted{
 			next: func(turn Turn) Call {
 				lasts = append(lasts, turn.Last)
 				return Call{F: "lock", Key: "k", Timeout: []time.Duration{0, 5 * time.Second, 0}[turn.Seq%3]}
@@ -115,8 +90,9 @@ func TestAWorkersCalls(t *testing.T) {
 				return Answer{Value: json.RawMessage(`"n2"`)}, Refusal{Reason: "held"}
 			},
 		}
-		r.groups = newClientGroups(r.Test)
-		w := newWorker(r, r.groups[0], 0, 0)
+		env := newRunner(test, &file, nil).clients
+		env.cluster.nodes.byName["n1"] = newSupervisor("n1", nil)
+		w := newWorker(env, env.groups[0], 0, 0)
 		loading, stop := context.WithTimeout(t.Context(), 8*time.Second)
 		defer stop()
 		w.work(loading, t.Context())

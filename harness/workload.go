@@ -9,69 +9,37 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Workload is what clients do.
+// Workload generates and makes the calls of clients. The other interfaces in this file are optional features of a
+// workload.
 type Workload interface {
-	// Next makes up the next call of a process. It is pure: the same randomness and the same
-	// turn give the same call.
+	// Next generates a client's next call. It must be pure: the same randomness and turn give the same call.
 	Next(r *rand.Rand, t Turn) Call
 	// Invoke makes the call. Its error wraps [ErrNotApplied] only if the call certainly had no effect, and is a
 	// [Refusal] if the target answered that it refuses the call. The [Answer] is recorded even if there is an error,
 	// but without its Value if the call is known to have failed and was not refused.
 	Invoke(ctx context.Context, c Client, call Call) (Answer, error)
-	// Needs returns what the target must be able to do.
+	// Needs returns the capabilities that the target must have.
 	Needs() []Capability
 }
 
-// Answer is what came of a call.
-type Answer struct {
-	// Value is the result of the call as it is recorded in the history. For a register, it is what the key holds
-	// after the call, if the answer says so.
-	Value json.RawMessage
-	Stamp history.Stamp
+// NamedWorkload is one of several workloads of a test; see [Test].Workloads.
+type NamedWorkload struct {
+	Name string
+	Workload
 }
 
-// Operator is a workload that says which operations it is to call. Each of them must have succeeded, or it was not
-// tested.
-type Operator interface{ Operations() []Operation }
-
-// Operation is one of the operations of a workload.
-type Operation struct {
-	F string
-	// ReadOnly says that it changes nothing.
-	ReadOnly bool
-	// Lasting says that it goes on until its client ends it, so that how long it took says nothing.
-	Lasting bool
-}
-
-// Paced is a workload of which fewer calls succeed than of others, as clients wait for each other.
-type Paced interface {
-	// LeastRate is how many calls a second must succeed, if the test does not say.
-	LeastRate() float64
-}
-
-// Finalizer is a workload that wants last calls, once all faults are healed: at every member, or by the companions that
-// clients call, if there are any.
-type Finalizer interface {
-	// Final returns the calls that each of them makes, given how many calls were made so far.
-	Final(calls int) []Call
-}
-
-// Settling is a [Finalizer] that waits before its last calls. Settle returns how long to wait after the load has
-// ended and the cluster serves, so that everything that expires by itself has expired.
-type Settling interface{ Settle() time.Duration }
-
-// Turn is what a workload may base its next call on.
+// Turn is the input from which a workload generates a client's next call.
 type Turn struct {
-	Worker int // from 0
-	// Rank is a number by which workers can be given roles: every n-th rank is found at each node.
+	Worker int // the client's number, from 0
+	// Rank is a number for assigning roles: for any n, Rank modulo n takes every value at each node.
 	Rank  int
-	Seq   int // calls made by this worker so far
-	Calls int // calls of all workers so far; of the failed ones, only those that the target refused
+	Seq   int // calls made by this client so far
+	Calls int // calls of all clients so far, without those that failed and were not refused
 	// Elapsed is how long the load has lasted.
 	Elapsed time.Duration
-	// Last is what became of this worker's last call; nil before the first.
+	// Last is the outcome of this client's last call, or nil before the first.
 	Last *Outcome
-	// Seen returns the value that was last seen under a key, by any client.
+	// Seen returns the value that any client last saw under a key.
 	Seen func(key string) (json.RawMessage, bool)
 	// Alone says that no other workload runs beside this one.
 	Alone bool
@@ -82,17 +50,25 @@ type Call struct {
 	F     string
 	Key   string
 	Value json.RawMessage
-	// ReadOnly says that the call changes nothing: if it fails, it has failed.
+	// ReadOnly says that the call changes nothing, so that any error is a definite failure.
 	ReadOnly bool
-	// Timeout is after how long the call is given up; 0 is what the test says.
+	// Timeout overrides [Test].OpTimeout, unless it is 0.
 	Timeout time.Duration
-	// Lasting says that the call goes on until its timeout, or until the load ends.
+	// Lasting says that the call continues until its timeout or the end of the load, like a watch.
 	Lasting bool
-	// Process is the one that calls; the run sets it.
+	// Process is the calling process in the history. The harness sets it.
 	Process int
 }
 
-// Outcome is what became of a call.
+// Answer is the result of a call.
+type Answer struct {
+	// Value is the result as it is recorded in the history. For a register, it is the value of the key after the call,
+	// if the target reports it.
+	Value json.RawMessage
+	Stamp history.Stamp
+}
+
+// Outcome is a completed call.
 type Outcome struct {
 	Call Call
 	// Kind is [history.OK], [history.Fail] or [history.Info].
@@ -100,4 +76,52 @@ type Outcome struct {
 	Answer Answer
 	// Err is nil only if the call succeeded.
 	Err error
+}
+
+// Operator is a workload that lists its operations. An operation that never succeeds counts as untested.
+type Operator interface{ Operations() []Operation }
+
+// Operation describes one operation of a workload.
+type Operation struct {
+	F        string
+	ReadOnly bool
+	// Lasting says that the client decides when it ends, so that its duration is not a latency.
+	Lasting bool
+}
+
+// Paced is a workload with a low rate of successful calls, because its clients wait for each other.
+type Paced interface {
+	// LeastRate returns the default for [Test].MinRate.
+	LeastRate() float64
+}
+
+// Finalizer is a workload that makes final calls after all faults are healed. They are made at every member, or through
+// the client companions if there are any.
+type Finalizer interface {
+	// Final returns the calls to make at each of these nodes, given the number of calls so far.
+	Final(calls int) []Call
+}
+
+// Settling is a [Finalizer] that waits before its final calls. Settle returns how long to wait after the load has
+// ended and the cluster serves, so that all leases have expired.
+type Settling interface{ Settle() time.Duration }
+
+// CanaryReader is a workload that has reads for canaries; see [Test].Canaries.
+type CanaryReader interface {
+	// CanaryRead returns a read-only call that reads what other clients are writing.
+	CanaryRead(r *rand.Rand, t Turn) Call
+}
+
+// Holding is a workload whose clients hold a lock or a similar resource, so that faults can select the holder.
+type Holding interface {
+	// Holds reports whether a client is a holder after a call with this outcome.
+	Holds(o Outcome) bool
+	// Lease is how long a holder keeps the resource without contacting the cluster.
+	Lease() time.Duration
+}
+
+// Avoider is a workload that can leave out the requests that provoke an [UpstreamBug].
+type Avoider interface {
+	// Avoid is called before the first call. It reports whether the workload has such requests, and leaves them out.
+	Avoid(trigger string) bool
 }

@@ -106,7 +106,7 @@ func TestParse(t *testing.T) {
 		"partition@nobody":  `partition has no aim "nobody"`,
 		"kill:halves":       "kill has no shape to choose",
 		"kill=1s":           `rhythm "1s" is not of the form hold/rest`,
-		"kill=1s/1s/soon":   `trigger "soon": there is no such event`,
+		"kill=1s/1s/soon":   `trigger "soon": unknown event`,
 		"kill=often/seldom": "is not of the form hold/rest",
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)

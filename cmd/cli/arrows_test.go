@@ -14,13 +14,15 @@ import (
 func TestArrows(t *testing.T) {
 	const module = "github.com/sunder-dev/sunder/"
 	may := map[string][]string{
-		"harness/history":         {"harness/internal/limits"},
-		"harness/internal/limits": {},
-		"harness/foreign":         {},
-		"harness/history/jepsen":  {"harness/history", "harness/internal/limits"},
-		"harness":                 {"harness/clock", "harness/failpoint", "harness/history", "harness/internal/limits", "harness/programs"},
-		"harness/waypoint":        {"harness/history"},
-		"harness/fleet/local":     {"harness", "harness/history", "harness/fleet/process"},
+		"harness/history":          {"harness/internal/limits"},
+		"harness/internal/limits":  {},
+		"harness/foreign":          {},
+		"harness/history/jepsen":   {"harness/history", "harness/internal/limits"},
+		"harness":                  {"harness/clock", "harness/failpoint", "harness/history", "harness/internal/limits", "harness/internal/machine", "harness/internal/nodelog", "harness/programs"},
+		"harness/internal/machine": {"harness/history"},
+		"harness/internal/nodelog": {"harness/history"},
+		"harness/waypoint":         {"harness/history"},
+		"harness/fleet/local":      {"harness", "harness/history", "harness/fleet/process"},
 		"harness/fleet/netns": {
 			"harness", "harness/clock", "harness/failpoint", "harness/history", "harness/programs",
 			"harness/fleet/disk", "harness/fleet/packets", "harness/fleet/process",

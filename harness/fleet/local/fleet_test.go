@@ -129,7 +129,7 @@ func TestALateLinkIsNoDelay(t *testing.T) {
 		if confirmed {
 			require.NoError(t, err)
 		} else {
-			require.ErrorContains(t, err, "[n1>n2] were not seen to take 50ms longer than before")
+			require.ErrorContains(t, err, "the latency of [n1>n2] did not rise by 50ms")
 		}
 		require.NoError(t, in.Heal(t.Context()))
 		require.NoError(t, c.Close())
@@ -145,7 +145,7 @@ func TestADelayOfACutLinkIsNotConfirmed(t *testing.T) {
 	cut, late := c.NewInjection(), c.NewInjection()
 	require.NoError(t, cut.Impair(t.Context(), harness.Impairment{Drop: true}, l))
 	err := late.Impair(t.Context(), harness.Impairment{Delay: 20 * time.Millisecond}, l)
-	require.ErrorContains(t, err, "not confirmed, since nothing came over these links before")
+	require.ErrorContains(t, err, "not confirmed, because no probe passed these links before the delay")
 	require.NoError(t, late.Heal(t.Context()))
 	require.NoError(t, cut.Heal(t.Context()))
 }

@@ -1,0 +1,72 @@
+package harness
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// describe writes the description of a run to test.json, and as the first event of the history.
+func describe(t *Test, clients *clientEnv, record recorder, started time.Time) error {
+	about := t.About
+	about.Version, about.Started, about.Timing = 1, started.UTC(), timingOf(t.Target)
+	about.Seed, about.Nodes, about.Clients = t.Seed, NodeNames(t.Nodes), t.Clients
+	about.MinRate, about.RecoverWithin, about.FailFast = t.MinRate, t.RecoverTimeout, t.FailFast
+	if c, ok := t.Target.(Caveater); ok {
+		about.Caveat = c.Caveat()
+	}
+	if teller, ok := t.Target.(Teller); ok {
+		about.Tells = teller.Tells()
+	}
+	if d, ok := t.Target.(Direct); ok {
+		about.DirectCalls = d.DirectCalls()
+	}
+	describeWorkloads(&about, clients.groups)
+	about.KnownBugs = slices.Concat(about.KnownBugs, t.knownBugs())
+	about.Canaries, about.Companions = nil, companionNames(t.companions())
+	for _, c := range newCanaries(clients) {
+		about.Canaries = append(about.Canaries, c.process)
+	}
+	if about.Sites = t.Sites.Of(about.Nodes); about.Sites != nil {
+		about.SitesApart = t.Sites.Apart
+	}
+	pretty, err := json.MarshalIndent(about, "", "  ")
+	if err != nil {
+		return err
+	}
+	record.note(history.FTest, encode(about))
+	return os.WriteFile(filepath.Join(t.Dir, history.TestFile), append(pretty, '\n'), 0o644)
+}
+
+func describeWorkloads(about *history.Test, groups []*clientGroup) {
+	add := func(list *[]string, name string) {
+		if !slices.Contains(*list, name) {
+			*list = append(*list, name)
+		}
+	}
+	for _, g := range groups {
+		own := history.Workload{Name: g.Name, Slots: g.clients + len(about.Nodes)}
+		if judged, ok := g.Workload.(Judged); ok {
+			own.Checkers = judged.Checkers()
+		}
+		if w, ok := g.Workload.(Operator); ok {
+			for _, o := range w.Operations() {
+				add(&own.Operations, o.F)
+				add(&about.Operations, o.F)
+				if o.ReadOnly {
+					add(&about.Reads, o.F)
+				}
+				if o.Lasting {
+					add(&about.Lasting, o.F)
+				}
+			}
+		}
+		if len(groups) > 1 {
+			about.Workloads = append(about.Workloads, own)
+		}
+	}
+}

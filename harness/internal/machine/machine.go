@@ -1,0 +1,139 @@
+// Package machine measures the load on the machine that runs a test. On an overloaded machine, the behaviour of a
+// cluster says little about the cluster itself. CPU figures come from Linux's /proc, and are missing on other systems.
+package machine
+
+import (
+	"math/bits"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+const (
+	// timerInterval is how often the lateness of a timer is sampled.
+	timerInterval = 10 * time.Millisecond
+	// usageInterval is how often CPU use is sampled: often enough to miss little of a node that is killed in between.
+	usageInterval = 250 * time.Millisecond
+)
+
+// Process is the process of a node. It is nil for a node that does not run on this machine.
+type Process interface {
+	// Pid returns 0 while the node is down.
+	Pid() int
+}
+
+func anyRemote(nodes []Process) bool {
+	return slices.ContainsFunc(nodes, func(p Process) bool { return p == nil })
+}
+
+// Watch measures how late the controller's timers fire, and how the CPUs are used, until stop is called.
+func Watch(nodes []Process) (stop func() history.Machine) {
+	quit := make(chan struct{})
+	var wait sync.WaitGroup
+	var late histogram
+	use := newUsage(nodes)
+	wait.Go(func() {
+		for sampled := time.Now(); ; {
+			due := time.Now().Add(timerInterval)
+			select {
+			case <-quit:
+				return
+			case <-time.After(timerInterval):
+			}
+			late.add(time.Since(due))
+			if time.Since(sampled) > usageInterval {
+				use.sample()
+				sampled = time.Now()
+			}
+		}
+	})
+	return func() history.Machine {
+		close(quit)
+		wait.Wait()
+		m := history.Machine{LateP99: late.quantile(0.99), LateMax: late.max}
+		use.sample()
+		use.setShares(&m)
+		return m
+	}
+}
+
+// usage adds up CPU time in ticks of the kernel's clock.
+type usage struct {
+	nodes            []Process
+	unknown          bool
+	last             map[int]uint64 // by process, at the last sample
+	busy, idle       uint64         // of the machine, at the last sample
+	ours, used, free uint64         // since the first sample
+}
+
+func newUsage(nodes []Process) *usage {
+	if anyRemote(nodes) {
+		return &usage{unknown: true}
+	}
+	busy, idle, ok := machineTicks()
+	u := &usage{nodes: nodes, unknown: !ok, busy: busy, idle: idle}
+	u.last = u.ticksOfRun()
+	return u
+}
+
+// ticksOfRun returns the CPU time of the controller, the nodes, and their descendants, by process ID.
+func (u *usage) ticksOfRun() map[int]uint64 {
+	ticks := make(map[int]uint64)
+	for pid, p := range descendants(append(pids(u.nodes), os.Getpid())) {
+		ticks[pid] = p.ticks
+	}
+	return ticks
+}
+
+func (u *usage) sample() {
+	if u.unknown {
+		return
+	}
+	busy, idle, ok := machineTicks()
+	if u.unknown = !ok; u.unknown {
+		return
+	}
+	u.used, u.free = u.used+busy-u.busy, u.free+idle-u.idle
+	u.busy, u.idle = busy, idle
+	now := u.ticksOfRun()
+	for pid, ticks := range now {
+		u.ours += ticks - min(u.last[pid], ticks)
+	}
+	u.last = now
+}
+
+func (u *usage) setShares(m *history.Machine) {
+	all := float64(u.used + u.free)
+	if u.unknown || all == 0 {
+		return
+	}
+	m.Idle, m.Ours = float64(u.free)/all, min(float64(u.ours), float64(u.used))/all
+	m.Others = max(0, 1-m.Idle-m.Ours)
+}
+
+// histogram counts durations. Bucket i has those below 2^i microseconds.
+type histogram struct {
+	buckets [40]int
+	n       int
+	max     time.Duration
+}
+
+func (h *histogram) add(d time.Duration) {
+	h.buckets[min(bits.Len64(uint64(max(0, d.Microseconds()))), len(h.buckets)-1)]++
+	h.n++
+	h.max = max(h.max, d)
+}
+
+// quantile returns an upper bound of the quantile q.
+func (h *histogram) quantile(q float64) time.Duration {
+	rest := int(float64(h.n) * (1 - q))
+	for i := len(h.buckets) - 1; i > 0; i-- {
+		if rest -= h.buckets[i]; rest < 0 {
+			return min(time.Duration(1<<i)*time.Microsecond, h.max)
+		}
+	}
+	return 0
+}

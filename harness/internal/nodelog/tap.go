@@ -1,0 +1,53 @@
+package nodelog
+
+import (
+	"bytes"
+	"io"
+	"sync"
+)
+
+// maxTappedLine limits the part of a line that a [Tap] passes to OnLine.
+const maxTappedLine = 64 << 10
+
+// Tap copies a stream to Writer, and calls OnLine with each complete line.
+type Tap struct {
+	io.Writer
+	OnLine  func(line []byte)
+	OnReset func() // may be nil
+
+	mu   sync.Mutex
+	line []byte
+}
+
+// Write implements [io.Writer].
+func (t *Tap) Write(p []byte) (int, error) {
+	t.split(p)
+	return t.Writer.Write(p)
+}
+
+func (t *Tap) split(p []byte) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for len(p) > 0 {
+		line, rest, complete := bytes.Cut(p, []byte{'\n'})
+		t.line = append(t.line, line[:min(maxTappedLine-len(t.line), len(line))]...)
+		if complete {
+			t.OnLine(t.line)
+			t.line = t.line[:0]
+		}
+		p = rest
+	}
+}
+
+// Reset drops the unfinished line of a process that has exited, here and in a Writer that is also a Tap.
+func (t *Tap) Reset() {
+	t.mu.Lock()
+	t.line = t.line[:0]
+	t.mu.Unlock()
+	if t.OnReset != nil {
+		t.OnReset()
+	}
+	if inner, ok := t.Writer.(*Tap); ok {
+		inner.Reset()
+	}
+}

@@ -1,0 +1,119 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+)
+
+const (
+	// enoughCalls is how many calls should succeed before the first fault, and after the last. Without them, the
+	// checkers could not tell whether the cluster worked.
+	enoughCalls = 20
+	// maxRateWait limits the wait for the minimum rate, before the first fault and after the last.
+	maxRateWait = 5 * time.Second
+)
+
+// loadPhase runs the clients and the fault streams of a test.
+type loadPhase struct {
+	test    *Test
+	status  *runStatus
+	clients *clientEnv
+	faults  faultEnv
+}
+
+// startClients lets the clients call until ctx ends or stop is called. The function stop waits for their last calls.
+func (p *loadPhase) startClients(ctx context.Context) (stop func()) {
+	loading, end := context.WithCancel(ctx)
+	var wait sync.WaitGroup
+	for _, g := range p.clients.groups {
+		for i := range g.clients {
+			p.faults.guard.spawn(&wait, "a worker", func() { newWorker(p.clients, g, i, i).work(loading, ctx) })
+		}
+	}
+	for _, c := range newCanaries(p.clients) {
+		p.faults.guard.spawn(&wait, "a canary", func() { c.work(loading, ctx) })
+	}
+	return func() { end(); wait.Wait() }
+}
+
+// injectFaults runs all fault streams until shortly before the time limit, or until loading ends. When it returns,
+// every fault is healed, or the error says which is not.
+func (p *loadPhase) injectFaults(loading, whole context.Context) error {
+	t, env := p.test, &p.faults
+	ctx, cancel := context.WithTimeout(loading, t.faultTime())
+	defer cancel()
+	env.stopFaults, env.warmUp = cancel, p.warmUp
+	var wait sync.WaitGroup
+	var streams []*faultStream
+	start := func(random uint64, drive func(*faultStream)) {
+		s := &faultStream{env: env, faults: env.ledger.newAccount(), rand: rand.New(rand.NewPCG(t.Seed, random))}
+		streams = append(streams, s)
+		env.guard.spawn(&wait, "the nemesis", func() {
+			defer s.healRemaining()
+			drive(s)
+		})
+	}
+	for i, l := range t.Lanes {
+		start(randomLanes+uint64(i), func(s *faultStream) {
+			if l.Direct != nil {
+				(&directedDriver{stream: s, lane: l, test: t}).run(ctx, whole)
+			} else {
+				periodicDriver{stream: s, lane: l, index: i}.run(ctx, whole)
+			}
+		})
+	}
+	for i, f := range t.scheduled() {
+		start(randomSchedule+uint64(i), func(s *faultStream) {
+			scheduledDriver{stream: s, fault: f, kinds: t.Deeds, failedFast: p.status.failedFast}.run(ctx, whole)
+		})
+	}
+	if t.Hands != nil {
+		start(randomHands, func(s *faultStream) { t.Hands.serve(ctx, s) })
+	}
+	<-ctx.Done()
+	wait.Wait()
+	var errs []error
+	for _, s := range streams {
+		errs = append(errs, s.faults.healErrs)
+	}
+	return errors.Join(errs...)
+}
+
+// warmUp holds back the first fault of a run until enough calls have succeeded, at the minimum rate. Otherwise, a
+// cluster that is slow in its first second would make the whole run unknown. It waits for a small part of the run only.
+func (p *loadPhase) warmUp(ctx context.Context) {
+	began := p.clients.began
+	ctx, cancel := context.WithDeadline(ctx, began.Add(min(maxRateWait, p.test.TimeLimit/4)))
+	defer cancel()
+	const margin = 1.2 // choosing the fault takes time, too
+	cold := func() bool {
+		return float64(p.clients.ok.Load()) < max(enoughCalls, margin*p.test.MinRate*time.Since(began).Seconds())
+	}
+	for p.faults.ledger.untouched() && cold() && sleep(ctx, pollInterval) {
+	}
+}
+
+// coolDown continues the load on the healed cluster until the time limit. It goes on for as long as the cluster may take
+// to recover, until enough calls have succeeded, including a write. If healing and elections took most of the time, it
+// also waits for the minimum rate.
+func (p *loadPhase) coolDown(ctx, loading context.Context) {
+	began, before, seen := time.Now(), p.clients.ok.Load(), p.faults.events.snapshot()
+	succeeded := func() float64 { return float64(p.clients.ok.Load() - before) }
+	if !sleep(loading, time.Until(p.clients.began.Add(p.test.TimeLimit))) && ctx.Err() != nil {
+		return
+	}
+	recovering, cancel := context.WithTimeout(ctx, p.status.patience())
+	defer cancel()
+	for succeeded() < enoughCalls && sleep(recovering, pollInterval) {
+	}
+	if loading.Err() == nil {
+		p.faults.events.await(recovering, seen, Trigger{Event: WriteAcknowledged})
+	}
+	catchingUp, cancel := context.WithTimeout(loading, maxRateWait)
+	defer cancel()
+	for succeeded() < p.test.MinRate*time.Since(began).Seconds() && sleep(catchingUp, pollInterval) {
+	}
+}

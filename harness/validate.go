@@ -1,0 +1,134 @@
+package harness
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/internal/limits"
+)
+
+// MaxClients is how many clients a test can have. Workloads rely on it to make values unique.
+const MaxClients = limits.Clients
+
+// MaxKeys is how many keys a workload can use at a time, and MaxFaults how many faults a schedule can have.
+const (
+	MaxKeys   = limits.Keys
+	MaxFaults = limits.Faults
+)
+
+// CheckSize returns an error if a test cannot have so many nodes or clients. [Test.Validate] includes it; call it first
+// if you allocate something for each node or client.
+func CheckSize(nodes, clients int) error {
+	switch {
+	case nodes > limits.Nodes:
+		return fmt.Errorf("a cluster can have at most %d nodes, got %d", limits.Nodes, nodes)
+	case clients > limits.Clients:
+		return fmt.Errorf("a test can have at most %d clients, got %d", limits.Clients, clients)
+	}
+	return nil
+}
+
+// Validate reports everything that is wrong with the test. Fleet and Dir may still be unset. In a process that was
+// started as a node, no test is valid.
+func (t *Test) Validate() error {
+	if err := refuseInNode(); err != nil {
+		return err
+	}
+	if err := CheckSize(t.Nodes, t.Clients); err != nil {
+		return err
+	}
+	var errs []error
+	require := func(ok bool, format string, args ...any) {
+		if !ok {
+			errs = append(errs, fmt.Errorf(format, args...))
+		}
+	}
+	complete := t.Target != nil && len(t.AllWorkloads()) > 0
+	require(complete, "a test needs a target and a workload")
+	if err := t.validateWorkloads(); err != nil {
+		return errors.Join(append(errs, err)...)
+	}
+	require(t.Nodes >= 1, "a cluster needs at least one node, got %d", t.Nodes)
+	require(t.Clients >= 1, "a test needs at least one client, got %d", t.Clients)
+	require(t.Rate >= 0, "the rate must not be negative, got %v", t.Rate)
+	require(t.MinRate >= 0, "the minimum rate must not be negative, got %v", t.MinRate)
+	require(t.TimeLimit > 0, "the time limit must be positive, got %v", t.TimeLimit)
+	require(t.OpTimeout > 0, "the operation timeout must be positive, got %v", t.OpTimeout)
+	require(t.LaunchTimeout > 0 && t.RecoverTimeout > 0, "the timeouts for launch and recovery must be positive")
+	if complete {
+		errs = append(errs, t.validateCapabilities())
+		if s, ok := t.Target.(Sized); ok && t.Nodes >= 1 {
+			errs = append(errs, s.Fits(t.Nodes))
+		}
+	}
+	errs = append(errs, t.Sites.validate(t.Nodes, timingOf(t.Target)))
+	if t.Schedule != nil && t.Nodes >= 1 {
+		errs = append(errs, t.Schedule.Check(t.Deeds, t.Layout(), t.faultTime()))
+	}
+	for _, l := range t.Lanes {
+		if l.Direct == nil {
+			require(l.Nemesis != nil, "nemesis %q is missing", l.Name)
+			require(l.Hold > 0, "nemesis %s: the hold time must be positive, got %v", l.Name, l.Hold)
+			require(l.Rest >= 0, "nemesis %s: the rest time must not be negative, got %v", l.Name, l.Rest)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// minClients is how many clients each of several workloads needs, so that its calls are concurrent.
+const minClients = 2
+
+// validateWorkloads checks that the Workloads of a test can run side by side.
+func (t *Test) validateWorkloads() error {
+	if len(t.Workloads) == 0 {
+		return nil
+	}
+	if t.Workload != nil {
+		return errors.New("a test has either Workload or Workloads, not both")
+	}
+	var names, accompanied []string
+	for _, w := range t.Workloads {
+		if w.Name == "" || w.Workload == nil {
+			return errors.New("each of several workloads needs a name and a workload")
+		}
+		if slices.Contains(names, w.Name) {
+			return fmt.Errorf("workload %s is listed twice", w.Name)
+		}
+		names = append(names, w.Name)
+		if _, ok := w.Workload.(Accompanied); ok {
+			accompanied = append(accompanied, w.Name)
+		}
+	}
+	if len(accompanied) > 1 {
+		return fmt.Errorf("workloads %s and %s both start client processes, and a test can have only one such workload",
+			accompanied[0], accompanied[1])
+	}
+	if need := minClients * len(names); t.Clients < need {
+		return fmt.Errorf("%d workloads need at least %d clients, got %d", len(names), need, t.Clients)
+	}
+	return nil
+}
+
+// validateCapabilities checks that the target and, if it is set, the fleet have what the other parts need.
+func (t *Test) validateCapabilities() error {
+	target := t.Target.Can()
+	errs := []error{Fit("the workload", t.workloadNeeds(), "the target", ClientsCan(t.Target))}
+	if n, ok := t.Target.(Needer); ok && t.Fleet != nil {
+		errs = append(errs, Fit("the target", n.Needs(), "the fleet", t.Fleet.Can()))
+	}
+	check := func(who string, selectors, needs []Capability) {
+		errs = append(errs, Fit(who, selectors, "the target", target), FitSpared(who, needs, "the target", t.Target))
+		if t.Fleet != nil {
+			errs = append(errs, Fit(who, Missing(needs, target), "the fleet", t.Fleet.Can()))
+		}
+	}
+	for _, l := range t.Lanes {
+		check("nemesis "+l.Name, l.Aiming, l.Needs())
+	}
+	for _, f := range t.scheduled() {
+		check("fault "+f.Name(), cmp.Or(f.Pick, &Lane{}).Aiming, f.Needs(t.Deeds))
+	}
+	return errors.Join(errs...)
+}

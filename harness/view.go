@@ -1,0 +1,65 @@
+package harness
+
+import (
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// View is the state of the cluster as a nemesis sees it.
+type View struct {
+	Nodes []string // the current members, in order
+	Up    []string // the members that run, are not paused, and have a network
+	// Unplugged are the nodes that have no network.
+	Unplugged []string
+	// Stranded are the nodes in Up that clients and the controller cannot reach.
+	Stranded []string
+	// Leaders are the nodes that report being leader, the one with the highest term first.
+	Leaders []string
+	// Companions are the client companions that run, and Holders are those of them that believe they hold a lock.
+	Companions []string
+	Holders    []string
+	// Statuses has the status of each node that answered. A [Director] gets the latest ones that the run has seen, so
+	// that it never waits for a node.
+	Statuses map[string]history.Status
+	// Elapsed is how long the load has lasted, and Left is how much longer there will be faults. Elapsed, Left, Timing,
+	// LogKept, Lease and Events are set for a [Director], but not for a [Nemesis].
+	Elapsed, Left time.Duration
+	// Standing are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
+	// next one is in effect.
+	Standing []Standing
+	// Out are the nodes that are being replaced, and may not be members.
+	Out []string
+	// Sites has the nodes of each site, or is nil if there is only one site.
+	Sites [][]string
+	// OtherVersions are the versions that nodes can be restarted with.
+	OtherVersions []string
+	OfOther       []string // the members that run one of OtherVersions
+	// Can are the capabilities of the fleet and the target.
+	Can []Capability
+	// Timing has the members' heartbeat interval and election timeout, or is nil if they are unknown.
+	Timing *history.Timing
+	// LogKept is the result of [Trimmed].LogKept, or 0 if it is unknown.
+	LogKept uint64
+	// Lease is the result of [Holding].Lease, or 0 if no workload has holders.
+	Lease time.Duration
+	// Events says how often each event has happened so far. In the keys, only Event and What are set.
+	Events map[Trigger]uint64
+}
+
+// Standing is an active fault: one that is being injected, in effect, or being healed.
+type Standing struct {
+	ID    int
+	Fault Fault
+	// Since is when the fault took effect, counted from the start of the load. It is 0 until then.
+	Since time.Duration
+	// Changing says that the fault is being injected or healed. A request to heal it is ignored.
+	Changing bool
+}
+
+// Asked is the result of injecting a fault; see [Hands.Inject].
+type Asked struct {
+	Standing
+	// Unseen says why the fault is unconfirmed, or is nil if it is confirmed. It may be in effect either way.
+	Unseen error
+}
