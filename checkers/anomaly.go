@@ -20,7 +20,7 @@ const (
 	ConflictingReads = "conflicting reads"        // one of two reads is stale, and the history does not show which
 	ReadInversion    = "read inversion"           // a pending write was read, and then the value before it
 	StaleCompare     = "stale compare-and-set"    // it succeeded on a value that had been replaced before it began
-	LostWrite        = "lost write"               // the register went on without an acknowledged write
+	LostWrite        = "lost write"               // an acknowledged write disappeared
 	StaleOrLost      = "stale read or lost write" // after an election, a read missed a write that no read saw
 	RevertedValue    = "reverted value"           // a value was seen, then its predecessor, and the value never again
 	RepeatedWrite    = "repeated write"           // one write took effect twice
@@ -45,9 +45,9 @@ const (
 	WrongAnswer      = "wrong answer"       // no order of the store's changes explains an answer
 	NonMonotonicRead = "non-monotonic read" // a node answered a client from an older state than before
 	IndexRegression  = "index regression"   // a listing had a lower index than an earlier one of the same prefix
-	BrokenWatch      = "broken watch"       // a watch was not sent the changes that happened
+	BrokenWatch      = "broken watch"       // a watch did not receive the changes that happened
 	MissedWakeup     = "missed wakeup"      // a client that waited for a change was not notified of it
-	BrokenLease      = "broken lease"       // a key and its lease did not last as long as promised, or lasted longer
+	BrokenLease      = "broken lease"       // a leased key disappeared too early or too late
 )
 
 // The anomalies of locks.

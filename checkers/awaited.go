@@ -54,7 +54,7 @@ func awaitedValuesOf(b *budget.Budget, h *history.History, changes map[string]sh
 	return all
 }
 
-// check returns a result if the value of a wait is wrong.
+// check returns a violation if a wait returned a wrong value.
 func (all awaitedValues) check(wait history.Call, said history.Woken) (r Result, wrong bool) {
 	if said.Value == "" {
 		return r, false
@@ -72,25 +72,22 @@ func (all awaitedValues) check(wait history.Call, said history.Woken) (r Result,
 	case first.value != said.Value:
 		return all.invalid(WrongAnswer, "another answer has "+quoted(first.value)+" at that version", said, first.by,
 			wait), true
-	case !written || write.Begin() > wait.End(): // also if it is null: clients wait for keys that exist, and delete none
+	case !written || write.Begin() > wait.End(): // null too: clients wait only for existing keys, and delete none
 		return all.invalid(PhantomValue, "no write of that value can have taken effect by then", said, wait), true
 	}
 	return r, false
 }
 
-// invalid makes a result of a proof that ends with the wait.
+// invalid returns the result for a proof whose last call is the wait.
 func (all awaitedValues) invalid(anomaly, but string, said history.Woken, proof ...history.Call) Result {
 	wait := proof[len(proof)-1]
-	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s answered a wait for %s with %s at version %d at %s, but %s",
-		quoted(wait.Node()), named(wait.Key()), quoted(said.Value), said.Version, seconds(wait.End()), but)}
-	t := Timeline{Key: foreign.Clip(wait.Key(), maxText), About: "of a wait that returned a wrong value", Whole: all.h.Len()}
+	t := Timeline{Key: foreign.Clip(wait.Key(), maxText), About: "of a wait that returned a wrong value"}
+	t.Whole = all.h.Len()
 	for _, c := range proof {
-		line := newTimelineOp(all.h.Op(c.Index()), c.F())
-		line.Culprit = c == wait
-		t.Ops, r.Ops = append(t.Ops, line), append(r.Ops, c.Index())
+		t.add(all.h.Op(c.Index()), c.F())
 	}
-	slices.SortFunc(t.Ops, byIndex)
+	r := t.result(anomaly, "", fmt.Sprintf("%s answered a wait for %s with %s at version %d at %s, but %s",
+		quoted(wait.Node()), named(wait.Key()), quoted(said.Value), said.Version, seconds(wait.End()), but))
 	slices.Sort(r.Ops)
-	r.Findings, r.Attach = []Finding{t.finding(Anomaly{Name: anomaly, Why: r.Why})}, attach(KindTimeline, t)
 	return caveated(all.h, r)
 }

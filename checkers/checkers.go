@@ -1,7 +1,8 @@
-// Package checkers judges histories. A checker is a pure function from a history to a result; it
-// knows no cluster, so any history of any age can be judged again.
+// Package checkers checks histories. A checker is a pure function from a history to a result. It needs no cluster, so a
+// stored history can be checked again at any time.
 //
-// There is one file for each property and one line for it in [Default].
+// This package is meant for users: implement [Checker], and add an [Entry] to the [Registry] that [Default] returns.
+// The packages below it are implementation details. Each property has one file here, and one entry in [Default].
 package checkers
 
 import (
@@ -23,10 +24,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Verdict is what a checker, or all of them, say. The zero verdict is Unknown, which never passes.
+// Verdict is the outcome of a check. The zero value is Unknown, which never passes.
 type Verdict uint8
 
-// The verdicts. Worst wins: Invalid over Unknown over Valid.
+// The verdicts. When they are combined, Invalid overrides Unknown, which overrides Valid.
 const (
 	Unknown Verdict = iota
 	Valid
@@ -48,7 +49,7 @@ func (v Verdict) String() string {
 // MarshalText implements [encoding.TextMarshaler].
 func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
-// UnmarshalText implements [encoding.TextUnmarshaler]. What it does not know is an error.
+// UnmarshalText implements [encoding.TextUnmarshaler].
 func (v *Verdict) UnmarshalText(text []byte) error {
 	for _, known := range []Verdict{Unknown, Valid, Invalid} {
 		if known.String() == string(text) {
@@ -56,10 +57,10 @@ func (v *Verdict) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no verdict", text)
+	return fmt.Errorf("unknown verdict %q", text)
 }
 
-// Worst returns the worst of the results' verdicts; of nothing, it is Unknown.
+// Worst returns the worst verdict among the results, or Unknown if there are none.
 func Worst(results []Result) Verdict {
 	worst := Unknown
 	for i, r := range results {
@@ -73,28 +74,35 @@ func Worst(results []Result) Verdict {
 	return worst
 }
 
-// Result is what one checker found.
+// Result is the outcome of one checker.
 type Result struct {
 	Checker string `json:"checker"`
 	// Workload names the workload whose calls were judged, in a run that has several.
 	Workload string  `json:"workload,omitempty"`
 	Verdict  Verdict `json:"verdict"`
-	// Why is one sentence that says what was found, or why nothing could be.
+	// Why explains the verdict in one sentence.
 	Why string `json:"why"`
-	// Ops are the indices of the events that the finding rests on.
+	// Ops are the indices of the events that support the finding.
 	Ops []int `json:"ops,omitempty"`
 	// Findings are the violations as data, if the verdict is [Invalid]. Read them with [Result.Violations], which also
 	// handles results that have none.
 	Findings []Finding     `json:"findings,omitempty"`
 	Attach   []Attachment  `json:"attach,omitempty"`
 	Took     time.Duration `json:"took_ns"`
-	// Tolerated are violations that do not count for the verdict, because they are of known bugs.
+	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
 
-	// parts are the distinct violations of a checker that continues after the first, and rest is its result without
-	// them; see [combined].
+	// If a checker continues after its first violation, parts are the distinct violations, and rest is the result
+	// without them. See [combined].
 	parts []violation
 	rest  *Result
+}
+
+// unknownf and validf return a result with a formatted reason.
+func unknownf(format string, args ...any) Result { return Result{Why: fmt.Sprintf(format, args...)} }
+
+func validf(format string, args ...any) Result {
+	return Result{Verdict: Valid, Why: fmt.Sprintf(format, args...)}
 }
 
 // Name names the checker and, in a run with several workloads, the workload: "linear (register)".
@@ -105,53 +113,52 @@ func (r Result) Name() string {
 	return r.Checker + " (" + r.Workload + ")"
 }
 
-// Attachment is evidence of a kind that a report knows how to draw.
+// Attachment is evidence for the report. Its Kind selects the renderer.
 type Attachment struct {
 	Kind string          `json:"kind"`
 	Data json.RawMessage `json:"data"`
 }
 
-// KindText attaches words: a string.
+// KindText attaches a string.
 const KindText = "text"
 
-// attach makes an attachment of anything that marshals.
+// attach returns data, encoded as JSON, as an attachment.
 func attach(kind string, data any) []Attachment {
 	b, err := json.Marshal(data)
 	if err != nil {
-		return nil // the verdict stands without its picture
+		return nil // the verdict does not depend on the attachment
 	}
 	return []Attachment{{kind, b}}
 }
 
-// Checker judges one property.
+// Checker checks one property of a history.
 type Checker interface {
 	Check(ctx context.Context, h *history.History) Result
 }
 
-// Options say how to check. A checker that would exceed Time or Memory returns Unknown.
+// Options configure checkers. A checker that would exceed Time or Memory returns Unknown.
 type Options struct {
 	Time   time.Duration
-	Memory uint64          // bytes that a search may hold beside the history
-	Engine register.Engine // how linear decides
-	// Initial is what registers hold before anything is written, as JSON; empty is null.
+	Memory uint64          // in bytes, not counting the history
+	Engine register.Engine // the algorithm of the checker linear
+	// Initial is the initial value of registers, as JSON. Empty means null.
 	Initial json.RawMessage
-	// ConsistencyModel is the model that cycles checks. Empty is the model that the history records, or else
-	// [serial.StrictSerializable].
+	// ConsistencyModel is the model that the checker cycles uses. It defaults to the model that the history records, or
+	// else to [serial.StrictSerializable].
 	ConsistencyModel serial.Model
-	// Accepted are findings to tolerate, beside those that the history lists. FailOnKnownBugs tolerates only findings
-	// that a user has accepted, and no upstream bugs.
+	// Accepted are findings to tolerate in addition to those that the history lists. With FailOnKnownBugs, only
+	// findings that a user has accepted are tolerated, and upstream bugs are not.
 	Accepted        []history.KnownBug
 	FailOnKnownBugs bool
-	// Progress, if there is one, is told how far a checker is, by whatever goroutine.
+	// Progress, if not nil, receives the progress of a checker. It may be called from any goroutine.
 	Progress func(checker string, done, of int)
 }
 
-// Defaults are enough for runs of some minutes.
+// Defaults returns options that suffice for runs of several minutes.
 func Defaults() Options {
 	return Options{Time: 2 * time.Minute, Memory: 4 << 30, Engine: register.Auto}
 }
 
-// orDefaults sets what is left out.
 func (o Options) orDefaults() Options {
 	d := Defaults()
 	o.Time, o.Memory, o.Engine = cmp.Or(o.Time, d.Time), cmp.Or(o.Memory, d.Memory), cmp.Or(o.Engine, d.Engine)
@@ -167,36 +174,35 @@ func (o Options) progress(checker string, done, of int) {
 // Entry is one checker of a registry.
 type Entry struct {
 	About string
-	// Members is how many members a cluster must have for the checker to be of use; 0 if that does not matter.
+	// Members is the smallest cluster size for which the checker is useful, or 0 for any.
 	Members int
-	// Models are what may be named after a colon, as in "linear:register"; nil if there is no choice.
+	// Models are the names that may follow a colon, as in "linear:register".
 	Models []string
-	// Live is the part of a growing history that the checker can judge while a run is under way: a violation in that
-	// part is also a violation of the whole history.
+	// Live is the part of an unfinished history that the checker can check during the run.
 	Live LivePart
 	New  func(o Options, model string) Checker
 }
 
-// LivePart is a part of a history that grows.
+// LivePart selects a part of an unfinished history.
 type LivePart uint8
 
 // The parts of a growing history that a checker can judge. A violation in such a part is also a violation of the
 // whole history.
 const (
-	// NotLive: there is none.
+	// NotLive means that the checker needs the finished history.
 	NotLive LivePart = iota
-	// LiveCalls: the calls on some keys, until some moment.
+	// LiveCalls is a prefix of the calls on some keys.
 	LiveCalls
-	// LiveNotes: what was observed of the nodes, until some moment.
+	// LiveNotes is a prefix of the observations of the nodes.
 	LiveNotes
-	// LiveWhole: all that happened, until some moment.
+	// LiveWhole is a prefix of the whole history.
 	LiveWhole
 )
 
-// Registry are checkers by name.
+// Registry maps names to checkers.
 type Registry map[string]Entry
 
-// Default returns the checkers of sunder.
+// Default returns the built-in checkers.
 func Default() Registry {
 	stores := &replays{}
 	return Registry{
@@ -296,7 +302,7 @@ func Default() Registry {
 // Names returns the names of all checkers, sorted.
 func (all Registry) Names() []string { return slices.Sorted(maps.Keys(all)) }
 
-// Find returns a checker by its name, with its model after a colon if one is chosen.
+// Find looks up a name of the form "checker" or "checker:model".
 func (all Registry) Find(name string) (e Entry, model string, err error) {
 	name, model, chosen := strings.Cut(name, ":")
 	e, ok := all[name]
@@ -309,16 +315,16 @@ func (all Registry) Find(name string) (e Entry, model string, err error) {
 	return e, model, nil
 }
 
-// Always are the checkers that judge every run.
+// Always returns the names of the checkers that apply to every run.
 func Always() []string { return []string{"log", "recovery", "progress", "stats"} }
 
-// What Run adds to the results of the checkers that are asked for.
+// Names of the results that Run adds to those of the requested checkers.
 const (
-	// ofHistory says that something in the history cannot be read.
+	// ofHistory reports a malformed history.
 	ofHistory = "history"
-	// ofBug says whether a planted bug was found.
+	// ofBug reports whether a planted bug was found.
 	ofBug = "planted"
-	// ofLive says that what was found while the run was under way is not found in the whole.
+	// ofLive reports a violation that was found during the run, but not in the finished history.
 	ofLive = "live"
 )
 
@@ -329,10 +335,7 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 	o = o.orDefaults()
 	var results []Result
 	if err := h.Notes().Err(); err != nil {
-		results = append(
-			results,
-			Result{Checker: ofHistory, Verdict: Unknown, Why: fmt.Sprintf("it cannot be read as a whole: %v", err)},
-		)
+		results = []Result{{Checker: ofHistory, Verdict: Unknown, Why: fmt.Sprintf("it cannot be read as a whole: %v", err)}}
 	}
 	views := h.ByWorkload()
 	for _, name := range names {
@@ -357,7 +360,7 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 	return results, nil
 }
 
-// partsFor returns what a checker judges: the view of each workload that lists it, or else the whole history.
+// partsFor returns the histories that a checker gets: the view of each workload that lists it, or else the whole.
 func partsFor(checker string, h *history.History, views []*history.History) (parts []*history.History) {
 	if t, _ := h.Test(); len(views) > 1 {
 		for i, w := range t.Workloads {
@@ -372,40 +375,37 @@ func partsFor(checker string, h *history.History, views []*history.History) (par
 	return parts
 }
 
-// unconfirmed returns a result if a checker found a violation during the run, but finds none in the whole history.
-// That is a mistake of sunder.
+// unconfirmed returns a result if a checker found a violation during the run, but finds none in the whole history. That
+// indicates a bug in sunder.
 func unconfirmed(findings []history.Finding, results []Result) (Result, bool) {
 	for _, f := range findings {
 		own := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Checker != f.Checker })
 		if Worst(own) == Valid && !slices.ContainsFunc(own, func(r Result) bool { return len(r.Tolerated) > 0 }) {
-			return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("while the run was under way, %s found a "+
-				"violation (%s), and of the whole history it finds none: that is a mistake of sunder; please report it with "+
+			return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("during the run, %s found a "+
+				"violation (%s), but it finds none in the whole history: that is a bug in sunder; please report it with "+
 				"this history", f.Checker, quoted(f.Why))}, true
 		}
 	}
 	return Result{}, false
 }
 
-// guard runs one checker; a checker that crashes has found nothing out.
+// guard runs one checker, and turns a panic into Unknown.
 func guard(ctx context.Context, name string, c Checker, h *history.History) (r Result) {
 	start := time.Now()
 	defer func() {
 		if p := recover(); p != nil {
-			r = Result{
-				Verdict: Unknown,
-				Why:     fmt.Sprintf("the checker crashed: %v", p),
-				Attach:  attach(KindText, string(debug.Stack())),
-			}
+			r = unknownf("the checker crashed: %v", p)
+			r.Attach = attach(KindText, string(debug.Stack()))
 		}
 		r.Checker, r.Took = name, time.Since(start)
 	}()
 	if err := ctx.Err(); err != nil {
-		return Result{Verdict: Unknown, Why: fmt.Sprintf("not checked: %v", err)}
+		return unknownf("not checked: %v", err)
 	}
 	return c.Check(ctx, h)
 }
 
-// maxText bounds what is said of one value: a target may answer anything.
+// maxText limits the length of a value in a message, because a target may return anything.
 const maxText = 200
 
 // quoted prepares a string from outside sunder for a sentence. It clips the string. If the string contains something
@@ -430,7 +430,6 @@ func caveated(h *history.History, r Result) Result {
 // printable prepares a sentence that contains text from a target.
 func printable(s string) string { return foreign.Printable(s, 4*maxText) }
 
-// seconds writes a time of the history for people.
 func seconds(t time.Duration) string {
 	if t == history.Never {
 		return "never"
@@ -438,7 +437,7 @@ func seconds(t time.Duration) string {
 	return fmt.Sprintf("%.3f s", t.Seconds())
 }
 
-// Decode reads what a checker attached.
+// Decode decodes the data of an [Attachment].
 func Decode[T any](data json.RawMessage) (T, error) {
 	var v T
 	err := json.Unmarshal(data, &v)

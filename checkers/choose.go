@@ -4,10 +4,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// ForHistory returns the names of the checkers that a history asks for: those that its description names. A history
-// of client operations alone has no description. It asks for cycles if any of its operations is a transaction, for
-// set if any is an add, and otherwise for linear. If notes of a run cannot be read, or do not include the
-// description, the checkers are linear, leader and state.
+// ForHistory returns the names of the checkers that a history's test description lists. For a history of client
+// operations alone, it returns cycles if any operation is a transaction, set if any is an add, and otherwise linear. If
+// the notes of a run are malformed or lack the description, it returns linear, leader and state.
 func ForHistory(h *history.History) []string {
 	notes := h.Notes()
 	switch {

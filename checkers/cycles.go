@@ -21,20 +21,19 @@ const KindCycle = "cycle"
 type Cycle struct {
 	Anomaly string       `json:"anomaly"`
 	Txns    []TimelineOp `json:"txns"`
-	// Edges say why each came before the next: what kind of reason it is, and the reason in words.
+	// Edges[i] explains why Txns[i] precedes the next transaction.
 	Edges []CycleEdge `json:"edges"`
 }
 
-// CycleEdge is a reason why a transaction came before another one.
+// CycleEdge is a dependency between two transactions.
 type CycleEdge struct {
 	Kind string `json:"kind"` // "ww", "wr", "rw", "process", "realtime"
 	Why  string `json:"why"`
-	// Key and Value are what shows it, if it is of something that was written.
+	// Key and Value identify the write that causes the dependency, if there is one.
 	Key   string `json:"key,omitempty"`
 	Value string `json:"value,omitempty"`
 }
 
-// Check implements [Checker].
 func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
@@ -60,16 +59,16 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	}
 	switch {
 	case !read:
-		return Result{Verdict: Unknown, Why: fmt.Sprintf("of %s, none read what another one had appended or written, so "+
-			"nothing is known of their order", count(len(txns.All), "transaction"))}
+		return unknownf("of %s, none read another one's append or write, so "+
+			"nothing is known of their order", count(len(txns.All), "transaction"))
 	case txns.Loose() > 0:
-		return Result{Verdict: Valid, Why: fmt.Sprintf("no dependency cycle was found among %s; this does not prove %s, "+
+		return validf("no dependency cycle was found among %s; this does not prove %s, "+
 			"because the order of %s could not be determined", count(done, "transaction"), model.Noun(),
-			count(txns.Loose(), "write"))}
+			count(txns.Loose(), "write"))
 	case model == serial.StrictSerializable && done > 1:
-		return Result{Verdict: Valid, Why: fmt.Sprintf("%d transactions are strictly serializable", done)}
+		return validf("%d transactions are strictly serializable", done)
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("%s holds for %s", model.Noun(), count(done, "transaction"))}
+	return validf("%s holds for %s", model.Noun(), count(done, "transaction"))
 }
 
 // cycleViolation says which models a finding rules out.
@@ -86,7 +85,6 @@ func cycleViolation(f *serial.Finding) string {
 	}
 }
 
-// anomalous turns a finding into a result.
 func anomalous(h *history.History, txns *serial.Transactions, f *serial.Finding) Result {
 	why := printable(f.Why)
 	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (%s); %s", why, f.Name, cycleViolation(f))}

@@ -10,13 +10,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// fencing checks that tokens protect what a lock guards. The resource never accepts a write with an older token than
-// one that it accepted before. No two tenures have the same token. A client that asks for the lock after another one
-// got it receives a higher token. Two clients may believe that they hold the lock at the same time: no lock with a
-// lease can prevent that if a client is paused (see mutex).
+// fencing checks that fencing tokens protect the resource that a lock guards. The resource never accepts a write with a
+// lower token than one that it accepted before. No two tenures have the same token. A client that requests the lock
+// after another one got it receives a higher token. Two clients may still believe that they hold the lock at the same
+// time: no lease-based lock can prevent that if a client is paused (see mutex).
 type fencing struct{ Options }
 
-// Check implements [Checker].
 func (c fencing) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -42,7 +41,7 @@ func (fencing) check(b *budget.Budget, h *history.History) Result {
 			return r
 		}
 	}
-	switch why := t.competed(); {
+	switch why := t.noContention(); {
 	case why != "":
 		r.Why = why
 		return r
@@ -103,7 +102,7 @@ func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 	return "", earlier, later
 }
 
-// tokenLower finds a tenure that was asked for after another one had begun, and has a lower token.
+// tokenLower finds a tenure that was requested after another one had begun, but has a lower token.
 func tokenLower(t Tenures) (why string, earlier, later Tenure) {
 	byLock := make(map[string][]Tenure)
 	for _, one := range t.All {
@@ -112,7 +111,7 @@ func tokenLower(t Tenures) (why string, earlier, later Tenure) {
 	for _, lock := range t.locks() {
 		all := byLock[lock]
 		asked := slices.SortedStableFunc(slices.Values(all), func(a, b Tenure) int { return cmp.Compare(a.Asked, b.Asked) })
-		began, highest := 0, -1 // of all, in the order of their beginnings
+		began, highest := 0, -1 // indices into all, which is sorted by start
 		for _, one := range asked {
 			for ; began < len(all) && all[began].From < one.Asked; began++ {
 				if highest < 0 || all[began].Token > all[highest].Token {

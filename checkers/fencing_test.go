@@ -55,7 +55,7 @@ func TestFencing(t *testing.T) {
 		"nothing written": {
 			locks(t).acquire(1, "a", 0, 10, 7).release(1, "a", 14, 15).acquire(2, "a", 9, 50, 8), Unknown, "no token was checked",
 		},
-		"nobody": {locks(t).call(1, "acquire", "a", 0, 1, history.Fail, "", ""), Unknown, "nobody ever held anything"},
+		"nobody": {locks(t).call(1, "acquire", "a", 0, 1, history.Fail, "", ""), Unknown, "no client ever held a lock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fencing{}.Check(t.Context(), c.h.history())

@@ -28,8 +28,7 @@ type Finding struct {
 	Term uint64 `json:"term,omitempty"`
 	// Nodes are the nodes in the proof, beginning with the node of the culprit.
 	Nodes []string `json:"nodes,omitempty"`
-	// From is the start of the period in which the violation came about. At is its end: the violation had happened by
-	// then, so nothing that began later can be its cause.
+	// From and At delimit the period in which the violation arose. Nothing that began after At can be its cause.
 	From time.Duration `json:"from_ns"`
 	At   time.Duration `json:"at_ns"`
 	// Proof are the events that show the violation, ordered by time. It is empty if the violation is that something did
@@ -39,13 +38,13 @@ type Finding struct {
 
 // Evidence is an operation or an observation in the proof of a [Finding].
 type Evidence struct {
-	// Index is that of an event in the history: usually the invocation of an operation, or a note.
+	// Index identifies an event in the history: usually an invocation or a note.
 	Index int    `json:"index"`
 	Node  string `json:"node,omitempty"`
-	// At is when it happened. For an operation this is its completion or, if the proof does not rest on that, its
-	// invocation.
+	// At is the time of the event. For an operation it is the completion, or the invocation if the proof does not
+	// depend on the completion.
 	At time.Duration `json:"at_ns"`
-	// Text is a sentence about it, and Label a few words for a picture.
+	// Text describes the event in a sentence, and Label in a few words for a diagram.
 	Text  string `json:"text"`
 	Label string `json:"label,omitempty"`
 	// Culprit marks the one event that the proof blames.
@@ -85,20 +84,19 @@ func (f Finding) events() []int {
 	return indices
 }
 
-// blamed returns the evidence as the culprit of a proof.
 func (e Evidence) blamed() Evidence {
 	e.Culprit = true
 	return e
 }
 
-// observation is the evidence of a note about a node: "n1 <did> at 1.000 s."
+// observation returns the evidence for a note about a node: "n1 <did> at 1.000 s."
 func observation(index int, node string, at time.Duration, did string) Evidence {
 	return Evidence{
 		Index: index, Node: node, At: at, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, seconds(at)),
 	}
 }
 
-// actor names the node that an operation was called at or, if the history does not say, its client.
+// actor names the node that received an operation or, if that is not recorded, its client.
 func (o TimelineOp) actor() string {
 	if o.Node == "" {
 		return "process " + o.Client()
@@ -125,11 +123,31 @@ func (o TimelineOp) evidence() Evidence {
 	return e
 }
 
-// finding returns the finding whose proof is the timeline's operations.
 func (t Timeline) finding(a Anomaly) Finding {
 	proof := make([]Evidence, len(t.Ops))
 	for i, o := range t.Ops {
 		proof[i] = o.evidence()
 	}
 	return newFinding(a, t.Key, proof...)
+}
+
+// result returns the violation that the timeline's operations prove. Its Ops are in the order of t.Ops.
+func (t Timeline) result(anomaly, variant, why string) Result {
+	r := Result{Verdict: Invalid, Why: why}
+	for _, o := range t.Ops {
+		r.Ops = append(r.Ops, o.Index)
+	}
+	slices.SortFunc(t.Ops, byIndex)
+	r.Findings, r.Attach = []Finding{t.finding(Anomaly{Name: anomaly, Why: why})}, attach(KindTimeline, t)
+	r.Findings[0].Variant = variant
+	return r
+}
+
+// add appends an operation to a proof, and makes it the culprit in place of the previous one.
+func (t *Timeline) add(op history.Op, text string) {
+	if n := len(t.Ops); n > 0 {
+		t.Ops[n-1].Culprit = false
+	}
+	t.Ops = append(t.Ops, newTimelineOp(op, text))
+	t.Ops[len(t.Ops)-1].Culprit = true
 }

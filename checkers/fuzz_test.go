@@ -45,7 +45,7 @@ func FuzzCheckers(f *testing.F) {
 		results, err := all.Run(t.Context(), h, append(all.Names(), "leader:single"), Options{Time: time.Second})
 		require.NoError(t, err)
 		for _, r := range results {
-			require.NotRegexp(t, `^the checker crashed|the engine crashed|a mistake of sunder`, r.Why, "%s: %s", r.Checker, r.Attach)
+			require.NotRegexp(t, `^the checker crashed|the engine crashed|a bug in sunder`, r.Why, "%s: %s", r.Checker, r.Attach)
 		}
 	})
 }

@@ -13,12 +13,12 @@ import (
 // violation is one kind of violation that a checker has found, as a result of its own.
 type violation struct {
 	Result
-	// passed says that the checker has checked everything else, so that this violation hides no other.
+	// passed reports that the checker went on to check everything else, so this violation hides no other.
 	passed bool
 }
 
-// combined returns the result of a checker that has found some distinct violations, the most important first. rest is
-// its result if none of them counts.
+// combined merges distinct violations, the most important first, into one result. rest is the result if all of them are
+// tolerated.
 func combined(rest Result, found ...violation) Result {
 	if len(found) == 0 {
 		return rest
@@ -31,7 +31,7 @@ func combined(rest Result, found ...violation) Result {
 	return r
 }
 
-// grouped adds a violation to those that were found, or counts it if one of them has the same anomaly and variant.
+// grouped appends a violation, or counts it as a repeat if an earlier one has the same anomaly and variant.
 func grouped(found []violation, v violation) []violation {
 	f := v.Findings[0]
 	for _, earlier := range found {
@@ -50,7 +50,7 @@ func slug(text string) string {
 	return strings.Trim(notInSlug.ReplaceAllString(strings.ToLower(text), "-"), "-")
 }
 
-// judge runs one checker, gives its findings their signatures, and takes those of tolerated bugs out of the verdict.
+// judge runs one checker, sets the signatures of its findings, and excludes tolerated bugs from the verdict.
 func (o Options) judge(ctx context.Context, name string, c Checker, h *history.History) Result {
 	r := guard(ctx, name, c, h)
 	if r.Verdict != Invalid {
@@ -95,8 +95,7 @@ func (f *Finding) identify(checker string, known []history.KnownBug) {
 	}
 }
 
-// KnownBugs says which known bugs bear on the verdict of a run: those that it found, whether they count or were
-// tolerated, and those that it avoided. It is empty if there are none.
+// KnownBugs describes the known bugs that a run found, tolerated or avoided, in one sentence each.
 func KnownBugs(h *history.History, results []Result) (sentences []string) {
 	add := func(format string, bug fmt.Stringer, more string) {
 		if s := printable(fmt.Sprintf(format, bug) + more); !slices.Contains(sentences, s) {

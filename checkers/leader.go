@@ -12,11 +12,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// leader checks Election Safety (Raft, Figure 3): at most one leader in a term. Leaders of
-// different terms at the same time are no violation; that is what terms are for.
+// leader checks Election Safety (Raft, Figure 3): at most one leader per term. Leaders of different terms may coexist.
 type leader struct{ Options }
 
-// Claim is a node's claim to a term, as the checker attaches it.
+// Claim is a node's statement that it leads a term.
 type Claim struct {
 	Node   string        `json:"node"`
 	Term   uint64        `json:"term"`
@@ -28,14 +27,13 @@ type Claim struct {
 // KindClaims attaches the claims to the terms that have more than one leader: []Claim.
 const KindClaims = "claims"
 
-// Check implements [Checker].
 func (c leader) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
 
 func (leader) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
-	terms := make(map[uint64][]Claim) // there are few leaders in a term, and one where all is well
+	terms := make(map[uint64][]Claim) // normally one claim per term
 	if said := len(notes.Claims) + len(notes.Statuses); b.Step(said) && b.Reserve(said*noteBytes) {
 		claims(terms, notes.Claims)
 		claims(terms, byStatus(notes.Statuses))
@@ -52,7 +50,7 @@ func (leader) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if len(split) == 0 {
-		return Result{Verdict: Valid, Why: fmt.Sprintf("%s had a leader, and none had two", count(len(terms), "term"))}
+		return validf("%s had a leader, and none had two", count(len(terms), "term"))
 	}
 	slices.Sort(split)
 	for _, term := range split {
@@ -87,33 +85,25 @@ func doubleLeader(claims []Claim) Finding {
 	return f
 }
 
-// byStatus returns the claims that nodes make by their status: a leader's, if it is one to the term that it tells.
+// byStatus returns the claims implied by statuses in which a node reports that it leads a definite term.
 func byStatus(statuses []history.Said[history.Status]) (said []history.Said[history.Claim]) {
 	for i := range statuses {
 		s := &statuses[i]
 		if s.What.Role == "leader" && s.What.Term > 0 && !s.What.Vague {
-			said = append(
-				said,
-				history.Said[history.Claim]{
-					Index: s.Index,
-					At:    s.At,
-					Node:  s.Node,
-					What:  history.Claim{Term: s.What.Term, Source: "status"},
-				},
-			)
+			claim := history.Claim{Term: s.What.Term, Source: "status"}
+			said = append(said, history.Said[history.Claim]{Index: s.Index, At: s.At, Node: s.Node, What: claim})
 		}
 	}
 	return said
 }
 
-// claims adds, for each term, the best claim of each node to it: its own log's before its
-// status', the first before later ones.
+// claims adds each node's best claim to each term. It prefers the node's log to its status, and then the earliest.
 func claims(terms map[uint64][]Claim, said []history.Said[history.Claim]) {
 	last := Claim{}
 	for i := range said {
 		c := &said[i]
 		if c.What.Term == last.Term && c.Node == last.Node && (last.Source == "log" || c.What.Source == last.Source) {
-			continue // the same again
+			continue // a repetition
 		}
 		last = Claim{Node: c.Node, Term: c.What.Term, At: c.At, Source: c.What.Source, Index: c.Index}
 		nodes := terms[last.Term]

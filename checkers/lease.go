@@ -17,23 +17,21 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// lease checks keys that are set under leases. Each answer to a grant or a keep-alive says how long the lease lasts
-// from then on. The key
+// lease checks keys that are attached to leases. The response to a grant or a keep-alive gives the lease's remaining
+// TTL. The key
 //
-//   - exists for that time, counted from the call, unless its lease was revoked;
-//   - does not come back: once it was gone, its value is not read again, and its lease cannot be kept alive;
-//   - is gone once its lease was revoked and, in a cluster that is whole and serves, soon after the lease has run out
+//   - exists for that TTL, counted from the call, unless its lease is revoked;
+//   - does not come back: once it is gone, its value is not read again, and its lease cannot be kept alive;
+//   - is gone once its lease is revoked and, in a healthy cluster, soon after the lease expires
 //     (see [history.LeaseOver]);
 //   - is held by one lease at a time.
 //
-// A refusal is an answer too: "gone" must not be said of a lease that exists, nor "taken" of a key that no lease holds.
+// Refusals are checked too: "gone" is wrong for a lease that exists, and "taken" for a key that no lease holds.
 //
-// All times are measured by the clients, on one clock: a client makes its call before the server begins to count, and
-// has the answer after that. The checker relies on reads that are not stale: a stale read can show a key that is
-// gone.
+// Clients measure all times on one clock. The server starts its timer between a call and its response. The checker
+// assumes that reads are not stale, because a stale read can return a key that is gone.
 type lease struct{ Options }
 
-// Check implements [Checker].
 func (c lease) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -41,7 +39,7 @@ func (c lease) Check(ctx context.Context, h *history.History) Result {
 func (lease) check(b *budget.Budget, h *history.History) Result {
 	handovers := handover.Of(h.Notes())
 	all, err := leasesOf(b, h, handovers)
-	if odd := (thinAir{}); errors.As(err, &odd) {
+	if odd := (phantomRead{}); errors.As(err, &odd) {
 		return caveated(h, odd.invalid())
 	}
 	if err != nil {
@@ -57,7 +55,8 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 	retries := sync.OnceValue(func() handover.Periods { return handover.Retries(h.Notes()) })
 	keys := tenanciesOf(b, h, all)
 	var found []violation
-	// A refused grant is judged last, and only if no lease of its key is broken, which can make it look wrong.
+	// Refused grants come last. They are skipped if another lease of the key has a violation, which could make a
+	// correct refusal look wrong.
 	broken := make(map[string]bool)
 	for _, refused := range []bool{false, true} {
 		for l := range budgeted(b, 0, slices.Values(all)) {
@@ -85,7 +84,7 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 	return combined(exercised(all), found...)
 }
 
-// exercised is the result of leases without violations: valid if some ran out, and some were kept alive.
+// exercised returns the result if there is no violation: valid if some leases expired, and some were kept alive.
 func exercised(all []*granted) Result {
 	ended, kept := 0, 0
 	for _, l := range all {
@@ -98,51 +97,50 @@ func exercised(all []*granted) Result {
 	}
 	switch {
 	case ended == 0:
-		return Result{Verdict: Unknown, Why: "no lease was seen to run out, so that nothing is known of when they do: " +
+		return Result{Verdict: Unknown, Why: "no lease was seen to run out, so expiry went untested: " +
 			"use a longer run"}
 	case kept == 0:
-		return Result{Verdict: Unknown, Why: "no key was read later than its lease would have run out if nobody had kept " +
-			"it alive: use a longer run, or more clients (--clients)"}
+		return Result{Verdict: Unknown, Why: "no key was read later than its lease would have run out without a " +
+			"keep-alive: use a longer run, or more clients (--clients)"}
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("%s: %d ran out unrevoked, and none before its time; %d were kept "+
-		"alive beyond their first; none came back", count(len(all), "lease"), ended, kept)}
+	return validf("%s: %d ran out unrevoked, and none before its time; %d were kept "+
+		"alive beyond their first; none came back", count(len(all), "lease"), ended, kept)
 }
 
-// granted is a lease, and what clients did to its key, in the order of their calls.
+// granted is a lease, with the operations on its key in the order of their invocations.
 type granted struct {
 	key   string
 	value uint64
 	grant history.Op
-	ttl   time.Duration // the first one
-	// extends are the grant and all keep-alives that succeeded; the times that their answers gave are beside them.
+	ttl   time.Duration // as first granted
+	// extends are the grant and the successful keep-alives, each with the TTL that it returned.
 	extends []extension
-	revokes []history.Op // that may have happened
-	// refusals are the keep-alives and revokes that were told that the lease is gone.
+	revokes []history.Op // that may have taken effect
+	// refusals are the keep-alives and revokes that were refused because the lease was gone.
 	refusals []history.Op
-	// there is when the first call that found the lease ended, and first is that call.
+	// first is the earliest call to complete that found the lease, and there is its completion time.
 	there time.Duration
 	first history.Op
-	// last is the read that found the lease's value and was called last, and once whether there was one.
+	// last is the last-invoked read that returned the lease's value. once reports whether there is such a read.
 	last history.Op
 	once bool
-	// gone are the reads that began after the value was there, and found nothing or the value of another lease. Reads
-	// that add nothing are left out: those that began after the first such read had ended and the lease could be
-	// over.
+	// gone are the reads that began after the lease was first seen, and returned null or another lease's value. It
+	// omits redundant reads: those that began after the first one ended and after the lease could have expired.
 	gone []history.Op
-	// doubt says that nobody knows whether, and when, the lease was granted or kept alive once more.
-	doubt bool
+	// indeterminate is set if a grant or keep-alive is indeterminate.
+	indeterminate bool
 }
 
-// extension is a call after which a lease has so much time again.
+// extension is a call that resets the remaining time of a lease to ttl.
 type extension struct {
 	history.Op
 	ttl time.Duration
 }
 
-// until is the earliest time at which the lease can run out after it.
+// until returns the earliest time at which the lease may expire after this extension.
 func (e extension) until() time.Duration { return e.Call.At + e.ttl }
 
-// leasesOf reads the leases of a history, by when they were asked for.
+// leasesOf returns the leases of a history in the order of their grants.
 func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) ([]*granted, error) {
 	byValue := make(map[uint64]*granted)
 	var all []*granted
@@ -153,19 +151,19 @@ func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) 
 		b.Reserve(opBytes)
 		value, err := strconv.ParseUint(string(op.Call.Value), 10, 64)
 		if err != nil {
-			return nil, fmt.Errorf("event %d: %s of what is no number", op.Call.Index, op.Call.F)
+			return nil, fmt.Errorf("event %d: the value of %s is not a number", op.Call.Index, op.Call.F)
 		}
 		l := byValue[value]
 		switch {
 		case op.Call.F == "grant" && l != nil:
-			return nil, fmt.Errorf("event %d: the lease of %d is asked for twice", op.Call.Index, value)
+			return nil, fmt.Errorf("event %d: lease %d is granted twice", op.Call.Index, value)
 		case op.Call.F == "grant":
 			l = &granted{key: op.Call.Key, value: value, grant: op, there: history.Never}
 			b.Reserve(2 * opBytes)
 			byValue[value] = l
 			all = append(all, l)
 		case l == nil || l.key != op.Call.Key:
-			return nil, fmt.Errorf("event %d: nobody has asked for a lease of %d under %s", op.Call.Index, value,
+			return nil, fmt.Errorf("event %d: lease %d was never requested for key %s", op.Call.Index, value,
 				quoted(op.Call.Key))
 		}
 		switch {
@@ -179,14 +177,14 @@ func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) 
 				l.foundBy(op)
 			}
 		case op.Return.Kind == history.Info:
-			l.doubt = true
+			l.indeterminate = true
 		case op.Return.Kind == history.OK:
 			said, err := history.Strictly[struct {
 				Lease uint64 `json:"lease"`
 				TTL   int64  `json:"ttl_ms"`
 			}](op.Return.Value, "lease", "ttl_ms")
 			if err == nil && (said.Lease != value || said.TTL < 0 || said.TTL > int64(history.Never/time.Millisecond)/2) {
-				err = fmt.Errorf("it is of the lease of %d, and gives it %d ms", said.Lease, said.TTL)
+				err = fmt.Errorf("unexpected lease %d with a TTL of %d ms", said.Lease, said.TTL)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("event %d: the answer to %s: %w", op.Return.Index, op.Call.F, err)
@@ -199,19 +197,18 @@ func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) 
 			l.foundBy(op)
 		}
 	}
-	return all, look(b, h, all, byValue)
+	return all, assignReads(b, h, all, byValue)
 }
 
-// foundBy notes a call that found the lease.
 func (l *granted) foundBy(op history.Op) {
 	if op.Return.At < l.there {
 		l.there, l.first = op.Return.At, op
 	}
 }
 
-// look assigns to each lease the reads that found its value, or found it gone.
-func look(b *budget.Budget, h *history.History, all []*granted, byValue map[uint64]*granted) error {
-	open := make(map[string][]*granted) // by key: those that were there, and of which more is to be known
+// assignReads assigns to each lease the reads that returned its value, or showed that it was gone.
+func assignReads(b *budget.Budget, h *history.History, all []*granted, byValue map[uint64]*granted) error {
+	open := make(map[string][]*granted) // by key: leases that were seen, and that later reads may still concern
 	opened := make(map[*granted]bool)
 	watch := func(l *granted) {
 		if !opened[l] {
@@ -225,11 +222,11 @@ func look(b *budget.Budget, h *history.History, all []*granted, byValue map[uint
 		}
 		value, err := strconv.ParseUint(string(op.Return.Value), 10, 64)
 		if err != nil && string(op.Return.Value) != "null" {
-			return thinAir{op}
+			return phantomRead{op}
 		}
 		found := byValue[value]
 		if err == nil && (found == nil || found.key != op.Call.Key || found.grant.Call.At > op.Return.At) {
-			return thinAir{op}
+			return phantomRead{op}
 		}
 		for ; len(coming) > 0 && (opened[coming[0]] || coming[0].there < op.Call.At); coming = coming[1:] {
 			watch(coming[0])
@@ -238,7 +235,7 @@ func look(b *budget.Budget, h *history.History, all []*granted, byValue map[uint
 		if err == nil {
 			watch(found)
 			found.foundBy(op)
-			found.last, found.once = op, true // they come by their calls
+			found.last, found.once = op, true // reads are in the order of their invocations
 		}
 		open[op.Call.Key] = slices.DeleteFunc(open[op.Call.Key], func(l *granted) bool {
 			if err == nil && l == found || op.Call.At <= l.there {
@@ -258,7 +255,7 @@ func look(b *budget.Budget, h *history.History, all []*granted, byValue map[uint
 	return nil
 }
 
-// latest is the last time by which the lease may not be over.
+// latest returns the time until which the lease is guaranteed to last.
 func (l *granted) latest() (at time.Duration) {
 	for _, e := range l.extends {
 		at = max(at, e.until())
@@ -266,7 +263,7 @@ func (l *granted) latest() (at time.Duration) {
 	return at
 }
 
-// revoked returns the first call by which the lease may have been revoked at a time.
+// revoked returns the first revoke that was invoked by the given time.
 func (l *granted) revoked(by time.Duration) (history.Op, bool) {
 	for _, op := range l.revokes {
 		if op.Call.At <= by {
@@ -276,23 +273,23 @@ func (l *granted) revoked(by time.Duration) (history.Op, bool) {
 	return history.Op{}, false
 }
 
-// finding is what is wrong with a lease: a sentence, and the calls that show it, the impossible one last.
+// finding is a violation of a lease: a sentence, and the calls that prove it, with the culprit last.
 type finding struct {
 	variant string // see [Finding]
 	why     string
 	ops     []history.Op
-	// early says that the lease ended before its TTL was over: ops are the call that promised it, and the evidence.
+	// early marks an expiry before the TTL was over. ops are then the call that set the TTL, and the evidence.
 	early bool
 }
 
-// broken looks for what cannot be, whatever state the cluster is in.
+// broken looks for safety violations, which no state of the cluster excuses.
 func (l *granted) broken() *finding {
 	if l.grant.Return.Kind == history.Fail && l.once {
 		return &finding{variant: "refused-grant-applied", why: fmt.Sprintf(
 			"was set although that was refused at %s: its value was read at %s",
 			seconds(l.grant.Return.At), seconds(l.last.Return.At)), ops: []history.Op{l.grant, l.last}}
 	}
-	for _, op := range l.gone { // by their ends: the first says most
+	for _, op := range l.gone { // sorted by completion, so the first is the strongest evidence
 		if _, ok := l.revoked(op.Return.At); ok {
 			break
 		}
@@ -333,11 +330,11 @@ func (l *granted) broken() *finding {
 	return nil
 }
 
-// overdue looks for a read that found the key too long after its lease should have run out. The time counts from when
-// the cluster served again and the last call that extended the lease had been answered. If the outcome of such a call
-// is in doubt, overdue finds nothing, because the call may extend the lease at any time.
+// overdue looks for a read that found the key too long after its lease should have expired. The time counts from when
+// the cluster served again and the last extension had completed. If an extension is indeterminate, overdue finds
+// nothing, because that call may take effect at any time.
 func (l *granted) overdue(served time.Duration) *finding {
-	if l.doubt || len(l.extends) == 0 {
+	if l.indeterminate || len(l.extends) == 0 {
 		return nil
 	}
 	ttl, over := l.ttl, served
@@ -367,50 +364,35 @@ func (l *granted) ranOut() bool {
 	return !revoked
 }
 
-// outlived reports whether the key was there later than its lease would have run out at first.
+// outlived reports whether the key was read after its initial TTL was over.
 func (l *granted) outlived() bool {
 	return l.ttl > 0 && l.once && l.last.Call.At > l.grant.Return.At+l.ttl
 }
 
-// thinAir is a read that found a value for which nobody had asked for a lease under that key by then.
-type thinAir struct{ history.Op }
+// phantomRead is a read of a value that no grant on that key had requested by then.
+type phantomRead struct{ history.Op }
 
-// Error implements error.
-func (o thinAir) Error() string {
-	return fmt.Sprintf("%s holds %s at %s, for which nobody had asked for a lease", named(o.Call.Key),
+func (o phantomRead) Error() string {
+	return fmt.Sprintf("%s holds %s at %s, a value for which no lease had been requested", named(o.Call.Key),
 		quoted(string(o.Return.Value)), seconds(o.Return.At))
 }
 
-func (o thinAir) invalid() Result {
-	op := newTimelineOp(o.Op, quoted(describe(o.Op)))
-	op.Culprit = true
-	t := Timeline{Key: foreign.Clip(o.Call.Key, maxText), About: "which found what is not there", Whole: 1, Ops: []TimelineOp{op}}
-	return Result{
-		Verdict: Invalid, Why: o.Error(), Ops: []int{o.Call.Index}, Attach: attach(KindTimeline, t),
-		Findings: []Finding{t.finding(Anomaly{Name: PhantomValue, Why: o.Error()})},
-	}
+func (o phantomRead) invalid() Result {
+	t := Timeline{Key: foreign.Clip(o.Call.Key, maxText), About: "which read a value that was never written", Whole: 1}
+	t.add(o.Op, quoted(describe(o.Op)))
+	return t.result(PhantomValue, "", o.Error())
 }
 
-// invalid is the result that something is wrong with a lease.
 func (l *granted) invalid(f *finding) Result {
 	t := Timeline{
 		Key: foreign.Clip(l.key, maxText), About: "how its lease was broken",
 		Whole: 1 + len(l.extends) + len(l.revokes) + len(l.gone),
 	}
-	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s (value %d) %s", named(l.key), l.value, f.why)}
-	ops := f.ops
 	if f.ops[0].Call.Index != l.grant.Call.Index {
-		ops = append([]history.Op{l.grant}, ops...)
+		t.add(l.grant, quoted(describe(l.grant)))
 	}
-	for i, op := range ops {
-		o := newTimelineOp(op, quoted(describe(op)))
-		o.Culprit = i == len(ops)-1
-		t.Ops = append(t.Ops, o)
-		r.Ops = append(r.Ops, op.Call.Index)
+	for _, op := range f.ops {
+		t.add(op, quoted(describe(op)))
 	}
-	slices.SortFunc(t.Ops, byIndex)
-	r.Findings = []Finding{t.finding(Anomaly{Name: BrokenLease, Why: r.Why})}
-	r.Findings[0].Variant = f.variant
-	r.Attach = attach(KindTimeline, t)
-	return r
+	return t.result(BrokenLease, f.variant, fmt.Sprintf("%s (value %d) %s", named(l.key), l.value, f.why))
 }

@@ -183,11 +183,11 @@ func TestLeasesThatProveNothing(t *testing.T) {
 	require.Contains(t, r.Why, "no lease was seen to run out")
 	r = lease{}.Check(t.Context(), leaseHistory(t, 0, grantOf(1, 10, 12, 100), readOf(0, 200, 201)))
 	require.Equal(t, Unknown, r.Verdict)
-	require.Contains(t, r.Why, "if nobody had kept it alive")
+	require.Contains(t, r.Why, "without a keep-alive")
 	for want, calls := range map[string][]leased{
-		"is asked for twice":                {grantOf(1, 10, 12, 100), grantOf(1, 20, 22, 100)},
-		"nobody has asked for a lease of 2": {grantOf(1, 10, 12, 100), keepOf(2, 20, 22, 100)},
-		"gives it -1 ms":                    {grantOf(1, 10, 12, -1)},
+		"is granted twice":            {grantOf(1, 10, 12, 100), grantOf(1, 20, 22, 100)},
+		"lease 2 was never requested": {grantOf(1, 10, 12, 100), keepOf(2, 20, 22, 100)},
+		"a TTL of -1 ms":              {grantOf(1, 10, 12, -1)},
 	} {
 		r := lease{}.Check(t.Context(), leaseHistory(t, 0, calls...))
 		require.Equal(t, Unknown, r.Verdict)
@@ -395,7 +395,7 @@ func TestValuesOutOfThinAir(t *testing.T) {
 		h := leaseHistory(t, 0, calls...)
 		r := lease{}.Check(t.Context(), h)
 		require.Equal(t, Invalid, r.Verdict, r.Why)
-		require.Contains(t, r.Why, "for which nobody had asked for a lease")
+		require.Contains(t, r.Why, "a value for which no lease had been requested")
 		require.NotEqual(t, history.Never, r.Complete(h))
 	}
 }

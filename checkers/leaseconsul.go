@@ -7,10 +7,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// consulTimer is after how many TTLs without a renewal Consul's leader proposes the end of a session.
+// consulTimer is the number of TTLs without a renewal after which Consul's leader proposes to end a session.
 const consulTimer = 2
 
-// attributeToConsul gives an early end of a lease a variant of its own if a known bug of Consul explains it.
+// attributeToConsul gives an early expiry its own variant if a known bug of Consul explains it.
 func (f *finding) attributeToConsul(l *granted, retries handover.Periods) {
 	promise, end := f.ops[0], f.ops[1]
 	switch {

@@ -164,7 +164,7 @@ func TestLeaseMutations(t *testing.T) {
 		require.True(t, legalLeases(calls), "seed %d: %v", seed, calls)
 		calls = mutateLeases(r, calls)
 		got := checkLeases(t, calls)
-		if got.Verdict == Unknown && strings.Contains(got.Why, "nobody has asked for a lease") {
+		if got.Verdict == Unknown && strings.Contains(got.Why, "was never requested for key") {
 			continue // a client named a lease before its grant: the test is at fault
 		}
 		compared++

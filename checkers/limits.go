@@ -8,8 +8,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// limited runs a check within the time and memory of the options. A check that exceeds its budget may stop wherever it
-// is: its result is replaced by Unknown.
+// limited runs a check within the time and memory limits. A check that exceeds its budget may return at any point,
+// because its result is then replaced by Unknown.
 func (o Options) limited(
 	ctx context.Context, h *history.History, check func(*budget.Budget, *history.History) Result,
 ) Result {
@@ -31,7 +31,7 @@ const (
 	noteBytes = 256 // a copy of a note
 )
 
-// budgeted yields the items of a sequence until the budget is exceeded. It reserves some bytes for each.
+// budgeted yields items until the budget is exhausted, and reserves the given bytes for each.
 func budgeted[T any](b *budget.Budget, bytes int, items iter.Seq[T]) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for item := range items {

@@ -17,31 +17,31 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// linear checks that the operations on each key are linearizable (Herlihy and Wing 1990): there is
-// an order of them that a single register would answer in the same way, and in which whatever
-// ended before another began comes first. Linearizability is local, so keys are checked apart, each
-// by the fastest engine that is exact for it (package register; docs/checking.md).
+// linear checks that the operations on each key are linearizable (Herlihy and Wing 1990): they have a total order that
+// respects real time and is legal for a register. Linearizability is local, so each key is checked separately, by the
+// fastest engine that is exact for it (package register; docs/checking.md).
 type linear struct {
 	Options
-	// model is [modelRegister] if operations of other models are to be passed over; otherwise there must not be any.
+	// model is [modelRegister] to skip keys of other data types. Otherwise such keys are an error.
 	model string
 }
+
+const pleaseReport = "that is a bug in sunder; please report it with this history"
 
 // maxTimelines bounds how many keys are explained; the others are counted.
 const maxTimelines = 3
 
-// maxExplain bounds the time to cut violations down and to have them confirmed. For this, the checker may exceed its
-// time by a tenth and leastMargin.
+// maxExplain limits the time to minimize and confirm violations. For this, the checker may exceed its time limit by a
+// tenth plus minMargin.
 const (
-	maxExplain  = 30 * time.Second
-	leastMargin = 500 * time.Millisecond
+	maxExplain = 30 * time.Second
+	minMargin  = 500 * time.Millisecond
 )
 
-// firstConfigs is how many configurations a search may visit at first, so that one hard key does not hold up
-// a thousand easy ones.
+// firstConfigs limits the configurations that a search visits in the first round, so that one hard key does not delay
+// the easy ones.
 const firstConfigs = 1 << 16
 
-// Check implements [Checker].
 func (l linear) Check(ctx context.Context, h *history.History) Result {
 	start := time.Now()
 	keys, err := registers(h, l.Initial, l.model)
@@ -83,53 +83,31 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 	}
 	switch {
 	case len(bad) > 0:
-		ctx, stop := context.WithDeadline(ctx, start.Add(l.Time+l.Time/10+leastMargin))
+		ctx, stop := context.WithDeadline(ctx, start.Add(l.Time+l.Time/10+minMargin))
 		defer stop()
 		return remarked(caveated(h, l.explain(ctx, h, w, keys, decisions, bad)), h)
 	case len(open) > 0:
 		return Result{Verdict: Unknown, Why: undecided(keys, decisions, open)}
 	}
-	if i := slices.IndexFunc(keys, func(k *keyed) bool { return k.absurd > 0 }); i >= 0 {
-		return Result{Verdict: Unknown, Why: fmt.Sprintf("event %d: a compare-and-set failed as a mismatch, and reports the "+
-			"value that it expected; the store or its client is wrong about one of the two", keys[i].absurd-1)}
+	if i := slices.IndexFunc(keys, func(k *keyHistory) bool { return k.falseMismatch > 0 }); i >= 0 {
+		return unknownf("event %d: a compare-and-set failed as a mismatch, and reports the "+
+			"value that it expected; the store or its client is wrong about one of the two", keys[i].falseMismatch-1)
 	}
 	switch {
 	case definite == 0:
 		return Result{Verdict: Unknown, Why: "no operation is known to have happened, so that nothing was " +
 			"seen: give calls more time (--op-timeout)"}
 	case written == 0:
-		return Result{
-			Verdict: Unknown,
-			Why: fmt.Sprintf(
-				"nothing was written, so that %s proved nothing: let clients write, too",
-				count(ops, "operation"),
-			),
-		}
+		return unknownf("nothing was written, so that %s proved nothing: let clients write, too", count(ops, "operation"))
 	case readBack == 0:
-		return Result{
-			Verdict: Unknown,
-			Why: fmt.Sprintf(
-				"no value that was written was ever read back, so that %s proved nothing: let clients read the keys that "+
-					"they write",
-				count(ops, "operation"),
-			),
-		}
+		return unknownf("no value that was written was ever read back, so that %s proved nothing: let clients read the "+
+			"keys that they write", count(ops, "operation"))
 	}
-	return remarked(
-		Result{
-			Verdict: Valid,
-			Why: fmt.Sprintf(
-				"%s on %s are linearizable (%s), by an order that was replayed",
-				count(ops, "operation"),
-				count(len(keys), "key"),
-				engines(decisions),
-			),
-		},
-		h,
-	)
+	return remarked(validf("%s on %s are linearizable (%s), by an order that was replayed",
+		count(ops, "operation"), count(len(keys), "key"), engines(decisions)), h)
 }
 
-// remarked adds a note for each thing in the history that sunder may have read differently from how it was meant.
+// remarked appends the history's remarks, which name input that sunder may have misinterpreted.
 func remarked(r Result, h *history.History) Result {
 	for _, remark := range h.Remarks() {
 		r.Why += "; " + remark
@@ -137,9 +115,9 @@ func remarked(r Result, h *history.History) Result {
 	return r
 }
 
-// decide decides keys side by side, one a processor: first all of them with little effort, and then what is
-// left, the smallest first. An order that does not explain what was recorded explains nothing.
-func (l linear) decide(ctx context.Context, keys []*keyed, w *witness) []register.Decision {
+// decide checks keys in parallel: first all of them with a small limit, and then the remaining ones, the smallest
+// first.
+func (l linear) decide(ctx context.Context, keys []*keyHistory, w *witness) []register.Decision {
 	decisions := make([]register.Decision, len(keys))
 	var done atomic.Int64
 	round := func(which []int, configs int) {
@@ -173,13 +151,10 @@ func (l linear) decide(ctx context.Context, keys []*keyed, w *witness) []registe
 	return decisions
 }
 
-// decideSafely decides a key on a goroutine of its own, where a crash would take the process with it.
+// decideSafely checks one key, and verifies the order that the engine returns. It recovers from panics, because it runs
+// on a worker goroutine, out of the reach of [guard].
 func decideSafely(
-	ctx context.Context,
-	k *keyed,
-	engine register.Engine,
-	limits register.Limits,
-	w *witness,
+	ctx context.Context, k *keyHistory, engine register.Engine, limits register.Limits, w *witness,
 ) (d register.Decision) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -189,34 +164,20 @@ func decideSafely(
 	d = register.Decide(ctx, k.ops, engine, limits)
 	if d.Result == porcupine.Ok {
 		if err := w.replays(k, d.Order); err != nil {
-			return register.Decision{
-				Result: porcupine.Unknown,
-				Engine: d.Engine,
-				Why: fmt.Sprintf(
-					"the order that was found explains nothing (%v): that is a mistake of sunder; please report it with this history",
-					err,
-				),
-			}
+			why := fmt.Sprintf("the order that was found is not legal (%v): %s", err, pleaseReport)
+			return register.Decision{Result: porcupine.Unknown, Engine: d.Engine, Why: why}
 		}
-		d.Order = nil // it may be long, and has done what it is for
+		d.Order = nil // it may be long, and is no longer needed
 	}
 	return d
 }
 
 // undecided lists the keys that no engine has decided, with their sizes and the reasons.
-func undecided(keys []*keyed, decisions []register.Decision, open []int) string {
+func undecided(keys []*keyHistory, decisions []register.Decision, open []int) string {
 	var list []string
 	for _, i := range open[:min(len(open), 5)] {
-		list = append(
-			list,
-			fmt.Sprintf(
-				"%s (%s, engine %s: %s)",
-				named(keys[i].name),
-				count(len(keys[i].ops), "operation"),
-				decisions[i].Engine,
-				decisions[i].Why,
-			),
-		)
+		list = append(list, fmt.Sprintf("%s (%s, engine %s: %s)",
+			named(keys[i].name), count(len(keys[i].ops), "operation"), decisions[i].Engine, decisions[i].Why))
 	}
 	if len(open) > len(list) {
 		list = append(list, "…")
@@ -224,7 +185,6 @@ func undecided(keys []*keyed, decisions []register.Decision, open []int) string 
 	return fmt.Sprintf("%d of %s are undecided: %s", len(open), count(len(keys), "key"), strings.Join(list, ", "))
 }
 
-// engines says how many keys each engine decided.
 func engines(decisions []register.Decision) string {
 	n := make(map[register.Engine]int)
 	for _, d := range decisions {
@@ -242,14 +202,9 @@ func engines(decisions []register.Decision) string {
 	return strings.Join(used, ", ")
 }
 
-// explain cuts the keys that cannot be explained down to what shows it.
+// explain minimizes the histories of the keys that are not linearizable.
 func (l linear) explain(
-	ctx context.Context,
-	h *history.History,
-	w *witness,
-	keys []*keyed,
-	decisions []register.Decision,
-	bad []int,
+	ctx context.Context, h *history.History, w *witness, keys []*keyHistory, decisions []register.Decision, bad []int,
 ) Result {
 	ctx, stop := context.WithTimeout(ctx, maxExplain)
 	defer stop()
@@ -265,15 +220,8 @@ func (l linear) explain(
 		proof := l.prove(ctx, k, d, limits)
 		judged := w.judge(ctx, proof)
 		if judged == porcupine.Ok {
-			refuted = append(
-				refuted,
-				fmt.Sprintf(
-					"engine %s and porcupine differ on %s of %s: that is a mistake of sunder; please report it with this history",
-					d.Engine,
-					count(len(proof.Ops), "operation"),
-					named(k.name),
-				),
-			)
+			refuted = append(refuted, fmt.Sprintf("engine %s and porcupine differ on %s of %s: %s",
+				d.Engine, count(len(proof.Ops), "operation"), named(k.name), pleaseReport))
 			continue
 		}
 		v := newRegisterViolation(h, k, proof, newTimeline(ctx, h, k, d, proof))
@@ -300,8 +248,8 @@ func (l linear) explain(
 	return r
 }
 
-// prove leaves a part of the time to have the proof confirmed, and to say what would have been legal.
-func (l linear) prove(ctx context.Context, k *keyed, d register.Decision, limits register.Limits) register.Proof {
+// prove minimizes a violation. It leaves a third of the time to confirm the proof and to find legal alternatives.
+func (l linear) prove(ctx context.Context, k *keyHistory, d register.Decision, limits register.Limits) register.Proof {
 	if end, ok := ctx.Deadline(); ok {
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(ctx, time.Until(end)*2/3)
@@ -310,7 +258,7 @@ func (l linear) prove(ctx context.Context, k *keyed, d register.Decision, limits
 	return register.Prove(ctx, k.ops, d, limits)
 }
 
-// named is a key for a sentence: it may have no name, or one that a target or another tool made up.
+// named formats a key for a sentence. The name may be empty, or untrusted.
 func named(key string) string {
 	if key == "" {
 		return "the key without a name"
@@ -318,7 +266,6 @@ func named(key string) string {
 	return "key " + quoted(key)
 }
 
-// count is a number of things in words.
 func count(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing

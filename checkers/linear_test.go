@@ -265,9 +265,9 @@ func TestMistakesOfEnginesShow(t *testing.T) {
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2}))
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2, 3}))
 	for why, order := range map[string][]uint32{
-		"would not have answered operation 2": {1, 2, 0}, "has no place": {0, 1}, "had ended when one before it began": {1, 0, 2}, "comes twice": {0, 1, 1, 2},
+		"operation 2 is illegal": {1, 2, 0}, "has no place": {0, 1}, "had ended when one before it began": {1, 0, 2}, "comes twice": {0, 1, 1, 2},
 	} {
-		if why == "would not have answered operation 2" {
+		if why == "operation 2 is illegal" {
 			order = []uint32{0, 2, 1}
 		}
 		require.ErrorContains(t, w.replays(keys[0], order), why, order)
@@ -292,7 +292,7 @@ func TestTimelineText(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, `key k: 4 of its 5 operations, which no order explains (engine unique)
 1 |---|                      write 1    process 0    n1   0.000 s .. 0.001 s
-2         |--------------->  write 2    process 2    n1   0.002 s .. in doubt
+2         |--------------->  write 2    process 2    n1   0.002 s .. indeterminate
 3             |---|          read -> 2  process 3    n1   0.003 s .. 0.004 s
 !                     |---|  read -> 1  process 4    n1   0.005 s .. 0.007 s
 The numbers are an order that explains the others.

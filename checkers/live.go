@@ -10,14 +10,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Live judges a history as it grows, so that violations are reported while the run is under way. It applies the
-// checkers for whole histories to the part that has been recorded.
+// Live checks a history as it grows, so that violations are reported during the run. It applies the ordinary checkers
+// to the part that has been recorded.
 //
-// This is sound for the checkers that [Entry].Live marks. Linearizability can be judged key by key, and every prefix
-// of a linearizable history is linearizable (Herlihy and Wing 1990, section 3): if no order explains the operations
-// on a key so far, none explains the whole history. Claims to a term, and hashes at an index, that contradict each
-// other do so whatever follows. The same is true of clients that held a lock at the same moment, and of writes that a
-// resource has accepted. Live may miss violations: the verdict is that of the whole history.
+// This is sound for the checkers that set [Entry].Live. Linearizability is local, and every prefix of a linearizable
+// history is linearizable (Herlihy and Wing 1990, section 3), so a violation in a prefix of one key's operations is a
+// violation of the whole history. Likewise, no later event can undo conflicting claims to a term, different hashes at
+// an index, overlapping lock holders, or writes that a resource accepted. Live may miss violations: the verdict comes
+// from the whole history.
 type Live struct {
 	registry Registry
 	options  Options
@@ -29,19 +29,19 @@ type Live struct {
 	mu    sync.Mutex
 	queue []history.Event
 
-	// Of the goroutine.
+	// Owned by the worker goroutine.
 	streams  []*liveStream // nil before the first event
-	reported []string      // checkers
+	reported []string      // names of the checkers that have reported a finding
 }
 
-// liveStream is the calls of one workload, or of all, with all other events, and the checkers that judge them.
+// liveStream holds the calls of one workload, or of all, together with the other events and their checkers.
 type liveStream struct {
 	checkers []liveChecker
 	owns     func(process int) bool
 
 	test    *history.Event // the description of the run
-	notes   liveSoFar
-	whole   *liveSoFar // nil if nobody asks for it
+	notes   livePrefix
+	whole   *livePrefix // nil if no checker needs it
 	keys    map[string]*liveKey
 	retired map[string]bool
 	open    map[int]string // by process: the key of its open call
@@ -49,15 +49,15 @@ type liveStream struct {
 	index   int // of the last event
 }
 
-// liveSoFar is a part of the history that is judged from its beginning each time.
-type liveSoFar struct {
+// livePrefix is a part of the history that is checked from its beginning each time.
+type livePrefix struct {
 	history.History
-	fresh bool          // something has come that was not judged
-	idle  time.Duration // until when a pass is not worth its time
+	fresh bool          // it has unchecked events
+	idle  time.Duration // the next check must not start before this time
 }
 
-// due returns the part if it is to be judged now.
-func (s *liveSoFar) due(now time.Duration) *history.History {
+// due returns the history if it should be checked now, or else nil.
+func (s *livePrefix) due(now time.Duration) *history.History {
 	if s == nil || !s.fresh || now < s.idle {
 		return nil
 	}
@@ -65,8 +65,8 @@ func (s *liveSoFar) due(now time.Duration) *history.History {
 	return &s.History
 }
 
-// judged notes how long it took: it is to take at most a twentieth of the time.
-func (s *liveSoFar) judged(now, took time.Duration) { s.idle = now + 20*took }
+// judged delays the next check, so that checking takes about a twentieth of the time at most.
+func (s *livePrefix) judged(now, took time.Duration) { s.idle = now + 20*took }
 
 type liveChecker struct {
 	name    string
@@ -75,30 +75,30 @@ type liveChecker struct {
 	found   bool
 }
 
-// liveKey is what clients have done to a key so far.
 type liveKey struct {
 	events []history.Event
-	open   int // calls
-	judged int // events that were judged
+	open   int // number of pending calls
+	judged int // number of events already checked
 	last   time.Duration
 }
 
 const (
-	// liveInterval is how often the history is looked at.
+	// liveInterval is the time between passes.
 	liveInterval = 100 * time.Millisecond
-	// liveTime and liveMemory bound a pass: what takes longer is left to the end.
+	// liveTime and liveMemory limit a pass. Anything more expensive is left to the final check.
 	liveTime   = 2 * time.Second
 	liveMemory = 256 << 20
-	// liveKeyEvents is how many events of one key are kept, and of the whole; what has more is left to the end.
+	// liveKeyEvents limits the events kept for one key, and for the whole history. Longer ones are left to the final
+	// check.
 	liveKeyEvents = 1 << 20
-	// A key is forgotten once nobody has called it for retireAfter, and for retireEvents of the history. Time alone
-	// would not do: workloads retire keys by the number of calls, and return to the same ones after an outage.
+	// A key is dropped once it has been idle for both retireAfter and retireEvents events. Time alone is not enough:
+	// workloads retire keys by the number of calls, and return to the same keys after an outage.
 	retireAfter  = 10 * time.Second
 	retireEvents = 1 << 16
 )
 
-// Watch returns a judge of a growing history. It uses those of the named checkers that can find a violation before
-// the end. The caller must call [Live.Stop].
+// Watch starts to check a growing history with those of the named checkers that support it. The caller must call
+// [Live.Stop].
 func (all Registry) Watch(names []string, o Options) *Live {
 	o = o.orDefaults()
 	o.Time, o.Memory, o.Progress = min(o.Time, liveTime), min(o.Memory, liveMemory), nil
@@ -110,12 +110,12 @@ func (all Registry) Watch(names []string, o Options) *Live {
 	return l
 }
 
-// begin makes the streams, given the first event: one for each workload if it describes a run with several, and one for
-// the remaining checkers.
+// begin creates the streams from the first event: one for each workload if the run has several, and one for the
+// remaining checkers.
 func (l *Live) begin(first history.Event) {
 	var t history.Test
 	if first.Process == history.Controller && first.F == history.FTest {
-		t, _ = Decode[history.Test](first.Value) // what cannot be read is found at the end
+		t, _ = Decode[history.Test](first.Value) // the final check reports malformed events
 	}
 	others := slices.Clone(l.names)
 	for _, w := range t.Workloads {
@@ -132,24 +132,24 @@ func (l *Live) addStream(names []string, owns func(process int) bool) {
 		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != NotLive {
 			s.checkers = append(s.checkers, liveChecker{name: name, checker: entry.New(l.options, model), entry: entry})
 			if entry.Live == LiveWhole && s.whole == nil {
-				s.whole = &liveSoFar{}
+				s.whole = &livePrefix{}
 			}
 		}
 	}
 	l.streams = append(l.streams, s)
 }
 
-// See takes an event in. It does not wait for anything.
+// See queues an event. It does not block.
 func (l *Live) See(e history.Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.queue = append(l.queue, e)
 }
 
-// Findings are the violations that are found, the first of each checker. The channel is closed once Live is stopped.
+// Findings delivers the first violation that each checker finds. The channel is closed when Live stops.
 func (l *Live) Findings() <-chan history.Finding { return l.findings }
 
-// Stop ends the judging.
+// Stop ends the checking, and waits for the current pass.
 func (l *Live) Stop() {
 	close(l.quit)
 	l.stopped.Wait()
@@ -169,7 +169,7 @@ func (l *Live) work() {
 	}
 }
 
-// pass takes in what has come, and judges what has grown enough to be worth it.
+// pass consumes the queued events, and checks the parts that have grown enough.
 func (l *Live) pass() {
 	l.mu.Lock()
 	events := l.queue
@@ -185,7 +185,7 @@ func (l *Live) pass() {
 			}
 		}
 		for _, f := range s.judge(l.options) {
-			if !slices.Contains(l.reported, f.Checker) { // the channel has room for one of each
+			if !slices.Contains(l.reported, f.Checker) { // the channel has room for one finding per checker
 				l.reported = append(l.reported, f.Checker)
 				l.findings <- f
 			}
@@ -193,12 +193,10 @@ func (l *Live) pass() {
 	}
 }
 
-// judge runs the checkers on what has grown, and returns their first findings.
+// judge runs the checkers on the parts that have grown, and returns their first findings.
 func (l *liveStream) judge(o Options) (findings []history.Finding) {
 	calls, judged := l.grown()
-	parts := map[LivePart]*history.History{
-		LiveCalls: calls, LiveNotes: l.notes.due(l.now), LiveWhole: l.whole.due(l.now),
-	}
+	parts := map[LivePart]*history.History{LiveCalls: calls, LiveNotes: l.notes.due(l.now), LiveWhole: l.whole.due(l.now)}
 	took := make(map[LivePart]time.Duration)
 	for i := range l.checkers {
 		c := &l.checkers[i]
@@ -234,7 +232,7 @@ func (l *liveStream) judge(o Options) (findings []history.Finding) {
 	return findings
 }
 
-// take sorts an event.
+// take adds an event to the parts that it belongs to.
 func (l *liveStream) take(e history.Event) {
 	l.now, l.index = e.At, e.Index
 	switch {
@@ -244,14 +242,14 @@ func (l *liveStream) take(e history.Event) {
 		l.notes.fresh = true
 	}
 	if l.whole != nil {
-		_ = l.whole.Append(e) // what cannot be read is found at the end
+		_ = l.whole.Append(e) // the final check reports malformed events
 		l.whole.fresh = true
 		if l.whole.Len() > liveKeyEvents {
 			l.whole = nil
 		}
 	}
 	if e.Process < 0 {
-		_ = l.notes.Append(e) // what cannot be read is found at the end
+		_ = l.notes.Append(e) // likewise
 		return
 	}
 	if !slices.ContainsFunc(l.checkers, func(c liveChecker) bool { return c.entry.Live == LiveCalls }) {
@@ -280,8 +278,8 @@ func (l *liveStream) take(e history.Event) {
 	}
 }
 
-// grown makes a history of the keys that have grown by a quarter since they were judged, or are at rest; nil if there
-// are none. Keys that are called all the time are thus judged a few times for each tenfold growth.
+// grown returns a history of the keys that have grown by a quarter since their last check, or have new events and are
+// now idle. It returns nil if there are none. A busy key is thus checked a logarithmic number of times.
 func (l *liveStream) grown() (h *history.History, keys []*liveKey) {
 	var events []history.Event
 	for _, k := range l.keys {
@@ -301,15 +299,15 @@ func (l *liveStream) grown() (h *history.History, keys []*liveKey) {
 	}
 	for _, e := range events {
 		if h.Append(e) != nil {
-			return nil, keys // found at the end, and said
+			return nil, keys // the final check reports malformed events
 		}
 	}
 	return h, keys
 }
 
-// Complete returns the time in the run at which the evidence of a violation was complete: when the impossible answer
-// came or, if there is none, at the last event that the finding rests on. It returns [history.Never] if the finding
-// rests on no event, for example because something did not happen.
+// Complete returns the time at which the evidence of a violation was complete: when the culprit returned or, without a
+// culprit, the time of the last supporting event. It returns [history.Never] if there is no such event, for example
+// because the violation is that something did not happen.
 func (r Result) Complete(h *history.History) time.Duration {
 	at := history.Never
 	for _, a := range r.Attach {

@@ -29,7 +29,7 @@ func (t Tenure) ended() Evidence {
 	}
 }
 
-// overlapFinding is about a client that acquired a lock while another one held it.
+// overlapFinding reports a client that acquired a lock while another one held it.
 func overlapFinding(holder, next Tenure) Finding {
 	why := fmt.Sprintf("%s acquired %s at %s, and %s held it until %s", next.who(), quoted(holder.Lock),
 		seconds(next.From), holder.who(), seconds(holder.Until))
@@ -37,7 +37,7 @@ func overlapFinding(holder, next Tenure) Finding {
 		holder.acquired(), next.acquired().blamed(), holder.ended())
 }
 
-// lateFinding is about a write that the resource accepted after the write of a later holder.
+// lateFinding reports a write that the resource accepted after the write of a later holder.
 func (t Tenures) lateFinding(h *history.History, a Anomaly, late lateWrite) Finding {
 	accepted := func(w GuardedWrite) Evidence {
 		return Evidence{
@@ -50,7 +50,7 @@ func (t Tenures) lateFinding(h *history.History, a Anomaly, late lateWrite) Find
 		accepted(late.after), accepted(late.write).blamed())
 }
 
-// tokenFinding is about a grant whose token is not higher than that of an earlier grant.
+// tokenFinding reports a grant whose token is not higher than that of an earlier grant.
 func tokenFinding(first, next Tenure) Finding {
 	a := Anomaly{Name: LowerToken, Why: fmt.Sprintf("%s got token %d of %s at %s, after %s had got token %d", next.who(),
 		next.Token, quoted(next.Lock), seconds(next.From), first.who(), first.Token)}

@@ -15,14 +15,13 @@ import (
 // fault excuses these, except that servers may panic when their disk fails.
 type logs struct{}
 
-// Check implements [Checker].
 func (logs) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	var bad []history.Said[history.Alarm]
 	for _, a := range notes.Alarms {
-		mistake := a.What.What == "data race" || a.What.What == "memory error" // whatever the disk does
+		mistake := a.What.What == "data race" || a.What.What == "memory error" // no disk fault excuses these
 		if mistake || !slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-			failed := slices.Contains(f.Took.Disk, a.Node) && slices.Contains(f.Took.Down, a.Node) // and is not only slow
+			failed := slices.Contains(f.Took.Disk, a.Node) && slices.Contains(f.Took.Down, a.Node) // not merely slow
 			return failed && f.Began <= a.At && a.At <= f.Healed
 		}) {
 			bad = append(bad, a)
@@ -75,7 +74,7 @@ func variantOf(a history.Alarm) string {
 	return gist(a.Line)
 }
 
-// unexplainedExits returns the exits of nodes, without those at the panic of a tolerated bug.
+// unexplainedExits returns the exits of nodes, except those that follow the panic of a tolerated bug.
 func unexplainedExits(notes *history.Notes) []history.Said[history.Exit] {
 	const soon = 3 * time.Second // an exit is recorded once the node's last lines have been read
 	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
@@ -99,5 +98,5 @@ func gist(line string) string {
 	return strings.Join(words[:min(len(words), 12)], "-")
 }
 
-// KindAlarms attaches lines by which nodes said that something is badly wrong with them: []Exit.
+// KindAlarms attaches the log lines in which nodes reported a serious problem: []Exit.
 const KindAlarms = "alarms"

@@ -9,11 +9,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// monotonic checks that the term of a node never goes back: it is on disk before the node says it (Raft, Figure 2). A
-// node whose disk was lost, or that another one replaced, begins anew.
+// monotonic checks that a node's term never decreases: a node persists its term before it responds (Raft, Figure 2). A
+// node that lost its disk or was replaced starts afresh.
 type monotonic struct{ Options }
 
-// Check implements [Checker].
 func (c monotonic) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -21,8 +20,8 @@ func (c monotonic) Check(ctx context.Context, h *history.History) Result {
 func (monotonic) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	last := map[string]history.Said[history.Status]{}
-	erased := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
-		return f.Took.Erased, stretch{f.Began, f.Healed}
+	erased := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
+		return f.Took.Erased, interval{f.Began, f.Healed}
 	})
 	compared := 0
 	for s := range budgeted(b, 0, slices.Values(notes.Statuses)) {
@@ -31,7 +30,7 @@ func (monotonic) check(b *budget.Budget, h *history.History) Result {
 		}
 		before, known := last[s.Node]
 		last[s.Node] = s
-		if !known || overlapsAny(erased[s.Node], stretch{before.At, s.At}) {
+		if !known || overlapsAny(erased[s.Node], interval{before.At, s.At}) {
 			continue
 		}
 		if compared++; s.What.Term < before.What.Term {
@@ -39,12 +38,12 @@ func (monotonic) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if compared == 0 {
-		return Result{Verdict: Unknown, Why: "no node told twice which term it is in"}
+		return Result{Verdict: Unknown, Why: "no node reported its term twice"}
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("no term went back, of %s", count(compared, "answer"))}
+	return validf("no term went back, of %s", count(compared, "answer"))
 }
 
-// forgotten is the result that a node's term fell between two of its answers.
+// forgotten returns the result for a term that decreased between two statuses of a node.
 func forgotten(before, after history.Said[history.Status]) Result {
 	inTerm := func(s history.Said[history.Status]) Evidence {
 		return observation(s.Index, s.Node, s.At, fmt.Sprintf("was in term %d", s.What.Term))

@@ -8,14 +8,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// mutex checks mutual exclusion: no two clients hold a lock, or lead, at the same time. A client holds a lock from
-// the answer that grants it until it calls to release it, or learns that it has lost it; being paused or cut off does
-// not end that. Where the exact times are not known, the shorter interval counts, so an overlap that is found is a
-// real one. The resource that the lock guards is a second witness: it must not accept a write of a holder after a
-// write of a later holder.
+// mutex checks mutual exclusion: no two clients hold a lock, or lead, at the same time. A client holds a lock from the
+// response that grants it until it calls release or learns that it lost the lock, even while it is paused or
+// partitioned. Where the exact times are unknown, the shorter interval is used, so every reported overlap is real. The
+// guarded resource is checked too: it must not accept a holder's write after a write of a later holder.
 type mutex struct{ Options }
 
-// Check implements [Checker].
 func (c mutex) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -48,7 +46,7 @@ func (mutex) check(b *budget.Budget, h *history.History) Result {
 		}
 		return r
 	}
-	if why := t.competed(); why != "" {
+	if why := t.noContention(); why != "" {
 		r.Why = why
 		return r
 	}
@@ -58,7 +56,6 @@ func (mutex) check(b *budget.Budget, h *history.History) Result {
 	return r
 }
 
-// times writes how often.
 func times(n int) string {
 	if n == 1 {
 		return "once"
@@ -69,12 +66,12 @@ func times(n int) string {
 // lateWrite is a write of a holder that was accepted after one of a later holder.
 type lateWrite struct{ after, write GuardedWrite }
 
-// late returns the first write that was accepted after one of a later holder. Whose tenure is later is told by the
-// clients' answers: who holds a lock and writes has been answered before anybody else can be, if only one holds it.
+// late returns the first write that was accepted after a write of a later holder. Tenures are ordered by the responses
+// to their acquires: with a correct lock, a holder that writes got its response before the next holder did.
 func (t Tenures) late() (lateWrite, bool) {
 	accepted := t.accepted()
 	for _, lock := range t.locks() {
-		var latest *GuardedWrite // of the tenure that began last, among those that have written
+		var latest *GuardedWrite // a write of the latest tenure that has written
 		for _, w := range accepted[lock] {
 			if latest != nil && w.Tenure < latest.Tenure {
 				return lateWrite{*latest, w}, true

@@ -55,7 +55,7 @@ func TestMutex(t *testing.T) {
 				acquire(1, "a", 21, 30, 1).lost(40, 41, 1, "a", 1).acquire(2, "a", 31, 45, 3), Valid, "",
 		},
 		"asked for when nobody held it": {
-			locks(t).acquire(1, "a", 0, 10, 1).release(1, "a", 11, 12).acquire(2, "a", 13, 14, 2), Unknown, "nothing was competed for",
+			locks(t).acquire(1, "a", 0, 10, 1).release(1, "a", 11, 12).acquire(2, "a", 13, 14, 2), Unknown, "there was no contention",
 		},
 		"never heard of again": {
 			locks(t).acquire(1, "a", 0, 10, 1).call(1, "write", "a", 11, 90, history.Info, "1", "").
@@ -71,8 +71,8 @@ func TestMutex(t *testing.T) {
 			locks(t).acquire(1, "a", 0, 10, 1).call(1, "write", "a", 11, 90, history.Info, "1", "").guarded(60, 1, "a", 1, 1, false).
 				acquire(2, "a", 5, 29, 2).write(2, "a", 30, 31, 32, 2, true).release(2, "a", 40, 41), Valid, "",
 		},
-		"one client": {locks(t).acquire(1, "a", 0, 10, 1).release(1, "a", 11, 12).acquire(1, "a", 13, 14, 2), Unknown, "nobody ever got a lock that it had asked for"},
-		"nobody":     {locks(t), Unknown, "nobody ever held anything"},
+		"one client": {locks(t).acquire(1, "a", 0, 10, 1).release(1, "a", 11, 12).acquire(1, "a", 13, 14, 2), Unknown, "no client got a lock that it had requested"},
+		"nobody":     {locks(t), Unknown, "no client ever held a lock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := mutex{}.Check(t.Context(), c.h.history())

@@ -28,7 +28,7 @@ func (r Result) Unrelated(t history.Test) bool {
 	return r.Verdict == Invalid && slices.Contains(t.Unrelated, name)
 }
 
-// planted says whether a planted bug was found: whether there is a violation of a kind that the bug can cause.
+// planted reports whether the planted bug was found, that is, whether there is a violation that the bug can cause.
 func planted(t history.Test, results []Result) Result {
 	var unrelated []string
 	for _, r := range results {

@@ -13,29 +13,29 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// progress vetoes runs that prove nothing: too few operations, faults that were not seen to act, a run that was cut
-// short, data that nobody read at the end. It finds no violations; what it finds is Unknown. docs/checking.md has a
-// table of all that makes a pass worth something.
+// progress rejects runs that prove nothing: too few operations, unconfirmed faults, an early end, or no final reads.
+// Its verdict is then Unknown, and never Invalid. docs/checking.md lists the conditions.
 type progress struct{}
 
-// DefaultMinRate is how many calls a second must succeed while a quorum can be reached, if a run does not say.
+// DefaultMinRate is the default for the successful calls per second that are required while a quorum is reachable.
 const DefaultMinRate = 50
 
-// leastCalls is how many calls must succeed before the first fault, while there are faults, and after them, whatever
-// the rate.
-const leastCalls = 10
+// minCalls is how many calls must succeed before, during and after the faults, whatever the rate.
+const minCalls = 10
 
-// electionShare is the part of the rate that is wanted between the first fault and the last heal: a quorum that can be
-// reached serves only once it has elected a leader, and many faults take one away.
+// electionShare is the fraction of the minimum rate that is required between the first fault and the last heal. A
+// reachable quorum serves only after it has elected a leader, and many faults remove the leader.
 const electionShare = 0.2
 
-// shortest is the time over which a rate says something.
+// shortest is the minimum period over which a rate is meaningful.
 const shortest = time.Second
 
-// Check implements [Checker].
+// vetoes are tried in order. Each returns a reason, or "".
+var vetoes = []func(*history.Notes) string{vetoFailFast, vetoIncomplete, vetoFaults, vetoDegraded, vetoExits, vetoEnd}
+
 func (p progress) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
-	for _, veto := range []func(*history.Notes) string{hurried, broken, vetoFaults, vetoLesser, vetoExits, vetoEnd} {
+	for _, veto := range vetoes {
 		if why := veto(notes); why != "" {
 			r := Result{Verdict: Unknown, Why: why}
 			if len(notes.Exits) > 0 {
@@ -52,7 +52,7 @@ func (p progress) Check(_ context.Context, h *history.History) Result {
 		if why != "" {
 			break
 		}
-		if why = vetoLast(view, view.Notes()); why != "" && view != h {
+		if why = vetoFinalReads(view, view.Notes()); why != "" && view != h {
 			why = "workload " + quoted(view.Notes().Test.Workload) + ": " + why
 		}
 	}
@@ -62,36 +62,37 @@ func (p progress) Check(_ context.Context, h *history.History) Result {
 	return Result{Verdict: Valid, Why: said}
 }
 
-// hurried says that a finding ended the run: what it did not come to is no fault of its settings.
-func hurried(notes *history.Notes) string {
+// vetoFailFast vetoes a run that --fail-fast ended. It comes first, because the other vetoes would blame the settings.
+func vetoFailFast(notes *history.Notes) string {
 	if notes.Test == nil || !notes.Test.FailFast || len(notes.Findings) == 0 {
 		return ""
 	}
 	return "the run ended at its first violation, as --fail-fast demands: it says little about anything else"
 }
 
-// broken says that a run did not come far enough to be judged.
-func broken(notes *history.Notes) string {
+// vetoIncomplete vetoes a run that never served, had no faults, or does not list its nodes.
+func vetoIncomplete(notes *history.Notes) string {
 	if _, ok := notes.Phase(history.PhaseLoad); !ok {
 		return "the cluster never served, so no client called: look at the logs of its nodes, or give it more time " +
 			"(--launch-timeout)"
 	}
 	if len(notes.Faults) == 0 && (notes.Test == nil || notes.Test.Nemesis != "none") {
+		// Only the nemesis name marks a manual run that has no faults, both in stored and in new histories.
 		if notes.Test != nil && strings.Contains(notes.Test.Nemesis, "by-hand") {
-			return "nothing was broken by hand, so the run says nothing about faults"
+			return "no manual fault was injected, so the run says nothing about faults"
 		}
 		return "no fault was injected: a longer run (--time-limit) or shorter rests (--rest) leave time for some"
 	}
 	if notes.Test != nil && len(notes.Test.Nodes) == 0 {
-		return "the run does not say which nodes there were, so that nobody knows whether all were looked at"
+		return "the run does not say which nodes there were, so some may have gone unchecked"
 	}
 	return ""
 }
 
-// enough is how many faults must have acted before one that did nothing, and reported that, may be left out.
+// enough is how many faults must be confirmed before a fault that reported no effect may be ignored.
 const enough = 3
 
-// vetoFaults demands that faults were seen to act.
+// vetoFaults requires that faults were confirmed and healed.
 func vetoFaults(notes *history.Notes) string {
 	var unconfirmed []string
 	acted, nothing := 0, 0
@@ -111,14 +112,14 @@ func vetoFaults(notes *history.Notes) string {
 			"easier to confirm", n, count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
 	}
 	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never }) {
-		return "a fault was never healed: the run did not come to its end"
+		return "a fault was never healed: the run did not finish"
 	}
 	return ""
 }
 
-// vetoLesser demands that, of each family of faults that was asked for by name, one was what it promises. Lanes
-// that draw their faults from all families promise none of them.
-func vetoLesser(notes *history.Notes) string {
+// vetoDegraded requires that, in each fault family that was requested by name, at least one fault had its full effect.
+// Faults that the random scheduler chose are exempt.
+func vetoDegraded(notes *history.Notes) string {
 	lesser, real := make(map[string]string), make(map[string]bool)
 	for _, f := range notes.Faults {
 		family, _, _ := strings.Cut(f.F, ":")
@@ -147,15 +148,15 @@ func vetoExits(notes *history.Notes) string {
 	e := exits[0]
 	why := fmt.Sprintf("%s ended by itself at %s", quoted(e.Node), seconds(e.At))
 	if n := len(e.What.Log); n > 0 {
-		return why + ": the last that it wrote is " + quoted(e.What.Log[n-1])
+		return why + ": its last log line is " + quoted(e.What.Log[n-1])
 	}
 	return why + ": look at its log"
 }
 
-// vetoEnd demands that the run came to its end, on a cluster that serves.
+// vetoEnd requires that the run finished on a recovered cluster.
 func vetoEnd(notes *history.Notes) string {
 	if _, ok := notes.Phase(history.PhaseEnd); !ok {
-		return "the run was cut short: let it come to its end"
+		return "the run was cut short: let it finish"
 	}
 	if _, ok := notes.Phase(history.PhaseFinal); !ok {
 		why := "the cluster did not recover after the last heal, or was not given the time to"
@@ -181,17 +182,17 @@ func allFailed(h *history.History) string {
 			}
 		}
 	}
-	if failed < leastCalls {
+	if failed < minCalls {
 		return ""
 	}
 	return fmt.Sprintf("no operation succeeded; %d of %s ended with %s", times[most], count(failed, "call"), quoted(most))
 }
 
-// load demands that enough calls succeeded: as a rate over the time in which a quorum could be reached, before the
-// faults, while there are any, and after them.
+// load requires enough successful calls before, during and after the faults, as a rate over the time in which a quorum
+// was reachable. It returns either the reason for a veto or a summary.
 func load(h *history.History, notes *history.Notes) (why, said string) {
 	whole, _ := notes.Phase(history.PhaseLoad)
-	span := stretch{whole.From, h.End()}
+	span := interval{whole.From, h.End()}
 	if recovering, ok := notes.Phase(history.PhaseRecover); ok {
 		span.to = min(recovering.From, lastCalled(h, recovering.From)+shortest)
 	}
@@ -211,16 +212,17 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 			count(all, "operation"), short(float64(all)/(span.to-span.from).Seconds()))
 	}
 	var during string
-	// Nothing can succeed during the only power failure of a whole cluster, which tells of what outlives it nonetheless.
+	// If no quorum was ever reachable during the faults, as in a power failure of the whole cluster, no call can
+	// succeed. Such a run still tests durability.
 	if quorate := length(parts, e.inForce); quorate > 0 {
 		during = tooFew(n.during, quorate, electionShare*floor, " between the first fault and the last heal",
 			moreLoad+", or use shorter faults (--hold)")
 	}
 	for _, why := range []string{
 		tooFew(n.served, length(parts, span), floor, "", moreLoad),
-		tooFew(n.before, length(parts, stretch{span.from, e.first}), floor, " before the first fault", moreLoad),
+		tooFew(n.before, length(parts, interval{span.from, e.first}), floor, " before the first fault", moreLoad),
 		during,
-		tooFew(n.after, length(parts, stretch{min(n.again, span.to), span.to}), floor, " after the last heal",
+		tooFew(n.after, length(parts, interval{min(n.again, span.to), span.to}), floor, " after the last heal",
 			moreLoad+", or --time-limit"),
 	} {
 		if why != "" {
@@ -243,8 +245,8 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 		faults, n.before, n.during, n.after, short(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
 }
 
-// lastCalled returns when the last call before a time began. The load ends soon after that, and the run then waits for
-// calls that are under way, which for a lock may take seconds.
+// lastCalled returns the start of the last call before the given time. The load ends soon after that, but the run then
+// waits for pending calls, which for a lock may take seconds.
 func lastCalled(h *history.History, before time.Duration) (last time.Duration) {
 	for c := range h.Calls() {
 		if c.Begin() >= before {
@@ -255,34 +257,32 @@ func lastCalled(h *history.History, before time.Duration) (last time.Duration) {
 	return cmp.Or(last, before)
 }
 
-// edges divide a run at its faults. Calls that ended before the injection of the first fault began are before the
-// faults. Calls that ended between the first time that a fault was in force and the last time that a heal began are
-// during the faults.
+// edges divide a run into periods. A call counts as before the faults if it ended before the first injection began, and
+// as during them if it ended between the first fault taking effect and the start of the last heal.
 type edges struct {
 	first, last time.Duration
-	inForce     stretch
+	inForce     interval
 }
 
-// edgesOf returns the edges of a part of a run.
-func edgesOf(notes *history.Notes, span stretch) edges {
-	e := edges{first: span.to, last: span.from, inForce: stretch{span.to, span.from}}
+func edgesOf(notes *history.Notes, span interval) edges {
+	e := edges{first: span.to, last: span.from, inForce: interval{span.to, span.from}}
 	for _, f := range notes.Faults {
 		e.first, e.last = min(e.first, f.Began), max(e.last, f.Healed)
 		if f.Confirmed {
-			e.inForce = stretch{min(e.inForce.from, f.InForce), max(e.inForce.to, f.Healing)}
+			e.inForce = interval{min(e.inForce.from, f.InForce), max(e.inForce.to, f.Healing)}
 		}
 	}
 	return e
 }
 
-// tally is how many calls succeeded before, during and after the faults, and while a quorum could be reached.
+// tally counts the successful calls before, during and after the faults, and while a quorum was reachable.
 type tally struct {
 	before, during, after, served int
 	again                         time.Duration // the first success after the last heal, or [history.Never]
 }
 
-// tallyOf counts the calls of a part of a run, in some parts of which a quorum could be reached.
-func tallyOf(h *history.History, span stretch, quorate []stretch, e edges) tally {
+// tallyOf counts the calls in span. quorate are the periods in which a quorum was reachable.
+func tallyOf(h *history.History, span interval, quorate []interval, e edges) tally {
 	n, notes := tally{again: history.Never}, h.Notes()
 	for c := range h.Calls() {
 		if c.Kind() != history.OK || c.Begin() >= span.to || c.Begin() < span.from ||
@@ -307,14 +307,14 @@ func tallyOf(h *history.History, span stretch, quorate []stretch, e edges) tally
 	return n
 }
 
-// tooFew says why n calls are too few for a part of a run, and what helps; it is empty if they are enough. During
-// this part, a quorum could be reached for the time quorate.
+// tooFew explains why n calls are too few for a period, with a remedy, or returns "" if they suffice. quorate is how
+// long a quorum was reachable in that period.
 func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) string {
 	switch rate := float64(n) / max(quorate.Seconds(), 1e-9); {
 	case n == 0:
 		return fmt.Sprintf("no operation succeeded%s: %s", where, remedy)
-	case n < leastCalls:
-		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s", count(n, "operation"), where, leastCalls, remedy)
+	case n < minCalls:
+		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s", count(n, "operation"), where, minCalls, remedy)
 	case quorate >= shortest && rate < wanted:
 		return fmt.Sprintf("only %s succeeded%s in the %.1f s in which a quorum could be reached: %s a second, and %s are "+
 			"wanted (--min-rate): %s", count(n, "operation"), where, quorate.Seconds(), short(rate), short(wanted), remedy)
@@ -322,10 +322,9 @@ func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) 
 	return ""
 }
 
-// moreLoad is what to do where too few calls succeeded.
 const moreLoad = "raise --rate or --clients"
 
-// short writes a rate with three digits at the most.
+// short formats a rate with three significant digits, or as an integer from 100 on.
 func short(rate float64) string {
 	if rate >= 100 {
 		return fmt.Sprint(math.Round(rate))
@@ -333,11 +332,11 @@ func short(rate float64) string {
 	return fmt.Sprintf("%.3g", rate)
 }
 
-// vetoLast demands that every key that was to be read at the end was read at every member.
-func vetoLast(h *history.History, notes *history.Notes) string {
+// vetoFinalReads requires that every final read succeeded at every member.
+func vetoFinalReads(h *history.History, notes *history.Notes) string {
 	final, _ := notes.Phase(history.PhaseFinal)
 	type call struct{ node, f, key string }
-	done := make(map[call]int) // asked for: how often it succeeded
+	done := make(map[call]int) // successes of each attempted call
 	written := make(map[string]bool)
 	var order []call
 	for c := range h.Calls() {
@@ -351,17 +350,17 @@ func vetoLast(h *history.History, notes *history.Notes) string {
 		if _, known := done[one]; !known {
 			order = append(order, one)
 		}
-		times := done[one]
+		n := done[one]
 		if c.Kind() == history.OK {
-			times++
+			n++
 		}
-		done[one] = times
+		done[one] = n
 	}
 	nodes := notes.MembersAt(final.From)
 	if notes.Last != nil && len(notes.Last.By) > 0 {
 		nodes = notes.Last.By
 	}
-	asked := make(map[call]int) // by every member: how often
+	asked := make(map[call]int) // how often each member must answer each call
 	if notes.Last != nil {
 		for _, c := range notes.Last.Calls {
 			asked[call{"", c.F, c.Key}]++ // transactions have no key
@@ -375,23 +374,24 @@ func vetoLast(h *history.History, notes *history.Notes) string {
 		return ""
 	}
 	if len(asked) == 0 {
-		return "nothing was read at the end, so that what was lost would not have been noticed"
+		return "nothing was read at the end, so lost data would not have been noticed"
 	}
 	seen := false
-	for _, c := range sortedCalls(asked, func(a, b call) int { return strings.Compare(a.f+" "+a.key, b.f+" "+b.key) }) {
+	byName := func(a, b call) int { return strings.Compare(a.f+" "+a.key, b.f+" "+b.key) }
+	for _, c := range slices.SortedFunc(maps.Keys(asked), byName) {
 		seen = seen || written[c.key]
 		for _, node := range nodes {
-			switch times, tried := done[call{node, c.f, c.key}]; {
+			switch n, tried := done[call{node, c.f, c.key}]; {
 			case !tried:
 				return fmt.Sprintf("at the end, %s of %s was not tried at %s", quoted(c.f), named(c.key), node)
-			case times == 0 && notes.Last != nil && len(notes.Last.By) > 0:
+			case n == 0 && notes.Last != nil && len(notes.Last.By) > 0:
 				return fmt.Sprintf("at the end, %s of %s never succeeded at %s", quoted(c.f), named(c.key), node)
-			case times == 0:
+			case n == 0:
 				return fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer the last "+
 					"reads, by itself or by passing them on to another one", quoted(c.f), named(c.key), node)
-			case times < asked[c]:
+			case n < asked[c]:
 				return fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, and not %s", quoted(c.f), named(c.key),
-					often(times), node, often(asked[c]))
+					times(n), node, times(asked[c]))
 			}
 		}
 	}
@@ -401,23 +401,6 @@ func vetoLast(h *history.History, notes *history.Notes) string {
 	return ""
 }
 
-// often says how many times.
-func often(n int) string {
-	if n == 1 {
-		return "once"
-	}
-	return fmt.Sprintf("%d times", n)
-}
-
-func sortedCalls[C comparable](set map[C]int, compare func(a, b C) int) []C {
-	list := make([]C, 0, len(set))
-	for c := range set {
-		list = append(list, c)
-	}
-	slices.SortFunc(list, compare)
-	return list
-}
-
 func orElse(s, otherwise string) string {
 	if s == "" || s == `""` {
 		return otherwise
@@ -425,10 +408,10 @@ func orElse(s, otherwise string) string {
 	return s
 }
 
-// KindExits attaches the nodes that ended by themselves: []Exit.
+// KindExits attaches the unexpected exits of nodes: []Exit.
 const KindExits = "exits"
 
-// Exit is the end of a node that no fault ended.
+// Exit is a node's exit that no fault caused.
 type Exit struct {
 	Node  string        `json:"node"`
 	At    time.Duration `json:"at_ns"`

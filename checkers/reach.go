@@ -9,13 +9,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// stretch is a part of a run.
-type stretch struct{ from, to time.Duration }
+type interval struct{ from, to time.Duration }
 
 // reachable returns the parts of a span in which a quorum of the members could be reached, judging by the faults:
 // some running member could talk, in both directions, with enough others for a majority. A link that loses packets
 // counts as cut, because it is not known how much gets through.
-func reachable(notes *history.Notes, span stretch) []stretch {
+func reachable(notes *history.Notes, span interval) []interval {
 	times := []time.Duration{span.from, span.to}
 	add := func(t time.Duration) {
 		if t > span.from && t < span.to {
@@ -31,9 +30,9 @@ func reachable(notes *history.Notes, span stretch) []stretch {
 	}
 	slices.Sort(times)
 	times = slices.Compact(times)
-	var parts []stretch
+	var parts []interval
 	for i := 1; i < len(times); i++ {
-		part := stretch{times[i-1], times[i]}
+		part := interval{times[i-1], times[i]}
 		if !quorate(notes.Faults, notes.MembersAt(part.from), part) {
 			continue
 		}
@@ -47,7 +46,7 @@ func reachable(notes *history.Notes, span stretch) []stretch {
 }
 
 // quorate reports whether clients can reach a quorum during a part of a run in which no fault begins or ends.
-func quorate(faults []history.Fault, nodes []string, part stretch) bool {
+func quorate(faults []history.Fault, nodes []string, part interval) bool {
 	var taken history.Takes
 	for _, f := range faults {
 		if f.Began >= part.to || f.Healed <= part.from {
@@ -61,9 +60,9 @@ func quorate(faults []history.Fault, nodes []string, part stretch) bool {
 	return taken.Served(nodes)
 }
 
-// merged returns the parts of a run that lie in any of some parts, in order.
-func merged(parts []stretch) (all []stretch) {
-	slices.SortFunc(parts, func(a, b stretch) int { return cmp.Compare(a.from, b.from) })
+// merged returns the union of intervals, sorted.
+func merged(parts []interval) (all []interval) {
+	slices.SortFunc(parts, func(a, b interval) int { return cmp.Compare(a.from, b.from) })
 	for _, p := range parts {
 		if n := len(all); n > 0 && p.from <= all[n-1].to {
 			all[n-1].to = max(all[n-1].to, p.to)
@@ -74,9 +73,9 @@ func merged(parts []stretch) (all []stretch) {
 	return all
 }
 
-// within reports whether a time lies in one of some parts, which are in order.
-func within(parts []stretch, t time.Duration) bool {
-	i, _ := slices.BinarySearchFunc(parts, t, func(p stretch, t time.Duration) int {
+// within reports whether a time lies in one of the sorted intervals.
+func within(parts []interval, t time.Duration) bool {
+	i, _ := slices.BinarySearchFunc(parts, t, func(p interval, t time.Duration) int {
 		if p.to < t {
 			return -1
 		}
@@ -85,8 +84,8 @@ func within(parts []stretch, t time.Duration) bool {
 	return i < len(parts) && parts[i].from <= t
 }
 
-// length adds up parts of a run, as far as they lie in a span.
-func length(parts []stretch, span stretch) (sum time.Duration) {
+// length returns the total duration of intervals, clipped to a span.
+func length(parts []interval, span interval) (sum time.Duration) {
 	for _, p := range parts {
 		if from, to := max(p.from, span.from), min(p.to, span.to); to > from {
 			sum += to - from
@@ -95,9 +94,9 @@ func length(parts []stretch, span stretch) (sum time.Duration) {
 	return sum
 }
 
-// periodsByNode returns the merged periods that faults have for each node.
-func periodsByNode(faults []history.Fault, of func(history.Fault) ([]string, stretch)) map[string][]stretch {
-	periods := make(map[string][]stretch)
+// periodsByNode maps each fault to nodes and an interval, and returns each node's merged intervals.
+func periodsByNode(faults []history.Fault, of func(history.Fault) ([]string, interval)) map[string][]interval {
+	periods := make(map[string][]interval)
 	for _, f := range faults {
 		nodes, period := of(f)
 		for _, node := range nodes {
@@ -110,8 +109,8 @@ func periodsByNode(faults []history.Fault, of func(history.Fault) ([]string, str
 	return periods
 }
 
-// overlapsAny reports whether a stretch has a moment in common with any of some merged parts.
-func overlapsAny(parts []stretch, s stretch) bool {
+// overlapsAny reports whether s intersects any of the merged intervals.
+func overlapsAny(parts []interval, s interval) bool {
 	i := sort.Search(len(parts), func(i int) bool { return parts[i].to >= s.from })
 	return i < len(parts) && parts[i].from <= s.to
 }

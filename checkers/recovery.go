@@ -10,16 +10,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// recovery checks that a cluster serves again after the faults: once the last fault is healed, the network is whole
-// and all members are up, it must serve within a stated time. This is the one promise of liveness, because what a
-// cluster can do during a fault depends on the fault. If the machine was too busy, a cluster that recovers too slowly
-// is Unknown and not Invalid. One that never recovers is Invalid as long as its nodes got processor time.
+// recovery checks that a cluster serves again within a time limit after the last fault is healed. This is the only
+// liveness requirement, because availability during a fault depends on the fault. On an overloaded machine, a slow
+// recovery is Unknown instead of Invalid. A cluster that never recovers is Invalid as long as its nodes got CPU time.
 type recovery struct{}
 
-// DefaultRecoverWithin is how soon a whole cluster must serve, if a run does not say.
+// DefaultRecoverWithin is the default time within which a healed cluster must serve.
 const DefaultRecoverWithin = 30 * time.Second
 
-// recoveryBound returns how soon the cluster of a run must serve.
 func recoveryBound(notes *history.Notes) time.Duration {
 	if notes.Test != nil && notes.Test.RecoverWithin > 0 {
 		return notes.Test.RecoverWithin
@@ -27,27 +25,26 @@ func recoveryBound(notes *history.Notes) time.Duration {
 	return DefaultRecoverWithin
 }
 
-// grace is how much later than the bound the controller may come to say that the members agreed within it: it looks
-// at their containers in between.
+// grace is how late the controller may record that the members agreed, since it inspects their containers first.
 const grace = 10 * time.Second
 
-// KindAvailability attaches how well a run was served: an [Availability].
+// KindAvailability attaches an [Availability].
 const KindAvailability = "availability"
 
-// Availability is how well a run was served. Times that never came are left out.
+// Availability summarizes the outages of a run. Periods that never ended are omitted.
 type Availability struct {
-	// Longest is the longest time under load without a call that succeeded, and From when it began.
+	// Longest is the longest period under load without a successful call, and From is its start.
 	Longest time.Duration `json:"longest_ns"`
 	From    time.Duration `json:"longest_from_ns"`
-	// AfterFault is the time from a fault being in force until the next call succeeded, and AfterHeal that from a heal
-	// until a call succeeded that began after it. NewLeader is the time from a fault being in force until a node claimed
-	// a new term, if one did before the heal.
+	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
+	// first success of a call that began after it. NewLeader is the failover time: from a fault taking effect to a
+	// claim to a new term, if there was one before the heal.
 	AfterFault Spread `json:"after_fault"`
 	AfterHeal  Spread `json:"after_heal"`
 	NewLeader  Spread `json:"new_leader"`
 }
 
-// Spread is the median and the greatest of some times, and of how many.
+// Spread is the count, median and maximum of some durations.
 type Spread struct {
 	N      int           `json:"n"`
 	Median time.Duration `json:"median_ns"`
@@ -56,16 +53,15 @@ type Spread struct {
 	MostFrom time.Duration `json:"most_from_ns,omitempty"`
 }
 
-func spreadOf(periods []stretch) Spread {
+func spreadOf(periods []interval) Spread {
 	if len(periods) == 0 {
 		return Spread{}
 	}
-	slices.SortFunc(periods, func(a, b stretch) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
+	slices.SortFunc(periods, func(a, b interval) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
 	median, longest := periods[len(periods)/2], periods[len(periods)-1]
 	return Spread{len(periods), median.to - median.from, longest.to - longest.from, longest.from}
 }
 
-// Check implements [Checker].
 func (recovery) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
@@ -77,7 +73,7 @@ func (recovery) Check(_ context.Context, h *history.History) Result {
 	if p, ok := notes.Phase(history.PhaseRecover); ok {
 		end = p.From
 	}
-	a := availability(notes, served, firsts, stretch{span.From, end})
+	a := availability(notes, served, firsts, interval{span.From, end})
 	r := judgeRecovery(h, notes, firsts, end)
 	if r.Verdict == Invalid && len(served) == 0 {
 		r = Result{Verdict: Unknown, Why: "no call ever succeeded, so there was no service to recover"}
@@ -90,13 +86,10 @@ func (recovery) Check(_ context.Context, h *history.History) Result {
 }
 
 func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSuccess, loadEnd time.Duration) Result {
-	unknown := func(format string, args ...any) Result {
-		return Result{Verdict: Unknown, Why: fmt.Sprintf(format, args...)}
-	}
-	whole := time.Duration(0) // since when
+	whole := time.Duration(0) // time of the last heal
 	for _, f := range notes.Faults {
 		if f.Healed == history.Never {
-			return unknown("%s at %s was never healed, so that the cluster was not whole", quoted(f.F), seconds(f.Began))
+			return unknownf("%s at %s was never healed, so that the cluster was not whole", quoted(f.F), seconds(f.Began))
 		}
 		whole = max(whole, f.Healed)
 	}
@@ -111,7 +104,7 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	final, served := notes.Phase(history.PhaseFinal)
 	unless := func(excuse, why string) Result {
 		if excuse != "" {
-			return unknown("%s, but %s", why, excuse)
+			return unknownf("%s, but %s", why, excuse)
 		}
 		outage := Finding{Anomaly: Anomaly{Name: NoRecovery, Why: why}, From: whole, At: whole + bound}
 		return Result{Verdict: Invalid, Why: why, Findings: []Finding{outage}}
@@ -122,23 +115,15 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	case first == history.Never && loadEnd-whole >= bound:
 		return dead(
 			"the cluster does not serve: for %s after the last heal (%s), with the network whole and all members up, no "+
-				"call succeeded; %s is the bound (--recover-timeout)",
-			seconds(loadEnd-whole),
-			seconds(whole),
-			bound,
-		)
+				"call succeeded; %s is the bound (--recover-timeout)", seconds(loadEnd-whole), seconds(whole), bound)
 	case first != history.Never && first-whole > bound:
 		return late(
 			"the cluster was slow to serve: the first call succeeded %s after the last heal (%s), with the network whole "+
-				"and all members up; %s is the bound (--recover-timeout)",
-			seconds(first-whole),
-			seconds(whole),
-			bound,
-		)
+				"and all members up; %s is the bound (--recover-timeout)", seconds(first-whole), seconds(whole), bound)
 	}
-	if tried, done := changesSince(h, whole); first != history.Never && tried >= leastCalls && !done {
+	if tried, done := changesSince(h, whole); first != history.Never && tried >= minCalls && !done {
 		if loadEnd-whole < bound {
-			return unknown("calls succeeded after the last heal, but of %s that change something, none did, and the load "+
+			return unknownf("calls succeeded after the last heal, but of %s that change something, none did, and the load "+
 				"ended %s after the heal, sooner than the cluster had to recover", count(tried, "call"), seconds(loadEnd-whole))
 		}
 		return dead("the cluster takes no changes: for %s after the last heal (%s), with the network whole and all members "+
@@ -153,42 +138,33 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	}
 	switch {
 	case served && notes.Recovery != nil && !notes.Recovery.Served:
-		return unknown("the run says that the cluster does not recover (%s), and went on as if it had",
+		return unknownf("the run says that the cluster does not recover (%s), and went on as if it had",
 			quoted(notes.Recovery.Why))
 	case served && final.From-max(whole, recovering.From)-grace > bound:
 		return late(
 			"the cluster was slow to recover: its members agreed on a leader %s after the last heal (%s), with the "+
-				"network whole and all members up; %s is the bound (--recover-timeout)",
-			seconds(final.From-whole),
-			seconds(whole),
-			bound,
-		)
+				"network whole and all members up; %s is the bound (--recover-timeout)", seconds(final.From-whole),
+			seconds(whole), bound)
 	case !served && notes.Recovery == nil:
-		return unknown("the run ended before it was seen whether the cluster recovers")
+		return unknownf("the run ended before it was seen whether the cluster recovers")
 	case !served && h.End()-whole < bound:
-		return unknown("the run ended %s after the last heal, sooner than the cluster had to recover", seconds(h.End()-whole))
+		return unknownf("the run ended %s after the last heal, sooner than the cluster had to recover",
+			seconds(h.End()-whole))
 	case !served:
 		return dead(
 			"the cluster does not recover: %s after the last heal (%s), with the network whole and all members up, %s; %s "+
-				"is the bound (--recover-timeout)",
-			seconds(h.End()-whole),
-			seconds(whole),
-			quoted(notes.Recovery.Why),
-			bound,
-		)
+				"is the bound (--recover-timeout)", seconds(h.End()-whole), seconds(whole), quoted(notes.Recovery.Why), bound)
 	case first == history.Never:
-		return unknown("no call succeeded after the last heal; the members agreed on a leader at %s", seconds(final.From))
+		return unknownf("no call succeeded after the last heal; the members agreed on a leader at %s", seconds(final.From))
 	}
 	if len(notes.Faults) == 0 {
-		return Result{Verdict: Valid, Why: fmt.Sprintf("nothing was broken, and the first call succeeded after %s",
-			seconds(first-whole))}
+		return validf("nothing was broken, and the first call succeeded after %s", seconds(first-whole))
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("after the last heal the first call succeeded within %s",
-		seconds(first-whole))}
+	return validf("after the last heal the first call succeeded within %s", seconds(first-whole))
 }
 
-// changesSince returns how many calls that change something began at a time or later, and whether the cluster has done
-// any of them, or has refused it for what it found.
+// changesSince counts the mutating calls that began at or after from. It also reports whether any of them succeeded, or
+// was refused because of a mismatch or conflict.
 func changesSince(h *history.History, from time.Duration) (tried int, done bool) {
 	notes := h.Notes()
 	for c := range h.Calls() {
@@ -201,13 +177,13 @@ func changesSince(h *history.History, from time.Duration) (tried int, done bool)
 	return tried, done
 }
 
-// neverFree says which lock, or leadership, nobody could take in the end, although all clients had given up theirs and
-// the cluster had the time that it may take to recover; empty if there is none.
+// neverFree describes a lock or leadership that no client could acquire in the final phase, although all clients had
+// released theirs and the recovery time had passed. It returns "" if there is none.
 func neverFree(h *history.History, notes *history.Notes, final history.Span, bound time.Duration) string {
 	if notes.Last == nil || len(notes.Last.By) == 0 || final.To-final.From < bound {
 		return ""
 	}
-	taken := make(map[string]int) // by key: how often in vain, or -1
+	taken := make(map[string]int) // by key: the number of failed attempts, or -1 after a success
 	for c := range h.Calls() {
 		switch {
 		case c.Begin() < final.From || taken[c.Key()] < 0:
@@ -227,11 +203,10 @@ func neverFree(h *history.History, notes *history.Notes, final history.Span, bou
 	return ""
 }
 
-// firstSuccess says when the first call succeeded of those that began at a time or later.
+// firstSuccess is the earliest successful completion among the calls that began at or after began.
 type firstSuccess struct{ began, succeeded time.Duration }
 
-// successes returns the times at which calls succeeded, in order, and the first successes from each call's beginning
-// on.
+// successes returns the sorted completion times of successful calls, and a firstSuccess for the start of each.
 func successes(h *history.History, from time.Duration) (ends []time.Duration, firsts []firstSuccess) {
 	notes := h.Notes()
 	for c := range h.Calls() {
@@ -247,7 +222,7 @@ func successes(h *history.History, from time.Duration) (ends []time.Duration, fi
 	return ends, firsts
 }
 
-// firstAfter returns when the first call succeeded of those that began at a time or later.
+// firstAfter returns the earliest successful completion among the calls that began at or after t.
 func firstAfter(firsts []firstSuccess, t time.Duration) time.Duration {
 	i, _ := slices.BinarySearchFunc(firsts, t, func(f firstSuccess, t time.Duration) int {
 		return cmp.Compare(f.began, t)
@@ -258,8 +233,8 @@ func firstAfter(firsts []firstSuccess, t time.Duration) time.Duration {
 	return firsts[i].succeeded
 }
 
-// availability measures how well a run was served under load.
-func availability(notes *history.Notes, served []time.Duration, firsts []firstSuccess, span stretch) (a Availability) {
+// availability measures the outages under load.
+func availability(notes *history.Notes, served []time.Duration, firsts []firstSuccess, span interval) (a Availability) {
 	last := span.from
 	for _, t := range append(slices.Clone(served), span.to) {
 		if t = min(t, span.to); t-last > a.Longest {
@@ -267,20 +242,20 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 		}
 		last = max(last, t)
 	}
-	var afterFault, afterHeal, elected []stretch
+	var afterFault, afterHeal, elected []interval
 	elections := Elections(notes)
 	for _, f := range notes.Faults {
 		if f.Confirmed {
 			if i, _ := slices.BinarySearch(served, f.InForce); i < len(served) {
-				afterFault = append(afterFault, stretch{f.InForce, served[i]})
+				afterFault = append(afterFault, interval{f.InForce, served[i]})
 			}
 			if t, ok := NewLeader(elections, f, nil); ok {
-				elected = append(elected, stretch{f.InForce, f.InForce + t})
+				elected = append(elected, interval{f.InForce, f.InForce + t})
 			}
 		}
 		if f.Healed != history.Never {
 			if t := firstAfter(firsts, f.Healed); t != history.Never {
-				afterHeal = append(afterHeal, stretch{f.Healed, t})
+				afterHeal = append(afterHeal, interval{f.Healed, t})
 			}
 		}
 	}
@@ -288,7 +263,7 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 	return a
 }
 
-// Elections returns the claims to terms that are higher than all before, but for the first.
+// Elections returns the claims that raised the highest term, except the first.
 func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
 	highest := uint64(0)
 	for _, c := range notes.Claims {
@@ -302,14 +277,11 @@ func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
 	return won
 }
 
-// NewLeader returns how long after a fault came into force the next of all elections was won, by a node that is not
-// among those taken. It returns false if none was won before the healing began.
+// NewLeader returns the failover time of a fault: from its taking effect until a node that is not in taken won one of
+// the elections in all. It returns false if that did not happen before the heal began.
 func NewLeader(all []history.Said[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
-	i, _ := slices.BinarySearchFunc(
-		all,
-		f.InForce,
-		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) },
-	)
+	i, _ := slices.BinarySearchFunc(all, f.InForce,
+		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
 	for ; i < len(all) && all[i].At < f.Healing; i++ {
 		if !slices.Contains(taken, all[i].Node) {
 			return all[i].At - f.InForce, true

@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// recorded returns the history of a key with all that is needed to classify its violation.
-func (k *keyed) recorded(h *history.History) classify.Key {
+// recorded returns the key's history with the context that is needed to classify a violation.
+func (k *keyHistory) recorded(h *history.History) classify.Key {
 	key := classify.Key{Final: register.Never, Ops: make([]classify.Op, len(k.ops))}
 	for i, o := range k.ops {
 		key.Ops[i] = classify.Op{Op: o, Node: h.Call(int(o.ID)).Node()}
@@ -57,12 +57,12 @@ func (k *keyed) recorded(h *history.History) classify.Key {
 type registerViolation struct {
 	classify.Result
 	h    *history.History
-	key  *keyed
+	key  *keyHistory
 	line Timeline
 }
 
 // newRegisterViolation classifies a proof, which the timeline shows.
-func newRegisterViolation(h *history.History, k *keyed, p register.Proof, line Timeline) registerViolation {
+func newRegisterViolation(h *history.History, k *keyHistory, p register.Proof, line Timeline) registerViolation {
 	v := registerViolation{h: h, key: k, line: line}
 	if line.Left == 0 { // otherwise the report could name operations that it does not show
 		ordered := slices.ContainsFunc(line.Ops, func(o TimelineOp) bool { return o.Order > 0 })
@@ -71,12 +71,11 @@ func newRegisterViolation(h *history.History, k *keyed, p register.Proof, line T
 	return v
 }
 
-// finding returns the violation as data.
 func (v registerViolation) finding() Finding {
 	culprit := v.line.culprit()
 	var proof []Evidence
 	for _, o := range v.line.Ops {
-		// The proof does not rest on answers that came after the culprit's, but the name of the anomaly may.
+		// The proof does not depend on responses after the culprit's, but the anomaly's name may.
 		proof = append(proof, v.evidence(o, o.Return <= culprit.Return || v.names(o.Index)))
 	}
 	if v.First != nil && !slices.ContainsFunc(proof, func(e Evidence) bool { return e.Index == int(v.First.ID) }) {
@@ -84,7 +83,7 @@ func (v registerViolation) finding() Finding {
 		proof = append(proof, v.evidence(newTimelineOp(failed, quoted(describe(failed))), true))
 	}
 	f := newFinding(v.anomaly(), v.key.name, proof...)
-	// The write of the old value may be long ago: the trouble begins with the operation that the culprit contradicts.
+	// The old value may have been written long ago. The anomaly starts at the operation that the culprit contradicts.
 	if v.First != nil || v.Second != nil {
 		f.From = culprit.Call
 	}
@@ -101,7 +100,6 @@ func (v registerViolation) names(index int) bool {
 	return v.First != nil && int(v.First.ID) == index || v.Second != nil && int(v.Second.ID) == index
 }
 
-// culprit returns the operation that a timeline blames.
 func (t Timeline) culprit() TimelineOp {
 	for _, o := range t.Ops {
 		if o.Culprit {
@@ -136,7 +134,7 @@ func (v registerViolation) evidence(o TimelineOp, answered bool) Evidence {
 	return e
 }
 
-// request names what an operation asks for.
+// request describes an operation's invocation.
 func request(op history.Op) string {
 	switch op.Call.F {
 	case "write":
@@ -148,7 +146,7 @@ func request(op history.Op) string {
 	return "the " + quoted(op.Call.F)
 }
 
-// outcome says what a node answered to an operation.
+// outcome describes an operation's response.
 func outcome(op history.Op) string {
 	switch {
 	case op.Call.F == "read":
@@ -166,7 +164,7 @@ func outcome(op history.Op) string {
 // maxValue bounds a value in a sentence that has several.
 const maxValue = 40
 
-// holding is the content of a register in a sentence.
+// holding formats a register's value for a sentence.
 func holding(value string) string {
 	if value == "" || value == "null" {
 		return "nothing"
@@ -240,7 +238,6 @@ func (v registerViolation) anomaly() Anomaly {
 		when(second))
 }
 
-// verb says how an operation showed its value.
 func verb(o *classify.Op) string {
 	if o.Action == register.Read {
 		return "returned"

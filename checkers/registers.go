@@ -12,31 +12,29 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// keyed is what clients did to one key, ready to be checked. The IDs of its operations are the
-// indices of their invocations.
-type keyed struct {
+// keyHistory holds the operations on one key. Their IDs are the indices of their invocations.
+type keyHistory struct {
 	name string
 	ops  []register.Op
-	// absurd is one more than the index of a compare-and-set that was refused although it found the expected value.
-	absurd int
+	// falseMismatch is 1 plus the index of a compare-and-set that was refused although it found the expected value, or 0.
+	falseMismatch int
 	values
 }
 
-// registers sorts the operations of a history by key, in the order of their first calls. It leaves out operations
-// that say nothing: those that failed, and reads without an answer. A compare-and-set that failed stays if the target
-// said that it found another value, because that is an observation. Registers hold initial at first. An operation
-// that registers do not have is an error. With the model register, however, keys that have only such operations are
-// left out.
-func registers(h *history.History, initial json.RawMessage, model string) ([]*keyed, error) {
-	passed := make([]bool, h.KeyIDs()) // keys that are of another model
+// registers groups the operations of a history by key, in the order of first use. It omits failed operations and reads
+// without a response, but keeps a compare-and-set that failed with a mismatch, which is an observation. Registers start
+// with the value initial. An operation that registers do not have is an error, except that the model register skips
+// keys that have only such operations.
+func registers(h *history.History, initial json.RawMessage, model string) ([]*keyHistory, error) {
+	passed := make([]bool, h.KeyIDs()) // keys of other data types
 	if model == modelRegister {
 		markOtherKeys(h, passed)
 	}
-	var keys []*keyed
-	byID := make([]*keyed, h.KeyIDs())
+	var keys []*keyHistory
+	byID := make([]*keyHistory, h.KeyIDs())
 	start, ok := canonical.Of(history.ValueOf(initial))
 	if !ok {
-		return nil, fmt.Errorf("what registers hold at first, %s, %s", quoted(string(initial)), extremeNumber)
+		return nil, fmt.Errorf("the initial value %s %s", quoted(string(initial)), extremeNumber)
 	}
 	for c := range h.Calls() {
 		if passed[c.KeyID()] {
@@ -45,7 +43,7 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 		k := byID[c.KeyID()]
 		if k == nil {
 			calls := h.CallsOf(c.KeyID())
-			k = &keyed{name: c.Key(), values: values{initial: start, calls: calls}, ops: make([]register.Op, 0, calls)}
+			k = &keyHistory{name: c.Key(), values: values{initial: start, calls: calls}, ops: make([]register.Op, 0, calls)}
 			byID[c.KeyID()] = k
 			keys = append(keys, k)
 		}
@@ -62,7 +60,6 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 	return kept, nil
 }
 
-// modelRegister is the model of linear.
 const modelRegister = "register"
 
 // markOtherKeys marks the keys that have operations, but no register operations.
@@ -79,15 +76,15 @@ func markOtherKeys(h *history.History, keys []bool) {
 	}
 }
 
-// add takes an operation in, if it says something.
-func (k *keyed) add(c history.Call) error {
+// add appends an operation, unless it neither changes nor observes the register.
+func (k *keyHistory) add(c history.Call) error {
 	op := register.Op{Call: int64(c.Begin()), Return: int64(c.End()), ID: uint32(c.Index())}
 	kind := c.Kind()
 	if kind == history.OK {
 		op.Version = c.Stamp().Version
 	}
 	switch f := c.F(); f {
-	case await: // which tells nothing of the value
+	case await: // the checker wakeup handles these
 		return nil
 	case "read":
 		if kind != history.OK {
@@ -115,12 +112,12 @@ func (k *keyed) add(c history.Call) error {
 		op.Action, op.Old, op.Value = register.Swap, k.id(old), k.id(value)
 		if kind == history.Fail {
 			op.Action, op.Value = register.Differ, register.Absent
-			// A value that was found counts like one that was read, unless the target contradicts itself.
+			// A reported current value counts as a read, unless the target contradicts itself.
 			if answer := c.Answer(); !answer.Empty() {
 				if found := k.id(answer); found != op.Old {
 					op.Action, op.Value, op.Old, op.Version = register.Read, found, register.Absent, c.Stamp().Version
 				} else {
-					k.absurd = c.Index() + 1
+					k.falseMismatch = c.Index() + 1
 				}
 			}
 		}
@@ -183,29 +180,26 @@ func describe(o history.Op) string {
 	}
 }
 
-// values numbers JSON values in the order in which they come; what registers hold at first is [register.Absent].
-// Natural numbers, which nearly all values are, have a table of their own: a map of half a million takes longer than
-// the check.
+// values interns JSON values as consecutive IDs. The initial value is [register.Absent]. Natural numbers, by far the
+// most common values, have their own hash table: a Go map with half a million entries is slower than the check.
 type values struct {
 	initial string   // canonical; empty for null
-	calls   int      // of the key, from which the tables are sized
-	known   []uint64 // by number: a natural number, or isText and an index of texts
+	calls   int      // number of calls on the key, to size the tables
+	known   []uint64 // by ID: a natural number, or isText plus an index into texts
 	texts   []string // canonical
-	// table is a hash table that maps natural numbers to their values. Its size is a power of 2. An empty place holds
-	// 0, which is the value that registers hold at first; that one is never looked up.
+	// table is an open-addressing hash table of the IDs of natural numbers. Its size is a power of 2. Empty slots hold
+	// 0, the ID of the initial value, which is never looked up.
 	table []register.Value
 	taken int
 	ids   map[string]register.Value // of texts
-	odd   string                    // a value that is none of a register, and why
+	odd   string                    // describes a value that a register cannot hold
 }
 
-// extremeNumber says why a value cannot be checked.
 const extremeNumber = "has a number with an exponent beyond a million, which is not compared with others"
 
-// isText marks what is known to be no natural number; those have at most 18 digits.
+// isText tags the entries of known that are not natural numbers. Those have at most 18 digits, so the bit is free.
 const isText = 1 << 63
 
-// id returns the number of a value.
 func (v *values) id(value history.Value) register.Value {
 	if len(v.known) == 0 {
 		v.start()
@@ -235,14 +229,14 @@ func (v *values) id(value history.Value) register.Value {
 	return *place
 }
 
-// start makes what registers hold at first known.
+// start interns the initial value.
 func (v *values) start() {
 	n, numeral := history.ValueOf(json.RawMessage(v.initial)).Numeral()
 	if !numeral {
 		n = isText
 		v.texts = append(v.texts, v.initial)
 	}
-	// Half of the calls bring a new value in most histories. Growing to that size would take longer than filling it.
+	// In most histories, half of the calls have a new value. Growing to that size would cost more than allocating it.
 	v.known = append(make([]uint64, 0, v.calls/2+1), n)
 	v.table = make([]register.Value, 1<<bits.Len(uint(v.calls)))
 }
@@ -254,7 +248,7 @@ func (v *values) idOfText(text string) register.Value {
 	id, ok := v.ids[text]
 	if !ok {
 		if looksLikeTransaction(text) {
-			v.odd = quoted(text) + " looks like a transaction, and not like what a register holds"
+			v.odd = quoted(text) + " looks like a transaction, not like a register's value"
 		}
 		if v.ids == nil {
 			v.ids = make(map[string]register.Value)
@@ -277,7 +271,7 @@ func (v *values) grow() {
 	}
 }
 
-// find returns the place of a natural number, or the empty one where it is to be.
+// find returns the slot of a natural number, or the empty slot where it belongs.
 func (v *values) find(n uint64) *register.Value {
 	for i := n * 0x9e3779b97f4a7c15 >> 20; ; i++ {
 		if place := &v.table[i&uint64(len(v.table)-1)]; *place == register.Absent || v.known[*place] == n {
@@ -286,7 +280,6 @@ func (v *values) find(n uint64) *register.Value {
 	}
 }
 
-// text returns the value of a number.
 func (v *values) text(of register.Value) string {
 	n := v.known[of]
 	if n&isText == 0 {

@@ -9,11 +9,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// leastStarts is how many starts of a member must fail on the healed cluster to show that it cannot start.
-const leastStarts = 3
+// minStarts is how many starts of a member must fail on the healed cluster to show that it cannot start.
+const minStarts = 3
 
-// judgeExits judges the recovery of a cluster, healed at a given time, whose nodes have exited by themselves. A member
-// that exits at every start until the time to recover is over is a violation, unless something excuses it.
+// judgeExits checks the recovery of a healed cluster whose nodes exited unexpectedly. A member that exits at every
+// start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
 func judgeExits(h *history.History, healed time.Duration) Result {
 	notes := h.Notes()
 	r := Result{Why: fmt.Sprintf("%s ended by itself, so that not all members were up", quoted(notes.Exits[0].Node))}
@@ -24,7 +24,7 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		exits := slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
 			return e.Node != node || e.At < healed
 		})
-		if len(exits) < leastStarts {
+		if len(exits) < minStarts {
 			continue
 		}
 		last := exits[len(exits)-1]
@@ -35,7 +35,7 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		}
 		r.Why = fmt.Sprintf("%s cannot restart: it exited at each of %d starts after the last heal (%s)", quoted(node),
 			len(exits), seconds(healed))
-		line := lastWords(notes, exits[len(exits)-2], last)
+		line := exitReason(notes, exits[len(exits)-2], last)
 		if line != "" {
 			r.Why += "; it logged " + quoted(line)
 		}
@@ -43,7 +43,7 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 			return Result{Why: r.Why + "; but " + excuse} // other members may exit because this one is missing
 		}
 		var proof []Evidence
-		for _, e := range exits[:leastStarts] {
+		for _, e := range exits[:minStarts] {
 			proof = append(proof, observation(e.Index, node, e.At, "exited"))
 		}
 		proof[0].Culprit = true
@@ -54,9 +54,9 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 	return r
 }
 
-// lastWords returns the log line that best says why a node exited, given its exit before that: its first alarm in
-// between, since a stack trace follows a panic, or else its last line.
-func lastWords(notes *history.Notes, before, exit history.Said[history.Exit]) string {
+// exitReason returns the log line that best explains an exit: the first alarm since the previous exit, because a stack
+// trace follows a panic, or else the last line.
+func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) string {
 	for _, a := range notes.Alarms {
 		if a.Node == exit.Node && before.At < a.At && a.At <= exit.At {
 			return a.What.Line
@@ -72,7 +72,7 @@ func lastWords(notes *history.Notes, before, exit history.Said[history.Exit]) st
 var exhausted = regexp.MustCompile(
 	`(?i)address already in use|no space left on device|too many open files|cannot allocate memory|out of memory`)
 
-// excuseExit says why a member need not be able to start, given its last exit. It is empty if there is no such reason.
+// excuseExit returns a reason why a member may be unable to start through no fault of its own, or "".
 func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
 	for _, f := range h.Notes().Faults {
 		switch {

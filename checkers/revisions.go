@@ -21,7 +21,6 @@ type revisions struct {
 	stores *replays
 }
 
-// Check implements [Checker].
 func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
@@ -55,7 +54,7 @@ func (c revisions) Check(ctx context.Context, h *history.History) Result {
 	return combined(replayed(r), found...)
 }
 
-// replayed is the result of a replay without contradictions.
+// replayed returns the result of a replay without contradictions.
 func replayed(r *replay.Replay) Result {
 	switch {
 	case r.Undecided != "":
@@ -70,12 +69,13 @@ func replayed(r *replay.Replay) Result {
 		}
 	}
 	if read == 0 {
-		return Result{Verdict: Unknown, Why: "no key was ever read, so that nobody looked at what was changed"}
+		return Result{Verdict: Unknown, Why: "no key was ever read, so no change was observed"}
 	}
-	why := fmt.Sprintf("%s of the store match the changes that clients asked for (%d of them in doubt), and each of %s "+
-		"matches the state at its revision", count(len(r.Changes), "revision"), r.Doubts, count(len(r.Calls), "answer"))
+	why := fmt.Sprintf("%s of the store match the changes that clients asked for (%d of them indeterminate), and "+
+		"each of %s matches the state at its revision",
+		count(len(r.Changes), "revision"), r.Doubts, count(len(r.Calls), "answer"))
 	if r.Skipped > 0 {
-		why += fmt.Sprintf("; but for %s that were made by many changes in doubt at once, of which nobody saw the order",
+		why += fmt.Sprintf("; except for %s from many concurrent indeterminate changes, whose order was not observed",
 			count(int(r.Skipped), "revision"))
 	}
 	if int(r.Skipped) > len(r.Changes)/4 {
@@ -84,13 +84,12 @@ func replayed(r *replay.Replay) Result {
 	return Result{Verdict: Valid, Why: why}
 }
 
-// watches checks what watches were sent, against the changes that the answers of all clients tell of.
+// watches checks the events of watches against the changes that the responses to all clients imply.
 type watches struct {
 	Options
 	stores *replays
 }
 
-// Check implements [Checker].
 func (c watches) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
@@ -102,7 +101,7 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 	rest := watched(r, events)
 	var found []violation
 	add := func(f *replay.Finding, g replay.Guarantee, variant string, passed bool) {
-		result := contradicted(h, BrokenWatch, f, len(r.Calls), "of a watch that was not sent what happened")
+		result := contradicted(h, BrokenWatch, f, len(r.Calls), "of a watch that received the wrong events")
 		result.Why += fmt.Sprintf(" (%s)", g)
 		result.Findings[0].Variant = variant
 		found = append(found, violation{result, passed})
@@ -132,7 +131,7 @@ func (c watches) Check(ctx context.Context, h *history.History) Result {
 	return combined(rest, found...)
 }
 
-// watched is the result of watches that broke no guarantee, of which so many events were compared.
+// watched returns the result if no watch broke a guarantee. events is the number of events compared.
 func watched(r *replay.Replay, events int) Result {
 	switch {
 	case r.Undecided != "":
@@ -146,26 +145,25 @@ func watched(r *replay.Replay, events int) Result {
 			n++
 		}
 	}
-	return Result{Verdict: Valid,
-		Why: fmt.Sprintf("%d watches were sent every change, once and in order: %s were compared", n, count(events, "event"))}
+	return validf("%d watches were sent every change, once and in order: %s were compared", n, count(events, "event"))
 }
 
-// finished reports whether a history is not that of a run which is still under way.
+// finished reports whether a history is complete, as opposed to that of a run in progress.
 func finished(h *history.History) bool {
 	_, loading := h.Notes().Phase(history.PhaseLoad)
 	_, over := h.Notes().Phase(history.PhaseEnd)
 	return over || !loading
 }
 
-// replays lets two checkers share the replay of a history, which is most of what they do.
+// replays lets the checkers kv and watch share the replay of a history, which is most of their work.
 type replays struct {
 	mu     sync.Mutex
 	of     *history.History
-	events int // that it had
+	events int // the history's length at the time
 	replay *replay.Replay
 }
 
-// take returns the replay of a history. The first who asks for it leaves it to the next one, who leaves none.
+// take returns the replay of a history. It caches the replay for one more call.
 func (s *replays) take(ctx context.Context, h *history.History, memory uint64) (*replay.Replay, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,25 +187,18 @@ func (s *replays) take(ctx context.Context, h *history.History, memory uint64) (
 	return made, err
 }
 
-// contradicted makes a result of a contradiction between answers.
 func contradicted(h *history.History, anomaly string, f *replay.Finding, calls int, about string) Result {
-	r := Result{Verdict: Invalid, Why: printable(f.Why)}
 	t := Timeline{Of: "the store", About: about, Whole: calls}
-	for i, c := range f.Calls {
-		o := newTimelineOp(h.Op(c.Index), printable(c.Op.String()))
-		if o.Culprit = i == len(f.Calls)-1; o.Culprit && f.At > 0 {
-			o.Return = f.At
-		}
-		t.Ops = append(t.Ops, o)
-		r.Ops = append(r.Ops, c.Index)
+	for _, c := range f.Calls {
+		t.add(h.Op(c.Index), printable(c.Op.String()))
 	}
-	slices.SortFunc(t.Ops, byIndex)
+	if len(f.Calls) > 0 && f.At > 0 {
+		t.Ops[len(t.Ops)-1].Return = f.At
+	}
+	r := t.result(anomaly, f.Variant, printable(f.Why))
+	if len(f.Calls) == 0 {
+		r.Findings[0].From, r.Findings[0].At = h.End(), h.End()
+	}
 	slices.Sort(r.Ops)
-	finding := t.finding(Anomaly{Name: anomaly, Why: r.Why})
-	if finding.Variant = f.Variant; len(f.Calls) == 0 {
-		finding.From, finding.At = h.End(), h.End()
-	}
-	r.Findings = []Finding{finding}
-	r.Attach = attach(KindTimeline, t)
 	return r
 }

@@ -33,7 +33,7 @@ func TestRevisions(t *testing.T) {
 	require.Len(t, stale.Ops, 2)
 	wrong := check(t, "kv", historyOf(t, at(put("1", 0, 1), 2), at(look("7", 2, 6, 7), 2)))
 	require.Contains(t, wrong.Why, "it has a = 7 (revision 2), and the store held a = 1 (revision 2)")
-	require.Equal(t, Unknown, check(t, "kv", historyOf(t, at(put("1", 0, 1), 2))).Verdict, "nobody looked")
+	require.Equal(t, Unknown, check(t, "kv", historyOf(t, at(put("1", 0, 1), 2))).Verdict, "no change was observed")
 	require.Equal(t, Unknown, check(t, "kv", historyOf(t, wrote("a", 1, 0, 1))).Verdict)
 }
 

@@ -32,7 +32,7 @@ type run struct {
 	drain                 time.Duration // the run waits so long for a last call, when the load has ended
 	cpuWait               *float64
 	failedStarts          int    // of n2 during recovery
-	lastWords             string // of these starts
+	exitReason            string // of these starts
 }
 
 type aFault struct {
@@ -142,7 +142,7 @@ func (r run) history(t *testing.T) *history.History {
 	now += r.slow
 	for range r.failedStarts {
 		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n2",
-			Value: json.RawMessage(fmt.Sprintf(`{"log":[%q]}`, r.lastWords))})
+			Value: json.RawMessage(fmt.Sprintf(`{"log":[%q]}`, r.exitReason))})
 	}
 	if r.recovers {
 		say(history.FRecovery, history.Recovery{Served: !r.unserved, CPUWait: r.cpuWait})
@@ -184,10 +184,10 @@ func TestProgress(t *testing.T) {
 			r.test.Nemesis = "deep+kill"
 			r.faults[0].f, r.faults[0].lesser, r.faults[1].f, r.faults[1].lesser = "disk-error:sync", "no disk failed", "disk-error", "no disk failed"
 		},
-		"a fault was never healed":            func(r *run) { r.faults[2].unhealed = true },
-		"the run was cut short":               func(r *run) { r.ends = false },
-		"did not recover after the last heal": func(r *run) { r.recovers, r.why = false, "n2 knows no leader" },
-		"n2 ended by itself at 6.000 s: the last that it wrote is panic: oh dear": func(r *run) { r.exit = "n2" },
+		"a fault was never healed":                                           func(r *run) { r.faults[2].unhealed = true },
+		"the run was cut short":                                              func(r *run) { r.ends = false },
+		"did not recover after the last heal":                                func(r *run) { r.recovers, r.why = false, "n2 knows no leader" },
+		"n2 ended by itself at 6.000 s: its last log line is panic: oh dear": func(r *run) { r.exit = "n2" },
 		"only 194 operations succeeded in the 7.0 s in which a quorum could be reached: 27.7 a second, and 50 are wanted (--min-rate)": func(r *run) {
 			r.perSecond, r.duringReads = 20, 28
 		},
@@ -247,7 +247,7 @@ func TestLastReadsThatFail(t *testing.T) {
 	}
 	fail(history.Fail)
 	end := history.Event{At: h.End(), Process: history.Controller, Kind: history.Note, F: history.FPhase, Value: json.RawMessage(`"end"`)}
-	require.Equal(t, "the run was cut short: let it come to its end", check(t, "progress", h).Why)
+	require.Equal(t, "the run was cut short: let it finish", check(t, "progress", h).Why)
 	fail(history.OK)
 	end.At = h.End()
 	require.NoError(t, h.Append(end))
@@ -382,14 +382,14 @@ func TestAMemberThatCannotRestart(t *testing.T) {
 		{"after damage to another node", fault(`{"down":["n1"],"disk":["n1"]}`), Invalid, "n2 cannot restart"},
 		{"after damage", fault(`{"down":["n2"],"disk":["n2"]}`), Unknown, "may have damaged its data"},
 		{"after an upgrade", fault(`{"version":["n2"]}`), Unknown, "changed its version"},
-		{"its port is taken", func(r *run) { r.lastWords = "bind: Address already in use" }, Unknown, "the machine may be"},
+		{"its port is taken", func(r *run) { r.exitReason = "bind: Address already in use" }, Unknown, "the machine may be"},
 		{"too few starts", func(r *run) { r.failedStarts = 2 }, Unknown, "not all members were up"},
 		{"it starts in the end", func(r *run) { r.recovers = true }, Unknown, "not all members were up"},
 		{"too little time", func(r *run) { r.test.RecoverWithin = time.Minute }, Unknown, "not all members were up"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := aRun()
-			r.recovers, r.why, r.failedStarts, r.lastWords = false, "n2 ended by itself", 5, "bad WAL"
+			r.recovers, r.why, r.failedStarts, r.exitReason = false, "n2 ended by itself", 5, "bad WAL"
 			tt.spoil(&r)
 			got := check(t, "recovery", r.history(t))
 			require.Equal(t, tt.want, got.Verdict, got.Why)
@@ -457,27 +457,27 @@ func TestReachable(t *testing.T) {
 		f.Began, f.Healed = ms(from), ms(to)
 		return f
 	}
-	all := stretch{0, ms(100)}
+	all := interval{0, ms(100)}
 	for name, c := range map[string]struct {
 		nodes  []string
 		faults []history.Fault
-		want   []stretch
+		want   []interval
 	}{
-		"nothing is broken":        {five, nil, []stretch{all}},
-		"a minority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Down: five[:2]}})}, []stretch{all}},
-		"a majority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Down: five[:3]}})}, []stretch{{0, ms(10)}, {ms(20), ms(100)}}},
-		"two faults together":      {five, []history.Fault{fault(10, 40, history.Fault{Took: history.Takes{Down: five[:2]}}), fault(20, 30, history.Fault{Took: history.Takes{Down: five[2:3]}})}, []stretch{{0, ms(20)}, {ms(30), ms(100)}}},
-		"never healed":             {five, []history.Fault{{Began: ms(50), Healed: history.Never, Took: history.Takes{Down: five}}}, []stretch{{0, ms(50)}}},
-		"a cut one way counts":     {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Cut: links("n1n2", "n2n3", "n3n1")}})}, []stretch{{0, ms(10)}, {ms(20), ms(100)}}},
-		"one is in touch with two": {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Cut: links("n1n2", "n2n1")}})}, []stretch{all}},
-		"what is lossy is no way":  {five[:2], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Lossy: links("n1n2")}})}, []stretch{{0, ms(10)}, {ms(20), ms(100)}}},
+		"nothing is broken":        {five, nil, []interval{all}},
+		"a minority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Down: five[:2]}})}, []interval{all}},
+		"a majority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Down: five[:3]}})}, []interval{{0, ms(10)}, {ms(20), ms(100)}}},
+		"two faults together":      {five, []history.Fault{fault(10, 40, history.Fault{Took: history.Takes{Down: five[:2]}}), fault(20, 30, history.Fault{Took: history.Takes{Down: five[2:3]}})}, []interval{{0, ms(20)}, {ms(30), ms(100)}}},
+		"never healed":             {five, []history.Fault{{Began: ms(50), Healed: history.Never, Took: history.Takes{Down: five}}}, []interval{{0, ms(50)}}},
+		"a cut one way counts":     {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Cut: links("n1n2", "n2n3", "n3n1")}})}, []interval{{0, ms(10)}, {ms(20), ms(100)}}},
+		"one is in touch with two": {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Cut: links("n1n2", "n2n1")}})}, []interval{all}},
+		"what is lossy is no way":  {five[:2], []history.Fault{fault(10, 20, history.Fault{Took: history.Takes{Lossy: links("n1n2")}})}, []interval{{0, ms(10)}, {ms(20), ms(100)}}},
 	} {
 		require.Equal(t, c.want, reachable(&history.Notes{Test: &history.Test{Nodes: c.nodes}, Faults: c.faults}, all), name)
 	}
-	require.True(t, within([]stretch{{1, 3}, {5, 7}}, 6))
-	require.False(t, within([]stretch{{1, 3}, {5, 7}}, 4))
+	require.True(t, within([]interval{{1, 3}, {5, 7}}, 6))
+	require.False(t, within([]interval{{1, 3}, {5, 7}}, 4))
 	require.False(t, within(nil, 4))
-	require.Equal(t, time.Duration(3), length([]stretch{{1, 3}, {5, 7}}, stretch{2, 9}))
+	require.Equal(t, time.Duration(3), length([]interval{{1, 3}, {5, 7}}, interval{2, 9}))
 }
 
 // What Run adds: what cannot be read, and whether a planted bug was found.

@@ -11,12 +11,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// session checks what a target still promises if it documents that reads may be stale: the answers of one node to one
-// client never go back in time. It also says how stale reads were. The age of an answer is known from the revision of
-// the store that it carries or, if it carries none, from the version of the key that was read.
+// session checks monotonic reads, for targets that document stale reads: one node's responses to one client never go
+// back in time. It also measures staleness. A response is dated by its store revision or, if it has none, by the
+// version of its key.
 type session struct{ Options }
 
-// dated is what an answer tells of its time: a revision of the store, or a version of a key.
+// dated is the logical time of a response: a revision of the store, or a version of a key.
 type dated struct {
 	key string // empty for the whole store
 	at  uint64
@@ -31,7 +31,6 @@ func datedBy(op history.Call) (d dated, ok bool) {
 	return d, d.at > 0
 }
 
-// Check implements [Checker].
 func (c session) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -62,7 +61,7 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		who := client{op.Process(), op.Node(), now.key}
 		before, known := last[who]
 		last[who] = op
-		if !known || overlapsAny(restarted[who.node], stretch{before.Begin(), op.End()}) {
+		if !known || overlapsAny(restarted[who.node], interval{before.Begin(), op.End()}) {
 			continue
 		}
 		compared++
@@ -81,9 +80,9 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if compared == 0 {
-		return Result{Verdict: Unknown, Why: "no answers tell of their revisions, so that nobody knows how old they are"}
+		return Result{Verdict: Unknown, Why: "no answer has a revision, so their age is unknown"}
 	}
-	// When each revision was known to be there, by the first answer from it or a later one.
+	// For each revision, find the first response that showed it or a later one.
 	for _, seen := range seen {
 		slices.SortFunc(seen, func(a, b sight) int { return cmp.Compare(a.revision, b.revision) })
 		for i := len(seen) - 2; i >= 0; i-- {
@@ -108,15 +107,15 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 	return Result{Verdict: Valid, Why: why}
 }
 
-// restarts returns the periods in which each node was started again, or had been shortly before: it may know less then
-// than it had answered, or than others had answered for it.
-func restarts(notes *history.Notes) map[string][]stretch {
-	periods := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
+// restarts returns the periods during and shortly after each node's restarts. A node may then be behind responses that
+// it gave earlier, or that other nodes gave on its behalf.
+func restarts(notes *history.Notes) map[string][]interval {
+	periods := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
 		until := min(f.Healed, history.Never-recovered) + recovered
-		return slices.Concat(f.Took.Down, f.Took.Version), stretch{f.Began, until}
+		return slices.Concat(f.Took.Down, f.Took.Version), interval{f.Began, until}
 	})
 	for _, e := range notes.Exits {
-		periods[e.Node] = merged(append(periods[e.Node], stretch{e.At, history.Never}))
+		periods[e.Node] = merged(append(periods[e.Node], interval{e.At, history.Never}))
 	}
 	return periods
 }

@@ -24,12 +24,12 @@ type member struct {
 	value canonical.ID
 	// adds counts the adds that may have taken effect. add is the first of them, or else the first that failed.
 	adds, add int
-	// The element is known to be present from the end of the call witness, at since.
+	// The call witness, which ended at since, shows that the element is present.
 	witness int
 	since   time.Duration
 	// required is set once every further read must have the element.
 	required bool
-	// lastRead is the latest read that has the element, and copies how often it does.
+	// lastRead is the latest read that has the element, and copies is how many times it occurs there.
 	lastRead, copies int
 }
 
@@ -67,7 +67,6 @@ const (
 	sightingBytes = 32
 )
 
-// setCheck is the state of one check.
 type setCheck struct {
 	h      *history.History
 	budget *budget.Budget
@@ -79,7 +78,6 @@ type setCheck struct {
 	ambiguous error
 }
 
-// Check implements [Checker].
 func (s set) Check(ctx context.Context, h *history.History) Result {
 	ctx, cancel := context.WithTimeout(ctx, s.Time)
 	defer cancel()
@@ -104,8 +102,8 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 	if c.seen == 1 {
 		verb = "was"
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("of %s, %d %s read, and no read lacks one that was known to be present",
-		count(c.elements, "element"), c.seen, verb)}
+	return validf("of %s, %d %s read, and no read lacks one that was known to be present",
+		count(c.elements, "element"), c.seen, verb)
 }
 
 func (c *setCheck) setOf(call history.Call) *setState {
@@ -241,11 +239,11 @@ func (c *setCheck) checkRead(read history.Call) (found *setViolation, err error)
 func (c *setCheck) checkSource(read history.Call, value canonical.ID, m *member) *setViolation {
 	switch {
 	case m == nil:
-		return &setViolation{PhantomElement, value, "is there, and nobody had added it", noCall, read.Index()}
+		return &setViolation{PhantomElement, value, "is there, but was never added", noCall, read.Index()}
 	case m.adds == 0:
 		return &setViolation{FailedElement, value, "is there, although adding it had failed", m.add, read.Index()}
 	case read.End() < m.since && read.End() < c.h.Call(m.add).Begin():
-		return &setViolation{PhantomElement, value, "is there, and nobody had added it yet", m.add, read.Index()}
+		return &setViolation{PhantomElement, value, "is there, but had not been added yet", m.add, read.Index()}
 	}
 	return nil
 }

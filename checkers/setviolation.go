@@ -2,7 +2,6 @@ package checkers
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -20,8 +19,8 @@ type setViolation struct {
 
 func (c *setCheck) text(value canonical.ID) string { return quoted(c.values.Text(value)) }
 
-// missing classifies an element that a read lacks. It is lost if the last read of the set lacks it too; the violation
-// then names the first of the reads that lack it to the end.
+// missing classifies an element that a read lacks. It is lost if the last read lacks it too. The violation then names
+// the first read from which on it is always missing.
 func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) {
 	gone := read.Index()
 	for later := range c.h.Calls() {
@@ -46,7 +45,6 @@ func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) 
 	return &setViolation{LostElement, m.value, "is lost: no read has it any more", m.witness, gone}, nil
 }
 
-// explain turns a violation into a result.
 func (c *setCheck) explain(v *setViolation) Result {
 	read, element := c.h.Op(v.read), c.text(v.value)
 	where := seconds(read.Return.At)
@@ -57,10 +55,10 @@ func (c *setCheck) explain(v *setViolation) Result {
 	if read.Call.Key != "" {
 		of = named(read.Call.Key)
 	}
-	r := Result{Verdict: Invalid, Why: fmt.Sprintf("%s of %s %s (%s)", element, of, v.how, where)}
+	why := fmt.Sprintf("%s of %s %s (%s)", element, of, v.how, where)
 	t := Timeline{
-		Key: foreign.Clip(read.Call.Key, maxText), Of: of, About: "about one element", Whole: c.h.CallsOf(c.h.Call(v.read).KeyID()),
-		Anomaly: &Anomaly{Name: v.anomaly, Why: r.Why},
+		Key: foreign.Clip(read.Call.Key, maxText), Of: of, About: "about one element",
+		Whole: c.h.CallsOf(c.h.Call(v.read).KeyID()), Anomaly: &Anomaly{Name: v.anomaly, Why: why},
 	}
 	for _, index := range []int{v.other, v.read} {
 		if index == noCall {
@@ -73,12 +71,7 @@ func (c *setCheck) explain(v *setViolation) Result {
 		case index == v.read && (v.anomaly == LostElement || v.anomaly == StaleElement):
 			text = "read, without " + element
 		}
-		o := newTimelineOp(op, text)
-		o.Culprit = index == v.read
-		t.Ops, r.Ops = append(t.Ops, o), append(r.Ops, index)
+		t.add(op, text)
 	}
-	slices.SortFunc(t.Ops, byIndex)
-	r.Findings = []Finding{t.finding(*t.Anomaly)}
-	r.Attach = attach(KindTimeline, t)
-	return r
+	return t.result(v.anomaly, "", why)
 }

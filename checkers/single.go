@@ -11,25 +11,25 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// modelSingle is the model of leader in which terms do not count.
+// modelSingle is the model of the checker leader that ignores terms.
 const modelSingle = "single"
 
-// single checks that at most one node leads at a time. It is for systems whose terms protect nothing, because members
-// accept messages with an old term: there, a second leader is the damage. In systems such as Raft, a deposed leader
-// may believe for a while that it still leads, and can do no harm.
+// single checks that at most one node leads at a time. It is for systems whose members accept messages with an old
+// term, so that a second leader does harm. In Raft, by contrast, a deposed leader may harmlessly believe for a while
+// that it still leads.
 //
-// The check rests on what nodes say about themselves. Two nodes lead at once if the first says that it leads, then
-// the second says so, and then the first says so again, for the same term. The answers must be far enough apart to be
-// sure that they were given in this order.
+// The check uses the statuses that nodes report. Two nodes lead at once if the first reports that it leads, then the
+// second does, and then the first does again for the same term. The reports must be far enough apart for their order to
+// be certain.
 type single struct{ Options }
 
-// outages returns the moments at which each node exited, or was killed, or paused, in order.
-func outages(notes *history.Notes) map[string][]stretch {
-	at := periodsByNode(notes.Faults, func(f history.Fault) ([]string, stretch) {
-		return f.Took.Down, stretch{f.Began, f.Began}
+// outages returns the sorted times at which each node exited, was killed or was paused.
+func outages(notes *history.Notes) map[string][]interval {
+	at := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
+		return f.Took.Down, interval{f.Began, f.Began}
 	})
 	for _, e := range notes.Exits {
-		at[e.Node] = append(at[e.Node], stretch{e.At, e.At})
+		at[e.Node] = append(at[e.Node], interval{e.At, e.At})
 	}
 	for node, moments := range at {
 		at[node] = merged(moments)
@@ -37,10 +37,9 @@ func outages(notes *history.Notes) map[string][]stretch {
 	return at
 }
 
-// answerWithin is how long a node may take to answer about itself: what comes by so much later was asked later.
+// answerWithin is the longest time that a status request takes. Statuses further apart are certainly in order.
 const answerWithin = 500 * time.Millisecond
 
-// Check implements [Checker].
 func (c single) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -53,20 +52,20 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 	}
 	type reign struct{ first, last history.Said[history.Status] }
 	var reigns []reign
-	open := make(map[string]int) // by node: its reign that has not ended
+	open := make(map[string]int) // by node: the index of its current reign
 	var leads []history.Said[history.Status]
 	downs := outages(notes)
 	for s := range budgeted(b, 2*noteBytes, slices.Values(notes.Statuses)) {
 		i, reigning := open[s.Node]
-		if reigning && overlapsAny(downs[s.Node], stretch{reigns[i].last.At + 1, s.At}) {
-			reigning = false // it may have begun anew
+		if reigning && overlapsAny(downs[s.Node], interval{reigns[i].last.At + 1, s.At}) {
+			reigning = false // it may have been elected again
 		}
 		if s.What.Role != "leader" {
 			delete(open, s.Node)
 			continue
 		}
 		if s.At < load.From {
-			continue // whoever is up first may lead until the others are
+			continue // the first node to start may lead until the others are up
 		}
 		leads = append(leads, s)
 		if reigning && reigns[i].first.What.Term == s.What.Term {
@@ -95,16 +94,13 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if len(notes.Claims) == 0 && len(reigns) == 0 {
-		return Result{
-			Verdict: Unknown,
-			Why:     "no node ever said that it leads, so that there is nothing to check: use a longer run",
-		}
+		return unknownf("no node ever said that it leads, so that there is nothing to check: use a longer run")
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("leaders were elected %s, and no two led at once, as far as they "+
-		"could be asked", times(len(Elections(notes))+1))}
+	return validf("leaders were elected %s, and no two led at once, as far as they "+
+		"could be asked", times(len(Elections(notes))+1))
 }
 
-// atOnce is the finding that a node said that it leads between two such answers of another node.
+// atOnce returns the finding for a claim to lead that lies between two claims of another node.
 func atOnce(first, other, last history.Said[history.Status]) Finding {
 	why := fmt.Sprintf("%s said at %s that it leads, while %s did from %s to %s", quoted(other.Node), seconds(other.At),
 		quoted(first.Node), seconds(first.At), seconds(last.At))
@@ -114,7 +110,6 @@ func atOnce(first, other, last history.Said[history.Status]) Finding {
 		observation(last.Index, last.Node, last.At, "still claimed to lead"))
 }
 
-// ofTerm says of which term a leader is, if there are terms.
 func ofTerm(term uint64) string {
 	if term == 0 {
 		return ""

@@ -7,17 +7,16 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// These are the limits from which on a run counts as starved: the machine had too little time for it. On two
-// processors, the default run leaves a fifth of their time idle, and other processes use a twentieth. Beside two busy
-// loops, nothing is idle, and other processes use half (docs/checking.md).
+// Thresholds for a starved run, one that got too little CPU time. On two processors, the default run leaves 20 % idle,
+// and other processes use 5 %. Beside two busy loops, nothing is idle, and others use 50 % (docs/checking.md).
 const (
 	starvedIdle   = 0.05
 	starvedOthers = 0.25
-	starvedLate   = 100 * time.Millisecond // one in a hundred times
-	starvedMost   = 2 * time.Second        // once
+	starvedLate   = 100 * time.Millisecond // 99th percentile of the scheduling delay
+	starvedMost   = 2 * time.Second        // maximum of the scheduling delay
 )
 
-// Starved says why the machine had too little time for a run; empty if it had enough, or nothing is known of it.
+// Starved explains why a run got too little CPU time. It returns "" if it got enough, or if that was not recorded.
 func Starved(h *history.History) string {
 	m := h.Notes().Machine
 	switch {
@@ -29,8 +28,7 @@ func Starved(h *history.History) string {
 		return fmt.Sprintf("the machine was starved: in 1 %% of measurements, sunder itself ran %s late or later",
 			m.LateP99.Round(time.Millisecond))
 	case m.LateMax > starvedMost:
-		return fmt.Sprintf("the machine was starved: sunder itself once ran %s late",
-			m.LateMax.Round(time.Millisecond))
+		return fmt.Sprintf("the machine was starved: sunder itself once ran %s late", m.LateMax.Round(time.Millisecond))
 	}
 	return ""
 }

@@ -14,17 +14,16 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// state checks State Machine Safety (Raft, Figure 3) as far as it shows from outside: nodes that
-// have applied the same log index, or are at the same revision, must report the same hash of their
-// state. It knows no more than what was looked at, and says when that was.
+// state checks State Machine Safety (Raft, Figure 3) from the outside: nodes at the same applied index or revision must
+// report the same hash of their state. It sees only the sampled hashes, so its result says when they were taken.
 type state struct{ Options }
 
-// place is where in the target's order of things a state was hashed.
+// place is the position in the target's log at which a state was hashed.
 type place struct {
 	part  string // of the state; empty for the keys
-	of    string // what is counted
+	of    string // the unit, such as "index" or "revision"
 	at    uint64
-	since int64 // how far the past is forgotten
+	since int64 // the compaction revision
 }
 
 // KindStates attaches the hashes of nodes whose states have diverged: []Sighting.
@@ -39,7 +38,6 @@ type Sighting struct {
 	Index int           `json:"index"` // of the event
 }
 
-// Check implements [Checker].
 func (c state) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -55,13 +53,13 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		seen[p] = append(seen[p], Sighting{node, fmt.Sprintf("%s %d", p.of, p.at), hash, at, index})
 	}
 	for s := range budgeted(b, noteBytes, slices.Values(notes.Statuses)) {
-		if s.What.Hash != "" && s.What.Applied > 0 { // nodes that have done nothing do not differ
+		if s.What.Hash != "" && s.What.Applied > 0 { // nodes that have applied nothing cannot differ
 			see(place{of: "index", at: s.What.Applied}, s.Index, s.At, s.Node, s.What.Hash)
 		}
 	}
 	for s := range budgeted(b, noteBytes, slices.Values(notes.Hashes)) {
 		if s.What.Revision == 0 {
-			continue // nothing was done yet, or nobody said how much
+			continue // nothing was applied yet, or the revision is unknown
 		}
 		p := place{of: "revision", at: s.What.Revision, since: s.What.Since}
 		if s.What.Part != "" {
@@ -69,7 +67,7 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		}
 		see(p, s.Index, s.At, s.Node, s.What.Sum)
 	}
-	var compared, before int // places at which nodes were compared, and those of them before the end
+	var compared, before int // positions compared: all, and those before the last heal
 	var differ []place
 	agree := make(map[string]bool)
 	parts := make(map[string]int) // how many nodes agree in each part
@@ -91,7 +89,7 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 			if compared++; len(late) == 0 {
 				before++
 			}
-			if len(late) > 1 { // with each other, and not with what one of them was long ago
+			if len(late) > 1 { // compared with each other, not with an old hash
 				maps.Copy(agree, late)
 			}
 		}
@@ -100,33 +98,20 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		return diverged(h, seen, differ)
 	}
 	if len(agree) == 0 {
-		return Result{
-			Verdict: Unknown,
-			Why:     "after the last heal, no two nodes were seen at the same place of their logs: there is nothing to compare",
-		}
+		return unknownf("after the last heal, no two nodes were seen at the same place of their logs: there is nothing " +
+			"to compare")
 	}
 	for _, node := range notes.MembersAt(h.End()) {
 		if !agree[node] {
-			return Result{
-				Verdict: Unknown,
-				Why: fmt.Sprintf("after the last heal, %s was not seen at the same place of its log as "+
-					"others: its state was compared with none; if it is slow to catch up, raise --recover-timeout", node),
-			}
+			return unknownf("after the last heal, %s was not seen at the same place of its log as others: its state was "+
+				"compared with none; if it is slow to catch up, raise --recover-timeout", node)
 		}
 	}
-	return Result{
-		Verdict: Valid,
-		Why: fmt.Sprintf(
-			"nodes were in the same state at each of %s at which they were compared, %d of them before the last heal; all "+
-				"%d agree at the end",
-			count(compared, "place"),
-			before,
-			len(agree),
-		) + comparedParts(parts, len(agree)),
-	}
+	return validf("nodes were in the same state at each of %s at which they were compared, %d of them before the last "+
+		"heal; all %d agree at the end%s", count(compared, "place"), before, len(agree), comparedParts(parts, len(agree)))
 }
 
-// comparedParts says in which other parts of their state the nodes agree, and which were not compared on all of them.
+// comparedParts lists the other parts of the state in which all nodes agree, and those that were not fully compared.
 func comparedParts(parts map[string]int, nodes int) (clause string) {
 	var all, some []string
 	for _, part := range slices.Sorted(maps.Keys(parts)) {
@@ -145,9 +130,9 @@ func comparedParts(parts map[string]int, nodes int) (clause string) {
 	return clause
 }
 
-// diverged says which nodes differ from the others, from where on, and when that was seen.
+// diverged reports which nodes differ from the others, from which position on, and when that was seen.
 func diverged(h *history.History, seen map[place][]Sighting, differ []place) Result {
-	// The first place at which they differ, of one kind; hashes of different parts of the past say nothing of each other.
+	// Find the first differing position of one kind. Hashes with different compaction revisions are not comparable.
 	slices.SortFunc(differ, func(a, b place) int {
 		return cmp.Or(strings.Compare(a.part, b.part), strings.Compare(b.of, a.of), cmp.Compare(a.at, b.at),
 			cmp.Compare(a.since, b.since))
@@ -163,7 +148,7 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 			byHash[s.Hash] = append(byHash[s.Hash], s)
 		}
 	}
-	// The odd ones are fewer than the others.
+	// The most common hash comes first.
 	slices.SortStableFunc(hashes, func(a, b string) int { return cmp.Compare(len(byHash[b]), len(byHash[a])) })
 	var parts []string
 	var evidence []Sighting
@@ -181,7 +166,7 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 		}
 		parts = append(parts, fmt.Sprintf("%s %s %s", strings.Join(nodes, ", "), verb, quoted(hash)))
 	}
-	// One hash says nothing: it was seen when the first other one was.
+	// The divergence became visible with the first hash that differs from the earliest one.
 	inOrder := slices.SortedFunc(slices.Values(evidence), func(a, b Sighting) int { return cmp.Compare(a.Index, b.Index) })
 	at := inOrder[slices.IndexFunc(inOrder, func(s Sighting) bool { return s.Hash != inOrder[0].Hash })]
 	why := fmt.Sprintf("the nodes' states have diverged: at %s, %s (seen at %s)",
@@ -197,7 +182,7 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 		}
 		why += fmt.Sprintf("; the odd %s %s", subject, strings.Join(odd, ", "))
 	}
-	// The last place before it at which the same nodes agreed, of the same part of the past.
+	// Find the last earlier position, with the same compaction revision, at which these nodes agreed.
 	last, agreed := uint64(0), time.Duration(0)
 	for p, all := range seen {
 		if p.of == first.of && p.since == first.since && p.at < first.at && p.at > last && sameNodes(all, evidence) {
@@ -219,8 +204,8 @@ func diverged(h *history.History, seen map[place][]Sighting, differ []place) Res
 	return Result{Verdict: Invalid, Ops: ops, Attach: attach(KindStates, evidence), Why: why, Findings: []Finding{f}}
 }
 
-// divergence is the finding about the first two sightings that differ. It blames the one whose hash fewer nodes have,
-// or else the second. hashes are the keys of byHash, the most common first.
+// divergence returns the finding for the first two sightings that differ. It blames the one whose hash fewer nodes
+// have, or else the second. hashes are the keys of byHash, the most common first.
 func divergence(first, second Sighting, byHash map[string][]Sighting, hashes []string) Finding {
 	common, odd := first, second
 	if len(byHash[first.Hash]) < len(byHash[second.Hash]) {
@@ -247,14 +232,15 @@ func divergence(first, second Sighting, byHash map[string][]Sighting, hashes []s
 			seconds(first.At), seconds(second.At))
 	}
 	had := func(s Sighting) Evidence {
-		return observation(s.Index, s.Node, s.At, fmt.Sprintf("had hash %s for %s", quoted(foreign.Clip(s.Hash, maxValue)), s.Place))
+		hash := quoted(foreign.Clip(s.Hash, maxValue))
+		return observation(s.Index, s.Node, s.At, fmt.Sprintf("had hash %s for %s", hash, s.Place))
 	}
 	f := newFinding(Anomaly{Name: DivergedState, Why: why}, "", had(common), had(odd).blamed())
 	f.At = second.At
 	return f
 }
 
-// reached returns when a client was first answered from a place, or from one behind it.
+// reached returns the time of the first response to a client at or after a position.
 func reached(h *history.History, p place) (at time.Duration, ok bool) {
 	if p.of != "revision" {
 		return 0, false
@@ -273,7 +259,7 @@ func sameNodes(here, elsewhere []Sighting) bool {
 	for _, s := range here {
 		said[s.Node] = s.Hash
 	}
-	agree := make(map[string]bool) // hashes elsewhere, of nodes that were seen here
+	agree := make(map[string]bool) // the differing hashes of the nodes that were seen here
 	for _, s := range elsewhere {
 		if _, ok := said[s.Node]; ok {
 			agree[s.Hash] = true

@@ -12,14 +12,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// stats counts. An operation that never succeeded was not tested, whatever else was; and one that never succeeded
-// while there were faults was not tested under them.
+// stats counts the outcomes of each operation. An operation that never succeeded was not tested, and one that never
+// succeeded during a fault was not tested under faults. Both make the verdict Unknown.
 type stats struct{}
 
 // KindCounts attaches counts and latencies for each operation: map[string]Counts.
 const KindCounts = "counts"
 
-// Counts are how the calls of one operation ended, and how long the successful ones took.
+// Counts are the outcomes of one operation's calls, and the latencies of the successful ones.
 type Counts struct {
 	OK   int           `json:"ok"`
 	Fail int           `json:"fail"`
@@ -31,11 +31,10 @@ type Counts struct {
 	Mismatch int `json:"mismatch,omitempty"`
 }
 
-// rare is a share of all calls. An operation with fewer calls need not succeed while there are faults: by chance, all
-// of its few calls may have come while the cluster could not serve. The verdict names such an operation.
+// rare is the share of all calls below which an operation need not succeed during faults: its few calls may all have
+// hit an outage by chance. The result still names such an operation.
 const rare = 0.01
 
-// Check implements [Checker].
 func (stats) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	counts := make(map[string]Counts)
@@ -48,20 +47,20 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	if len(counts) == 0 && h.Len() == 0 {
 		return Result{Verdict: Unknown, Why: "there are no operations", Attach: attach(KindCounts, counts)}
 	}
-	var broken []stretch
+	var broken []interval
 	for _, f := range notes.Faults {
 		if f.Confirmed {
-			broken = append(broken, stretch{f.InForce, min(f.Healing, h.End())})
+			broken = append(broken, interval{f.InForce, min(f.Healing, h.End())})
 		}
 	}
 	broken = merged(broken)
-	// Where faults never leave a quorum for long, as on one node, nothing can be asked for.
+	// If faults never leave a quorum for long, as with a single node, no success can be required.
 	could := time.Duration(0)
 	for _, b := range broken {
 		could += length(reachable(notes, b), b)
 	}
-	under := make(map[string]bool)          // faults
-	errs := make(map[string]map[string]int) // by operation: how often each error came
+	under := make(map[string]bool)          // operations that succeeded during a fault
+	errs := make(map[string]map[string]int) // by operation: the count of each error
 	for c := range h.Calls() {
 		n := counts[c.F()]
 		switch c.Kind() {
@@ -110,7 +109,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			default:
 				calm = append(calm, quoted(f))
 			}
-		} else if secondary(f) && c.Fail+c.Info < leastCalls {
+		} else if secondary(f) && c.Fail+c.Info < minCalls {
 			seldom = append(seldom, quoted(f))
 		} else {
 			never = append(never, quoted(f))
@@ -138,14 +137,12 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	case len(calm) > 0:
 		r.Verdict, r.Why = Unknown, fmt.Sprintf(
 			"%s never succeeded while there were faults (%s): more clients, shorter faults or a longer run may help",
-			strings.Join(calm, ", "),
-			r.Why,
-		)
+			strings.Join(calm, ", "), r.Why)
 	}
 	return r
 }
 
-// commonest says what most calls of an operation failed with; empty if nothing was said.
+// commonest describes the most frequent error of an operation, or returns "" if none was recorded.
 func commonest(f string, errs map[string]int) string {
 	most := ""
 	for _, text := range slices.Sorted(maps.Keys(errs)) {

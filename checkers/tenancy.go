@@ -11,9 +11,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// tenancy is what the answers show of the time for which a key was in one state: held by a lease, or empty. The state
-// began no later than from, and ended no earlier than to. A key is in one state at a time, so two tenancies conflict if
-// each began before the other ended (Gibbons and Korach's zones).
+// tenancy is a period in which a key was provably in one state: held by a lease, or empty. The state began no later
+// than from, and ended no earlier than to. A key is in one state at a time, so two tenancies conflict if each began
+// before the other ended (Gibbons and Korach's zones).
 type tenancy struct {
 	from, to time.Duration
 	lease    *granted // nil if the key was empty
@@ -21,8 +21,8 @@ type tenancy struct {
 
 func (a tenancy) conflicts(b tenancy) bool { return a.from < b.to && b.from < a.to }
 
-// tenancy returns that of a lease, and the call that shows it to last so long. A lease lasts until its TTL is over or
-// a revoke is called, and at least until the last call that found it.
+// tenancy returns the lease's tenancy, and the call that proves its end. A lease lasts until its TTL is over or a
+// revoke is called, and at least until the last call that found it.
 func (l *granted) tenancy() (tenancy, history.Op) {
 	t, shown := tenancy{l.there, l.grant.Call.At, l}, l.grant
 	lasts := func(to time.Duration, op history.Op) {
@@ -48,8 +48,8 @@ func (l *granted) tenancy() (tenancy, history.Op) {
 	return t, shown
 }
 
-// endedDuring returns a call that shows the lease to have ended within a tenancy: a revoke that succeeded, or a call
-// that was refused because the lease was gone.
+// endedDuring returns a call that proves that the lease ended within t: a successful revoke, or a call that was refused
+// because the lease was gone.
 func (l *granted) endedDuring(t tenancy) (history.Op, bool) {
 	for _, op := range l.revokes {
 		if op.Return.Kind == history.OK && op.Return.At < t.to {
@@ -64,16 +64,15 @@ func (l *granted) endedDuring(t tenancy) (history.Op, bool) {
 	return history.Op{}, false
 }
 
-// tenancies are all of one key.
+// tenancies indexes the tenancies of one key.
 type tenancies struct {
 	budget *budget.Budget
 	leases []*granted // whose grants were not refused, in the order of their calls
-	all    []tenancy  // by from
+	all    []tenancy  // sorted by from
 	// longest[i] are the two of all[:i+1] that end last.
 	longest [][2]tenancy
 }
 
-// tenanciesOf returns those of each key.
 func tenanciesOf(b *budget.Budget, h *history.History, leases []*granted) map[string]*tenancies {
 	byKey := map[string]*tenancies{}
 	for _, l := range leases {
@@ -106,7 +105,7 @@ func tenanciesOf(b *budget.Budget, h *history.History, leases []*granted) map[st
 	return byKey
 }
 
-// rival returns another tenancy that conflicts with that of a lease.
+// rival returns a tenancy that conflicts with a lease's tenancy t.
 func (k *tenancies) rival(t tenancy) (tenancy, bool) {
 	if n := sort.Search(len(k.all), func(i int) bool { return k.all[i].from >= t.to }); n > 0 {
 		for _, other := range k.longest[n-1] {
@@ -153,7 +152,7 @@ func (k *tenancies) contradicted(l *granted) *finding {
 	}
 	other, ok := k.rival(t)
 	switch {
-	case !ok || other.lease != nil && other.from < t.from: // the lease that was there first reports it
+	case !ok || other.lease != nil && other.from < t.from: // reported when the earlier lease is checked
 		return nil
 	case other.lease == nil:
 		for _, op := range l.gone {
@@ -173,7 +172,7 @@ func (k *tenancies) contradicted(l *granted) *finding {
 		early: shown.Call.At < first.Return.At}
 }
 
-// mayBeHeld reports whether some lease can have held the key at a moment of a call.
+// mayBeHeld reports whether any lease may have held the key at some time during a call.
 func (k *tenancies) mayBeHeld(op history.Op) bool {
 	asked := sort.Search(len(k.leases), func(i int) bool { return k.leases[i].grant.Call.At > op.Return.At })
 	for _, l := range slices.Backward(k.leases[:asked]) {

@@ -12,30 +12,28 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The operations of workloads in which clients hold something.
+// The operations of the workloads lock and election.
 var (
 	takes  = []string{"acquire", "campaign"}
 	gives  = []string{"release", "resign"}
 	writes = []string{"write"}
 )
 
-// Tenure is the time for which a client held a lock, or led, as far as it knew.
+// Tenure is a period in which a client believed that it held a lock or was the leader.
 type Tenure struct {
 	Lock    string `json:"lock"`
 	Process int    `json:"process"`
-	Node    string `json:"node"` // the companion that the client is in
+	Node    string `json:"node"` // the companion process that runs the client
 	Token   uint64 `json:"token"`
-	// Asked is when the client called for the lock, and From when it was told that it has it. It held the lock at least
-	// until Until: when it called to release the lock, was told that it had lost it, or, if it was never heard of again,
-	// made its last write. Perhaps is the latest time until which it may have held the lock; [history.Never] if that is
-	// not known.
+	// Asked is when the client requested the lock, and From is when it got the response. It held the lock at least
+	// until Until: when it called release, learned that it had lost the lock or, failing both, made its last write.
+	// Perhaps is the latest possible end, or [history.Never] if that is unknown.
 	Asked   time.Duration `json:"asked_ns"`
 	From    time.Duration `json:"from_ns"`
 	Until   time.Duration `json:"until_ns"`
 	Perhaps time.Duration `json:"perhaps_ns"`
-	// Ended is how it ended.
-	Ended Ending `json:"ended"`
-	// Index and Last are the events of the answer that it has the lock, and of what Until is known by.
+	Ended   Ending        `json:"ended"`
+	// Index is the event that granted the lock, and Last is the event that determines Until.
 	Index int `json:"index"`
 	Last  int `json:"last"`
 }
@@ -46,20 +44,17 @@ type Ending string
 // How tenures end.
 const (
 	Released   Ending = "released"
-	Told       Ending = "told"    // that it holds it no more
-	Refused    Ending = "refused" // by the resource, for its token
-	NotHeardOf Ending = "unheard" // its client was not heard of again
+	Told       Ending = "told"    // the client learned that it had lost the lock
+	Refused    Ending = "refused" // the resource refused the client's token
+	NotHeardOf Ending = "unheard" // the client recorded nothing more
 )
 
-// who names the holder of a tenure.
 func (t Tenure) who() string { return fmt.Sprintf("process %d at %s", t.Process, quoted(t.Node)) }
 
-// since says from when, and by which token.
 func (t Tenure) since() string {
 	return fmt.Sprintf("%s held %s from %s (token %d)", t.who(), quoted(t.Lock), seconds(t.From), t.Token)
 }
 
-// end says how it ended.
 func (t Tenure) end() string {
 	switch t.Ended {
 	case Released:
@@ -75,38 +70,37 @@ func (t Tenure) end() string {
 // Overlap is a tenure whose holder still believed that it held the lock when another client got the same lock. Next
 // is the first such client; more may have followed before the holder learned of it.
 type Overlap struct {
-	Holder int `json:"holder"` // their places in Tenures.All
+	Holder int `json:"holder"` // Holder and Next index Tenures.All
 	Next   int `json:"next"`
 }
 
-// GuardedWrite is a write to the resource, in its own order.
+// GuardedWrite is a write as the guarded resource logged it.
 type GuardedWrite struct {
 	history.Guarded
-	At     time.Duration `json:"at_ns"` // it was made known
+	At     time.Duration `json:"at_ns"` // when the log line was read
 	Index  int           `json:"index"`
-	Tenure int           `json:"tenure"` // its place in Tenures.All
+	Tenure int           `json:"tenure"` // indexes Tenures.All
 }
 
 // Tenures are all tenures of a history, and the writes that were made under them.
 type Tenures struct {
-	All    []Tenure       `json:"all"` // by the times of their answers
+	All    []Tenure       `json:"all"` // sorted by From
 	Writes []GuardedWrite `json:"writes"`
-	// Overlaps are the tenures that overlap later ones for sure, by when that began.
+	// Overlaps are the tenures that certainly overlap later ones, sorted by the start of the overlap.
 	Overlaps []Overlap `json:"overlaps,omitempty"`
 	// Refused is how many writes the resource refused.
 	Refused int `json:"refused"`
 }
 
-// KindTenures attaches who held what, and what was written meanwhile: a [Tenures].
+// KindTenures attaches a [Tenures].
 const KindTenures = "tenures"
 
-// openTenure is a tenure that has not ended yet.
 type openTenure struct {
 	Tenure
 	lost bool
 }
 
-// tenuresOf reads the tenures of a history. An error says what in it cannot be.
+// tenuresOf returns the tenures of a history, or an error if the history is inconsistent.
 func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 	notes := h.Notes()
 	type held struct {
@@ -122,7 +116,7 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 		if slices.Contains(writes, op.Call.F) {
 			value, err := strconv.ParseUint(string(op.Call.Value), 10, 64)
 			if _, twice := under[value]; err != nil || twice {
-				return t, fmt.Errorf("event %d: guarded writes have numbers, and each another one", op.Call.Index)
+				return t, fmt.Errorf("event %d: the value of a guarded write must be a unique number", op.Call.Index)
 			}
 			under[value] = write{op.Call.Process, op.Call.Key, now}
 		}
@@ -146,7 +140,7 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 				Ended: NotHeardOf, Index: op.Return.Index, Last: op.Return.Index,
 			}}
 			done = append(done, open[at])
-		case now == nil: // it was refused, or is told so now
+		case now == nil: // the client holds no lock
 		// A tenure is extended only by calls that succeeded or that the resource refused. They show that the client
 		// believed that it held the lock. Any other call that failed may never have reached the client, or may have
 		// reached a process that had been restarted.
@@ -176,7 +170,7 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 		granted[g] = append(granted[g], one)
 	}
 	for l := range budgeted(b, 0, slices.Values(notes.Lost)) {
-		var o *openTenure // the last of those that it can be of
+		var o *openTenure // the latest tenure that the loss can refer to
 		candidates := granted[grant{held{l.What.Process, l.What.Lock}, l.What.Token}]
 		b.Step(len(candidates))
 		for _, one := range candidates {
@@ -185,11 +179,11 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 			}
 		}
 		if o == nil {
-			continue // of one whose answer nobody has waited for
+			continue // the acquire's response was never recorded
 		}
 		o.lost = true
 		if (o.Ended == Released || o.Ended == Refused) && o.Until < l.What.At {
-			continue // it was over before
+			continue // the tenure had already ended
 		}
 		o.Until, o.Perhaps = max(o.From, l.What.At), max(o.From, l.What.At)
 		o.Ended, o.Last = Told, l.Index
@@ -204,25 +198,25 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 	return t, t.read(notes.Guarded, under, places)
 }
 
-// write is a call of a guarded write, and the tenure that its process had then; nil if it had none.
+// write is a call of a guarded write, with its process's tenure at the time, if any.
 type write struct {
 	process int
 	lock    string
 	under   *openTenure
 }
 
-// until notes that a tenure lasted until a call at the least.
+// until extends a tenure to the time of a call.
 func (o *openTenure) until(call history.Event, how Ending) {
 	o.Until, o.Ended, o.Last = max(o.From, call.At), how, call.Index
 }
 
-// read takes the writes that the resource tells of.
+// read adds the writes that the resource logged, and matches them with their calls.
 func (t *Tenures) read(said []history.Said[history.Guarded], calls map[uint64]write, places map[*openTenure]int) error {
 	for _, s := range said {
 		c := calls[s.What.Value]
 		place, ok := places[c.under]
 		if !ok || c.process != s.What.Process || c.lock != s.What.Lock || t.All[place].Token != s.What.Token {
-			return fmt.Errorf("event %d: the resource tells of a write of %d by process %d with token %d of %s, which it did "+
+			return fmt.Errorf("event %d: the resource logged a write of %d by process %d with token %d of %s, which it did "+
 				"not call, or not with that", s.Index, s.What.Value, s.What.Process, s.What.Token, quoted(s.What.Lock))
 		}
 		t.Writes = append(t.Writes, GuardedWrite{s.What, s.At, s.Index, place})
@@ -233,17 +227,17 @@ func (t *Tenures) read(said []history.Said[history.Guarded], calls map[uint64]wr
 	return nil
 }
 
-// overlaps returns the tenures that overlap later ones of the same lock for sure. Tenures are by when they began.
+// overlaps returns the tenures that certainly overlap later ones of the same lock. all must be sorted by start.
 func overlaps(all []Tenure) (found []Overlap) {
-	open := make(map[string][]int) // by lock: those that may overlap what comes, and overlap nothing yet
+	open := make(map[string][]int) // by lock: tenures without an overlap that may still get one
 	for i, t := range all {
 		still := open[t.Lock][:0]
 		for _, j := range open[t.Lock] {
 			switch o := all[j]; {
-			case o.Until <= t.From: // it was over
+			case o.Until <= t.From: // already ended
 			case t.From < t.Until:
 				found = append(found, Overlap{j, i})
-			default: // nobody knows how long that one was held
+			default: // t has no known duration
 				still = append(still, j)
 			}
 		}
@@ -252,7 +246,7 @@ func overlaps(all []Tenure) (found []Overlap) {
 	return found
 }
 
-// longest returns for how long, at the most, a holder did not know that another client had got the lock.
+// longest returns the longest time for which a holder was unaware that another client had acquired the lock.
 func (t Tenures) longest() (d time.Duration) {
 	for _, o := range t.Overlaps {
 		d = max(d, t.All[o.Holder].Until-t.All[o.Next].From)
@@ -260,10 +254,10 @@ func (t Tenures) longest() (d time.Duration) {
 	return d
 }
 
-// competed says why the tenures prove nothing; it is empty if they prove something. For that, a client must have got
-// a lock that it had asked for while another client held it.
-func (t Tenures) competed() string {
-	latest := make(map[string]Tenure) // by lock: that which lasted longest so far
+// noContention returns "" if there was contention: a client got a lock that it had requested while another client held
+// it. Otherwise it explains why the tenures prove nothing.
+func (t Tenures) noContention() string {
+	latest := make(map[string]Tenure) // by lock: the tenure with the latest end so far
 	for _, one := range t.All {
 		before, ok := latest[one.Lock]
 		if ok && before.Process != one.Process && one.Asked < before.Until {
@@ -274,13 +268,13 @@ func (t Tenures) competed() string {
 		}
 	}
 	if len(t.All) == 0 {
-		return "nobody ever held anything, so that there is nothing to check: use a longer run, or a longer --ttl"
+		return "no client ever held a lock, so there is nothing to check: use a longer run, or a longer --ttl"
 	}
-	return "nobody ever got a lock that it had asked for while another client held it, so that nothing was competed " +
-		"for: use more clients (--clients), or a longer run"
+	return "no client got a lock that it had requested while another client held it, so there was no " +
+		"contention: use more clients (--clients), or a longer run"
 }
 
-// accepted returns the writes that the resource accepted, by lock and in its order.
+// accepted returns each lock's accepted writes, in the order in which the resource applied them.
 func (t Tenures) accepted() map[string][]GuardedWrite {
 	byLock := make(map[string][]GuardedWrite)
 	for _, w := range t.Writes {

@@ -144,8 +144,8 @@ func TestTenures(t *testing.T) {
 		`by process 2 with token 1 of a, wh`: locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 2, "a", 1, 9, true),
 		`with token 2 of a, which it did no`: locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 1, "a", 2, 9, true),
 		`of b, which it did not call`:        locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 1, "b", 1, 9, true),
-		`each another one`:                   locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, "9", "9").call(1, "write", "a", 4, 5, history.OK, "9", "9"),
-		`guarded writes have numbers`:        locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, `"x"`, "9"),
+		`must be a unique number`:            locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, "9", "9").call(1, "write", "a", 4, 5, history.OK, "9", "9"),
+		`the value of a guarded write`:       locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, `"x"`, "9"),
 	} {
 		_, err := tenuresOf(budget.New(t.Context(), 0), h.history())
 		require.ErrorContains(t, err, want)

@@ -15,41 +15,39 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// KindTimeline attaches the operations that cannot be explained: a [Timeline].
+// KindTimeline attaches a [Timeline].
 const KindTimeline = "timeline"
 
-// Timeline is a small part of the history of one key, which shows what is wrong with it.
+// Timeline is a small excerpt of a history that demonstrates a violation.
 type Timeline struct {
 	Key string `json:"key"`
-	// Of says what it is of, if not of one key: "the store".
+	// Of names the subject if it is not a single key, such as "the store".
 	Of  string       `json:"of,omitempty"`
 	Ops []TimelineOp `json:"ops"`
-	// About is what the operations show; empty is that no order explains them.
+	// About describes the operations. Empty means that they have no legal order.
 	About string `json:"about,omitempty"`
-	// Whole says how many operations the key has in all.
+	// Whole is the total number of operations on the key.
 	Whole int `json:"whole"`
-	// Engine found it; Confirmed says that porcupine says the same of Ops.
+	// Engine is the algorithm that found the violation. Confirmed reports that porcupine also rejects Ops.
 	Engine    string `json:"engine,omitempty"`
 	Confirmed bool   `json:"confirmed,omitempty"`
-	// ByVersion says that the values alone are linearizable: what the target told of its versions
-	// contradicts them.
+	// ByVersion reports that the values alone are linearizable, but contradict the versions that the target returned.
 	ByVersion bool `json:"by_version,omitempty"`
-	// Left counts operations that are left out for want of time to find a smaller part.
+	// Left counts the operations that are omitted because there was no time to minimize the proof.
 	Left int `json:"left,omitempty"`
-	// Legal are the values that the culprit might have found instead, given all that is known of the
-	// key; MoreLegal says that there may be others.
+	// Legal are values that the culprit could legally have returned, given the key's whole history. MoreLegal reports
+	// that there may be others.
 	Legal     []string `json:"legal,omitempty"`
 	MoreLegal bool     `json:"more_legal,omitempty"`
-	// Origin says what is odd about the value that the culprit found, if anything is: that nobody wrote it, or that a
-	// write that was recorded as failed did.
+	// Origin is set if the value that the culprit returned was never written, or only by a write recorded as failed.
 	Origin string `json:"origin,omitempty"`
-	// Near are other operations on the key, those that were called nearest to the culprit.
+	// Near are the other operations on the key that were invoked closest to the culprit.
 	Near []TimelineOp `json:"near,omitempty"`
 	// Anomaly classifies the violation; nil if the checker does not.
 	Anomaly *Anomaly `json:"anomaly,omitempty"`
 }
 
-// Subject names what the timeline is of.
+// Subject names the key or other subject of the timeline.
 func (t Timeline) Subject() string { return cmp.Or(t.Of, named(t.Key)) }
 
 // TimelineOp is one operation of a timeline.
@@ -59,11 +57,11 @@ type TimelineOp struct {
 	Node    string        `json:"node"`
 	Text    string        `json:"text"` // "write 3", "read -> 4"
 	Call    time.Duration `json:"call_ns"`
-	Return  time.Duration `json:"return_ns"` // history.Never if it is in doubt
-	// Culprit marks the operation with whose return it became impossible.
+	Return  time.Duration `json:"return_ns"` // history.Never if indeterminate
+	// Culprit marks the operation whose completion made the history illegal.
 	Culprit bool `json:"culprit,omitempty"`
-	// Order is the place of the operation, from 1, in an order that explains all but the culprit; 0 if it has
-	// none there.
+	// Order is the operation's position, from 1, in a legal order of all operations but the culprit, or 0 if it is not
+	// part of that order.
 	Order int `json:"order,omitempty"`
 	// ProcessName is the name that an imported history gives the process, if it is not a number.
 	ProcessName string `json:"process_name,omitempty"`
@@ -77,15 +75,15 @@ func (o TimelineOp) Client() string {
 	return strconv.Itoa(o.Process)
 }
 
-// maxTimeline bounds the operations of a timeline. Proofs are a dozen operations long, unless the time to
-// find such a short one is lacking.
+// maxTimeline limits the operations of a timeline. A proof has about a dozen, unless minimizing it timed out.
 const maxTimeline = 100
 
-// maxNear bounds the neighbours of a culprit that a timeline has.
+// maxNear limits the length of [Timeline].Near.
 const maxNear = 40
 
-// newTimeline draws a proof from the history of its key.
-func newTimeline(ctx context.Context, h *history.History, k *keyed, d register.Decision, p register.Proof) Timeline {
+func newTimeline(
+	ctx context.Context, h *history.History, k *keyHistory, d register.Decision, p register.Proof,
+) Timeline {
 	t := Timeline{Key: foreign.Clip(k.name, maxText), Whole: len(k.ops), Engine: string(d.Engine), ByVersion: d.ByVersion}
 	for _, o := range p.Ops {
 		whole := h.Op(int(o.ID))
@@ -93,7 +91,7 @@ func newTimeline(ctx context.Context, h *history.History, k *keyed, d register.D
 		switch {
 		case whole.Call.F != "cas":
 		case o.Action == register.Write:
-			text += " (as a write)" // what it found is of no account
+			text += " (as a write)" // its comparison is irrelevant to the proof
 		case o.Action == register.Read && whole.Return.Kind == history.OK:
 			text += " (as a read)"
 		}
@@ -118,25 +116,18 @@ func newTimeline(ctx context.Context, h *history.History, k *keyed, d register.D
 
 func newTimelineOp(o history.Op, text string) TimelineOp {
 	return TimelineOp{
-		Index:   o.Call.Index,
-		Process: o.Call.Process,
-		Node:    o.Call.Node,
-		Text:    foreign.Clip(text, maxText),
-		Call:    o.Call.At,
-		Return:  o.Return.At,
-
-		ProcessName: o.Call.ProcessName,
+		Index: o.Call.Index, Process: o.Call.Process, ProcessName: o.Call.ProcessName, Node: o.Call.Node,
+		Text: foreign.Clip(text, maxText), Call: o.Call.At, Return: o.Return.At,
 	}
 }
 
 func byIndex(a, b TimelineOp) int { return cmp.Compare(a.Index, b.Index) }
 
-// maxAlternatives limits the time to find out what would have been legal. This helps the reader, but it is not
-// evidence.
+// maxAlternatives limits the time to search for legal alternatives. They help the reader, but are not evidence.
 const maxAlternatives = 2 * time.Second
 
-// explain adds an order of all but the culprit, and what the culprit might have found.
-func (t *Timeline) explain(ctx context.Context, k *keyed, d register.Decision, p register.Proof) {
+// explain adds a legal order of the other operations, and the values that the culprit could have returned.
+func (t *Timeline) explain(ctx context.Context, k *keyHistory, d register.Decision, p register.Proof) {
 	if len(p.Ops) > maxTimeline {
 		return
 	}
@@ -153,8 +144,8 @@ func (t *Timeline) explain(ctx context.Context, k *keyed, d register.Decision, p
 	t.MoreLegal = len(legal) > 0 && !all
 }
 
-// origin says what is odd about the value that the culprit of a proof found. Often it is not the store that is wrong.
-func (k *keyed) origin(h *history.History, p register.Proof) string {
+// origin returns the text for [Timeline].Origin. Such a value often points to a mistake in the client or the setup.
+func (k *keyHistory) origin(h *history.History, p register.Proof) string {
 	i := slices.IndexFunc(p.Ops, func(o register.Op) bool { return o.ID == p.Last })
 	if i < 0 || p.Ops[i].Action != register.Read && p.Ops[i].Action != register.Swap {
 		return ""
@@ -183,18 +174,13 @@ func (k *keyed) origin(h *history.History, p register.Proof) string {
 		if k.id(left) == found {
 			return fmt.Sprintf(
 				"%s is the value of a %s that was recorded as failed (event %d): it happened all the same, or its client "+
-					"must record info",
-				value,
-				c.F(),
-				c.Index(),
-			)
+					"must record info", value, c.F(), c.Index())
 		}
 	}
-	return fmt.Sprintf("Nobody wrote %s: if the register may hold it at first, say so (--initial %s)",
+	return fmt.Sprintf("No operation wrote %s: if it is the initial value, say so (--initial %s)",
 		value, shellQuoted(k.text(found)))
 }
 
-// shellQuoted is a word as a shell takes it.
 func shellQuoted(word string) string {
 	if !strings.ContainsFunc(word, func(r rune) bool { return !strings.ContainsRune("0123456789.-", r) }) {
 		return word
@@ -202,17 +188,14 @@ func shellQuoted(word string) string {
 	return "'" + strings.ReplaceAll(quoted(word), "'", `'\''`) + "'"
 }
 
-// near returns the operations that were called nearest to the culprit of a proof, but for those shown.
-func (k *keyed) near(h *history.History, p register.Proof, shown []TimelineOp) (list []TimelineOp) {
+// near returns the operations that were invoked closest to the culprit, except those already shown.
+func (k *keyHistory) near(h *history.History, p register.Proof, shown []TimelineOp) (list []TimelineOp) {
 	known := make(map[int]bool, len(shown))
 	for _, o := range shown {
 		known[o.Index] = true
 	}
-	culprit, _ := slices.BinarySearchFunc(
-		k.ops,
-		p.Last,
-		func(o register.Op, id uint32) int { return cmp.Compare(o.ID, id) },
-	)
+	culprit, _ := slices.BinarySearchFunc(k.ops, p.Last,
+		func(o register.Op, id uint32) int { return cmp.Compare(o.ID, id) })
 	low, high := culprit-1, culprit+1
 	for ; len(list) < maxNear && (low >= 0 || high < len(k.ops)); low, high = low-1, high+1 {
 		for _, i := range []int{low, high} {
@@ -227,7 +210,6 @@ func (k *keyed) near(h *history.History, p register.Proof, shown []TimelineOp) (
 	return list
 }
 
-// sentence says what cannot be.
 func (t Timeline) sentence() string {
 	what := named(t.Key) + " is not linearizable"
 	if t.ByVersion {
@@ -237,7 +219,7 @@ func (t Timeline) sentence() string {
 	for _, o := range t.Ops {
 		if o.Culprit {
 			at := ""
-			if o.Node != "" { // another tool may not say
+			if o.Node != "" { // imported histories may lack it
 				at = " at " + quoted(o.Node)
 			}
 			what += fmt.Sprintf(" %s (process %s%s, %s to %s)", o.Text, o.Client(), at, seconds(o.Call), seconds(o.Return))
@@ -253,14 +235,12 @@ func (t Timeline) referee() string {
 	if n := len(t.Ops) + t.Left; n > maxConfirmed {
 		return fmt.Sprintf(
 			" (found by engine %s, and not confirmed by porcupine, which is not asked about more than %d operations)",
-			t.Engine,
-			maxConfirmed,
-		)
+			t.Engine, maxConfirmed)
 	}
-	return " (found by engine " + t.Engine + ", and not confirmed by porcupine, for want of time)"
+	return " (found by engine " + t.Engine + ", and not confirmed by porcupine, which ran out of time)"
 }
 
-// barsWidth is how many columns the bars of a text have.
+// barsWidth is the width in columns of the bars that [Timeline.Text] prints.
 const barsWidth = 48
 
 // Text draws a timeline for a terminal or a bug report, one line per operation. The bars show the order in which
@@ -289,7 +269,7 @@ func (t Timeline) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d of its %s, %s", t.Subject(), len(t.Ops), count(t.Whole, "operation"),
 		cmp.Or(t.About, "which no order explains"))
-	if t.Engine != "" { // old results do not say
+	if t.Engine != "" { // old results lack it
 		fmt.Fprintf(&b, " (engine %s)", t.Engine)
 	}
 	b.WriteString("\n")
@@ -304,7 +284,7 @@ func (t Timeline) Text() string {
 		}
 		bar := strings.Repeat(" ", from) + "|"
 		if o.Return == history.Never {
-			end = "in doubt"
+			end = "indeterminate"
 			bar += strings.Repeat("-", max(width-from-2, 0)) + ">"
 		} else if to := column(o.Return); to > from {
 			bar += strings.Repeat("-", to-from-1) + "|"
@@ -313,20 +293,8 @@ func (t Timeline) Text() string {
 		if node != "" {
 			node = quoted(node)
 		}
-		fmt.Fprintf(
-			&b,
-			"%*s %-*s  %-*s  process %-4s %-4s %s .. %s\n",
-			digits,
-			mark,
-			width,
-			bar,
-			words,
-			o.Text,
-			o.Client(),
-			node,
-			seconds(o.Call),
-			end,
-		)
+		fmt.Fprintf(&b, "%*s %-*s  %-*s  process %-4s %-4s %s .. %s\n", digits, mark, width, bar, words, o.Text,
+			o.Client(), node, seconds(o.Call), end)
 	}
 	if t.Left > 0 {
 		fmt.Fprintf(&b, "  … and %s more\n", count(t.Left, "operation"))
@@ -337,7 +305,7 @@ func (t Timeline) Text() string {
 	return b.String()
 }
 
-// Hints say what the numbers of a timeline are, and what would have been legal instead, as far as that is known.
+// Hints returns explanatory sentences: the meaning of the numbers, the origin of the value, and legal alternatives.
 func (t Timeline) Hints() (hints []string) {
 	if slices.ContainsFunc(t.Ops, func(o TimelineOp) bool { return o.Order > 0 }) {
 		hints = append(hints, "The numbers are an order that explains the others.")

@@ -17,8 +17,8 @@ import (
 // tree checks that the calls on each tree of keys are linearizable, refusals included; see package kvtree.
 type tree struct{ Options }
 
-// tombstoneLife is for how long a tombstone certainly exists: Consul keeps it for 15 minutes, by a clock that a fault
-// can make ten times as fast. The index of a listing may go back when it is removed.
+// tombstoneLife is the minimum lifetime of a tombstone: Consul keeps it for 15 minutes, on a clock that a fault can
+// speed up tenfold. The index of a listing may decrease once the tombstone is removed.
 const tombstoneLife = 90 * time.Second
 
 // Check implements [Checker]. The violations that it has found count even if a later tree exceeds the limits.
@@ -163,8 +163,8 @@ func treeCoverage(trees map[string][]*treecheck.Call) Result {
 		}
 		return "all verbs but " + list(never)
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf(
+	return validf(
 		"%s in %s are linearizable (%d refused, %d to blocking queries); %s succeeded alone, and %s in transactions",
 		count(answers, "answer"), count(len(trees), "tree"), refusals, blocking,
-		verbs(kvtree.SingleVerbs(), false), verbs(kvtree.TxnVerbs(), true))}
+		verbs(kvtree.SingleVerbs(), false), verbs(kvtree.TxnVerbs(), true))
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
 )
 
-// unexplained makes a result of an answer that no order of a tree's calls explains. The variant is the kind of request.
+// unexplained returns the result for a response that no order of a tree's calls explains. The variant is the kind of
+// request.
 func unexplained(h *history.History, root string, whole int, v *treecheck.Violation) Result {
 	r := v.Culprit.Request
 	variant := string(r.Ops[0].Verb)
@@ -33,7 +34,7 @@ func unexplained(h *history.History, root string, whole int, v *treecheck.Violat
 		append(v.Changes, v.Culprit))
 }
 
-// indexWentBack makes a result of the proof that [treecheck.Regression] returns.
+// indexWentBack returns the result for a proof from [treecheck.Regression].
 func indexWentBack(h *history.History, root string, whole int, proof []*treecheck.Call) Result {
 	earlier, later := proof[0], proof[2]
 	why := fmt.Sprintf("the index of listing %s went back from %d to %d at %s, after a shorter prefix was deleted",
@@ -41,23 +42,16 @@ func indexWentBack(h *history.History, root string, whole int, proof []*treechec
 	return treeResult(h, root, whole, Anomaly{Name: IndexRegression, Why: why}, "after-parent-delete", proof)
 }
 
-// treeResult makes a result of a proof that ends with its culprit.
+// treeResult returns the result for a proof whose last call is the culprit.
 func treeResult(h *history.History, root string, whole int, a Anomaly, variant string, proof []*treecheck.Call) Result {
-	r := Result{Verdict: Invalid, Why: a.Why}
 	t := Timeline{
 		Key: foreign.Clip(root, maxText), Of: "tree " + quoted(root), About: "that lead up to the answer", Whole: whole,
 	}
-	proof = proof[max(0, len(proof)-maxTimeline):]
-	for i, c := range proof {
-		line := newTimelineOp(h.Op(c.ID), printable(describeTreeCall(c)))
-		line.Culprit = i == len(proof)-1
-		t.Ops, r.Ops = append(t.Ops, line), append(r.Ops, c.ID)
+	for _, c := range proof[max(0, len(proof)-maxTimeline):] {
+		t.add(h.Op(c.ID), printable(describeTreeCall(c)))
 	}
-	slices.SortFunc(t.Ops, byIndex)
+	r := t.result(a.Name, variant, a.Why)
 	slices.Sort(r.Ops)
-	f := t.finding(a)
-	f.Variant = variant
-	r.Findings, r.Attach = []Finding{f}, attach(KindTimeline, t)
 	return r
 }
 
@@ -109,7 +103,6 @@ func describeEntries(entries []kvtree.Entry) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// ifSet formats a value, unless it is zero.
 func ifSet[T comparable](format string, value T) string {
 	var zero T
 	if value == zero {

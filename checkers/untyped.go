@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// anomalyOf has the anomaly that any violation of a checker is, by the checker's definition alone.
+// anomalyOf is each checker's generic anomaly, for results without findings.
 var anomalyOf = map[string]string{
 	"linear": NotLinearizable, "leader": DoubleLeader, "leader:single": LeadersAtOnce, "state": DivergedState,
 	"monotonic": ForgottenTerm, "kv": WrongAnswer, "watch": BrokenWatch, "wakeup": MissedWakeup,
@@ -36,7 +36,7 @@ func (r Result) Violations(h *history.History) []Finding {
 
 func has(h *history.History, index int) bool { return index >= 0 && index < h.Len() }
 
-// untyped makes a finding of a result that has none.
+// untyped derives a finding from a result that has none.
 func (r Result) untyped(h *history.History) Finding {
 	checker, _, _ := strings.Cut(r.Checker, ":")
 	a := Anomaly{Name: cmp.Or(anomalyOf[r.Checker], anomalyOf[checker], Unclassified), Why: r.Why}
@@ -69,7 +69,6 @@ func (r Result) untyped(h *history.History) Finding {
 	return newFinding(a, "", proof...)
 }
 
-// eventEvidence describes any event of a history.
 func eventEvidence(h *history.History, index int) Evidence {
 	e := h.Event(index)
 	if e.Process >= 0 {

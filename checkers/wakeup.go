@@ -13,25 +13,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// wakeup checks that clients which wait for a key to change are told when it does. Stores promise no time for that,
-// and a node that is cut off does not know of the change. So a change counts as missed only if a client was told that
-// there was none, although its node had shown the change to others long before, under the same leader, and no fault
-// explains the delay. If there was no fault for long, it is enough that any node had shown the change.
+// wakeup checks that clients that wait for a key to change are notified. Stores promise no deadline for that, and a
+// partitioned node does not know of the change. So a wake-up counts as missed only if the wait reported no change
+// although its node had shown the change to other clients well before, under the same leader, and no fault explains the
+// delay. If there was no recent fault, it is enough that any node had shown the change.
 type wakeup struct{ Options }
 
 // await is the operation of a client that waits for a change of a key.
 const await = "await"
 
 const (
-	// promptly is how long a store has to tell of a change, beside the time that faults take.
+	// promptly is the time within which a store must report a change, not counting faults.
 	promptly = time.Second
 	// deposed is how long after an election a node may still forward calls to the former leader.
 	deposed = 2 * time.Second
-	// recovered is how long after a fault a node certainly learns of changes again.
+	// recovered is the time after a fault by which a node has certainly caught up.
 	recovered = 5 * time.Second
 )
 
-// Check implements [Checker].
 func (c wakeup) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
@@ -60,11 +59,11 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		}
 		b.Step(len(shown) + len(notes.Faults) + len(notes.Claims))
 		gaveUp := min(op.Begin()+time.Duration(asked.Patience)*time.Millisecond, op.End())
-		first := 0 // if there was no fault, nothing can have kept the change from the client's node
+		first := 0 // without a fault, the change must have reached the client's node
 		if from := op.Begin() - recovered; calm(notes.Faults, from, gaveUp) < gaveUp-from {
 			first = slices.IndexFunc(shown, func(c shownChange) bool {
 				return c.Stamp().Version > asked.Version && c.Node() == op.Node() &&
-					!overlapsAny(restarted[op.Node()], stretch{c.Begin(), op.End()})
+					!overlapsAny(restarted[op.Node()], interval{c.Begin(), op.End()})
 			})
 		}
 		if first < 0 {
@@ -81,17 +80,17 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		case Starved(h) != "":
 			return Result{Verdict: Unknown, Why: "a client was not told of a change, and " + Starved(h)}
 		case notes.Machine != nil && notes.Machine.LateMax >= promptly:
-			return Result{Verdict: Unknown, Why: fmt.Sprintf("a client was not told of a change, and the machine stood still "+
-				"for %s at one time", seconds(notes.Machine.LateMax))}
+			return unknownf("a client was not told of a change, and the machine stood still "+
+				"for %s at one time", seconds(notes.Machine.LateMax))
 		default:
-			return untold(h, h.Op(op.Index()), h.Op(shown[first].Index()), late)
+			return missedWakeup(h, h.Op(op.Index()), h.Op(shown[first].Index()), late)
 		}
 	}
 	if woken == 0 {
-		return Result{Verdict: Unknown, Why: "nobody who waited was told of a change: use a longer run"}
+		return Result{Verdict: Unknown, Why: "no waiting client was told of a change: use a longer run"}
 	}
-	return Result{Verdict: Valid, Why: fmt.Sprintf("clients were told of %s while they waited; %d more were missed "+
-		"during faults, or as a client gave up, when nothing is promised", count(woken, "change"), excused)}
+	return validf("clients were told of %s while they waited; %d more were missed "+
+		"during faults, or as a client gave up, when nothing is promised", count(woken, "change"), excused)
 }
 
 // shownChange is an answer that shows a version of a key, and the highest version that any answer had shown by then.
@@ -100,7 +99,7 @@ type shownChange struct {
 	highest uint64
 }
 
-// shownChanges are those of one key, in the order of their answers.
+// shownChanges are the shownChange values of one key, sorted by completion.
 type shownChanges []shownChange
 
 func shownChangesOf(b *budget.Budget, h *history.History) map[string]shownChanges {
@@ -119,27 +118,21 @@ func shownChangesOf(b *budget.Budget, h *history.History) map[string]shownChange
 	return byKey
 }
 
-// after returns the answers before a time, from the first one on that shows a higher version than the given one.
+// after returns the responses that completed before the given time, starting at the first that exceeds version.
 func (all shownChanges) after(version uint64, before time.Duration) shownChanges {
 	all = all[sort.Search(len(all), func(i int) bool { return all[i].highest > version }):]
 	return all[:sort.Search(len(all), func(i int) bool { return all[i].End() >= before })]
 }
 
-// untold makes a result of a client that waited in vain, and the answer that shows the change.
-func untold(h *history.History, waited, change history.Op, late time.Duration) Result {
-	r := Result{Verdict: Invalid, Ops: []int{change.Call.Index, waited.Call.Index}, Why: fmt.Sprintf(
+// missedWakeup returns the result for a missed wake-up. change is the response that shows the change.
+func missedWakeup(h *history.History, waited, change history.Op, late time.Duration) Result {
+	t := Timeline{Of: "key " + quoted(waited.Call.Key), About: "of a missed wake-up", Whole: h.Len()}
+	t.add(change, change.Call.F)
+	t.add(waited, waited.Call.F)
+	r := t.result(MissedWakeup, "", fmt.Sprintf(
 		"%s did not tell process %d of a change of key %s, which was there at %s, while it waited for %s more",
-		quoted(waited.Call.Node), waited.Call.Process, quoted(waited.Call.Key), seconds(change.Return.At), seconds(late))}
-	t := Timeline{Of: "key " + quoted(waited.Call.Key), About: "of a change that was not told", Whole: h.Len()}
-	for _, o := range []history.Op{change, waited} {
-		line := newTimelineOp(o, o.Call.F)
-		line.Culprit = o.Call.Index == waited.Call.Index
-		t.Ops = append(t.Ops, line)
-	}
-	slices.SortFunc(t.Ops, byIndex)
+		quoted(waited.Call.Node), waited.Call.Process, quoted(waited.Call.Key), seconds(change.Return.At), seconds(late)))
 	slices.Sort(r.Ops)
-	r.Findings = []Finding{t.finding(Anomaly{Name: MissedWakeup, Why: r.Why})}
-	r.Attach = attach(KindTimeline, t)
 	return r
 }
 
@@ -172,7 +165,6 @@ func calm(faults []history.Fault, from, to time.Duration) (sum time.Duration) {
 	return sum + max(0, to-from)
 }
 
-// elected reports whether a node won an election in a part of a run.
 func elected(notes *history.Notes, from, to time.Duration) bool {
 	return slices.ContainsFunc(notes.Claims,
 		func(c history.Said[history.Claim]) bool { return c.At >= from && c.At <= to })

@@ -28,7 +28,7 @@ func TestWakeup(t *testing.T) {
 		want  Verdict
 		why   string
 	}{
-		{"nobody waits", []call{wrote(2, 1000)}, Unknown, "nobody who waited"},
+		{"nobody waits", []call{wrote(2, 1000)}, Unknown, "no waiting client"},
 		{"told", []call{wait(1, 0, 1020, true), wrote(2, 1000)}, Valid, "clients were told of 1 change"},
 		{
 			"not told", []call{wait(1, 0, 3010, false), wrote(2, 1000)}, Invalid,
@@ -36,11 +36,11 @@ func TestWakeup(t *testing.T) {
 		},
 		{"not told of the first", []call{wait(1, 0, 3010, false), wrote(2, 1000), wrote(3, 2900)}, Invalid, "there at 1.000 s"},
 		{"not told of an old one", []call{wait(1, 1500, 4510, false), wrote(2, 1000)}, Invalid, "waited for 3.000 s more"},
-		{"changed as it gave up", []call{wait(1, 0, 3010, false), wrote(2, 2900)}, Unknown, "nobody who waited"},
+		{"changed as it gave up", []call{wait(1, 0, 3010, false), wrote(2, 2900)}, Unknown, "no waiting client"},
 		{"another node has it", []call{wait(1, 0, 3010, false), on("n2", wrote(2, 1000))}, Invalid, "there at 1.000 s"},
-		{"an old change", []call{wait(1, 1500, 1510, true), wrote(2, 1000)}, Unknown, "nobody who waited"},
-		{"not changed", []call{wait(2, 1500, 4510, false), wrote(2, 1000)}, Unknown, "nobody who waited"},
-		{"the answer came late", []call{wait(1, 0, 9000, false), wrote(2, 5000)}, Unknown, "nobody who waited"},
+		{"an old change", []call{wait(1, 1500, 1510, true), wrote(2, 1000)}, Unknown, "no waiting client"},
+		{"not changed", []call{wait(2, 1500, 4510, false), wrote(2, 1000)}, Unknown, "no waiting client"},
+		{"the answer came late", []call{wait(1, 0, 9000, false), wrote(2, 5000)}, Unknown, "no waiting client"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := check(t, "wakeup", historyOf(t, c.calls...))

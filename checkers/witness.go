@@ -11,14 +11,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The engines are judged by what the clients recorded. It is read here a second time, in the simplest way, without
-// the rules of registers.go for what an operation means and for when two values are the same.
+// This file verifies the engines against the recorded history. To stay independent, it interprets operations and
+// compares values by itself, in the simplest way, and shares no code with registers.go.
 
-// witness judges what engines say of a history's keys.
+// witness verifies the results of the engines.
 type witness struct {
 	h        *history.History
 	register referee.Register[history.Value]
-	definite []int // by key: how many operations are known to have happened, or to have seen something
+	definite []int // by key: the number of calls for which isDefinite holds
 }
 
 func newWitness(h *history.History, initial history.Value) *witness {
@@ -35,7 +35,7 @@ func newWitness(h *history.History, initial history.Value) *witness {
 	return w
 }
 
-// isDefinite reports whether a call says something of the value of its key.
+// isDefinite reports whether a call certainly changed or observed the value of its key.
 func isDefinite(c history.Call) bool {
 	return c.Kind() == history.OK && c.F() != await ||
 		c.Kind() == history.Fail && c.F() == "cas" && c.Err() == history.Mismatch
@@ -49,7 +49,7 @@ func sameValue(a, b history.Value) bool {
 	return referee.SameJSON(a.Text(), b.Text())
 }
 
-// step is one call as its client recorded it.
+// step converts a recorded call for the referee.
 func (w *witness) step(c history.Call) referee.Step[history.Value] {
 	s := referee.Step[history.Value]{Call: int64(c.Begin()), Return: int64(c.End()), New: c.Asked()}
 	if s.Return == int64(history.Never) {
@@ -78,9 +78,9 @@ func (w *witness) step(c history.Call) referee.Step[history.Value] {
 	return s
 }
 
-// replays says why an order does not explain what was recorded of a key, or nil if it does.
-func (w *witness) replays(k *keyed, order []uint32) error {
-	// All of them are looked at in one go, which brings their records into the cache: they lie apart.
+// replays returns an error unless order is a legal linearization of the key's recorded calls.
+func (w *witness) replays(k *keyHistory, order []uint32) error {
+	// The records are scattered in memory. Visiting them all in one pass also brings them into the cache.
 	definite, last := 0, -1
 	for i := range k.ops {
 		o := &k.ops[i]
@@ -95,18 +95,14 @@ func (w *witness) replays(k *keyed, order []uint32) error {
 	if recorded := w.definite[w.h.Call(last).KeyID()]; definite != recorded {
 		return fmt.Errorf("%d operations were recorded, and %d were looked at", recorded, definite)
 	}
-	return w.register.Replay(
-		len(k.ops),
-		func(i int) referee.Step[history.Value] { return w.step(w.h.Call(int(k.ops[i].ID))) },
-		order,
-	)
+	return w.register.Replay(len(k.ops),
+		func(i int) referee.Step[history.Value] { return w.step(w.h.Call(int(k.ops[i].ID))) }, order)
 }
 
-// maxConfirmed bounds the operations of a proof that porcupine is asked about. Proofs are a dozen operations long.
+// maxConfirmed limits the size of a proof that porcupine is asked to confirm. A typical proof has a dozen operations.
 const maxConfirmed = 400
 
-// judge asks porcupine whether the operations of a proof have a legal order, as they were recorded. They should have
-// none.
+// judge asks porcupine whether the recorded operations of a proof are linearizable. They should not be.
 func (w *witness) judge(ctx context.Context, p register.Proof) porcupine.CheckResult {
 	if len(p.Ops) > maxConfirmed {
 		return porcupine.Unknown
@@ -114,7 +110,7 @@ func (w *witness) judge(ctx context.Context, p register.Proof) porcupine.CheckRe
 	steps := make([]referee.Step[history.Value], len(p.Ops))
 	for i, o := range p.Ops {
 		s := w.step(w.h.Call(int(o.ID)))
-		// A proof may say less than what was recorded, and never something else.
+		// A proof may weaken a recorded operation, but never change it otherwise.
 		if s.Action == referee.Swap && o.Action == register.Write {
 			s.Action = referee.Write
 		}

@@ -1,5 +1,7 @@
-// Package ddmin reduces a list of things to a few that still show the same failure: delta debugging (Zeller and
-// Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002).
+// Package ddmin minimizes a failing input by delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating
+// Failure-Inducing Input", 2002).
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package ddmin
 
 import (
@@ -7,9 +9,9 @@ import (
 	"slices"
 )
 
-// Minimize returns a small subset of the numbers from 0 to n-1 for which still(keep) is true. It leaves out smaller
-// and smaller groups of them. It assumes that still is true of all n, and does not test that. Unless ctx ends first,
-// none of the returned numbers can be left out alone.
+// Minimize returns a small subset of the indices 0 to n-1 for which still(keep) is true, by removing smaller and
+// smaller groups. It assumes that still holds for the full set. Unless ctx ends first, the result is 1-minimal: no
+// single index can be removed.
 func Minimize(ctx context.Context, n int, still func(keep []int) bool) []int {
 	kept := make([]int, n)
 	for i := range kept {

@@ -3,13 +3,15 @@ package referee
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
 
-// SameJSON says whether two JSON texts are the same value: spaces, escapes, the order of fields and the way in which a
-// number is written do not matter. Nothing is null. What is no JSON equals only itself.
+// SameJSON reports whether two JSON texts are the same value, ignoring spaces, escapes, the order of fields and number
+// formats. An empty text is null. Invalid JSON equals only itself.
 func SameJSON(a, b json.RawMessage) bool {
 	switch {
 	case bytes.Equal(a, b), isNull(a) && isNull(b):
@@ -24,7 +26,7 @@ func SameJSON(a, b json.RawMessage) bool {
 
 func isNull(text json.RawMessage) bool { return len(text) == 0 || string(text) == "null" }
 
-// isNumeral says whether a text is a natural number in the one way to write it without a dot or an exponent.
+// isNumeral reports whether a text is a natural number in plain digits, without leading zeros.
 func isNumeral(text json.RawMessage) bool {
 	for _, c := range text {
 		if c < '0' || c > '9' {
@@ -43,12 +45,11 @@ func decodeJSON(text json.RawMessage) (v any, ok bool) {
 	return v, d.Decode(&v) == nil
 }
 
-// escapes finds escapes one after the other: pairs of surrogates, halves of such pairs, and others.
+// escapes matches a surrogate pair, an unpaired surrogate, or any other escape.
 var escapes = regexp.MustCompile(
-	`\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\u[dD][89a-fA-F][0-9a-fA-F]{2}|\\.`,
-)
+	`\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\u[dD][89a-fA-F][0-9a-fA-F]{2}|\\.`)
 
-// keepHalves keeps halves of surrogate pairs apart, which encoding/json all makes one character of.
+// keepHalves keeps unpaired surrogates distinct, which encoding/json would all decode as U+FFFD.
 func keepHalves(text string) string {
 	if !strings.Contains(text, `\u`) {
 		return text
@@ -68,37 +69,21 @@ func sameValue(x, y any) bool {
 		return ok && decimalOf(string(x)) == decimalOf(string(y))
 	case []any:
 		y, ok := y.([]any)
-		if !ok || len(x) != len(y) {
-			return false
-		}
-		for i := range x {
-			if !sameValue(x[i], y[i]) {
-				return false
-			}
-		}
-		return true
+		return ok && slices.EqualFunc(x, y, sameValue)
 	case map[string]any:
 		y, ok := y.(map[string]any)
-		if !ok || len(x) != len(y) {
-			return false
-		}
-		for name, v := range x {
-			if w, there := y[name]; !there || !sameValue(v, w) {
-				return false
-			}
-		}
-		return true
+		return ok && maps.EqualFunc(x, y, sameValue)
 	default: // nil, bool, string
 		return x == y
 	}
 }
 
-// decimal is a number: digits without zeros at their ends, times ten to a power.
+// decimal is a number as significant digits times a power of ten.
 type decimal struct {
 	negative bool
 	digits   string
 	power    int64
-	text     string // if the power cannot be read: the number is the same as itself only
+	text     string // set if the exponent cannot be parsed; such a number equals only itself
 }
 
 func decimalOf(text string) (d decimal) {

@@ -1,12 +1,13 @@
-// Package referee judges what the engines of package register say. An order that is to explain a history is replayed,
-// operation by operation; operations that are to have no such order are handed to porcupine. It shares nothing with the
-// engines: neither their numbers for values nor their model of a register, so that a mistake of theirs is not
-// confirmed by itself.
+// Package referee verifies the results of the engines in package register. It replays a claimed linearization, and
+// passes a claimed violation to porcupine. It shares neither value IDs nor the register model with the engines, so a
+// bug in them cannot confirm itself.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package referee
 
 import "math"
 
-// Never is the return time of an operation in doubt: it may take effect at any time after its call, or not at all.
+// Never is the return time of an indeterminate operation, which may take effect at any time after its call, or never.
 const Never = math.MaxInt64
 
 // Action is what an operation does.
@@ -15,39 +16,39 @@ type Action uint8
 // The actions.
 const (
 	Read   Action = iota // found Old
-	Write                // leaves New behind
-	Swap                 // a compare-and-set: found Old and leaves New behind
-	Differ               // found something else than Old: a compare-and-set that failed
+	Write                // wrote New
+	Swap                 // a compare-and-set that found Old and wrote New
+	Differ               // a failed compare-and-set, which found a value other than Old
 )
 
-// Step is one operation on a register as its client saw it. V is a value in whatever form the caller has it.
+// Step is one operation on a register as its client saw it. V is the caller's representation of a value.
 type Step[V any] struct {
-	// Call and Return are the ends of a closed interval: operations that touch are concurrent. Return is
-	// [Never] if the operation is in doubt.
+	// Call and Return delimit a closed interval, so operations that touch are concurrent. Return is [Never] if the
+	// operation is indeterminate.
 	Call, Return int64
-	// Version is that of the value that was found or left behind, if the target told; 0 if not. Whatever is left
-	// behind has a greater version than all that was before.
+	// Version is the version of the value that was read or written, or 0 if the target gave none. Every write increases
+	// the version.
 	Version uint64
 	Old     V
 	New     V
 	Action  Action
 }
 
-// Register is what steps act on.
+// Register is the sequential model of a register.
 type Register[V any] struct {
 	Initial V
 	// Same says whether two values are equal.
 	Same func(a, b V) bool
 }
 
-// state is what a register holds. Its version is told, or greater than the one here.
+// state is the content of a register. If exact is set, version is the real version. Otherwise it is a lower bound.
 type state[V any] struct {
 	value   V
 	version uint64
-	told    bool
+	exact   bool
 }
 
-// after returns the state after a step, or false if the step cannot have come about in this one.
+// after returns the state after a step, or false if the step is illegal in the state now.
 func (r *Register[V]) after(now state[V], s *Step[V]) (state[V], bool) {
 	switch s.Action {
 	case Write:
@@ -62,15 +63,15 @@ func (r *Register[V]) after(now state[V], s *Step[V]) (state[V], bool) {
 		switch {
 		case s.Version == 0:
 			return now, true
-		case now.told:
+		case now.exact:
 			return now, s.Version == now.version
 		}
 		later := s.Version > now.version
-		now.version, now.told = s.Version, true
+		now.version, now.exact = s.Version, true
 		return now, later
 	}
-	now.value, now.told = s.New, s.Version != 0
-	if !now.told {
+	now.value, now.exact = s.New, s.Version != 0
+	if !now.exact {
 		return now, true
 	}
 	later := s.Version > now.version

@@ -2,11 +2,11 @@ package referee
 
 import "fmt"
 
-// Replay says why an order does not explain n operations, or nil if it does. It explains them if
+// Replay returns an error unless order is a linearization of n operations, which means that
 //
-//   - every operation is in it once, or not at all if it is in doubt;
-//   - a register that takes the operations one after the other answers each as its client saw it;
-//   - each can have taken effect, within its interval, no earlier than the one before it.
+//   - it has every operation once, except that indeterminate ones may be missing;
+//   - a register that executes them in this order returns what the clients saw;
+//   - each can take effect within its interval, no earlier than its predecessor.
 func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint32) error {
 	placed := make([]bool, n)
 	now := state[V]{value: r.Initial}
@@ -20,13 +20,13 @@ func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint3
 		if place == 0 {
 			time = step.Call
 		}
-		// The earliest moment at which it can take effect after all before it.
+		// The earliest time at which it can take effect after its predecessors.
 		if time = max(time, step.Call); step.Return < time {
 			return fmt.Errorf("place %d of the order: operation %d had ended when one before it began", place, i)
 		}
 		var ok bool
 		if now, ok = r.after(now, &step); !ok {
-			return fmt.Errorf("place %d of the order: a register would not have answered operation %d so", place, i)
+			return fmt.Errorf("place %d of the order: operation %d is illegal for a register", place, i)
 		}
 	}
 	for i, there := range placed {

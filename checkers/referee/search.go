@@ -6,10 +6,10 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Search asks porcupine whether any order explains the steps. It is Unknown if ctx ended before that was found out.
+// Search asks porcupine whether the steps are linearizable. The result is Unknown if ctx ends first.
 //
-// An operation in doubt may take effect or not. Porcupine wants a place for each: a write that did not take effect
-// is as good as one after everything else, and a compare-and-set does nothing where it finds another value.
+// Porcupine must place every operation, even an indeterminate one that had no effect. Such a write can go last, and
+// such a compare-and-set is modelled as a no-op where it finds another value.
 func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.CheckResult {
 	calls := make([]porcupine.Operation, len(steps))
 	for i := range steps {
@@ -20,7 +20,7 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 		Step: func(now, input, _ any) (bool, any) {
 			before, step := now.(state[V]), input.(*Step[V])
 			if ctx.Err() != nil {
-				return false, before // it looks as if no order were left, which does not count; see below
+				return false, before // aborts the search; the result is discarded below
 			}
 			after, ok := r.after(before, step)
 			if !ok && step.Action == Swap && step.Return == Never {
@@ -30,7 +30,7 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 		},
 		Equal: func(a, b any) bool {
 			x, y := a.(state[V]), b.(state[V])
-			return x.version == y.version && x.told == y.told && r.Same(x.value, y.value)
+			return x.version == y.version && x.exact == y.exact && r.Same(x.value, y.value)
 		},
 	}
 	result := porcupine.CheckOperationsTimeout(model, calls, 0)

@@ -34,7 +34,7 @@ func bruteForce(ops []Op, now held) bool {
 			continue
 		}
 		rest := slices.Concat(ops[:i], ops[i+1:])
-		if o.inDoubt() && bruteForce(rest, now) { // it never took effect
+		if o.indeterminate() && bruteForce(rest, now) { // it never took effect
 			return true
 		}
 		if after, ok := now.step(&o); ok && bruteForce(rest, after) {
@@ -142,7 +142,7 @@ func weakened(p Proof, ops []Op, d Decision) []Op {
 		switch {
 		case !ok && (o.Action == Read || o.Action == Differ):
 			continue
-		case d.ByValue && o.inDoubt() && o.Action == Swap && o.Old == o.Value:
+		case d.ByValue && o.indeterminate() && o.Action == Swap && o.Old == o.Value:
 			continue // it changes nothing
 		case o.Action == Swap && (!ok || action == Write):
 			o = asWrite(o)
@@ -223,7 +223,7 @@ func mediumLoad(r *rand.Rand) []Op {
 		l.values = 1 + r.IntN(5)
 	}
 	if r.IntN(2) == 0 {
-		l.doubt = most * r.Float64()
+		l.infoRate = most * r.Float64()
 	}
 	if r.IntN(2) == 0 {
 		l.versions = r.Float64()

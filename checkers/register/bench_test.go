@@ -93,7 +93,7 @@ func stale(ops []Op) []Op {
 
 func firstWritten(ops []Op) Value {
 	for _, o := range ops {
-		if o.Action == Write && !o.inDoubt() {
+		if o.Action == Write && !o.indeterminate() {
 			return o.Value
 		}
 	}
@@ -114,13 +114,13 @@ func BenchmarkCheck(b *testing.B) {
 		{name: "unique/c=10/n=1e4", load: load{ops: 1e4, clients: 10}},
 		{name: "unique/c=15/n=1e3", load: load{ops: 1e3, clients: 15}},
 		{name: "unique/c=5/n=1e5", load: load{ops: 1e5, clients: 5}},
-		{name: "stale/c=5/n=1e3/doubt=1%", load: load{ops: 1e3, clients: 5, doubt: 0.01}, stale: true},
-		{name: "stale/c=5/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 5, doubt: 0.01}, stale: true, alone: true},
+		{name: "stale/c=5/n=1e3/doubt=1%", load: load{ops: 1e3, clients: 5, infoRate: 0.01}, stale: true},
+		{name: "stale/c=5/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 5, infoRate: 0.01}, stale: true, alone: true},
 		{name: "domain/c=5/n=1e4", load: load{ops: 1e4, clients: 5, values: 4}},
 		{name: "domain/c=10/n=1e4", load: load{ops: 1e4, clients: 10, values: 4}},
-		{name: "domain/c=10/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 10, values: 4, doubt: 0.01}},
+		{name: "domain/c=10/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 10, values: 4, infoRate: 0.01}},
 		{name: "domain/c=20/n=1e4", load: load{ops: 1e4, clients: 20, values: 4}, alone: true},
-		{name: "domain/c=20/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 20, values: 4, doubt: 0.01}, alone: true},
+		{name: "domain/c=20/n=1e4/doubt=1%", load: load{ops: 1e4, clients: 20, values: 4, infoRate: 0.01}, alone: true},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			want := porcupine.Ok
@@ -180,7 +180,7 @@ func BenchmarkMillion(b *testing.B) {
 		stale    bool
 	}{{5, 0, false}, {50, 0, false}, {50, 0, true}, {50, 1, false}, {50, 1, true}} {
 		b.Run(fmt.Sprintf("c=%d/versions=%v/stale=%t", c.clients, c.versions, c.stale), func(b *testing.B) {
-			ops := inOrder(load{ops: 1e6, clients: c.clients, doubt: 0.01, versions: c.versions}.run(rand.New(rand.NewPCG(7, 7))))
+			ops := inOrder(load{ops: 1e6, clients: c.clients, infoRate: 0.01, versions: c.versions}.run(rand.New(rand.NewPCG(7, 7))))
 			want := porcupine.Ok
 			if c.stale {
 				ops, want = stale(ops), porcupine.Illegal
@@ -211,7 +211,7 @@ func BenchmarkKeys(b *testing.B) {
 	const keys = 1000
 	all := make([][]Op, keys)
 	for k := range all {
-		all[k] = load{ops: 1000, clients: 3, doubt: 0.01}.run(rand.New(rand.NewPCG(7, uint64(k))))
+		all[k] = load{ops: 1000, clients: 3, infoRate: 0.01}.run(rand.New(rand.NewPCG(7, uint64(k))))
 	}
 	var ours, theirs cost
 	for round := 0; b.Loop(); round++ {

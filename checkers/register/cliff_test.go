@@ -52,7 +52,7 @@ func openWrites(n, values int, reads ...Value) (ops []Op) {
 }
 
 // manyClients are clients that read and write a few values, all of them at any time, of a register that is right.
-func manyClients(clients, n, values int, doubt float64) (ops []Op) {
+func manyClients(clients, n, values int, infoRate float64) (ops []Op) {
 	r := rand.New(rand.NewPCG(1, 5))
 	var open []int
 	done := make(map[int]bool) // it has taken effect
@@ -80,7 +80,7 @@ func manyClients(clients, n, values int, doubt float64) (ops []Op) {
 				o.Value = state
 			}
 		}
-		if o.Return = now; o.Action == Write && r.Float64() < doubt {
+		if o.Return = now; o.Action == Write && r.Float64() < infoRate {
 			o.Return = Never
 		}
 		open = append(open[:i], open[i+1:]...)

@@ -7,30 +7,29 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// config is how far a search has come. Everything that returned before the p-th return has its place in
-// the order; of what is open there, mask says by slot what has its place too.
+// config is a state of the search. Every operation that returned before the p-th return is linearized. mask has the
+// slots of the operations that are open at that return and are linearized too.
 type config[M mask] struct {
 	mask  M
 	p     uint32
-	state uint32 // what the register holds
-	used  uint32 // which operations in doubt took effect
+	state uint32 // ID of the register's content
+	used  uint32 // ID of the multiset of indeterminate operations that took effect
 }
 
-// compact decides by a search for an order, as porcupine does (Wing and Gong, 1993; Lowe, 2017), over
-// configurations that say only what the rest of the search depends on. It keeps them few by these rules,
-// each of which leaves out only orders of which another one is left:
+// compact searches for a linearization as porcupine does (Wing and Gong, 1993; Lowe, 2017), but its configurations hold
+// only what the rest of the search depends on. These rules prune it, and each keeps a legal order if one exists:
 //
-//   - What observes, and fits, is put in place at once: later it can fit no better.
-//   - Of equal operations that are open, the one that returns first comes first: they can change places.
-//   - An operation in doubt is used only right before one that would not fit without it. Any other use can
-//     be moved to the end, where nobody sees it.
-//   - Of equal operations in doubt, the one that was called first is used first.
-//   - Having used more of what is in doubt, to come to the same, is of no use.
-//   - What is in doubt is not used up where more of it is needed later ([demand]).
-//   - A value that somebody must still observe, and that nothing else will install, is not replaced; and
-//     what has to return next must be able to.
+//   - A legal read is linearized at once: waiting cannot help it.
+//   - Among equal open operations, the one that returns first goes first: they are interchangeable.
+//   - An indeterminate operation is used only directly before one that would be illegal without it. Any other use can
+//     move to the end, where it is not observed.
+//   - Among equal indeterminate operations, the one that was called first is used first.
+//   - A configuration is dropped if the same one was reached with fewer indeterminate operations.
+//   - Indeterminate operations are not used up if later reads need them ([demand]).
+//   - A value is not overwritten if it must still be observed and cannot be written again.
+//   - The operation that returns next must still be able to take effect.
 //
-// It knows no more than maxOpen operations open at once.
+// It supports at most maxOpen concurrent operations.
 func (d decider) compact(ops []Op) Decision {
 	out := Decision{Engine: Compact}
 	out.Result, out.Order, out.Why, out.Limited = d.explore(ops)
@@ -45,7 +44,7 @@ func (d decider) compact(ops []Op) Decision {
 	return out
 }
 
-// tooManyOpen is why compact does not know a history.
+// tooManyOpen is the reason why compact gives up on a highly concurrent history.
 const tooManyOpen = "more than 1024 operations are open at once"
 
 func (d decider) explore(ops []Op) (result porcupine.CheckResult, order []uint32, why string, limited bool) {
@@ -68,8 +67,7 @@ func (d decider) explore(ops []Op) (result porcupine.CheckResult, order []uint32
 }
 
 func exploreWith[M mask](
-	d decider,
-	plan *plan,
+	d decider, plan *plan,
 ) (result porcupine.CheckResult, order []uint32, why string, limited bool) {
 	s := newExplorer[M](d, plan)
 	root := config[M]{state: s.states.id(held{})}
@@ -109,15 +107,14 @@ func exploreWith[M mask](
 	return porcupine.Illegal, nil, "", false
 }
 
-// frame is a configuration on the stack of a search, with the operation that led to it. The frames that are entered
-// are the path to the one on top.
+// frame is a configuration on the search stack. The entered frames form the path to the top one.
 type frame[M mask] struct {
 	config[M]
-	op      int32 // what was put in place last; -1 at the root
+	op      int32 // the operation linearized last; -1 at the root
 	entered bool
 }
 
-// explorer is a search that is under way.
+// explorer is the state of a compact search.
 type explorer[M mask] struct {
 	decider
 	*plan
@@ -127,15 +124,15 @@ type explorer[M mask] struct {
 	seen   configs[M]
 	least  leastUses[M]
 	stack  []frame[M]
-	first  []uint16 // by kind: the slot of the open one that returns first
-	asked  []uint32 // by kind: the step for which first is true
+	first  []uint16 // by kind: the slot of the open operation that returns first
+	asked  []uint32 // by kind: the step in which first was computed
 	step   uint32
-	kinds  []uint32 // that are open
+	kinds  []uint32 // kinds of the open operations
 	demand demand
-	chain  []uint32 // while a chain of operations in doubt is sought: its kinds, the last one first
-	onPath []bool   // by value: the chain leads through it
-	tried  int      // steps of such chains
-	why    string   // the search was broken off
+	chain  []uint32 // the chain of indeterminate operations being built, as kinds, the last one first
+	onPath []bool   // by value: the chain passes through it
+	tried  int      // steps spent on building chains
+	why    string   // why the search was aborted
 }
 
 func newExplorer[M mask](d decider, p *plan) *explorer[M] {
@@ -144,13 +141,13 @@ func newExplorer[M mask](d decider, p *plan) *explorer[M] {
 		first: make([]uint16, p.kinds), asked: make([]uint32, p.kinds), onPath: make([]bool, len(p.makers)),
 	}
 	s.window.begin(p)
-	if len(p.doubts) > 0 {
+	if len(p.pending) > 0 {
 		s.demand = newDemand(p)
 	}
 	return s
 }
 
-// spent reports whether the budget is used up, and remembers why.
+// spent reports whether the budget is exhausted, and records why.
 func (s *explorer[M]) spent() bool {
 	switch {
 	case s.why != "":
@@ -168,11 +165,11 @@ func (s *explorer[M]) bytes() int64 {
 
 // fresh reports whether the search has not yet reached this configuration, nor one that is at least as good.
 func (s *explorer[M]) fresh(c *config[M]) bool {
-	return s.seen.add(*c) && (len(s.doubts) == 0 || s.least.add(c, s.uses))
+	return s.seen.add(*c) && (len(s.pending) == 0 || s.least.add(c, s.uses))
 }
 
-// settle puts in place the operations that can fit no better later, and moves on to the next return whose operation
-// has no place yet. If note is not nil, it is called for each operation that settle puts in place.
+// settle linearizes the operations that gain nothing from waiting, and advances to the next return whose operation is
+// not linearized. It calls note, if not nil, for each operation that it linearizes.
 func (s *explorer[M]) settle(c *config[M], note func(op int32)) {
 	s.seek(c.p)
 	now := s.states.list[c.state]
@@ -202,7 +199,7 @@ func (s *explorer[M]) settle(c *config[M], note func(op int32)) {
 	}
 }
 
-// hopeless reports whether the operation that has to return next can no longer get a place.
+// hopeless reports whether the operation that returns next can no longer be linearized.
 func (s *explorer[M]) hopeless(c *config[M]) bool {
 	o := &s.ops[s.returns[c.p]]
 	want, observes := o.observes()
@@ -224,7 +221,7 @@ func (s *explorer[M]) hopeless(c *config[M]) bool {
 	return true
 }
 
-// candidates returns the slots of what can come next: of each kind that is open, the one that returns first.
+// candidates returns the kinds of the open operations, and stores in s.first the one of each kind that returns first.
 func (s *explorer[M]) candidates(c *config[M]) []uint32 {
 	s.step++
 	s.kinds = s.kinds[:0]
@@ -245,8 +242,8 @@ func (s *explorer[M]) candidates(c *config[M]) []uint32 {
 	return s.kinds
 }
 
-// expand puts on the stack what can come next; what returns first goes on top, and of that what uses least of what is
-// in doubt.
+// expand pushes the successors of c. The one whose operation returns first goes on top; ties go to the one that uses
+// the fewest indeterminate operations.
 func (s *explorer[M]) expand(c *config[M]) {
 	from := len(s.stack)
 	now := s.states.list[c.state]
@@ -260,14 +257,12 @@ func (s *explorer[M]) expand(c *config[M]) {
 		}
 	}
 	slices.SortStableFunc(s.stack[from:], func(a, b frame[M]) int {
-		return cmp.Or(
-			cmp.Compare(s.returnOf[b.op], s.returnOf[a.op]),
-			cmp.Compare(len(s.uses.list[b.used]), len(s.uses.list[a.used])),
-		)
+		return cmp.Or(cmp.Compare(s.returnOf[b.op], s.returnOf[a.op]),
+			cmp.Compare(len(s.uses.list[b.used]), len(s.uses.list[a.used])))
 	})
 }
 
-// push adds the configuration after an operation, unless that leaves behind a value which is needed.
+// push adds the configuration after an operation, unless the operation overwrites a value that is still needed.
 func (s *explorer[M]) push(c *config[M], before, after held, used uint32, slot uint16) {
 	if before.value != after.value && s.needed(c, before.value, slot) {
 		return
@@ -278,8 +273,7 @@ func (s *explorer[M]) push(c *config[M], before, after held, used uint32, slot u
 	s.stack = append(s.stack, next)
 }
 
-// needed reports whether somebody beside the operation at a slot has yet to observe v, and nothing can install
-// it again.
+// needed reports whether an operation other than the one at slot has yet to observe v, which cannot be written again.
 func (s *explorer[M]) needed(c *config[M], v Value, slot uint16) bool {
 	if s.producers[v] != 1 {
 		return false
@@ -294,11 +288,11 @@ func (s *explorer[M]) needed(c *config[M], v Value, slot uint16) bool {
 	return false
 }
 
-// bridge pushes all ways in which operations in doubt can make o, which does not fit, fit.
+// bridge pushes every way in which indeterminate operations can make the illegal operation o legal.
 func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	if o.Action == Differ {
 		for _, t := range s.spoilers {
-			d := &s.doubts[t]
+			d := &s.pending[t]
 			if d.op.Value == o.Old || !s.available(c.used, t, c.p) {
 				continue
 			}
@@ -310,7 +304,7 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	}
 	want, observes := o.observes()
 	if !observes {
-		return // a write that does not fit comes too late for its version
+		return // a write is illegal only if its version is too old, which nothing can fix
 	}
 	if s.needed(c, now.value, slot) {
 		return
@@ -318,7 +312,7 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	s.lead(c, now, want, func() {
 		first := now
 		for _, t := range slices.Backward(s.chain) {
-			first, _ = first.step(&s.doubts[t].op) // it was chosen to fit
+			first, _ = first.step(&s.pending[t].op) // legal by construction
 		}
 		after, ok := first.step(o)
 		if !ok {
@@ -326,7 +320,7 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 		}
 		used := s.uses.with(c.used, s.chain...)
 		for _, t := range s.chain {
-			if s.unmet(s.doubts[t].op.Value, c, want, used) {
+			if s.unmet(s.pending[t].op.Value, c, want, used) {
 				return
 			}
 		}
@@ -334,12 +328,11 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	})
 }
 
-// lead finds the chains of operations in doubt that install want: a write, and compare-and-sets that build
-// on it; or compare-and-sets that build on what the register holds. A chain that comes to a value twice
-// is no better than one that does not.
+// lead calls found for each chain of indeterminate operations that installs want: compare-and-sets that start from a
+// write, or from the current value. It skips chains that repeat a value, which are no better than shorter ones.
 func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 	if s.tried++; s.tried%1024 == 0 && s.spent() || s.why != "" {
-		return // there may be as many chains as there are paths through the values
+		return // the number of chains can be exponential
 	}
 	s.onPath[want] = true
 	for _, t := range s.makers[want] {
@@ -347,7 +340,7 @@ func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 			continue
 		}
 		s.chain = append(s.chain, t)
-		switch o := &s.doubts[t].op; {
+		switch o := &s.pending[t].op; {
 		case o.Action == Write || now.value == o.Old:
 			found()
 		case !s.onPath[o.Old]:
@@ -358,15 +351,14 @@ func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 	s.onPath[want] = false
 }
 
-// available reports whether there is one more of a kind of operations in doubt.
+// available reports whether an unused indeterminate operation of a kind has been called by return p.
 func (s *explorer[M]) available(used, kind, p uint32) bool {
-	calls := s.doubts[kind].opensAt
+	calls := s.pending[kind].opensAt
 	n := s.uses.count(used, kind)
 	return int(n) < len(calls) && calls[n] <= p
 }
 
-// order goes the way to the configuration on top of the stack once more, and returns the order that it is, by indices
-// in the history.
+// order retraces the path to the top of the stack, and returns its linearization as indices into the history.
 func (s *explorer[M]) order() []uint32 {
 	if !s.witness {
 		return nil
@@ -382,8 +374,8 @@ func (s *explorer[M]) order() []uint32 {
 		}
 		if next.op >= 0 {
 			now := s.states.list[c.state]
-			for _, t := range s.uses.added(c.used, next.used, now.value, s.doubts) {
-				d := &s.doubts[t]
+			for _, t := range s.uses.added(c.used, next.used, now.value, s.pending) {
+				d := &s.pending[t]
 				order = append(order, d.places[s.uses.count(c.used, t)])
 			}
 			place(next.op)

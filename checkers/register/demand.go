@@ -6,24 +6,22 @@ import (
 	"slices"
 )
 
-// demand says how often, at least, the register must come to hold each value, for the operations that observe it. For
-// example, it must do so twice if two operations observe the value, and a third one, which began after the first had
-// ended and ended before the second began, shows that the register held another value. The number of operations in
-// doubt that can install a value is limited, so a search need not try what uses up too many of them.
+// demand is a lower bound on how often each value must be installed. For example, a value must be installed twice if
+// two operations observe it, and a third one, strictly between them, shows another value. Only a limited number of
+// indeterminate operations can install a value, so the search can prune states that have used too many.
 type demand struct {
-	visits [][]uint32 // by value: returns of observers of which each needs a visit of its own, the last one first
-	makers [][]uint32 // by value: returns of what installs it for certain, in their order
+	visits [][]uint32 // by value: returns of the observers that each need a separate install, the last one first
+	makers [][]uint32 // by value: returns of the completed operations that install it, in order
 }
 
-// elsewhere describes the operations that returned before some moment. call is the latest call of one that shows
-// which value the register held, and value is that value. otherCall is the latest call of one that shows any other
-// value.
+// elsewhere summarizes the operations that returned before some time. call is the latest call of one that shows the
+// register's value, and value is that value. otherCall is the latest call of one that shows any other value.
 type elsewhere struct {
 	call, otherCall int64
 	value           Value
 }
 
-// anyValue stands for the value of an operation that says of every value that the register held another one.
+// anyValue differs from every value. It stands for a compare-and-set that shows two different values.
 const anyValue = Value(math.MaxUint32)
 
 func (e *elsewhere) take(call int64, v Value) {
@@ -38,7 +36,7 @@ func (e *elsewhere) take(call int64, v Value) {
 	}
 }
 
-// than returns the latest call of an operation that says that the register held something else than v.
+// than returns the latest call of an operation that shows a value other than v.
 func (e *elsewhere) than(v Value) int64 {
 	if e.value == v {
 		return e.otherCall
@@ -49,7 +47,7 @@ func (e *elsewhere) than(v Value) int64 {
 func newDemand(p *plan) demand {
 	d := demand{visits: make([][]uint32, len(p.makers)), makers: make([][]uint32, len(p.makers))}
 	before := make([]elsewhere, len(p.returns)+1) // by return
-	before[0] = elsewhere{call: always, otherCall: always, value: anyValue}
+	before[0] = elsewhere{call: earliest, otherCall: earliest, value: anyValue}
 	for r, op := range p.returns {
 		o := &p.ops[op]
 		now := before[r]
@@ -71,28 +69,25 @@ func newDemand(p *plan) demand {
 	for v := range d.visits {
 		observers := p.observersOf(Value(v))
 		if len(observers) == 0 || len(p.makers[v]) == 0 {
-			continue // nothing in doubt is used up for it
+			continue // no indeterminate operation installs it, or none is needed
 		}
-		bound := int64(math.MaxInt64) // what returns before it needs a visit of its own
+		bound := int64(math.MaxInt64) // an observer that returns before this needs a separate install
 		for _, r := range slices.Backward(observers) {
 			o := &p.ops[p.returns[r]]
 			if o.Return >= bound {
 				continue
 			}
 			d.visits[v] = append(d.visits[v], r)
-			earlier, _ := slices.BinarySearchFunc(
-				p.returns,
-				o.Call,
-				func(op int32, t int64) int { return cmp.Compare(p.ops[op].Return, t) },
-			)
+			earlier, _ := slices.BinarySearchFunc(p.returns, o.Call,
+				func(op int32, t int64) int { return cmp.Compare(p.ops[op].Return, t) })
 			bound = before[earlier].than(Value(v))
 		}
 	}
 	return d
 }
 
-// unmet reports whether, from a configuration on, the register must come to v more often than it can. It holds a value
-// there, and some of what is in doubt is used.
+// unmet reports whether, from configuration c on, v must be installed more often than is possible. holds is the
+// register's value at c, and used are the indeterminate operations that are spent.
 func (s *explorer[M]) unmet(v Value, c *config[M], holds Value, used uint32) bool {
 	visits := s.demand.visits[v]
 	wanted, _ := slices.BinarySearchFunc(visits, c.p, func(r, p uint32) int { // those from p on
@@ -104,7 +99,7 @@ func (s *explorer[M]) unmet(v Value, c *config[M], holds Value, used uint32) boo
 	if wanted == 0 {
 		return false
 	}
-	// Only the first of them can have its place already: the others were called after it had returned.
+	// Only the first can be linearized already: the others were called after it returned.
 	if first := s.returns[visits[wanted-1]]; s.opensAt[first] <= c.p && has(&c.mask, s.slotOf[first]) {
 		wanted--
 	}
@@ -118,7 +113,7 @@ func (s *explorer[M]) unmet(v Value, c *config[M], holds Value, used uint32) boo
 		if wanted <= 0 {
 			return false
 		}
-		wanted -= len(s.doubts[t].opensAt) - int(s.uses.count(used, t))
+		wanted -= len(s.pending[t].opensAt) - int(s.uses.count(used, t))
 	}
 	return wanted > 0
 }

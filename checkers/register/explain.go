@@ -9,11 +9,10 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// maxAlternatives is how many values are named that an operation might have found.
 const maxAlternatives = 8
 
-// Alternatives returns the values that the last operation of a proof could legally have found, given all that was
-// known of ops when it returned. There may be others unless all is true. An operation that finds no value has none.
+// Alternatives returns the values that the last operation of a proof could legally have found, given the prefix of ops
+// up to its return. There may be others unless all is true. A write has no alternatives.
 func (p Proof) Alternatives(ctx context.Context, ops []Op, d Decision, limits Limits) (legal []Value, all bool) {
 	ops = judged(ops, d)
 	at := slices.IndexFunc(ops, func(o Op) bool { return o.ID == p.Last })
@@ -25,9 +24,9 @@ func (p Proof) Alternatives(ctx context.Context, ops []Op, d Decision, limits Li
 	at = slices.IndexFunc(known, func(o Op) bool { return o.ID == p.Last })
 	for _, v := range candidates(known, last) {
 		if last.Action == Differ && v == last.Old {
-			continue // that is what it says that it did not find
+			continue // the operation reported that it did not find this value
 		}
-		if ctx.Err() != nil { // there may be many, and not every engine looks
+		if ctx.Err() != nil { // there may be many candidates, and not every engine polls ctx
 			return legal, false
 		}
 		known[at] = finding(last, v)
@@ -55,11 +54,11 @@ func finding(o Op, v Value) Op {
 	return o
 }
 
-// candidates returns the values that an operation can have found as far as time alone tells: a value is gone for good
-// once something that began after its last return has returned. Those that are in doubt come last.
+// candidates returns the values that real-time order allows an operation to have found: a value is gone once a write
+// that began after its last write has returned. Values of indeterminate writes come last.
 func candidates(known []Op, o Op) []Value {
-	latest := map[Value]int64{Absent: always} // the last return of what installed it
-	replaced := int64(always)
+	latest := map[Value]int64{Absent: earliest} // by value: the last return of an operation that installs it
+	replaced := int64(earliest)
 	for i := range known {
 		w := &known[i]
 		v, ok := w.installs()
@@ -71,20 +70,20 @@ func candidates(known []Op, o Op) []Value {
 			replaced = max(replaced, w.Call)
 		}
 	}
-	var settled, doubtful []Value
+	var settled, uncertain []Value
 	for _, v := range slices.Sorted(maps.Keys(latest)) {
 		switch {
 		case latest[v] == Never:
-			doubtful = append(doubtful, v)
+			uncertain = append(uncertain, v)
 		case latest[v] >= replaced:
 			settled = append(settled, v)
 		}
 	}
-	return append(settled, doubtful...)
+	return append(settled, uncertain...)
 }
 
-// Order returns the IDs of all operations of a proof but the last, in an order that explains them. Operations in
-// doubt that are not needed are left out. It returns nil if there is no such order, or no time to find it.
+// Order returns the IDs of a proof's operations, except the last, in a legal order. It omits indeterminate operations
+// that are not needed. It returns nil if there is no such order, or no time to find it.
 func (p Proof) Order(ctx context.Context) []uint32 {
 	s := ordering{ctx: ctx, dead: make(map[string]bool)}
 	for _, o := range p.Ops {
@@ -99,19 +98,19 @@ func (p Proof) Order(ctx context.Context) []uint32 {
 	return s.order
 }
 
-// ordering searches for an order, with all that is certain before what is in doubt.
+// ordering searches for a legal order, and tries completed operations before indeterminate ones.
 type ordering struct {
 	ctx   context.Context
 	ops   []Op
 	done  []bool
 	order []uint32
-	dead  map[string]bool // what was done and held where no order goes on
+	dead  map[string]bool // states known to be dead ends
 }
 
 func (s *ordering) explain(now held) bool {
-	first, left := int64(Never), false // the first return of what is certain and not done
+	first, left := int64(Never), false // the earliest return among the remaining completed operations
 	for i, o := range s.ops {
-		if !s.done[i] && !o.inDoubt() {
+		if !s.done[i] && !o.indeterminate() {
 			first, left = min(first, o.Return), true
 		}
 	}
@@ -122,9 +121,9 @@ func (s *ordering) explain(now held) bool {
 	if s.dead[place] || s.ctx.Err() != nil {
 		return false
 	}
-	for _, doubt := range []bool{false, true} {
+	for _, indeterminate := range []bool{false, true} {
 		for i, o := range s.ops {
-			if s.done[i] || o.inDoubt() != doubt || o.Call > first {
+			if s.done[i] || o.indeterminate() != indeterminate || o.Call > first {
 				continue
 			}
 			after, ok := now.step(&o)

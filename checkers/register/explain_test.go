@@ -64,7 +64,7 @@ func explains(p Proof, order []uint32) error {
 	byID := make(map[uint32]Op)
 	for _, o := range p.Ops {
 		byID[o.ID] = o
-		if !o.inDoubt() && o.ID != p.Last && !slices.Contains(order, o.ID) {
+		if !o.indeterminate() && o.ID != p.Last && !slices.Contains(order, o.ID) {
 			return fmt.Errorf("%d is missing", o.ID)
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// order returns an order that explains the history, by indices of its operations: block by block, and in each block
-// value by value, what installed it and then the reads of it in the order of their calls.
+// order returns a linearization as indices into the history. It goes block by block and value by value, and lists each
+// value's producer and then its reads in call order.
 func (g *graph) order(z *zones) []uint32 {
-	next := zeroed(&g.scratch.next, len(g.ops)) // by read: the next one of the same value, one more than its index
+	next := zeroed(&g.scratch.next, len(g.ops)) // by read: 1 plus the index of the next read of the same value
 	first := zeroed(&g.scratch.first, len(g.clusters))
 	for i := len(g.ops) - 1; i >= 0; i-- {
 		if o := &g.ops[i]; o.Action == Read {

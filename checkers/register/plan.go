@@ -5,57 +5,56 @@ import (
 	"slices"
 )
 
-// plan is a history as the compact search goes through it: by the returns of what is not in doubt. An
-// operation is open at the p-th return if it was called before that and none before the p-th is its own.
+// plan indexes a history for the compact search, which walks through the returns of the completed operations. An
+// operation is open at the p-th return if it was called by then and did not return earlier.
 type plan struct {
-	ops      []Op     // not in doubt
-	returns  []int32  // ops by their returns
-	returnOf []uint32 // by op: its place in returns
+	ops      []Op     // the completed operations
+	returns  []int32  // indices of ops, sorted by return
+	returnOf []uint32 // by op: its position in returns
 	opensAt  []uint32 // by op: the first return at which it is open
-	byOpen   []int32  // ops by opensAt
-	openFrom []int32  // by return: where those that open there begin in byOpen
-	slotOf   []uint16 // by op: a number of its own while it is open, below slots
+	byOpen   []int32  // indices of ops, sorted by opensAt
+	openFrom []int32  // by return: where the ops that open there start in byOpen
+	slotOf   []uint16 // by op: a number below slots that is unique among the open ops
 	slots    int
-	kindOf   []uint32 // by op: the same number for those that differ only in their ends
+	kindOf   []uint32 // by op: the same for ops that differ only in their times
 	kinds    int
 	places   []uint32 // by op: its index in the history
-	doubts   []doubt
-	makers   [][]uint32 // by value: the doubts that install it
-	spoilers []uint32   // all doubts, if there are differences that may need one
-	lastNeed []uint32   // by doubt: the last return of what may need it
+	pending  []pendingGroup
+	makers   [][]uint32 // by value: the groups in pending that install it
+	spoilers []uint32   // all groups, if a Differ may need one
+	lastNeed []uint32   // by group: the last return that may need it
 
-	producers  []int32  // by value: how often it can be installed, the beginning among them
-	observed   []uint32 // returns of observers, value by value
-	observedAt []int32  // by value: where its observers begin
+	producers  []int32  // by value: how often it can be installed, counting the initial value
+	observed   []uint32 // returns of observers, grouped by value
+	observedAt []int32  // by value: where its observers start in observed
 }
 
-// doubt is a kind of operations in doubt that differ only in their calls. They are in the order of those.
-type doubt struct {
+// pendingGroup is a group of indeterminate operations that differ only in their call times, sorted by those.
+type pendingGroup struct {
 	op      Op
 	opensAt []uint32
 	places  []uint32 // indices in the history
 }
 
-// doubtful is an operation in doubt and its index in the history.
-type doubtful struct {
+type pendingOp struct {
 	Op
 	place uint32
 }
 
 func newPlan(ops []Op) *plan {
 	p := &plan{}
-	var doubts []doubtful
+	var pending []pendingOp
 	for i, o := range ops {
-		if _, installs := o.installs(); !o.inDoubt() {
+		if _, installs := o.installs(); !o.indeterminate() {
 			p.ops, p.places = append(p.ops, o), append(p.places, uint32(i))
 		} else if installs {
 			o.Version = 0
-			doubts = append(doubts, doubtful{o, uint32(i)})
+			pending = append(pending, pendingOp{o, uint32(i)})
 		}
 	}
-	doubts = p.relevant(doubts)
+	pending = p.relevant(pending)
 	p.order()
-	p.sortDoubts(doubts)
+	p.groupPending(pending)
 	p.index()
 	p.assignSlots()
 	p.assignKinds()
@@ -65,7 +64,7 @@ func newPlan(ops []Op) *plan {
 // orphan reports whether an operation observed a value that the register can never have held: no write installs it,
 // and no chain of compare-and-sets leads to it. The history is then illegal, and no search is needed.
 func (p *plan) orphan() bool {
-	madeOf := make([][]Value, len(p.producers)) // by what a compare-and-set found: what it made of it
+	madeOf := make([][]Value, len(p.producers)) // by expected value: the new values of compare-and-sets
 	can := make([]bool, len(p.producers))
 	ask := []Value{Absent}
 	note := func(o *Op) {
@@ -79,8 +78,8 @@ func (p *plan) orphan() bool {
 	for i := range p.ops {
 		note(&p.ops[i])
 	}
-	for i := range p.doubts {
-		note(&p.doubts[i].op)
+	for i := range p.pending {
+		note(&p.pending[i].op)
 	}
 	for len(ask) > 0 {
 		v := ask[len(ask)-1]
@@ -98,16 +97,16 @@ func (p *plan) orphan() bool {
 	return false
 }
 
-// relevant leaves out operations in doubt whose effect nobody saw. If there are differences, however, any value may
-// have been the other one; then all values that nobody names are replaced by a single one.
-func (p *plan) relevant(doubts []doubtful) []doubtful {
+// relevant drops indeterminate operations whose effect was not observed. A Differ, however, may have seen any value. If
+// there is one, such operations stay, and their values are merged into a single one.
+func (p *plan) relevant(pending []pendingOp) []pendingOp {
 	top := values(p.ops)
-	for i := range doubts {
-		top = max(top, int(doubts[i].Value)+1, int(doubts[i].Old)+1)
+	for i := range pending {
+		top = max(top, int(pending[i].Value)+1, int(pending[i].Old)+1)
 	}
 	named := make([]bool, top+1)
-	anybody := Value(top)
-	var ask []Value // named, and not asked yet what it may have been made of
+	unobserved := Value(top)
+	var ask []Value // observed values whose predecessors are yet to be visited
 	name := func(v Value) {
 		if !named[v] {
 			named[v] = true
@@ -126,8 +125,8 @@ func (p *plan) relevant(doubts []doubtful) []doubtful {
 		}
 	}
 	madeOf := make([][]Value, len(named))
-	for i := range doubts {
-		switch o := &doubts[i]; {
+	for i := range pending {
+		switch o := &pending[i]; {
 		case o.Action != Swap:
 		case different:
 			name(o.Old)
@@ -142,20 +141,20 @@ func (p *plan) relevant(doubts []doubtful) []doubtful {
 			name(old)
 		}
 	}
-	kept := doubts[:0]
-	for _, o := range doubts {
+	kept := pending[:0]
+	for _, o := range pending {
 		switch {
 		case named[o.Value]:
 			kept = append(kept, o)
 		case different:
-			o.Value = anybody
+			o.Value = unobserved
 			kept = append(kept, o)
 		}
 	}
 	return kept
 }
 
-// order sorts returns, and finds out where operations open.
+// order sorts the returns, and computes where each operation opens.
 func (p *plan) order() {
 	p.returns = make([]int32, len(p.ops))
 	p.byOpen = make([]int32, len(p.ops))
@@ -182,7 +181,7 @@ func (p *plan) order() {
 	}
 }
 
-// assignSlots gives each operation a number that no other has while it is open.
+// assignSlots gives each operation a number that is unique while it is open.
 func (p *plan) assignSlots() {
 	p.slotOf = make([]uint16, len(p.ops))
 	var free []uint16
@@ -190,7 +189,7 @@ func (p *plan) assignSlots() {
 		for _, op := range p.opening(uint32(r)) {
 			if len(free) == 0 {
 				if p.slots == maxOpen {
-					p.slots = maxOpen + 1 // it is too many, whatever follows
+					p.slots = maxOpen + 1 // too many; the exact number does not matter
 					return
 				}
 				free = append(free, uint16(p.slots))
@@ -203,8 +202,8 @@ func (p *plan) assignSlots() {
 	}
 }
 
-// assignKinds gives operations that differ only in their ends the same number. Those of which a version is told are
-// each of a kind of its own.
+// assignKinds gives the same number to operations that differ only in their times. Each operation with a version gets
+// its own number.
 func (p *plan) assignKinds() {
 	type kind struct {
 		action     Action
@@ -227,38 +226,37 @@ func (p *plan) assignKinds() {
 	}
 }
 
-// opening returns what opens at a return.
+// opening returns the operations that open at a return.
 func (p *plan) opening(r uint32) []int32 { return p.byOpen[p.openFrom[r]:p.openFrom[r+1]] }
 
-// sortDoubts puts equal operations in doubt together.
-func (p *plan) sortDoubts(doubts []doubtful) {
-	slices.SortFunc(doubts, func(a, b doubtful) int { return cmp.Compare(a.Call, b.Call) })
+func (p *plan) groupPending(pending []pendingOp) {
+	slices.SortFunc(pending, func(a, b pendingOp) int { return cmp.Compare(a.Call, b.Call) })
 	type kind struct {
 		action     Action
 		old, value Value
 	}
 	known := make(map[kind]int)
 	at := 0
-	for _, o := range doubts {
+	for _, o := range pending {
 		for at < len(p.returns) && p.ops[p.returns[at]].Return < o.Call {
 			at++
 		}
 		k := kind{o.Action, o.Old, o.Value}
 		i, ok := known[k]
 		if !ok {
-			i = len(p.doubts)
+			i = len(p.pending)
 			known[k] = i
-			p.doubts = append(p.doubts, doubt{op: o.Op})
+			p.pending = append(p.pending, pendingGroup{op: o.Op})
 		}
-		p.doubts[i].opensAt = append(p.doubts[i].opensAt, uint32(at))
-		p.doubts[i].places = append(p.doubts[i].places, o.place)
+		p.pending[i].opensAt = append(p.pending[i].opensAt, uint32(at))
+		p.pending[i].places = append(p.pending[i].places, o.place)
 	}
 }
 
-// index finds out who installs and who observes each value.
+// index lists the producers and the observers of each value.
 func (p *plan) index() {
 	n := values(p.ops)
-	for _, d := range p.doubts {
+	for _, d := range p.pending {
 		n = max(n, int(d.op.Value)+1, int(d.op.Old)+1)
 	}
 	p.producers = make([]int32, n)
@@ -290,8 +288,8 @@ func (p *plan) index() {
 			fill[v]++
 		}
 	}
-	for t := range p.doubts {
-		d := &p.doubts[t]
+	for t := range p.pending {
+		d := &p.pending[t]
 		p.producers[d.op.Value] += int32(len(d.opensAt))
 		p.makers[d.op.Value] = append(p.makers[d.op.Value], uint32(t))
 		if different {
@@ -301,10 +299,10 @@ func (p *plan) index() {
 	p.needs(lastDifference)
 }
 
-// needs finds out until when each kind of operations in doubt may be needed: by an observer of its value,
-// by another one in doubt that builds on it, or by a difference.
+// needs computes until when each group of indeterminate operations may be needed: by an observer of its value, by an
+// indeterminate compare-and-set that expects the value, or by a Differ.
 func (p *plan) needs(lastDifference uint32) {
-	// Values by how long they are needed: the first time that one is come to is for its longest need.
+	// Visit the values that are needed longest first, so that the first visit to a value gives its final bound.
 	until := make([]uint32, len(p.makers))
 	var ask []Value
 	for v := range p.makers {
@@ -327,17 +325,17 @@ func (p *plan) needs(lastDifference uint32) {
 			}
 			done[v], until[v] = true, need
 			for _, t := range p.makers[v] {
-				if o := &p.doubts[t].op; o.Action == Swap {
+				if o := &p.pending[t].op; o.Action == Swap {
 					chain = append(chain, o.Old)
 				}
 			}
 		}
 	}
-	p.lastNeed = make([]uint32, len(p.doubts))
-	for t := range p.doubts {
-		p.lastNeed[t] = until[p.doubts[t].op.Value]
+	p.lastNeed = make([]uint32, len(p.pending))
+	for t := range p.pending {
+		p.lastNeed[t] = until[p.pending[t].op.Value]
 	}
 }
 
-// observersOf returns the returns of those that observed a value and are not in doubt, in their order.
+// observersOf returns the sorted returns of the completed operations that observed a value.
 func (p *plan) observersOf(v Value) []uint32 { return p.observed[p.observedAt[v]:p.observedAt[v+1]] }

@@ -11,15 +11,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// held is what a register holds. If exact is true, low is the version of the value. Otherwise the version is not
-// known, but it is greater than low.
+// held is the content of a register. If exact is set, low is its version. Otherwise the version is greater than low.
 type held struct {
 	value Value
 	low   uint64
 	exact bool
 }
 
-// step returns what the register holds after an operation, or false if it cannot have come to pass.
+// step returns the content of the register after an operation, or false if the operation is illegal.
 func (h held) step(o *Op) (held, bool) {
 	switch o.Action {
 	case Differ:
@@ -46,9 +45,8 @@ func (h held) step(o *Op) (held, bool) {
 	return held{o.Value, o.Version, true}, o.Version > h.low
 }
 
-// search decides by porcupine, which knows nothing of registers but the model. An operation in doubt may
-// take effect or not: a write in doubt that did not is as good as one that came after everything else,
-// and a compare-and-set in doubt does nothing where it finds another value.
+// search decides with porcupine, which must place every operation. An indeterminate write that had no effect can go
+// last, and an indeterminate compare-and-set is modelled as a no-op where it finds another value.
 func (d decider) search(ops []Op) Decision {
 	w := watch(d.ctx, d.limits.Memory)
 	result, order := w.search(ops, d.witness)
@@ -78,7 +76,6 @@ const (
 	outOfConfigs = "out of its configurations"
 )
 
-// whyEnded says why a context ended.
 func whyEnded(ctx context.Context) string {
 	if context.Cause(ctx) == context.DeadlineExceeded { //nolint:errorlint // it is the cause itself
 		return outOfTime
@@ -86,7 +83,7 @@ func whyEnded(ctx context.Context) string {
 	return "interrupted"
 }
 
-// watcher ends a search that porcupine would not: when its context ends, or its memory.
+// watcher aborts a porcupine search when its context ends or it exceeds its memory, which porcupine cannot do itself.
 type watcher struct {
 	ctx    context.Context
 	broke  atomic.Bool
@@ -128,7 +125,7 @@ func watch(ctx context.Context, memory int64) *watcher {
 	return w
 }
 
-// end stops watching, and says why the search was broken off; "" if it was not.
+// end stops watching, and returns why the search was aborted, or "".
 func (w *watcher) end() string {
 	close(w.quit)
 	w.finish.Wait()
@@ -138,8 +135,8 @@ func (w *watcher) end() string {
 	return w.why
 }
 
-// search is porcupine's. A step that was broken off looks like one that cannot be, so that its result
-// counts only if end finds nothing.
+// search runs porcupine. An aborted search looks like an illegal history, so the result is valid only if end returns
+// "".
 func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, order []uint32) {
 	calls := make([]porcupine.Operation, len(ops))
 	for i := range ops {
@@ -153,7 +150,7 @@ func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, 
 			}
 			now, o := state.(held), input.(*Op)
 			after, ok := now.step(o)
-			if !ok && o.Action == Swap && o.inDoubt() {
+			if !ok && o.Action == Swap && o.indeterminate() {
 				return true, now
 			}
 			return ok, after
@@ -163,8 +160,8 @@ func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, 
 	if result != porcupine.Ok || !witness || len(ops) == 0 || w.broke.Load() {
 		return result, nil
 	}
-	// It tells the order only if it keeps one for each operation while it searches, which takes a multiple of the memory
-	// where there is none; so it is asked twice.
+	// Porcupine returns the order only in verbose mode, which needs several times the memory on an illegal history. So
+	// it runs a second time, once the history is known to be legal.
 	_, info := porcupine.CheckOperationsVerbose(model, calls, 0)
 	if found := info.PartialLinearizations(); len(found) == 1 && len(found[0]) > 0 {
 		order = applied(ops, found[0][0])
@@ -172,7 +169,7 @@ func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, 
 	return result, order
 }
 
-// applied leaves out of an order of porcupine's the compare-and-sets in doubt that did nothing where they stand.
+// applied removes from porcupine's order the indeterminate compare-and-sets that had no effect.
 func applied(ops []Op, order []int) (rest []uint32) {
 	now := held{}
 	for _, i := range order {

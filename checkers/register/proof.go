@@ -9,20 +9,19 @@ import (
 	"github.com/sunder-dev/sunder/checkers/ddmin"
 )
 
-// Proof is a small part of an illegal history that is illegal by itself, which proves that the whole history is.
+// Proof is a small sub-history that is not linearizable, which proves that the whole history is not.
 //
-// Package referee confirms that. [Prove] only takes steps that never make a legal history illegal. It leaves out what
-// happened later, observations, and operations that install a value which no remaining operation can have observed.
-// It may also reduce a compare-and-set to the write or to the read that it contains.
+// [Prove] takes only steps that cannot make a legal history illegal. It removes a suffix, observations, and writes of
+// values that no remaining operation can have observed. It may also weaken a compare-and-set to its write or its read.
+// Package referee confirms the result.
 type Proof struct {
-	// Ops are in the order of their calls. What had not returned when Last did is in doubt.
+	// Ops are sorted by call. Those that had not returned when Last did are indeterminate.
 	Ops []Op
-	// Last is the ID of the operation with whose return the history became illegal.
+	// Last is the ID of the operation whose return made the history illegal.
 	Last uint32
 }
 
-// Prove cuts a history that d says is illegal down to what shows it. If its context ends first, the
-// proof is larger than it need be, and no less a proof.
+// Prove minimizes a history that d found illegal. If ctx ends first, the proof is valid but not minimal.
 func Prove(ctx context.Context, ops []Op, d Decision, limits Limits) Proof {
 	ops = judged(ops, d)
 	m := minimizer{ctx: ctx, limits: limits}
@@ -32,28 +31,25 @@ func Prove(ctx context.Context, ops []Op, d Decision, limits Limits) Proof {
 	part = m.withOrigins(named(part, ops), known)
 	byCall(part)
 	p := Proof{Ops: part}
-	last := int64(always)
+	last := int64(earliest)
 	for _, o := range part {
-		if !o.inDoubt() && o.Return >= last {
+		if !o.indeterminate() && o.Return >= last {
 			last, p.Last = o.Return, o.ID
 		}
 	}
 	return p
 }
 
-// judged returns what of a history its decision rests on.
+// judged returns the history as the decision used it: without versions if the values alone are illegal.
 func judged(ops []Op, d Decision) []Op {
 	if !d.ByValue {
 		return ops
 	}
-	// What may have put in place what was there is not needed by any order.
-	return slices.DeleteFunc(
-		withoutVersions(ops),
-		func(o Op) bool { return o.inDoubt() && o.Action == Swap && o.Old == o.Value },
-	)
+	// Without versions, an indeterminate compare-and-set from a value to itself has no effect.
+	return slices.DeleteFunc(withoutVersions(ops),
+		func(o Op) bool { return o.indeterminate() && o.Action == Swap && o.Old == o.Value })
 }
 
-// minimizer cuts histories down.
 type minimizer struct {
 	ctx    context.Context
 	limits Limits
@@ -68,12 +64,12 @@ func (m *minimizer) decide(ops []Op) Decision {
 
 func (m *minimizer) illegal(ops []Op) bool { return m.decide(ops).Result == porcupine.Illegal }
 
-// firstIllegal returns what was known at the first moment at which the history was illegal, as far as the
-// engine says what the trouble is about. A prefix of a linearizable history is linearizable.
+// firstIllegal returns the shortest illegal prefix, restricted to the conflicting values if the engine names them.
+// Binary search works because every prefix of a linearizable history is linearizable.
 func (m *minimizer) firstIllegal(ops []Op, d Decision) []Op {
 	var returns []int64
 	for i := range ops {
-		if !ops[i].inDoubt() {
+		if !ops[i].indeterminate() {
 			returns = append(returns, ops[i].Return)
 		}
 	}
@@ -81,7 +77,7 @@ func (m *minimizer) firstIllegal(ops []Op, d Decision) []Op {
 	returns = slices.Compact(returns)
 	legal, illegal := -1, len(returns)-1
 	var part []Op // the operations on the values in conflict, if the engine names them
-	// found takes note of a conflict in what was known at a moment. It may have been there before.
+	// found records a conflict in the prefix up to return at, and looks for an earlier prefix that already has it.
 	found := func(known []Op, at int, conflict []Value) {
 		illegal, part = at, nil
 		if conflict == nil {
@@ -102,7 +98,7 @@ func (m *minimizer) firstIllegal(ops []Op, d Decision) []Op {
 		part = upTo(few, returns[illegal])
 	}
 	found(ops, illegal, d.conflict)
-	// Just before the first moment that is known there is nothing wrong, if there is one thing wrong only.
+	// With a single violation, the prefix just before the known one is legal, so probe that first.
 	for before := part != nil; illegal-legal > 1; before = !before && part != nil {
 		probe := (legal + illegal) / 2
 		if before {
@@ -121,7 +117,7 @@ func (m *minimizer) firstIllegal(ops []Op, d Decision) []Op {
 	return part
 }
 
-// upTo returns what was known at a moment: what had not returned by then is in doubt.
+// upTo returns the prefix up to time t. Operations that had not returned by then become indeterminate.
 func upTo(ops []Op, t int64) []Op {
 	known := make([]Op, 0, len(ops))
 	for _, o := range ops {
@@ -139,7 +135,7 @@ func upTo(ops []Op, t int64) []Op {
 	return known
 }
 
-// project returns the operations on some of the values. There must be no differences.
+// project restricts a history to some values. The history must have no Differ.
 func project(ops []Op, keep []Value) []Op {
 	kept := make([]bool, values(ops))
 	for _, v := range keep {
@@ -158,20 +154,20 @@ func project(ops []Op, keep []Value) []Op {
 			part = append(part, o)
 		case installed:
 			part = append(part, asWrite(o))
-		case found && !o.inDoubt():
+		case found && !o.indeterminate():
 			part = append(part, asRead(o))
 		}
 	}
 	return part
 }
 
-// asWrite is what is left of a compare-and-set if nothing is said of what it found.
+// asWrite weakens a compare-and-set to its write.
 func asWrite(o Op) Op { o.Action, o.Old = Write, Absent; return o }
 
-// asRead is what is left of a compare-and-set if nothing is said of what it installed.
+// asRead weakens a compare-and-set to its read.
 func asRead(o Op) Op { o.Action, o.Value, o.Old, o.Version = Read, o.Old, Absent, 0; return o }
 
-// fewerValues leaves out values, with all that happened to them.
+// fewerValues removes values, with all operations on them.
 func (m *minimizer) fewerValues(ops []Op) []Op {
 	if rest := withoutDifferences(ops); len(rest) < len(ops) {
 		if !m.illegal(rest) {
@@ -187,8 +183,7 @@ func (m *minimizer) fewerValues(ops []Op) []Op {
 	return project(ops, pick(all, kept))
 }
 
-// fewerObservations leaves out what only observes. That may always be done, and with it goes most of what stands in
-// the way of leaving out the rest.
+// fewerObservations removes read-only operations. That is always sound, and it makes most other removals possible.
 func (m *minimizer) fewerObservations(ops []Op) []Op {
 	var observers []int
 	for i, o := range ops {
@@ -217,12 +212,12 @@ func (m *minimizer) fewerObservations(ops []Op) []Op {
 		}
 	}
 	if m.illegal(plain) {
-		return plain // none of them matters for what it found
+		return plain // no comparison matters
 	}
 	return ops
 }
 
-// fewerOps leaves out operations, and parts of compare-and-sets.
+// fewerOps removes operations, and weakens compare-and-sets.
 func (m *minimizer) fewerOps(ops []Op) []Op {
 	byCall(ops)
 	all := ops
@@ -239,7 +234,7 @@ func (m *minimizer) fewerOps(ops []Op) []Op {
 				continue
 			}
 			weaker := []Op{asWrite(o)}
-			if !o.inDoubt() {
+			if !o.indeterminate() {
 				weaker = append(weaker, asRead(o))
 			}
 			for _, w := range weaker {
@@ -257,8 +252,8 @@ func (m *minimizer) fewerOps(ops []Op) []Op {
 	}
 }
 
-// withOrigins adds what installed the values that are observed, where that is not said: it proves nothing,
-// but it tells a reader where the value came from.
+// withOrigins adds the missing writes of observed values. The proof does not need them, but they show a reader where
+// the values came from.
 func (m *minimizer) withOrigins(part, known []Op) []Op {
 	installed := make(map[Value]bool)
 	for _, o := range part {
@@ -316,7 +311,7 @@ func renumber(ops []Op) []Op {
 	return ops
 }
 
-// named gives the values of a part of a history their own numbers again.
+// named undoes renumber: it restores the value IDs that the operations of part have in ops.
 func named(part, ops []Op) []Op {
 	at := make(map[uint32]int, len(part))
 	for i, o := range part {
@@ -332,7 +327,7 @@ func named(part, ops []Op) []Op {
 			p.Value, p.Old = o.Value, o.Old
 		case Write:
 			p.Value = o.Value
-		default: // a compare-and-set that counts as a read
+		default: // a compare-and-set weakened to a read
 			p.Value = o.Old
 		}
 	}

@@ -16,7 +16,7 @@ func TestProofsProve(t *testing.T) {
 	m := minimizer{ctx: t.Context()}
 	forAll(t, *small, func(seed uint64) error {
 		r := rand.New(rand.NewPCG(seed, 4))
-		l := load{ops: 5 + r.IntN(30), clients: 1 + r.IntN(5), values: r.IntN(5), doubt: 0.15 * r.Float64(), deletes: 0.1,
+		l := load{ops: 5 + r.IntN(30), clients: 1 + r.IntN(5), values: r.IntN(5), infoRate: 0.15 * r.Float64(), deletes: 0.1,
 			versions: r.Float64(), differ: float64(r.IntN(2)) * r.Float64()}
 		whole := l.run(r)
 		if m.illegal(whole) {
@@ -45,7 +45,7 @@ func TestProofsProve(t *testing.T) {
 					case r.IntN(8) == 0:
 					case o.Action == Swap && r.IntN(5) == 0:
 						rest = append(rest, asWrite(o))
-					case o.Action == Swap && !o.inDoubt() && r.IntN(5) == 0:
+					case o.Action == Swap && !o.indeterminate() && r.IntN(5) == 0:
 						rest = append(rest, asRead(o))
 					default:
 						rest = append(rest, o)
@@ -77,7 +77,7 @@ func TestProofsAreExplained(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 3))
 	for i := range 8 {
 		values := 3 * (i % 2)
-		ops := load{ops: 3000, clients: 5, doubt: 0.01, values: values}.run(r)
+		ops := load{ops: 3000, clients: 5, infoRate: 0.01, values: values}.run(r)
 		if values > 0 { // a fourth value that is written once
 			ops = append(ops, Op{Action: Write, Value: 9, Call: -5, Return: 3000, ID: 1e6}, Op{Action: Read, Value: 9, Call: 2e6, Return: 2e6, ID: 2e6})
 		} else {

@@ -5,21 +5,19 @@ import (
 	"slices"
 )
 
-// byCall sorts operations by their calls.
 func byCall(ops []Op) {
 	slices.SortFunc(ops, func(a, b Op) int { return cmp.Or(cmp.Compare(a.Call, b.Call), cmp.Compare(a.ID, b.ID)) })
 }
 
-// provable reports whether ops must be illegal if rest is. rest is a part of ops, in the order of their calls.
-// Observations may always be left out. An operation that installs a value may be left out if nothing in rest can have
-// observed the value, because the operation was called too late, or because something in rest must have replaced the
-// value before. Then, in a legal order of ops, nothing in rest stands between the operation and the one that replaces
-// its value. A difference is an observation of every other value.
+// provable reports whether ops must be illegal if its subset rest is. rest is sorted by call. Removing an observation
+// is always sound. Removing a write is sound if no operation in rest can have observed its value, because the write was
+// called too late or must have been overwritten by then. In a legal order of ops, no operation of rest then lies
+// between the write and the next one. A Differ counts as an observation of every other value.
 func provable(ops, rest []Op) bool {
 	kept := make(map[uint32]Action, len(rest))
 	observers := make(map[Value][]Op)
 	var differences []Op
-	var later []Op // that surely install something
+	var later []Op // the completed writes
 	for _, o := range rest {
 		kept[o.ID] = o.Action
 		if o.Action == Differ {
@@ -28,11 +26,11 @@ func provable(ops, rest []Op) bool {
 		if v, ok := o.observes(); ok {
 			observers[v] = append(observers[v], o)
 		}
-		if _, ok := o.installs(); ok && !o.inDoubt() {
+		if _, ok := o.installs(); ok && !o.indeterminate() {
 			later = append(later, o)
 		}
 	}
-	firstReturn := make([]int64, len(later)+1) // of those from here on
+	firstReturn := make([]int64, len(later)+1) // the earliest return in later[i:]
 	firstReturn[len(later)] = Never
 	for i := len(later) - 1; i >= 0; i-- {
 		firstReturn[i] = min(firstReturn[i+1], later[i].Return)

@@ -1,22 +1,18 @@
-// Package register decides whether what clients saw of one register is linearizable (Herlihy and
-// Wing, 1990): whether there is an order of their operations that a register would answer in the
-// same way, and in which whatever ended before another began comes first.
+// Package register decides whether the history of one register is linearizable (Herlihy and Wing, 1990): whether its
+// operations have a total order that respects real time and is legal for a register.
 //
-// There is one engine a kind of history, from the fastest to the most general, and [Decide] picks
-// the first that is exact for the one at hand:
+// [Decide] picks the fastest engine that is exact for the history:
 //
-//   - unique: every value is written once. Near-linear time, whatever the number of clients and
-//     of operations in doubt.
-//   - versioned: the same, and held against the versions that the target told.
-//   - compact: anything else. A search whose states are small and few; it takes exponential time
-//     only in what is open at the same moment.
-//   - porcupine: the field's reference.
+//   - unique, if every value is written once. It takes near-linear time, for any number of clients and indeterminate
+//     operations.
+//   - versioned, which is unique plus a check of the versions that the target returned.
+//   - compact, for anything else. It is a search that is exponential only in the number of concurrent operations.
+//   - porcupine, the reference implementation.
 //
-// Neither verdict is to be taken on trust: one that is legal comes with an order that explains the history
-// ([Decision.Order]), and one that is illegal with a few operations that have none ([Prove]). Package referee judges
-// both.
+// Both verdicts come with evidence for package referee to verify: a linearization ([Decision.Order]), or a small
+// illegal sub-history ([Prove]). Values are opaque IDs.
 //
-// The package knows neither histories nor texts: values are numbers, equal if they are equal.
+// Users need only [Engine], to choose an algorithm. The rest is frozen, and stays exported for compatibility.
 package register
 
 import (
@@ -28,11 +24,10 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Never is the return time of an operation in doubt: it may take effect at any time after its
-// call, or not at all.
+// Never is the return time of an indeterminate operation, which may take effect at any time after its call, or never.
 const Never = math.MaxInt64
 
-// Value names what a register holds. Small numbers are best: there are tables of them.
+// Value is the ID of a value. IDs should be dense, because they index tables.
 type Value uint32
 
 // Absent is the value of a register that was never written, or was deleted.
@@ -51,19 +46,19 @@ const (
 
 // Op is one operation on the register.
 type Op struct {
-	// Call and Return are the ends of a closed interval, in any unit: two operations that
-	// touch are concurrent. Return is [Never] if the operation is in doubt.
+	// Call and Return delimit a closed interval, in any unit, so operations that touch are concurrent. Return is
+	// [Never] if the operation is indeterminate.
 	Call, Return int64
-	// Version is that of the value which was seen or installed, if the target told; 0 if not.
-	// Each time something is installed the version grows.
+	// Version is the version of the value that was read or written, or 0 if the target gave none. Every write increases
+	// the version.
 	Version    uint64
 	Value, Old Value
-	// ID is the caller's own number of the operation.
+	// ID identifies the operation for the caller.
 	ID     uint32
 	Action Action
 }
 
-func (o *Op) inDoubt() bool { return o.Return == Never }
+func (o *Op) indeterminate() bool { return o.Return == Never }
 
 // observes returns the value that the operation found, if it took place.
 func (o *Op) observes() (Value, bool) {
@@ -77,12 +72,12 @@ func (o *Op) observes() (Value, bool) {
 	}
 }
 
-// installs returns the value that the operation leaves behind.
+// installs returns the value that the operation writes, if it writes one.
 func (o *Op) installs() (Value, bool) {
 	return o.Value, o.Action == Write || o.Action == Swap
 }
 
-// Engine names a way to decide.
+// Engine names an algorithm that checks linearizability.
 type Engine string
 
 // The engines. Auto is the fastest one that is exact for the history.
@@ -97,23 +92,23 @@ const (
 // Engines returns the names of all engines.
 func Engines() []Engine { return []Engine{Auto, Unique, Versioned, Compact, Porcupine} }
 
-// Limits bound one decision; its time is the context's. Zero is no limit.
+// Limits restrict one decision. Zero means no limit. The context limits the time.
 type Limits struct {
 	Configs int   // how many configurations the compact search may visit
 	Memory  int64 // bytes that a search may hold
 }
 
-// Decision is what an engine found.
+// Decision is the result of an engine.
 type Decision struct {
-	// Result is Unknown, with the reason in Why, if a limit was reached or the engine does not
-	// know such histories.
+	// Result is Unknown, with the reason in Why, if a limit was reached or the engine does not support the history.
 	Result porcupine.CheckResult
 	Engine Engine
 	Why    string
 	// ByVersion says that a history is illegal only because of its versions: the values alone are linearizable. ByValue
 	// says that the values alone are illegal. Both are false if there was no time to find out.
 	ByVersion, ByValue bool
-	// Order explains a legal history: indices of its operations. Those in doubt that it does without are not in it.
+	// Order is a linearization of a legal history, as indices of its operations. It omits the indeterminate operations
+	// that it does not need.
 	Order []uint32
 	// Limited says that more memory or configurations might have decided it.
 	Limited bool
@@ -121,12 +116,11 @@ type Decision struct {
 	conflict []Value
 }
 
-// name says of an illegal history what it contradicts, given what its values alone are.
+// name sets ByVersion and ByValue of an illegal history from the result for its values alone.
 func (d *Decision) name(values porcupine.CheckResult) {
 	d.ByVersion, d.ByValue = values == porcupine.Ok, values == porcupine.Illegal
 }
 
-// hasVersions reports whether the target told any versions.
 func hasVersions(ops []Op) bool {
 	for i := range ops {
 		if ops[i].Version != 0 {
@@ -143,7 +137,7 @@ func decided(legal bool) porcupine.CheckResult {
 	return porcupine.Illegal
 }
 
-// Decide says whether ops, in any order, are linearizable. The register is Absent at first.
+// Decide checks whether ops, which need not be sorted, are linearizable. The initial value is Absent.
 func Decide(ctx context.Context, ops []Op, engine Engine, limits Limits) Decision {
 	d := decider{ctx: ctx, limits: limits, witness: true}
 	switch engine {
@@ -152,9 +146,8 @@ func Decide(ctx context.Context, ops []Op, engine Engine, limits Limits) Decisio
 			return out
 		}
 		return Decision{
-			Result: porcupine.Unknown,
-			Engine: engine,
-			Why:    "a value is written twice, or deleted, or a difference was observed",
+			Result: porcupine.Unknown, Engine: engine,
+			Why: "a value is written twice or deleted, or a compare-and-set failed without reporting the value",
 		}
 	case Compact:
 		return d.compact(ops)
@@ -167,11 +160,10 @@ func Decide(ctx context.Context, ops []Op, engine Engine, limits Limits) Decisio
 	}
 }
 
-// decider is what one decision may use.
 type decider struct {
 	ctx     context.Context
 	limits  Limits
-	witness bool // an order is wanted
+	witness bool // return a linearization
 }
 
 func (d decider) auto(ops []Op) Decision {
@@ -182,7 +174,7 @@ func (d decider) auto(ops []Op) Decision {
 	if out, ok := d.unique(ops, versioned); ok {
 		return out
 	}
-	// What observations of values alone refute needs no search for what the differences allow.
+	// If the history is illegal even without its Differs, no search is needed.
 	if rest := withoutDifferences(ops); len(rest) < len(ops) {
 		if out, ok := d.unique(rest, versioned); ok && out.Result == porcupine.Illegal {
 			if out.ByVersion {
@@ -195,7 +187,7 @@ func (d decider) auto(ops []Op) Decision {
 	if out.Why != tooManyOpen {
 		return out
 	}
-	if d.limits.Configs > 0 { // porcupine does not count them
+	if d.limits.Configs > 0 { // porcupine cannot keep this limit
 		out.Limited = true
 		return out
 	}
@@ -211,7 +203,6 @@ func withoutDifferences(ops []Op) []Op {
 
 func differs(o Op) bool { return o.Action == Differ }
 
-// withoutVersions returns the operations as if the target had told no versions.
 func withoutVersions(ops []Op) []Op {
 	plain := slices.Clone(ops)
 	for i := range plain {
@@ -220,7 +211,7 @@ func withoutVersions(ops []Op) []Op {
 	return plain
 }
 
-// values returns a bound of the values' names.
+// values returns one more than the highest value ID.
 func values(ops []Op) int {
 	top := Absent
 	for i := range ops {

@@ -164,7 +164,7 @@ func TestProofWithDifferences(t *testing.T) {
 
 // What no search could decide: many clients, a violation, and calls in doubt.
 func TestUniqueDecidesWhatNoSearchCan(t *testing.T) {
-	ops := load{ops: 20_000, clients: 50, doubt: 0.01}.run(rand.New(rand.NewPCG(1, 3)))
+	ops := load{ops: 20_000, clients: 50, infoRate: 0.01}.run(rand.New(rand.NewPCG(1, 3)))
 	require.Equal(t, porcupine.Ok, Decide(t.Context(), ops, Auto, Limits{}).Result)
 	d := Decide(t.Context(), stale(ops), Auto, Limits{})
 	require.Equal(t, porcupine.Illegal, d.Result)

@@ -13,7 +13,7 @@ import (
 type load struct {
 	ops, clients int
 	values       int     // 0: every value is written once
-	doubt        float64 // of calls, none of them reads, end in doubt; half of those take effect, some much later
+	infoRate     float64 // of calls, none of them reads, end in doubt; half of those take effect, some much later
 	deletes      float64 // of writes delete
 	differ       float64 // of compare-and-sets fail, and say only that
 	versions     float64 // of answers tell the version
@@ -47,7 +47,7 @@ func (l load) run(r *rand.Rand) []Op {
 		default:
 			p.Action = Swap
 		}
-		if p.Action != Read && r.Float64() < 2*l.doubt { // half of the calls are reads
+		if p.Action != Read && r.Float64() < 2*l.infoRate { // half of the calls are reads
 			p.Return = Never
 			if r.IntN(2) == 0 {
 				p.at = Never // it never takes effect
@@ -125,7 +125,7 @@ func spoil(r *rand.Rand, ops []Op, share float64) {
 func coarsen(ops []Op) {
 	for i := range ops {
 		ops[i].Call >>= 8
-		if !ops[i].inDoubt() {
+		if !ops[i].indeterminate() {
 			ops[i].Return >>= 8
 		}
 	}
@@ -198,7 +198,7 @@ func textOf(ops []Op) string {
 	var b strings.Builder
 	for _, o := range ops {
 		end := fmt.Sprint(o.Return)
-		if o.inDoubt() {
+		if o.indeterminate() {
 			end = "?"
 		}
 		switch o.Action {

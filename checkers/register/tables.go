@@ -7,25 +7,23 @@ import (
 	"slices"
 )
 
-// The compact search visits millions of configurations: they are of fixed size, and what is not is
-// numbered.
+// The compact search visits millions of configurations. They have a fixed size, and refer to larger data by ID.
 
-// configs is the set of configurations that were visited. It compares them whole: to take one for
-// another would be a false verdict.
+// configs is the set of visited configurations. It stores them in full: a hash collision could cause a false verdict.
 type configs[M mask] struct {
-	table []config[M] // p is one more than it is, so that zero is empty
+	table []config[M] // p is stored plus one, so that the zero value is an empty slot
 	n     int
 }
 
-// size is that of a configuration in memory.
+// size returns the bytes of one configuration.
 func (s *configs[M]) size() int64 { var m M; return int64(8*len(m)) + 16 }
 
 func (s *configs[M]) bytes() int64 { return int64(len(s.table)) * s.size() }
 
-// full reports whether the table is made anew, twice as large, for the next configuration.
+// full reports whether the next insertion doubles the table.
 func (s *configs[M]) full() bool { return 4*s.n >= 3*len(s.table) }
 
-// growth is how much more the next configuration needs for a while.
+// growth returns the extra memory that the next insertion needs temporarily.
 func (s *configs[M]) growth() int64 {
 	if s.full() {
 		return 2 * s.bytes()
@@ -54,7 +52,7 @@ func (s *configs[M]) add(c config[M]) bool {
 	return true
 }
 
-// find returns where c is, or where it would be.
+// find returns the slot of c, or the empty slot where it belongs.
 func (s *configs[M]) find(c *config[M]) int {
 	high, low := bits.Mul64(uint64(c.p)<<32^uint64(c.state)^0xd1b54a32d192ed03, uint64(c.used)<<17^0xa0761d6478bd642f)
 	for n := range len(c.mask) {
@@ -68,10 +66,10 @@ func (s *configs[M]) find(c *config[M]) int {
 	}
 }
 
-// leastUses remembers, for configurations that differ only in the operations in doubt that they used, which sets they
-// used. A configuration that used a subset of another one's set can do everything that the other one can.
+// leastUses records the sets of indeterminate operations with which otherwise equal configurations were reached. A
+// configuration that used a subset of another one's set dominates it.
 type leastUses[M mask] struct {
-	first map[config[M]]int32 // of those that used nothing: the last set in sets
+	first map[config[M]]int32 // by configuration with used = 0: the head of its list in sets
 	sets  []usedSet
 }
 
@@ -80,7 +78,6 @@ type usedSet struct {
 	next int32 // -1: none
 }
 
-// maxCompared bounds how many sets one is compared with.
 const maxCompared = 64
 
 func (l *leastUses[M]) bytes() int64 {
@@ -88,7 +85,7 @@ func (l *leastUses[M]) bytes() int64 {
 	return int64(len(l.first))*(int64(8*len(m))+40) + int64(cap(l.sets))*8
 }
 
-// add reports whether no configuration is known that has used less.
+// add records c, and returns false if a known configuration dominates it.
 func (l *leastUses[M]) add(c *config[M], u *uses) bool {
 	place := *c
 	place.used = 0
@@ -109,7 +106,7 @@ func (l *leastUses[M]) add(c *config[M], u *uses) bool {
 	return true
 }
 
-// states numbers what the register may hold.
+// states interns the contents of the register.
 type states struct {
 	list []held
 	ids  map[held]uint32
@@ -129,12 +126,12 @@ func (s *states) id(h held) uint32 {
 	return id
 }
 
-// use says how many of a kind of operations in doubt took effect.
+// use counts the indeterminate operations of one kind that took effect.
 type use struct{ kind, count uint32 }
 
-// uses numbers multisets of operations in doubt; 0 is the empty one.
+// uses interns multisets of indeterminate operations. ID 0 is the empty set.
 type uses struct {
-	list  [][]use // each by kind
+	list  [][]use // each sorted by kind
 	ids   map[string]uint32
 	next  map[[2]uint32]uint32 // by set and kind: the set with one more
 	text  []byte
@@ -156,7 +153,7 @@ func (u *uses) count(set, kind uint32) uint32 {
 	return 0
 }
 
-// with returns the set with one more of each of some kinds.
+// with returns the set with one more operation of each given kind.
 func (u *uses) with(set uint32, kinds ...uint32) uint32 {
 	step := [2]uint32{set, kinds[0]}
 	if id, ok := u.next[step]; ok && len(kinds) == 1 {
@@ -168,7 +165,7 @@ func (u *uses) with(set uint32, kinds ...uint32) uint32 {
 		list = append(list, use{kind, 1})
 	}
 	slices.SortFunc(list, func(a, b use) int { return cmp.Compare(a.kind, b.kind) })
-	n := 0 // kinds that are different
+	n := 0 // distinct kinds so far
 	for i, one := range list {
 		if i > 0 && list[n-1].kind == one.kind {
 			list[n-1].count += one.count
@@ -185,7 +182,7 @@ func (u *uses) with(set uint32, kinds ...uint32) uint32 {
 	return id
 }
 
-// within reports whether one set is a part of another.
+// within reports whether part is a subset of whole.
 func (u *uses) within(part, whole uint32) bool {
 	rest := u.list[whole]
 	for _, one := range u.list[part] {
@@ -199,9 +196,8 @@ func (u *uses) within(part, whole uint32) bool {
 	return true
 }
 
-// added returns the kinds that the second set has beyond the first, in the order in which one leads to the next from
-// what the register holds.
-func (u *uses) added(before, after uint32, now Value, doubts []doubt) (chain []uint32) {
+// added returns the kinds that after has in addition to before, ordered as a chain that starts at the value now.
+func (u *uses) added(before, after uint32, now Value, pending []pendingGroup) (chain []uint32) {
 	if before == after {
 		return nil
 	}
@@ -210,26 +206,26 @@ func (u *uses) added(before, after uint32, now Value, doubts []doubt) (chain []u
 		if u.count(before, one.kind) == one.count {
 			continue
 		}
-		if o := &doubts[one.kind].op; o.Action == Swap {
+		if o := &pending[one.kind].op; o.Action == Swap {
 			from[o.Old] = one.kind
 		} else {
-			chain = append(chain, one.kind) // there is one at most, and it comes first
+			chain = append(chain, one.kind) // at most one write, which starts the chain
 			now = o.Value
 		}
 	}
 	for len(from) > 0 {
 		t, ok := from[now]
 		if !ok {
-			break // never: they were chosen to lead on
+			break // unreachable: the operations were chosen as a chain
 		}
 		delete(from, now)
 		chain = append(chain, t)
-		now = doubts[t].op.Value
+		now = pending[t].op.Value
 	}
 	return chain
 }
 
-// forget leaves out what nobody can need at the p-th return or later.
+// forget removes the kinds that are not needed from the p-th return on.
 func (u *uses) forget(set, p uint32, lastNeed []uint32) uint32 {
 	old := func(one use) bool { return lastNeed[one.kind] < p }
 	if list := u.list[set]; slices.ContainsFunc(list, old) {

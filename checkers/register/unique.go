@@ -7,40 +7,38 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// always is before all times.
-const always = math.MinInt64
+// earliest is earlier than any time.
+const earliest = math.MinInt64
 
-// cluster is a value and everything that happened to it.
+// cluster summarizes the operations on one value.
 type cluster struct {
 	firstReturn, lastCall int64  // of the reads that saw it
-	version               uint64 // 0 if nobody told
-	producer              int32  // index of what installed it, or one of the two below
-	next                  Value  // what a compare-and-set made of it; Absent if none did
-	effective             bool   // it was installed
+	version               uint64 // 0 if unknown
+	producer              int32  // index of the operation that wrote it, or one of the constants below
+	next                  Value  // the value that a compare-and-set replaced it with, or Absent
+	effective             bool   // its write certainly took effect
 	hasPrevious, visited  bool
 }
 
 const (
-	initially int32 = -1 // the register holds it at the beginning
-	nobody    int32 = -2
+	initially int32 = -1 // the initial value
+	unwritten int32 = -2
 )
 
-// unique decides whether operations on a register are linearizable, in time that grows with their
-// number and hardly more, if every value is written only once and none is the one at the beginning. It
-// reports false if that is not so, or if there are differences among the observations.
+// unique decides linearizability in near-linear time, if every value is written only once and differs from the initial
+// value. It returns false if that is not so, or if the history has a Differ.
 //
-// It is the zone test of Gibbons and Korach (SIAM J. Comput. 26, 1997), with chains of compare-and-sets in
-// the place of single values, and closed over operations in doubt. In a legal order, the operations on a
-// value are its producer, its reads, and perhaps one compare-and-set, which glues the next value on; so a
-// legal order is one of whole chains, here called blocks. A block fits if no operation of a later part
-// returned before one of an earlier part was called. Block A must come before block B if some operation
-// of A returned before one of B was called, and if that relation has a cycle it has one of two.
+// It is the zone test of Gibbons and Korach (SIAM J. Comput. 26, 1997), extended to compare-and-sets and indeterminate
+// operations. In a legal order, the operations on a value are its write, its reads, and at most one compare-and-set,
+// which links it to the next value. So a legal order is a sequence of whole chains, called blocks. A block is
+// consistent if no operation on a later value returned before one on an earlier value was called. Block A must precede
+// block B if an operation of A returned before one of B was called. If this relation has a cycle, it has one of length
+// two.
 //
-// An operation in doubt counts if its value was seen, and so do those that it builds on. The others can be
-// left out: what follows such an operation in a legal order, up to the next write, would observe its value,
-// so nothing does.
+// An indeterminate operation counts if its value was observed, as do its predecessors in the chain. The others can be
+// dropped: in a legal order, anything between such an operation and the next write would observe its value.
 //
-// docs/checking.md has the whole argument.
+// docs/checking.md has the full argument.
 func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
 	s := scratches.Get().(*scratch)
 	defer scratches.Put(s)
@@ -73,17 +71,17 @@ func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
 	return out, true
 }
 
-// graph is the clusters of a history and what leads from one to another.
+// graph holds the clusters of a history and the links between them.
 type graph struct {
 	ops       []Op
 	clusters  []cluster
 	versioned bool
-	inOrder   bool // the operations are in the order of their calls
-	effective int  // clusters that are
+	inOrder   bool // ops are sorted by call
+	effective int  // number of effective clusters
 	scratch   *scratch
 }
 
-// arrange returns the blocks in an order that explains the history, or values whose operations alone no order explains.
+// arrange returns the blocks in a legal order, or else values whose operations alone are illegal.
 func (g *graph) arrange() (*zones, []Value) {
 	if bad := g.observe(); bad != nil {
 		return nil, bad
@@ -114,7 +112,7 @@ func (g *graph) arrange() (*zones, []Value) {
 		zones.add(z.zone)
 	}
 	if visited < g.effective {
-		return nil, g.circle()
+		return nil, g.cycle()
 	}
 	if bad := g.byVersion(ranged); bad != nil {
 		return nil, bad
@@ -128,16 +126,16 @@ func (g *graph) arrange() (*zones, []Value) {
 	return zones, nil
 }
 
-// produce finds out what installs each value. It reports false if that is not unique.
+// produce finds the write of each value. It returns false if that is not unique.
 func (g *graph) produce() bool {
 	for v := range g.clusters {
-		g.clusters[v] = cluster{firstReturn: Never, lastCall: always, producer: nobody}
+		g.clusters[v] = cluster{firstReturn: Never, lastCall: earliest, producer: unwritten}
 	}
 	g.clusters[Absent].producer = initially
 	g.clusters[Absent].effective = true
 	g.effective = 1
 	g.inOrder = true
-	last := int64(always)
+	last := int64(earliest)
 	for i := range g.ops {
 		o := &g.ops[i]
 		g.inOrder = g.inOrder && o.Call >= last
@@ -150,11 +148,11 @@ func (g *graph) produce() bool {
 			continue
 		}
 		c := &g.clusters[value]
-		if c.producer != nobody {
+		if c.producer != unwritten {
 			return false
 		}
 		c.producer = int32(i)
-		if !o.inDoubt() {
+		if !o.indeterminate() {
 			c.effective = true
 			g.effective++
 			if g.versioned {
@@ -165,8 +163,7 @@ func (g *graph) produce() bool {
 	return true
 }
 
-// observe takes what the operations saw into account. It returns the values of which that alone
-// cannot be.
+// observe applies the reads and the completed compare-and-sets. It returns the values involved in a contradiction.
 func (g *graph) observe() (bad []Value) {
 	for i := range g.ops {
 		o := &g.ops[i]
@@ -183,7 +180,7 @@ func (g *graph) observe() (bad []Value) {
 				}
 				c.version = o.Version
 			}
-		case o.Action == Swap && !o.inDoubt():
+		case o.Action == Swap && !o.indeterminate():
 			if !g.link(o) {
 				return g.ancestors(o.Value)
 			}
@@ -192,14 +189,14 @@ func (g *graph) observe() (bad []Value) {
 	return nil
 }
 
-// take makes sure that a value that was seen was installed.
+// take marks an observed value and its predecessors as effective. It returns false if that is impossible.
 func (g *graph) take(v Value) bool {
 	for {
 		c := &g.clusters[v]
 		if c.effective {
 			return true
 		}
-		if c.producer == nobody {
+		if c.producer == unwritten {
 			return false
 		}
 		c.effective = true
@@ -215,10 +212,10 @@ func (g *graph) take(v Value) bool {
 	}
 }
 
-// link glues what a compare-and-set installed on to what it found, which must have been there.
+// link chains a compare-and-set's new value to its old value, and marks the old value as effective.
 func (g *graph) link(o *Op) bool { return g.glue(o) && g.take(o.Old) }
 
-// glue is link without looking back. Only one can have found a value.
+// glue only chains the two values. It returns false if another compare-and-set has replaced the old value.
 func (g *graph) glue(o *Op) bool {
 	from := &g.clusters[o.Old]
 	if from.next != Absent {
@@ -229,8 +226,7 @@ func (g *graph) glue(o *Op) bool {
 	return true
 }
 
-// ancestors returns a value and those that it was made of, down to the first that no single one
-// can have been made of, and the others that were made of that one.
+// ancestors returns v and its predecessors in the chain. If the chain forks, it stops there and adds the other branch.
 func (g *graph) ancestors(v Value) []Value {
 	list := []Value{v}
 	for {
@@ -249,16 +245,16 @@ func (g *graph) ancestors(v Value) []Value {
 	}
 }
 
-// block returns the zone and the length of the block that begins with a value, or the values in it of
-// which a later one was there before an earlier one.
+// block returns the zone and the length of the block that starts at head. If the block contradicts real time, it
+// returns the values involved.
 func (g *graph) block(head Value) (z rangedZone, length int, bad []Value) {
-	z.zone = zone{first: Never, last: always, head: head, byLast: head}
-	latest := head // what z.last comes from
+	z.zone = zone{first: Never, last: earliest, head: head, byLast: head}
+	latest := head // the value that z.last comes from
 	for v := head; ; {
 		length++
 		c := &g.clusters[v]
 		c.visited = true
-		call, ret := int64(always), int64(always)
+		call, ret := int64(earliest), int64(earliest)
 		if c.producer >= 0 {
 			call, ret = g.ops[c.producer].Call, g.ops[c.producer].Return
 		}
@@ -305,8 +301,8 @@ func (g *graph) valuesOf(heads ...Value) []Value {
 	return list
 }
 
-// circle returns values that were each made of the next one.
-func (g *graph) circle() []Value {
+// cycle returns values whose compare-and-sets form a cycle.
+func (g *graph) cycle() []Value {
 	v := Value(slices.IndexFunc(g.clusters, func(c cluster) bool { return c.effective && !c.visited }))
 	var list []Value
 	for ; !g.clusters[v].visited; v = g.clusters[v].next {

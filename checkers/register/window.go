@@ -2,7 +2,7 @@ package register
 
 import "math/bits"
 
-// mask is a set of slots. There are several sizes, as the compact search remembers millions of masks.
+// mask is a set of slots. It comes in several sizes, because the compact search stores millions of them.
 type mask interface {
 	~[1]uint64 | ~[4]uint64 | ~[16]uint64
 }
@@ -13,20 +13,20 @@ type (
 	wide   [16]uint64
 )
 
-// maxOpen is how many operations the compact search can tell apart at one moment.
+// maxOpen is the number of concurrent operations that the compact search supports.
 const maxOpen = 16 * 64
 
 func has[M mask](m *M, slot uint16) bool { return (*m)[slot/64]&(1<<(slot%64)) != 0 }
 func set[M mask](m *M, slot uint16)      { (*m)[slot/64] |= 1 << (slot % 64) }
 func unset[M mask](m *M, slot uint16)    { (*m)[slot/64] &^= 1 << (slot % 64) }
 
-// window is what is open at a return.
+// window is the set of operations that are open at a return.
 type window[M mask] struct {
 	plan      *plan
 	at        uint32
 	slots     [len(wide{}) * 64]int32 // the op at each taken slot
 	taken     M
-	observers M // those that change nothing
+	observers M // the slots of read-only operations
 }
 
 // begin moves to the first return.
@@ -70,8 +70,8 @@ func (w *window[M]) take(op int32) {
 	unset(&w.observers, slot)
 }
 
-// left returns the slots of word n that are in one set and not in another, for nextSlot.
+// left returns word n of the set difference of in and out.
 func left[M mask](in, out *M, n int) uint64 { return (*in)[n] &^ (*out)[n] }
 
-// nextSlot returns the first slot of what is left of word n.
+// nextSlot returns the lowest slot in a result of left.
 func nextSlot(n int, left uint64) uint16 { return uint16(n*64 + bits.TrailingZeros64(left)) }

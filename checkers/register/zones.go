@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// zone is the time that a block needs for itself: from its first return to its last call. Blocks are named by
-// their first values; with versions the last call may be that of an earlier block.
+// zone is the interval from a block's first return to its last call. head is the block's first value. With versions,
+// the last call may come from an earlier block, whose first value is byLast.
 type zone struct {
 	first, last  int64
 	head, byLast Value
 }
 
-// forward reports whether something in the block had returned before something else in it was called.
+// forward reports whether an operation of the block returned before another one was called.
 func (z *zone) forward() bool { return z.first < z.last }
 
-// zones are forward ones, from the left, and backward ones, from the right.
+// zones holds forward zones at the left end of all, and backward zones at the right end.
 type zones struct {
 	all         []zone
 	left, right int
@@ -31,12 +31,12 @@ func (z *zones) add(one zone) {
 	}
 }
 
-// overlap finds two zones that must each come before the other: of two forward ones, any that overlap;
-// or a backward one that lies within a forward one. If there are none, it has sorted the forward ones by their
-// beginnings and the backward ones by their ends, for [zones.merged].
+// overlap finds two zones that must each precede the other: two forward zones that overlap, or a backward zone within a
+// forward one. If there are none, it leaves the forward zones sorted by start and the backward zones by end, for
+// [zones.merged].
 func (z *zones) overlap() (a, b zone, found bool) {
 	forward, backward := z.all[:z.left], z.all[z.right:]
-	slices.Reverse(backward) // as they were added: of those that end together, the order stays
+	slices.Reverse(backward) // restore insertion order, which the stable sort keeps for ties
 	sortAlmostSorted(forward, func(z *zone) int64 { return z.first })
 	sortAlmostSorted(backward, func(z *zone) int64 { return z.last })
 	for i := 1; i < len(forward); i++ {
@@ -45,7 +45,7 @@ func (z *zones) overlap() (a, b zone, found bool) {
 		}
 	}
 	for n, b := range z.merged() {
-		// Of the forward zones that begin before it ends, the last one ends last.
+		// Among the forward zones that begin before b ends, the last one ends last.
 		if !b.forward() && n > 0 && forward[n-1].last > b.first {
 			return forward[n-1], *b, true
 		}
@@ -53,12 +53,12 @@ func (z *zones) overlap() (a, b zone, found bool) {
 	return zone{}, zone{}, false
 }
 
-// merged goes through the zones in an order that explains them, once [zones.overlap] has sorted them: each backward one
-// after the forward ones that begin before it ends. It tells how many forward ones came before.
+// merged yields the zones in a legal order, after [zones.overlap] has sorted them: each backward zone follows the
+// forward zones that begin before it ends. It also yields the number of forward zones so far.
 //
-// A block must come before another if its first return is before the other's last call. Of two forward ones, which do
-// not overlap, the first ends before the second begins. Two backward ones may come either way. A backward one that
-// ends after a forward one has begun does not lie within it, so it begins after the forward one has ended.
+// A block must precede another if its first return is before the other's last call. Forward zones do not overlap, so
+// they are ordered. Two backward zones may come in either order. A backward zone that ends after a forward one has
+// begun does not lie within it, so it begins after the forward one has ended.
 func (z *zones) merged() func(yield func(forwardBefore int, one *zone) bool) {
 	return func(yield func(int, *zone) bool) {
 		forward, n := z.all[:z.left], 0
@@ -81,8 +81,8 @@ func (z *zones) merged() func(yield func(forwardBefore int, one *zone) bool) {
 	}
 }
 
-// sortAlmostSorted sorts zones that are found almost in order, as those of a history are: each is a few places from its
-// own. What is further from that is sorted in the usual way. Those of the same key stay in their order.
+// sortAlmostSorted is a stable insertion sort, which is fast because zones are found almost in order. It falls back to
+// a general sort after too many moves.
 func sortAlmostSorted[Z any](zones []Z, key func(*Z) int64) {
 	moves := 8 * len(zones)
 	for i := 1; i < len(zones); i++ {
@@ -103,7 +103,7 @@ func sortAlmostSorted[Z any](zones []Z, key func(*Z) int64) {
 	}
 }
 
-// sortAny sorts by keys and, if they are the same, by places.
+// sortAny is a stable sort by key.
 func sortAny[Z any](zones []Z, key func(*Z) int64) {
 	type placed struct {
 		key   int64
@@ -113,10 +113,8 @@ func sortAny[Z any](zones []Z, key func(*Z) int64) {
 	for i := range zones {
 		order[i] = placed{key(&zones[i]), int32(i)}
 	}
-	slices.SortFunc(
-		order,
-		func(a, b placed) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.place, b.place)) },
-	)
+	slices.SortFunc(order,
+		func(a, b placed) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.place, b.place)) })
 	sorted := make([]Z, len(zones))
 	for i, p := range order {
 		sorted[i] = zones[p.place]

@@ -39,9 +39,9 @@ func (all markLimits) accumulated() markLimits {
 	return all
 }
 
-// markLimitsOf returns how high the mark can be through all compactions, and through those of faults and of the store
-// itself alone, whose revisions are not recorded. If it is not known whether the store compacts itself, it is taken
-// to do so once an answer cannot be explained otherwise.
+// markLimitsOf returns two upper bounds on the mark: from all compactions, and from only those of faults and of the
+// store itself, whose revisions are not recorded. If it is unknown whether the store compacts itself, that is assumed
+// once an answer has no other explanation.
 func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 	for _, f := range run.faults {
 		if !f.Took.Past {
@@ -76,7 +76,7 @@ func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 	return all, unrecorded
 }
 
-// reportedMark returns the least that the mark was according to a call that ran into it; 0 for other calls.
+// reportedMark returns the lower bound on the mark that a call's "compacted" error implies, or 0 for other calls.
 func (c Call) reportedMark() int64 {
 	if c.Result.Watched != nil {
 		return c.Result.Watched.Compacted
@@ -84,7 +84,7 @@ func (c Call) reportedMark() int64 {
 	if !c.refused(history.Compacted) {
 		return 0
 	}
-	if c.Op.Compact > 0 { // a compaction is refused at the mark too
+	if c.Op.Compact > 0 { // a compaction to the mark itself is refused too
 		return c.Op.Compact
 	}
 	if revisions := revisionsNeeded(c.attempted()); len(revisions) > 0 && !readsNegativeRevision(c.attempted()) {
@@ -100,8 +100,8 @@ type markBound struct {
 	revision int64
 }
 
-// markBounds returns the calls that show the mark to be at least, and at most, a revision, and the compactions that may
-// have raised it. The latter two are sorted by revision.
+// markBounds returns the calls that give lower bounds on the mark, those that give upper bounds, and the compactions
+// that may have raised it. The last two lists are sorted by revision.
 func (s *past) markBounds() (atLeast, atMost, compactions []markBound) {
 	for i := range s.calls {
 		switch c := &s.calls[i]; {

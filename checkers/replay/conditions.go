@@ -19,7 +19,6 @@ type conditions struct {
 	otherLimits bool
 }
 
-// autoCompaction says whether the store compacts itself.
 type autoCompaction int
 
 const (
@@ -35,7 +34,7 @@ func conditionsOf(n *history.Notes) conditions {
 	}
 }
 
-// otherLimits reports whether the description of a run leaves room for limits other than etcd's defaults.
+// otherLimits reports whether a run may have request limits other than etcd's defaults.
 func otherLimits(t *history.Test) bool {
 	if t == nil {
 		return false
@@ -69,7 +68,7 @@ func autoCompactionOf(t *history.Test) autoCompaction {
 }
 
 // expiry returns the earliest time at which a lease can expire after a call gave it a TTL in seconds. From the first
-// clock fault on, a server may count any time as the TTL.
+// clock fault on, a lease may expire at any time.
 func (c conditions) expiry(call Call, ttl int64) time.Duration {
 	const longest = int64(history.Never/time.Second) / 2
 	at := call.Begin + time.Duration(min(max(ttl, 0), longest))*time.Second

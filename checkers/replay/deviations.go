@@ -8,10 +8,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// A deviation is a known bug by which etcd answers some ranges wrongly, in a way that can be computed. An answer that
-// is exactly what the bug gives does not rule a world out, so that the rest of the history is still checked.
+// A deviation is a known etcd bug that makes some range answers wrong in a predictable way. An answer that matches the
+// bug exactly does not rule out a world, so the rest of the history is still checked.
 
-// compare says what is wrong with an answer, given the right one. The world records deviations instead.
+// compare describes how an answer differs from the expected one, or returns "". Deviations are recorded in the world.
 func (w *world) compare(c Call, want mvcc.Result) string {
 	if want.Differs(c.Op, c.Result) == "" {
 		return ""
@@ -45,8 +45,8 @@ func (w *world) compare(c Call, want mvcc.Result) string {
 	return ""
 }
 
-// mapRanges replaces the answer to each range of an operation, as far as the answer took the right branches. It leaves
-// out a transaction's ranges of past revisions: see [pastReads].
+// mapRanges applies f to the answer of each range in an operation, as long as the answer took the expected branches. It
+// skips a transaction's ranges of past revisions: see [pastReads].
 func mapRanges(op mvcc.Op, got, want mvcc.Result, f func(op mvcc.Op, got, want mvcc.Result) mvcc.Result) mvcc.Result {
 	if op.Range != nil {
 		return f(op, got, want)

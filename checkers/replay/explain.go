@@ -9,14 +9,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// ambiguity is a revision on whose change the worlds of the replay disagreed.
+// ambiguity marks a revision whose change differs between worlds.
 type ambiguity struct {
 	keys []string // that it changed in any world
 	all  bool     // it may have changed any key
 }
 
-// noteAmbiguity compares the changes by which worlds made a revision. They agree if the events are the same, and either
-// a call or the end of a lease made them in all worlds.
+// noteAmbiguity records whether the worlds disagree on a revision. They agree if the events are the same, and the cause
+// is a call in all of them or a lease's end in all of them.
 func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 	a := ambiguity{all: p.mergedAt == at} // the worlds that were dropped may have differed
 	first := worlds[0].last
@@ -68,7 +68,7 @@ func (p *plan) pastOf(w *world, since int64) *past {
 // unexplained. The worlds are all that fit the answers about keys; those that were merged into them differed up to
 // revision p.mergedAt.
 func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found findings, err error) {
-	// What is illegal whichever way the ambiguous changes went is illegal in every world.
+	// Check first with all ambiguous changes left open: a violation found then exists in every world.
 	certain, err := p.pastOf(worlds[0], p.last).check(ctx)
 	if certain.stopped() || err != nil {
 		return worlds[0], certain, err
@@ -85,7 +85,7 @@ func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found
 	return best, found, nil
 }
 
-// weight orders explanations: one that needs only known bugs is better than any that needs another.
+// weight ranks explanations. One that needs only known bugs is better (lower) than any other.
 func (all findings) weight() (n int) {
 	for _, f := range all {
 		if n++; !f.Mild && f.Variant != earlyInHandover {
@@ -102,11 +102,10 @@ func (s *past) check(ctx context.Context) (findings, error) {
 	}
 	leases, err := s.checkLeases(ctx)
 	return earliestOf(slices.Concat(
-		s.checkReasons(), findings{s.checkMissingKeys(), s.checkCompactions()}, leases, s.checkTimesToLive(),
-	)), err
+		s.checkReasons(), findings{s.checkMissingKeys(), s.checkCompactions()}, leases, s.checkTimesToLive())), err
 }
 
-// firstOf returns the finding whose impossible call ended first; nil if all are nil.
+// firstOf returns the finding whose culprit ended first, or nil if all are nil.
 func firstOf(findings ...*Finding) (first *Finding) {
 	for _, f := range findings {
 		if f != nil && (first == nil || f.Calls[len(f.Calls)-1].End < first.Calls[len(first.Calls)-1].End) {

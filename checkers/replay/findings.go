@@ -36,7 +36,7 @@ const (
 	putBeforeNestedDelete   = "accepted-put-before-nested-delete"
 )
 
-// findings have the first finding of each variant. Worlds share them, so they are never changed in place.
+// findings holds the first finding of each variant. Worlds share it, so it is never changed in place.
 type findings []*Finding
 
 func (all findings) of(variant string) *Finding {
@@ -46,8 +46,8 @@ func (all findings) of(variant string) *Finding {
 	return nil
 }
 
-// with adds the findings whose variants are new, and ignores nil. A finding that left something unchecked replaces one
-// of its variant that did not.
+// with adds the findings whose variants are new, and ignores nil. A finding that stopped the check replaces one of the
+// same variant that did not.
 func (all findings) with(more ...*Finding) findings {
 	for _, f := range more {
 		if f == nil {
@@ -64,17 +64,16 @@ func (all findings) with(more ...*Finding) findings {
 	return all
 }
 
-// common returns the findings whose variants are among others too.
 func (all findings) common(others findings) findings {
 	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) == nil })
 }
 
-// stopped reports whether one of the findings left something unchecked.
+// stopped reports whether any finding stopped the check.
 func (all findings) stopped() bool {
 	return slices.ContainsFunc(all, func(f *Finding) bool { return !f.Passed })
 }
 
-// earliestOf keeps, of each variant, the finding whose impossible call ended first, and sorts them by that time.
+// earliestOf keeps, for each variant, the finding whose culprit ended first, and sorts them by that time.
 func earliestOf(all []*Finding) findings {
 	all = slices.DeleteFunc(all, func(f *Finding) bool { return f == nil })
 	slices.SortStableFunc(all, func(a, b *Finding) int {

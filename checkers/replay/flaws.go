@@ -35,7 +35,6 @@ func checkRequests(calls []Call, run conditions) (found findings) {
 	return found
 }
 
-// acceptedFlaw describes a request that was accepted in spite of a flaw.
 func acceptedFlaw(c Call, flaw string) (found findings) {
 	finding := func(variant, why string) *Finding {
 		return &Finding{
@@ -61,7 +60,7 @@ func acceptedFlaw(c Call, flaw string) (found findings) {
 
 func openEnded(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
 
-// wrongRefusal describes a refusal whose reason was not true. It changed nothing, so it hides nothing.
+// wrongRefusal describes a refusal with a false reason. A refusal changes nothing, so the check can continue.
 func wrongRefusal(c Call, why string) *Finding {
 	return &Finding{
 		Variant: refusedAs + hyphenated(c.Err), Passed: true, Calls: []Call{c}, Why: answered(c) + ", but " + why,

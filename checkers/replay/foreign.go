@@ -12,15 +12,15 @@ import (
 // is an empty change here. Any revision that no acknowledged call made may be one. To keep the search small, watches
 // and later reads rule out the other explanations first.
 type foreign struct {
-	// passed says, by revision, that a watch of all keys was sent a later revision and should have been sent this one.
+	// passed reports, by revision, that a watch of all keys covered it and went on to a later revision.
 	passed []bool
-	// wholes are the reads of all keys, by the revision of their state.
+	// wholes are the reads of all keys, sorted by the revision that they read.
 	wholes []*Call
 }
 
 func newForeign(p *plan) *foreign {
 	f := &foreign{passed: make([]bool, p.last+1)}
-	until := make(map[int64]int64) // by the first revision of a watch: the last that any such watch was sent
+	until := make(map[int64]int64) // by start revision: the last revision that such a watch received
 	for _, c := range p.calls {
 		asked, sent := c.Op.Watch, c.Result.Watched
 		if c.Kind != history.OK || asked == nil || sent == nil || asked.NoPut || asked.NoDelete ||
@@ -47,7 +47,6 @@ func newForeign(p *plan) *foreign {
 	return f
 }
 
-// guessShared is [plan.guess] for a shared store.
 func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 	if len(p.hints[at]) > 0 || trusting && len(p.told[at]) > 0 {
 		return p.guess(at, w, trusting)
@@ -66,7 +65,7 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 	})...)
 }
 
-// refutes reports whether the next read of all keys shows that a key of a change has not changed since before it.
+// refutes reports whether the next read of all keys shows that a key of the change was last modified before it.
 func (f *foreign) refutes(c Change) bool {
 	i, _ := slices.BinarySearchFunc(f.wholes, c.Revision, func(read *Call, at int64) int {
 		return cmp.Compare(read.state(), at)

@@ -7,7 +7,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// guess returns the worlds that come of one in which a revision was made by something in doubt.
+// guess returns the successors of w in which an indeterminate call, or the end of a lease, made revision at. If
+// trusting is set, they must also match the events that watches received.
 func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	fits := func(one *world) bool {
 		for _, kv := range p.hints[at] {
@@ -33,7 +34,7 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 			continue
 		}
 		seen[kv.Lease] = true
-		after := *w.store // ending a lease does not change what it had
+		after := *w.store // a shallow copy suffices: the store is copy-on-write
 		one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
 		before := w.store.All()
 		one.store.End(kv.Lease)
@@ -45,24 +46,24 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	return next
 }
 
-// manyGuesses is the number of changes in doubt from which on similar ones are tried only once. Changes are similar
-// if they differ only in the values that they set, and if no answer tells which of them was made. Which one it was
-// then matters only to calls that compare the value, or keep it.
+// manyGuesses is the number of candidates from which similar ones are tried only once. Changes are similar if they
+// differ only in the values that they write, and no answer shows which one took effect. The choice then matters only to
+// calls that compare or keep the value.
 const manyGuesses = 16
 
-// candidates returns what comes of a world if a change in doubt made a revision.
+// candidates returns the successors of w in which an indeterminate call made revision at.
 func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
-	var able []int // by their places among those in doubt
-	for place, i := range p.doubts {
+	var able []int // indices into p.indeterminate
+	for place, i := range p.indeterminate {
 		c := p.calls[i]
 		if c.Begin >= p.known[at] {
-			break // by their calls: it was not asked for yet
+			break // sorted by call, so the rest were invoked too late as well
 		}
 		if !w.used.has(place) && c.Op.Revoke == nil && p.may(c.Op, at, trusting) {
 			able = append(able, place)
 		}
 	}
-	same := map[string]int{} // how many there are of a shape
+	same := map[string]int{} // by shape: the number of candidates
 	if len(able) >= manyGuesses && len(p.hints[at])+len(p.told[at]) == 0 {
 		for _, place := range able {
 			same[p.shapes[place]]++
@@ -71,15 +72,15 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 	for _, place := range able {
 		many := same[p.shapes[place]]
 		if many < 0 {
-			continue // one like it was tried
+			continue // a similar one was tried
 		}
 		if many > 1 {
 			same[p.shapes[place]] = -1
 		}
 		before := w.store.All()
-		c := p.calls[p.doubts[place]]
+		c := p.calls[p.indeterminate[place]]
 		for _, told := range outcomes(c.Op, before) {
-			after := *w.store // an operation does not change what it had
+			after := *w.store // a shallow copy suffices: the store is copy-on-write
 			var err error
 			if c.Result, err = after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
 				continue
@@ -97,7 +98,7 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 	return next
 }
 
-// outcomes returns answers that decide comparisons with values that nobody knows: none of them holds, or all do.
+// outcomes returns the results to try for comparisons with unknown values: all fail, or all succeed.
 func outcomes(op mvcc.Op, state []mvcc.KV) []mvcc.Result {
 	if op.Txn == nil || !slices.ContainsFunc(state, func(kv mvcc.KV) bool { return kv.Value == mvcc.UnknownValue }) {
 		return []mvcc.Result{{}}
@@ -105,7 +106,7 @@ func outcomes(op mvcc.Op, state []mvcc.KV) []mvcc.Result {
 	return []mvcc.Result{{}, holding(op)}
 }
 
-// holding is an answer of a transaction all of whose comparisons hold.
+// holding returns the result of a transaction whose comparisons all succeed.
 func holding(op mvcc.Op) (r mvcc.Result) {
 	if op.Txn == nil {
 		return r
@@ -117,9 +118,9 @@ func holding(op mvcc.Op) (r mvcc.Result) {
 	return r
 }
 
-// shapeOf writes an operation without the values that it sets.
+// shapeOf encodes an operation without the values that it writes.
 func shapeOf(op mvcc.Op) string {
-	text, _ := json.Marshal(valueless(op)) // texts and numbers
+	text, _ := json.Marshal(valueless(op)) // cannot fail
 	return string(text)
 }
 
@@ -142,7 +143,7 @@ func valueless(op mvcc.Op) mvcc.Op {
 	return op
 }
 
-// may reports quickly whether an operation can have made a revision of which something is known.
+// may is a quick test whether an operation is consistent with the hints and events of a revision.
 func (p *plan) may(op mvcc.Op, at int64, trusting bool) bool {
 	for _, e := range p.told[at] {
 		if trusting && !e.Deleted && !sets(op, e.KV) {
@@ -170,7 +171,7 @@ func keysOf(op mvcc.Op) (keys []string) {
 	return keys
 }
 
-// sets reports whether an operation can leave a key as it is.
+// sets reports whether an operation can have written the given key and value.
 func sets(op mvcc.Op, kv mvcc.KV) bool {
 	switch {
 	case op.Put != nil:
@@ -181,7 +182,7 @@ func sets(op mvcc.Op, kv mvcc.KV) bool {
 	return false
 }
 
-// over reports whether a lease can have ended by a revision: somebody revoked it, or its time had run out.
+// over reports whether a lease can have been revoked or have expired by a revision.
 func (p *plan) over(lease, at int64) bool {
 	if out, ok := p.leases[lease]; ok && out < p.known[at] {
 		return true
@@ -191,7 +192,7 @@ func (p *plan) over(lease, at int64) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.doubts, func(i int) bool {
+	return slices.ContainsFunc(p.indeterminate, func(i int) bool {
 		c := p.calls[i]
 		return c.Op.Revoke != nil && c.Op.Revoke.ID == lease && c.Begin < p.known[at]
 	})

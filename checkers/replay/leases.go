@@ -41,7 +41,7 @@ func (s leaseStep) fits(exists bool) bool {
 // grantedTTL returns the TTL in the answer to a grant or, if there is none, the one that was asked for.
 func (c Call) grantedTTL() int64 { return cmp.Or(c.Result.TTL, c.Op.Grant.TTL) }
 
-// leaseLog is all that is known of the leases with one ID. An ID can be granted again once its lease has ended.
+// leaseLog holds the evidence about one lease ID. An ID can be granted again once its lease has ended.
 type leaseLog struct {
 	id    int64
 	steps []leaseStep
@@ -57,7 +57,6 @@ type heldRun struct {
 	deleted  bool
 }
 
-// leaseLogs collects them by ID.
 type leaseLogs map[int64]*leaseLog
 
 func (all leaseLogs) of(id int64) *leaseLog {
@@ -94,7 +93,7 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 	return found, undecided
 }
 
-// waive drops the promise of one grant or keep-alive that the lease lasts. It reports whether there was one.
+// waive ignores the TTL that one grant or keep-alive promised. It reports whether the call had promised one.
 func (l *leaseLog) waive(c *Call) (waived bool) {
 	for _, steps := range [][]leaseStep{l.steps, l.grants} {
 		for i := range steps {
@@ -106,7 +105,7 @@ func (l *leaseLog) waive(c *Call) (waived bool) {
 	return waived
 }
 
-// logChanges adds what the changes of keys show. It returns, by revision, the lease whose end made it.
+// logChanges adds the evidence from changes of keys. It returns, by revision, the lease whose end caused it.
 func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 	ended = map[int64]int64{}
 	attached, keys := map[string]int64{}, map[int64]int{} // the lease of each key; the number of keys of each lease
@@ -134,7 +133,7 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 		}
 		if c.By.Index < 0 && c.By.Op.Revoke != nil {
 			id := c.By.Op.Revoke.ID
-			if ended[c.Revision] = id; keys[id] == 0 { // an ambiguous change has hidden since when it had keys
+			if ended[c.Revision] = id; keys[id] == 0 { // an ambiguous change hides when its keys were attached
 				l := all.of(id)
 				l.held = append(l.held, heldRun{from: c.Revision - 1, to: c.Revision - 1, deleted: true})
 			}
@@ -158,7 +157,7 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 	return ended
 }
 
-// logCall adds what a call shows.
+// logCall adds the evidence from a call.
 func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 	if c.Op.Range != nil || c.Op.Watch != nil || c.Op.Grant != nil && c.Op.Grant.ID == 0 {
 		return
@@ -224,7 +223,6 @@ func eachExecuted(op mvcc.Op, r mvcc.Result, visit func(mvcc.Op, mvcc.Result)) {
 	}
 }
 
-// branch returns the branch that a transaction took.
 func branch(t *mvcc.Txn, r mvcc.Result) []mvcc.Op {
 	if r.Succeeded {
 		return t.Then
@@ -273,7 +271,7 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 	return f
 }
 
-// firstToShow returns the first answer from a revision or a later one or, failing that, a watch that was sent it.
+// firstToShow returns the first answer at or after a revision or, failing that, a watch that received it.
 func (s *past) firstToShow(revision int64) (shown Call) {
 	for _, c := range s.calls {
 		if c.ordered() && c.Revision >= revision && c.End == s.known[revision] {

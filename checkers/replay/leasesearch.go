@@ -209,9 +209,9 @@ func (s *leaseSearch) endPoint(p point) point {
 // fewGrants is the number of indeterminate grants of one lease up to which the search tells them apart.
 const fewGrants = 4
 
-// grant returns the states in which an indeterminate grant has begun the lease. state.grants has a bit for each that
-// was used. If there are many, it counts them instead: they are used in order, each with the earliest expiry of any.
-// That allows every order that telling them apart would allow.
+// grant returns the states in which an indeterminate grant has started the lease. state.grants has a bit for each used
+// grant. With more than fewGrants it is a count instead: the grants are used in order, each with the earliest expiry of
+// any. This allows at least the orders that the exact method allows.
 func (s *leaseSearch) grant(state leaseState) (next []leaseState) {
 	use := func(g leaseStep, used uint64) {
 		one := state

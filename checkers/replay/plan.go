@@ -11,29 +11,31 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// plan is what is known of each revision before anything is replayed.
+// plan indexes the calls by revision, before the replay.
 type plan struct {
 	conditions
 	calls []Call
-	last  int64           // the newest revision that anybody heard of
-	made  map[int64][]int // by revision: acknowledged calls that made it, which should be one
-	reads []int           // calls that changed nothing, by the revision of the state that they are of
-	// revokes are acknowledged ends of leases, by the revision after them: they made it, if there were keys.
+	last  int64           // the highest revision in any answer
+	made  map[int64][]int // by revision: the acknowledged calls that made it, normally one
+	reads []int           // read-only calls, sorted by the revision that they read
+	// revokes are the acknowledged revokes, by the revision that they returned. A revoke made that revision if its
+	// lease had keys.
 	revokes map[int64][]int
-	// grants are acknowledged leases, by the revision at which they began: no key was under a lease of that number then.
-	grants map[int64][]int
-	doubts []int    // changes in doubt
-	shapes []string // of these
-	// hints and told are about revisions that no acknowledged call made. hints are what answers say that keys have
-	// held since such a revision, and told is what watches say that the revision changed.
+	// grants are the acknowledged grants, by the revision that they returned. No key had that lease ID at that
+	// revision.
+	grants        map[int64][]int
+	indeterminate []int    // indeterminate writes
+	shapes        []string // the shapeOf each indeterminate write
+	// hints and told describe revisions that no acknowledged call made. hints are the keys that answers show as last
+	// modified at such a revision, and told are the events that watches received for it.
 	hints map[int64][]mvcc.KV
 	told  map[int64]map[string]mvcc.Event
-	// known is when a revision, or a later one, was first heard of.
+	// known is, by revision, when an answer first showed it or a later one.
 	known      []time.Duration
-	leases     map[int64]time.Duration // by number: when it can have run out at the earliest
-	keys       []string                // that anybody asked to set
+	leases     map[int64]time.Duration // by ID: the earliest possible expiry
+	keys       []string                // all keys that any call puts
 	shortest   map[int64]int64         // by lease: the least TTL of its grants
-	unrecorded markLimits              // through compactions that are no client's calls
+	unrecorded markLimits              // from compactions that no client requested
 	foreign    *foreign                // nil unless the store is shared
 
 	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
@@ -67,7 +69,7 @@ func newPlan(calls []Call, run conditions) *plan {
 			}
 		case c.Kind == history.Info && !c.Op.ReadOnly():
 			if c.Op.Put != nil || c.Op.Delete != nil || c.Op.Txn != nil || c.Op.Revoke != nil {
-				p.doubts, p.shapes = append(p.doubts, i), append(p.shapes, shapeOf(c.Op))
+				p.indeterminate, p.shapes = append(p.indeterminate, i), append(p.shapes, shapeOf(c.Op))
 			}
 		case !c.ordered():
 		case c.Op.Changes(c.Result):
@@ -86,7 +88,7 @@ func newPlan(calls []Call, run conditions) *plan {
 	p.keys = slices.Compact(slices.Sorted(slices.Values(p.keys)))
 	slices.SortStableFunc(p.reads, func(a, b int) int { return cmp.Compare(calls[a].state(), calls[b].state()) })
 	for _, c := range calls {
-		p.hear(c)
+		p.collect(c)
 	}
 	p.known = make([]time.Duration, p.last+2)
 	for i := range p.known {
@@ -104,19 +106,19 @@ func newPlan(calls []Call, run conditions) *plan {
 	return p
 }
 
-// earliest makes of the times of revisions those of each revision or a later one.
+// earliest replaces each time by the minimum of itself and all later entries.
 func earliest(times []time.Duration) {
 	for i := len(times) - 2; i >= 0; i-- {
 		times[i] = min(times[i], times[i+1])
 	}
 }
 
-// hear takes from an answer what it tells of revisions that nobody is known to have made.
-func (p *plan) hear(c Call) {
+// collect collects an answer's evidence about revisions that no acknowledged call made.
+func (p *plan) collect(c Call) {
 	if c.Kind != history.OK {
 		return
 	}
-	p.hearResult(c.Op, c.Result)
+	p.collectResult(c.Op, c.Result)
 	if c.Result.Watched == nil {
 		return
 	}
@@ -134,7 +136,7 @@ func (p *plan) hear(c Call) {
 	}
 }
 
-func (p *plan) hearResult(op mvcc.Op, r mvcc.Result) {
+func (p *plan) collectResult(op mvcc.Op, r mvcc.Result) {
 	if op.Range == nil || !op.Range.KeysOnly {
 		for _, kv := range r.KVs {
 			if len(p.made[kv.Mod]) == 0 && len(p.hints[kv.Mod]) < 8 {
@@ -147,12 +149,12 @@ func (p *plan) hearResult(op mvcc.Op, r mvcc.Result) {
 	}
 	ops := branch(op.Txn, r)
 	for i, inner := range ops[:min(len(ops), len(r.All))] {
-		p.hearResult(inner, r.All[i])
+		p.collectResult(inner, r.All[i])
 	}
 }
 
-// step lets each world make a revision. Without a world that can, it says what stands against it. It returns neither if
-// ctx ends.
+// step advances each world to revision at. If no world can advance, it returns a finding. If ctx ends, it returns
+// neither.
 func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*world, found *Finding) {
 	if by := p.made[at]; len(by) > 1 {
 		a, b := p.calls[by[0]], p.calls[by[1]]
@@ -165,7 +167,7 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 	if p.shared {
 		guess = p.guessShared
 	}
-	for _, trusting := range []bool{true, false} { // what watches say may be what is wrong
+	for _, trusting := range []bool{true, false} { // the watches themselves may be wrong
 		several := false
 		for _, w := range worlds {
 			if ctx.Err() != nil {
@@ -174,7 +176,7 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 			next = append(next, guess(at, w, trusting)...)
 			if several = several || len(next) > 1; len(next) > 2*maxWorlds { // many may be in the same state
 				if next = p.merged(at, next); len(next) > maxWorlds {
-					break // which is too many in any case
+					break // too many even after merging
 				}
 			}
 		}
@@ -185,11 +187,11 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 			return next, nil
 		}
 	}
-	return nil, p.nobody(at)
+	return nil, p.unexplainedRevision(at)
 }
 
-// disagree marks the last change of some worlds as unsure if it is not the same in all of them. It is then known
-// which call made the change, but not what that call found in the store.
+// disagree marks the worlds' last change as unsure if its events differ between them. The call that made the change is
+// then known, but the state that it was applied to is not.
 func disagree(worlds []*world) {
 	if len(worlds) < 2 || !slices.ContainsFunc(worlds[1:], func(w *world) bool {
 		return !slices.EqualFunc(w.last.Events, worlds[0].last.Events, mvcc.Event.Equal)
@@ -205,8 +207,8 @@ func unknown(events mvcc.Events) bool {
 	return slices.ContainsFunc(events, func(e mvcc.Event) bool { return e.Value == mvcc.UnknownValue })
 }
 
-// acknowledged lets each world make a change that was acknowledged, and keeps those in which its answer is right. If
-// there are none, it continues with those in which only the answers to ranges are wrong.
+// acknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If there are
+// none, it keeps those in which only the results of ranges are wrong.
 func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
 	var misread []*world
 	var read *Finding
@@ -234,7 +236,8 @@ func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Find
 	return next, nil
 }
 
-// apply does an acknowledged change. It says what is wrong with its answer, and whether its writes are right.
+// apply applies an acknowledged change. It describes any mismatch with the answer, and reports whether the writes
+// match.
 func (w *world) apply(c Call) (why string, wrote bool) {
 	before := w.store.All()
 	want, err := w.store.ApplyAs(c.Op, c.Result)
@@ -252,10 +255,10 @@ func (w *world) apply(c Call) (why string, wrote bool) {
 	return why, want.Differs(c.Op, writes) == ""
 }
 
-// nobody says that a revision cannot have been made.
-func (p *plan) nobody(at int64) *Finding {
-	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nobody can have made revision %d: no change that was "+
-		"asked for by then, and no lease that was over, explains it", at)}
+// unexplainedRevision returns the finding for a revision that nothing explains.
+func (p *plan) unexplainedRevision(at int64) *Finding {
+	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nothing can have made revision %d: no change that was "+
+		"requested by then, and no lease that had ended, explains it", at)}
 	for _, c := range p.calls {
 		if c.ordered() && c.Revision >= at {
 			f.Calls = []Call{c}
@@ -269,8 +272,8 @@ func (p *plan) nobody(at int64) *Finding {
 	return f
 }
 
-// look compares all that was read of a revision's state with it.
-func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
+// checkReads checks the reads of revision at, and returns the worlds that match them.
+func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 	if by := p.made[at]; at == firstRevision && len(by) > 0 {
 		c := p.calls[by[0]]
 		return worlds, &Finding{Variant: revisionWentBack, Calls: []Call{c}, Why: fmt.Sprintf(
@@ -286,7 +289,7 @@ func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 		p.reads = p.reads[1:]
 		var found *Finding
 		left := slices.DeleteFunc(slices.Clone(worlds), func(w *world) bool {
-			store := *w.store // an operation does not change what it had
+			store := *w.store // a shallow copy suffices: the store is copy-on-write
 			want, err := store.ApplyAs(c.Op, c.Result)
 			why := ""
 			if err != nil {
@@ -313,8 +316,7 @@ func (p *plan) look(at int64, worlds []*world) ([]*world, *Finding) {
 	return worlds, nil
 }
 
-// ended keeps the worlds in which no key has a lease that was over by then: somebody revoked it, or was granted another
-// one of the same number.
+// ended keeps the worlds in which no key is attached to a lease that was revoked, or granted anew, at this revision.
 func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 	for _, i := range slices.Concat(p.revokes[at], p.grants[at]) {
 		c := p.calls[i]
@@ -342,16 +344,16 @@ func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 	return worlds, nil
 }
 
-// passRead records an answer that was wrong in every world, and had no effect on any of them.
+// passRead records a read that is wrong in every world. It changes no state, so the replay continues.
 func (p *plan) passRead(f *Finding) {
 	f.Passed = true
 	p.wrongReads = p.wrongReads.with(f)
 }
 
-// recent is how many changes are searched for the context of a finding once a read was wrong: many more may follow.
+// recent limits how many changes are searched for context after the first wrong read, because many more may follow.
 const recent = 100
 
-// contradiction says that an answer is not what the state was, with the change that it should have known.
+// contradiction returns the finding for an answer that does not match the state, with the last relevant changes.
 func (p *plan) contradiction(c Call, w *world, why string) *Finding {
 	f := &Finding{
 		Variant: wrongRead, Why: fmt.Sprintf("%s answered \"%s\" wrongly at %s: %s", c.Node, c.Op, seconds(c.End), why),
@@ -366,7 +368,7 @@ func (p *plan) contradiction(c Call, w *world, why string) *Finding {
 	return f
 }
 
-// touches reports whether an operation is about a key that was changed.
+// touches reports whether an operation involves a key or lease of the events.
 func touches(op mvcc.Op, events mvcc.Events) bool {
 	has := func(s mvcc.Span) bool {
 		return slices.ContainsFunc(events, func(e mvcc.Event) bool { return s.Has(e.Key) })

@@ -10,7 +10,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// refused reports whether the store refused a call for one of some reasons.
 func (c Call) refused(reasons ...string) bool {
 	return c.Kind == history.Fail && slices.Contains(reasons, c.Err)
 }
@@ -76,7 +75,7 @@ func readsNegativeRevision(op mvcc.Op) bool {
 	})
 }
 
-// checkReasons looks for refusals whose reason does not apply to the request, or that call a past revision future.
+// checkReasons looks for refusals whose reason does not apply, such as "future revision" for a past one.
 func (s *past) checkReasons() (found findings) {
 	for _, c := range s.calls {
 		if c.Kind != history.Fail {
@@ -87,7 +86,7 @@ func (s *past) checkReasons() (found findings) {
 		case c.refused(history.NoLease, history.Gone) && len(leasesNeeded(op)) == 0:
 			why = "the request needs no lease"
 		case c.refused(history.Taken) && op.Grant == nil:
-			why = "the request is no grant"
+			why = "the request is not a grant"
 		case c.refused(history.NoKey) && len(keysNeeded(op)) == 0:
 			why = "the request needs no existing key"
 		case c.refused(history.Compacted) && len(revisionsNeeded(op)) == 0 && readsNegativeRevision(op):
@@ -118,7 +117,7 @@ type lifetime struct {
 	last     mvcc.KV // at revision to
 }
 
-// lifetimes returns those of each key, in order.
+// lifetimes returns the lifetimes of each key, in order.
 func (s *past) lifetimes() map[string][]lifetime {
 	all, open := map[string][]lifetime{}, map[string]lifetime{}
 	end := func(key string, revision int64) {
@@ -184,13 +183,13 @@ func (s *past) checkMissingKeys() *Finding {
 	return nil
 }
 
-// mayVanish reports whether a key of the last known revision can be gone by a time, through changes that no answer
-// has shown.
+// mayVanish reports whether a key that exists at the last known revision can be gone by the given time, through changes
+// that no answer has shown.
 func (s *past) mayVanish(kv mvcc.KV, by time.Duration) bool {
 	if expiry, ok := s.leases[kv.Lease]; ok && expiry <= by {
 		return true
 	}
-	return slices.ContainsFunc(s.doubts, func(i int) bool {
+	return slices.ContainsFunc(s.indeterminate, func(i int) bool {
 		c := s.calls[i]
 		return c.Begin <= by && slices.ContainsFunc(leaves(c.Op), func(op mvcc.Op) bool {
 			return (op.Delete != nil || op.Revoke != nil || op.Put != nil && op.Put.Lease != 0) &&

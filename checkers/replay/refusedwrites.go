@@ -8,8 +8,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// appliedRefusal looks for an answer or an event with a value that only a failed call has asked to set. It returns the
-// first such call.
+// appliedRefusal looks for an answer or event with a value that only a failed call tried to write. It reports the
+// earliest such call.
 func appliedRefusal(calls []Call) (first *Finding) {
 	type write struct{ key, value string }
 	failed := map[write]*Call{}

@@ -1,13 +1,14 @@
-// Package replay decides whether the answers of a store with revisions fit one order of its changes, and what that
-// order is. Each answer carries the revision of the store. So the changes are replayed in the order of their
-// revisions, and each answer is compared with what a model of the store answers at that revision. Only changes in
-// doubt need a search.
+// Package replay checks that the answers of a store with revisions, such as etcd, fit one order of its changes. Each
+// answer carries the store's revision. So the changes are replayed in revision order, and each answer is compared with
+// that of a model at the same revision. Only indeterminate writes need a search.
 //
-// If no acknowledged change made a revision, a change in doubt made it, or the end of a lease. Later answers and
-// watches tell which one it was. Until then, all explanations that fit are kept, each as a world of its own.
+// A revision that no acknowledged call made comes from an indeterminate write, or from the end of a lease. Later
+// answers and watches show which. Until then, the replay keeps every consistent explanation, called a world.
 //
 // Refusals and keep-alives carry no revision, and leases and the compaction mark change without making one. They are
-// checked after the replay, against its changes and the times at which these can have been made.
+// checked after the replay, against its changes and their possible times.
+//
+// The package is not meant for users. Its API is frozen, and stays exported for compatibility.
 package replay
 
 import (
@@ -23,16 +24,16 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Call is a client's call of a store.
+// Call is one client operation on the store.
 type Call struct {
 	Index      int // of its invocation
 	Process    int
 	Node       string
-	Begin, End time.Duration // End is [history.Never] of a call in doubt
+	Begin, End time.Duration // End is [history.Never] if the call is indeterminate
 	Kind       history.Kind
 	Op         mvcc.Op
 	Result     mvcc.Result
-	Revision   int64 // of the store, by the answer; 0 if that does not tell
+	Revision   int64 // the store's revision in the answer, or 0
 	Err        string
 
 	reached *mvcc.Txn // see [Call.attempted]
@@ -40,63 +41,61 @@ type Call struct {
 
 // Finding is a contradiction.
 type Finding struct {
-	// Why says what cannot be.
+	// Why describes the contradiction.
 	Why string
-	// Calls show it, the impossible one last.
+	// Calls prove it, with the culprit last.
 	Calls []Call
-	// At is when the impossible answer came, if not at the end of its call; 0 if that is not known.
+	// At is when the wrong answer arrived, if that was before the end of its call. Otherwise it is 0.
 	At time.Duration
-	// Stale says that the impossible call is a read from an older revision than one that was answered before it began.
+	// Stale marks a read from an older revision than one that was returned before the read began.
 	Stale bool
-	// Variant tells this kind of contradiction from others, in a few words joined by hyphens; it may be empty.
+	// Variant names the kind of contradiction, in words joined by hyphens. It may be empty.
 	Variant string
-	// Passed says that everything else was checked all the same, so that this finding hides no other.
+	// Passed reports that the check continued, so this finding hides no other.
 	Passed bool
-	// Mild says that it is a known wrong answer to one kind of request, which need not end a run.
+	// Mild marks a known wrong answer to one kind of request, which need not end a run.
 	Mild bool
 	// Guarantee is the one that a watch broke.
 	Guarantee Guarantee
 }
 
-// Change is what one revision changed.
+// Change is the effect of one revision.
 type Change struct {
 	Revision int64
-	Events   mvcc.Events // by key, each with what the key held before
+	Events   mvcc.Events // sorted by key, each with the previous value
 	// By is the call that made it; its Index is -1 if a lease ended, or if another workload made it.
 	By Call
-	// Unsure says that something else may have made it.
+	// Unsure reports that the change has another possible explanation.
 	Unsure bool
 }
 
-// Replay is what came of a history.
+// Replay is the result of replaying a history.
 type Replay struct {
 	Calls []Call
 	// Found is the first contradiction that is not mild; nil if there is none.
 	Found *Finding
 	// Findings has the first contradiction of each variant, the mild ones last.
 	Findings []*Finding
-	// Undecided says why the replay ended early, and with what revision it did; empty if it did not.
+	// Undecided says why and at which revision the replay ended early. It is empty if the replay finished.
 	Undecided string
-	// Changes are all changes up to there, from revision 2 on, so that Changes[i] made revision i+2.
+	// Changes are the replayed changes, from revision 2 on: Changes[i] made revision i+2.
 	Changes []Change
-	// Skipped is how many revisions could not be replayed, because too many changes in doubt came one after the other to
-	// tell which change made which revision. Answers from these revisions were not checked.
+	// Skipped counts the revisions that could not be replayed, because consecutive indeterminate writes had too many
+	// possible orders. Answers at these revisions were not checked.
 	Skipped int64
-	// Doubts is how many changes in doubt were found to have been made, and Worlds how many explanations there were at a
-	// time, at the most.
+	// Doubts counts the indeterminate writes that took effect. Worlds is the peak number of simultaneous explanations.
 	Doubts, Worlds int
-	// Broken are the guarantees that watches show to be broken, the worst to lose first. It is known after
-	// [Replay.Watches].
+	// Broken are the guarantees that watches violated, the most severe first. [Replay.Watches] sets it.
 	Broken []Guarantee
 	// FirstBreak has the first violation of each of them.
 	FirstBreak map[Guarantee]*Finding
 	// Breaks has the first violation of each variant, in the order of Broken.
 	Breaks []*Finding
-	// Early is the first watch that was told, before its first revision, to be up to date (etcd-io/etcd#20221). It is
-	// known after [Replay.Watches].
+	// Early is the first watch that got a progress notification for a revision before its start (etcd-io/etcd#20221).
+	// [Replay.Watches] sets it.
 	Early *Finding
-	// Silent is the first watch that was not sent a change, although its member had shown the change to others for long,
-	// and no fault was at that member. It is known after [Replay.Watches].
+	// Silent is the first watch that never received a change that its member had long shown to other clients, with no
+	// fault at that member. [Replay.Watches] sets it.
 	Silent *Finding
 
 	// KeysOnly is the first keys-only range whose answer lacks the lease of a key (etcd-io/etcd#22209). The replay
@@ -108,16 +107,16 @@ type Replay struct {
 	shown      map[string][]time.Duration // by node: when it first showed a revision, or a later one
 }
 
-// maxWorlds bounds how many explanations are kept. From mergedFrom on, those in the same state are taken for one.
+// maxWorlds limits the number of worlds. Once there are mergedFrom, worlds in the same state are merged.
 const (
 	maxWorlds  = 1024
 	mergedFrom = 64
 )
 
-// firstRevision is that of an empty store.
+// firstRevision is the revision of an empty store.
 const firstRevision = 1
 
-// Of replays a history. Its error says what cannot be read.
+// Of replays a history. It returns an error if the history is malformed.
 func Of(ctx context.Context, h *history.History) (*Replay, error) {
 	calls, err := callsOf(h)
 	if err != nil {
@@ -130,15 +129,15 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 	r := &Replay{Calls: calls, conditions: run}
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
-	if r.Found = absurdRevision(calls, run.shared); r.Found != nil {
+	if r.Found = implausibleRevision(calls, run.shared); r.Found != nil {
 		r.Findings = findings{r.Found}
 		return r
 	}
 	p := newPlan(slices.Concat(calls, pastReads(calls)), run)
 	p.unrecorded, r.Calls = unrecorded, p.calls[:len(calls)]
-	// Even if the order in time is wrong, what was answered at each revision may fit: watches are checked against that.
+	// The replay runs even if real-time order is violated, because watches are checked against its changes.
 	worlds, stop := r.run(ctx, p)
-	found := inTime(p.calls).with(p.wrongReads...).with(stop)
+	found := checkRealTime(p.calls).with(p.wrongReads...).with(stop)
 	if len(worlds) > 0 {
 		// A world in which fewer answers deviate is the better explanation.
 		slices.SortStableFunc(worlds, func(a, b *world) int { return cmp.Compare(len(a.deviations), len(b.deviations)) })
@@ -185,9 +184,10 @@ func pastReads(calls []Call) (reads []Call) {
 	return reads
 }
 
-// absurdRevision looks for a revision far beyond what the calls can have made, which is one each. The replay keeps
-// tables by revision. It explains a small excess better, so that is left to it.
-func absurdRevision(calls []Call, shared bool) *Finding {
+// implausibleRevision looks for a revision far beyond the number of calls, each of which makes at most one. That
+// protects the replay's tables, which are indexed by revision. A small excess is left to the replay, which explains it
+// better.
+func implausibleRevision(calls []Call, shared bool) *Finding {
 	excess := int64(1 << 16)
 	if shared { // other workloads, with as many clients, may call much faster
 		excess += 256 * int64(len(calls))
@@ -212,7 +212,6 @@ func absurdRevision(calls []Call, shared bool) *Finding {
 	return nil
 }
 
-// callsOf reads the calls of a history.
 func callsOf(h *history.History) (calls []Call, err error) {
 	for c := range h.Calls() {
 		one := Call{
@@ -223,7 +222,7 @@ func callsOf(h *history.History) (calls []Call, err error) {
 			one.Err = c.Err()
 		}
 		if err := json.Unmarshal(c.Asked().Text(), &one.Op); err != nil {
-			return nil, fmt.Errorf("event %d: what %s asks for: %w", c.Index(), c.F(), err)
+			return nil, fmt.Errorf("event %d: the request of %s: %w", c.Index(), c.F(), err)
 		}
 		if one.Kind == history.OK {
 			if err := json.Unmarshal(c.Answer().Text(), &one.Result); err != nil {
@@ -245,16 +244,16 @@ func (c Call) ordered() bool {
 			c.Op.Grant != nil || c.Op.Compact > 0)
 }
 
-// serializable reports whether a call asked for no more than the state of one member.
+// serializable reports whether a call asked only for the local state of one member.
 func (c Call) serializable() bool { return c.Op.Serializable() }
 
-// ahead reports whether a call was refused because its revision was still to come. If another member had been there
-// before, this one was behind.
+// ahead reports whether a range was refused for a future revision. If another member had reached that revision earlier,
+// the refusal was stale.
 func (c Call) ahead() bool {
 	return c.Kind == history.Fail && c.Err == history.FutureRevision && c.Op.Range != nil && c.Op.Range.Revision > 0
 }
 
-// state is the revision whose state a call was answered from.
+// state returns the revision that a call read.
 func (c Call) state() int64 {
 	if c.Op.Range != nil && c.Op.Range.Revision > 0 {
 		return c.Op.Range.Revision
@@ -262,8 +261,9 @@ func (c Call) state() int64 {
 	return c.Revision
 }
 
-// inTime looks for answers from before what had been seen when they were asked for.
-func inTime(calls []Call) (found findings) {
+// checkRealTime looks for answers that violate real-time order: those older than an answer that ended before they
+// began.
+func checkRealTime(calls []Call) (found findings) {
 	var byEnd, byBegin []int
 	for i, c := range calls {
 		switch {
@@ -282,7 +282,7 @@ func inTime(calls []Call) (found findings) {
 				"%s answered %s although the newest revision was %d", c.Node, c.Op, c.Revision)})
 		}
 	}
-	newest := -1 // of those that had ended
+	newest := -1 // the completed call with the highest revision
 	next := 0
 	for _, i := range byBegin {
 		c := calls[i]
@@ -321,15 +321,15 @@ func inTime(calls []Call) (found findings) {
 
 func seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
 
-// world is an explanation of all revisions so far.
+// world is one possible explanation of all revisions so far.
 type world struct {
 	store      *mvcc.Store
 	last       *made
-	used       places   // changes in doubt that were made
-	deviations findings // that the answers so far have in this world
+	used       bitSet   // indeterminate writes that took effect
+	deviations findings // known bugs that the answers so far need in this world
 }
 
-// changes returns all changes of a world, the first one first.
+// changes returns the world's changes, the oldest first.
 func (w *world) changes() (all []Change) {
 	for m := w.last; m != nil; m = m.before {
 		all = append(all, m.Change)
@@ -338,21 +338,20 @@ func (w *world) changes() (all []Change) {
 	return all
 }
 
-// places are some of the changes in doubt, by their place among them: a bit each. They are never changed.
-type places []uint64
+// bitSet is an immutable bit set of indices into plan.indeterminate.
+type bitSet []uint64
 
-func (p places) has(i int) bool { return i/64 < len(p) && p[i/64]>>(i%64)&1 == 1 }
+func (p bitSet) has(i int) bool { return i/64 < len(p) && p[i/64]>>(i%64)&1 == 1 }
 
-// with returns the places and one more.
-func (p places) with(i int) places {
-	more := make(places, max(len(p), i/64+1))
+func (p bitSet) with(i int) bitSet {
+	more := make(bitSet, max(len(p), i/64+1))
 	copy(more, p)
 	more[i/64] |= 1 << (i % 64)
 	return more
 }
 
-// and returns those that are in both.
-func (p places) and(other places) places {
+// and returns the intersection.
+func (p bitSet) and(other bitSet) bitSet {
 	both := slices.Clone(p[:min(len(p), len(other))])
 	for i := range both {
 		both[i] &= other[i]
@@ -360,20 +359,20 @@ func (p places) and(other places) places {
 	return both
 }
 
-func (p places) count() (n int) {
+func (p bitSet) count() (n int) {
 	for _, word := range p {
 		n += bits.OnesCount64(word)
 	}
 	return n
 }
 
-// made is a change of a world, and those before it, which other worlds may share.
+// made is a linked list of changes, the newest first. Worlds share their common prefix.
 type made struct {
 	Change
 	before *made
 }
 
-// note records what a change did.
+// note records the change that led from the state before to the world's current state.
 func (w *world) note(before []mvcc.KV, by Call) {
 	change := Change{Revision: w.store.Revision, By: by, Events: eventsOf(before, w.store.All(), w.store.Revision)}
 	w.last = &made{change, w.last}
@@ -401,8 +400,8 @@ func eventsOf(before, after []mvcc.KV, at int64) (events mvcc.Events) {
 	return events
 }
 
-// merged merges worlds that are in the same state. They may differ in which changes in doubt were made. A change that
-// only some of them have used may still be made later, because otherwise correct answers could be reported as wrong.
+// merged merges worlds that are in the same state. An indeterminate write that only some of them used stays available,
+// because correct answers could otherwise be reported as wrong.
 func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 	if len(worlds) < mergedFrom {
 		return worlds
@@ -410,7 +409,7 @@ func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 	p.mergedAt = at
 	same := map[string]*world{}
 	for _, w := range worlds {
-		state, _ := mvcc.KVs(w.store.All()).MarshalJSON() // it does not fail
+		state, _ := mvcc.KVs(w.store.All()).MarshalJSON() // cannot fail
 		first, ok := same[string(state)]
 		if !ok {
 			same[string(state)] = w
@@ -422,8 +421,8 @@ func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 	return left
 }
 
-// agreed reports whether all worlds are in the same state, and returns the changes in doubt that all of them have used.
-func agreed(worlds []*world) (used places, same bool) {
+// agreed reports whether all worlds are in the same state, and returns the indeterminate writes that all have used.
+func agreed(worlds []*world) (used bitSet, same bool) {
 	used = worlds[0].used
 	for _, w := range worlds[1:] {
 		if !slices.Equal(w.store.All(), worlds[0].store.All()) {
@@ -434,12 +433,12 @@ func agreed(worlds []*world) (used places, same bool) {
 	return used, true
 }
 
-// run replays the changes from the first revision on. It returns the worlds that fit as far as it came, and the finding
-// that stopped it, if one did.
+// run replays the changes from the first revision on. It returns the surviving worlds, and the finding that stopped it,
+// if any.
 func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Finding) {
 	worlds = []*world{{store: &mvcc.Store{Revision: firstRevision}}}
 	r.Worlds = 1
-	sure := worlds[0] // the last whose state was that of all
+	sure := worlds[0] // the last state on which all worlds agreed
 	for at := int64(firstRevision); at <= p.last; at++ {
 		var next []*world
 		if at > firstRevision {
@@ -462,18 +461,18 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 				break
 			}
 			if after == nil {
-				r.Undecided = fmt.Sprintf("from revision %d on, more than %d combinations of changes in doubt fit what was "+
-					"answered, and nobody read all keys after that", at, maxWorlds)
+				r.Undecided = fmt.Sprintf("from revision %d on, more than %d combinations of indeterminate changes fit the "+
+					"answers, and no client read all keys after that", at, maxWorlds)
 				break
 			}
 			r.Skipped += after.store.Revision - sure.store.Revision
 			at, worlds = after.store.Revision, []*world{after}
 		}
 		r.Worlds = max(r.Worlds, len(worlds))
-		if worlds, found = p.look(at, worlds); found != nil {
+		if worlds, found = p.checkReads(at, worlds); found != nil {
 			break
 		}
-		if p.mergedAt < at { // the reads may have settled it
+		if p.mergedAt < at { // the reads may have resolved the ambiguity
 			p.noteAmbiguity(at, worlds)
 		}
 		if used, same := agreed(worlds); same {

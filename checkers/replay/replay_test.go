@@ -217,7 +217,7 @@ func (s *simulated) op(i int) mvcc.Op {
 
 // What a right store answers is explained, whatever is in doubt, and a watch of it fits.
 func TestRightStores(t *testing.T) {
-	doubts, worlds := 0, 0
+	indeterminate, worlds := 0, 0
 	for seed := range uint64(600) {
 		s := simulate(seed, 1+int(seed%4), 300, 0.15)
 		r := replayOf(t, s.calls)
@@ -226,10 +226,10 @@ func TestRightStores(t *testing.T) {
 		}
 		require.Empty(t, r.Undecided, "seed %d", seed)
 		require.NotEmpty(t, r.Changes)
-		doubts, worlds = doubts+r.Doubts, max(worlds, r.Worlds)
+		indeterminate, worlds = indeterminate+r.Doubts, max(worlds, r.Worlds)
 	}
-	require.Greater(t, doubts, 1000)
-	t.Logf("%d changes in doubt were made; %d worlds at the most", doubts, worlds)
+	require.Greater(t, indeterminate, 1000)
+	t.Logf("%d changes in doubt were made; %d worlds at the most", indeterminate, worlds)
 }
 
 // A key that outlives the lease that it was under is found, once somebody has ended that lease.
@@ -475,7 +475,7 @@ func TestSmallHistories(t *testing.T) {
 			asked(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}}})}, why: "n2 answered from revision 2"},
 		{name: "a lease that runs out in time", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s)}},
 		{name: "a lease that runs out too soon", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)},
-			why: "nobody can have made revision 3"},
+			why: "nothing can have made revision 3"},
 		{name: "... by a clock that is fast", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)}, faults: bent},
 		{name: "a lease that is granted again", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s), grant(3, 7*s)}},
 		{name: "a lease that ran out, and its key is there", calls: []Call{grant(1, 0), leased, grant(2, 7*s), held},

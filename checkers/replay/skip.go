@@ -8,16 +8,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// skip continues the replay at the next answer that has all keys, if too many changes in doubt came one after the
-// other. It trusts that answer, which must still fit the last state that was sure: a key that has not changed since
-// then must be the same, and a key that has changed must hold what somebody asked to set. skip returns nil if there
-// is no such answer.
+// skip resumes the replay at the next read of all keys, after too many consecutive indeterminate writes. It trusts that
+// read, provided it fits the last certain state: unchanged keys must be the same, and changed keys must hold a value
+// that some call wrote. skip returns nil if there is no such read.
 func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 	var whole *Call
 	for _, i := range p.reads {
 		if c := p.calls[i]; c.state() >= at && p.hasAll(c) {
 			whole = &c
-			break // they come by their states
+			break // reads are sorted by revision
 		}
 	}
 	if whole == nil {
@@ -29,8 +28,8 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 			return nil, p.contradiction(*whole, sure,
 				fmt.Sprintf("it has %s, and it was not so at revision %d", kv, sure.store.Revision))
 		}
-		if kv.Mod > sure.store.Revision && !p.somebody(kv) {
-			return nil, p.contradiction(*whole, sure, fmt.Sprintf("it has %s, which nobody asked for", kv))
+		if kv.Mod > sure.store.Revision && !p.written(kv) {
+			return nil, p.contradiction(*whole, sure, fmt.Sprintf("it has %s, which no client wrote", kv))
 		}
 	}
 	for len(p.reads) > 0 && p.calls[p.reads[0]].state() < whole.state() {
@@ -45,14 +44,14 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 	return w, nil
 }
 
-// hasAll reports whether an answer has all keys, whole.
+// hasAll reports whether a read returned all keys with their values.
 func (p *plan) hasAll(c Call) bool {
 	q := c.Op.Range
 	return q != nil && !q.KeysOnly && !q.CountOnly && !c.Result.More && !bounded(q) &&
 		!slices.ContainsFunc(p.keys, func(key string) bool { return !q.Has(key) })
 }
 
-// somebody reports whether a change that may have been made sets a key so.
-func (p *plan) somebody(kv mvcc.KV) bool {
+// written reports whether a call that did not fail writes the given key and value.
+func (p *plan) written(kv mvcc.KV) bool {
 	return slices.ContainsFunc(p.calls, func(c Call) bool { return c.Kind != history.Fail && sets(c.Op, kv) })
 }

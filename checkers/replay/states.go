@@ -64,8 +64,8 @@ func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
 	return stores
 }
 
-// markReached notes in each refused transaction which operations it can have reached in this past, for only those can
-// be the reason of the refusal. It overwrites the notes of the previous past.
+// markReached records in each refused transaction which operations it can have reached in this past, because only those
+// can have caused the refusal. It overwrites the records of the previous past.
 func (s *past) markReached() {
 	for i := range s.calls {
 		c := &s.calls[i]

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// slot is a place in the order of revisions. Slot 2r is the change that made revision r, and slot 2r+1 is the state
+// slot is a position in the order of revisions. Slot 2r is the change that made revision r, and slot 2r+1 is the state
 // that lasts until the next change. Calls that make no revision take effect in a state.
 type slot int64
 

@@ -38,8 +38,8 @@ func (s *past) checkTimesToLive() (found findings) {
 	return found
 }
 
-// wrongKeys says what is wrong with a list of a lease's keys. etcd does not take it from one revision, and a key that
-// is being written is detached for a moment.
+// wrongKeys describes an error in the list of a lease's keys, or returns "". It is lenient because etcd does not read
+// the list at one revision, and briefly detaches a key that is being written.
 func wrongKeys(lease int64, listed []string, states []*mvcc.Store) string {
 	if states == nil {
 		return ""

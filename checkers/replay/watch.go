@@ -11,32 +11,29 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Guarantee is something that etcd promises of watches (documentation, "KV API guarantees"; the names are those of its
-// robustness tests).
+// Guarantee is a promise that etcd makes about watches ("KV API guarantees" in its documentation). The names are those
+// of etcd's robustness tests.
 type Guarantee string
 
 // The guarantees.
 const (
-	Filter       Guarantee = "filter"       // no event but of the keys, and of the kinds, that were asked for
-	Ordered      Guarantee = "ordered"      // events come by revision, and in the order of a transaction's operations
-	Unique       Guarantee = "unique"       // no event comes twice
-	Atomic       Guarantee = "atomic"       // all events of a revision come together, unless fragments were asked for
-	Reliable     Guarantee = "reliable"     // between two events nothing is left out, and each is what happened
-	Resumable    Guarantee = "resumable"    // a watch from a revision on begins with the first event since
-	Bookmarkable Guarantee = "bookmarkable" // who is told to be up to date at a revision has been sent all up to it
-	IsCreate     Guarantee = "iscreate"     // an event says rightly whether it created its key
-	PrevKV       Guarantee = "prevkv"       // it says rightly what the key held before
+	Filter       Guarantee = "filter"       // events match the requested keys and types
+	Ordered      Guarantee = "ordered"      // events are ordered by revision, and then by the transaction's operations
+	Unique       Guarantee = "unique"       // no event is delivered twice
+	Atomic       Guarantee = "atomic"       // a revision's events arrive together, unless fragments were requested
+	Reliable     Guarantee = "reliable"     // no event is skipped or wrong
+	Resumable    Guarantee = "resumable"    // a watch begins with the first event at or after its start revision
+	Bookmarkable Guarantee = "bookmarkable" // a progress notification follows all events up to its revision
+	IsCreate     Guarantee = "iscreate"     // an event correctly reports whether it created its key
+	PrevKV       Guarantee = "prevkv"       // an event has the correct previous value
 )
 
-// guarantees are all of them, the worst to lose first. A client that misses a change never learns of it, while one that
-// is told too soon that it is up to date misses something only if its connection breaks then.
-var guarantees = []Guarantee{
-	Reliable, Resumable, Atomic, Ordered, Unique, Filter, IsCreate, PrevKV, Bookmarkable,
-}
+// guarantees lists all guarantees, the most severe first. A client never learns of a missed change, whereas an early
+// progress notification does harm only if the connection breaks just then.
+var guarantees = []Guarantee{Reliable, Resumable, Atomic, Ordered, Unique, Filter, IsCreate, PrevKV, Bookmarkable}
 
-// Watches compares what watches were sent with the changes of the replay. Revisions that the replay did not reach are
-// not checked. It returns the first violation of the guarantee that is the worst to lose of those that are broken, and
-// how many events were compared.
+// Watches compares the events of watches with the replayed changes. It skips revisions that the replay did not reach.
+// It returns the first violation of the most severe broken guarantee, and the number of events compared.
 func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	first := make(map[Guarantee]*Finding)
 	var breaks []*Finding
@@ -65,22 +62,22 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	return first[r.Broken[0]], r.Broken[0], events
 }
 
-// watched is a watch that is looked at.
+// watched is the state of checking one watch.
 type watched struct {
 	*Replay
 	call     Call
 	next     int64 // all events before this revision have been sent
-	begun    bool  // something has been sent
-	last     int64 // of the last event that was sent; 0 before the first
+	begun    bool  // a message has arrived
+	last     int64 // revision of the last event; 0 before the first
 	compared int
-	at       time.Duration // when the message came that is looked at
+	at       time.Duration // arrival time of the current message
 	previous bool          // an event came with a previous value
-	progress int64         // of the last progress notification
-	// sent are the events of revision last, which may come in fragments, and open says that more of them may follow.
+	progress int64         // revision of the last progress notification
+	// sent are the events of revision last so far. open reports that more fragments of it may follow.
 	sent    mvcc.Events
 	seen    map[string]bool // their keys
 	open    bool
-	later   []mvcc.Batch // the messages after the one that is looked at
+	later   []mvcc.Batch // the messages after the current one
 	variant string       // see [watched.as]
 }
 
@@ -93,8 +90,8 @@ func (w *watched) check() (*Finding, Guarantee) {
 			w.at = w.call.Begin + b.After
 		}
 		if !w.begun && asked.From == 0 && len(b.Events) > 0 {
-			// A watch from now on begins when the member makes it, which is a little before the member looks up the revision
-			// that it answers with.
+			// A watch without a start revision begins when the member creates it, which is slightly before the member
+			// reads the revision for its response.
 			w.next = min(w.next, b.Events[0].Mod)
 		}
 		w.begun = true
@@ -133,7 +130,7 @@ func (w *watched) check() (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// change returns what a revision changed, if that is known for sure.
+// change returns the change of a revision, if it is certain.
 func (r *Replay) change(at int64) (Change, bool) {
 	i := at - firstRevision - 1
 	if i < 0 || i >= int64(len(r.Changes)) || r.Changes[i].Unsure {
@@ -142,7 +139,6 @@ func (r *Replay) change(at int64) (Change, bool) {
 	return r.Changes[i], true
 }
 
-// wants reports whether a watch asked for an event.
 func wants(asked *mvcc.Watch, e mvcc.Event) bool {
 	refused := asked.NoPut
 	if e.Deleted {
@@ -151,7 +147,7 @@ func wants(asked *mvcc.Watch, e mvcc.Event) bool {
 	return asked.Has(e.Key) && !refused
 }
 
-// missed looks for events that were to be sent, from the next revision on and before another one.
+// missed returns the first event in the revisions [w.next, before) that the watch should have received.
 func (w *watched) missed(before int64) (mvcc.Event, Change, bool) {
 	for at := w.next; at < before && at <= int64(len(w.Changes))+firstRevision; at++ {
 		c, known := w.change(at)
@@ -167,7 +163,6 @@ func (w *watched) missed(before int64) (mvcc.Event, Change, bool) {
 	return mvcc.Event{}, Change{}, false
 }
 
-// name says which watch it is.
 func (w *watched) name() string {
 	text := fmt.Sprintf("a watch of %s at %s", w.call.Op.Watch.Span, w.call.Node)
 	if w.call.Op.Watch.From > 0 {
@@ -181,13 +176,13 @@ func (w *watched) broke(g Guarantee, by Change, format string, args ...any) (*Fi
 		Why: w.name() + " " + fmt.Sprintf(format, args...), Calls: []Call{w.call}, At: w.at, Guarantee: g,
 		Variant: cmp.Or(w.variant, string(g)),
 	}
-	if by.By.Kind != 0 { // a lease has no call
+	if by.By.Kind != 0 { // the end of a lease has no call
 		f.Calls = []Call{by.By, w.call}
 	}
 	return f, g
 }
 
-// bookmark takes the word that all events up to a revision have been sent.
+// bookmark checks a progress notification.
 func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 	if f, g := w.finish(); f != nil {
 		return f, g
@@ -209,7 +204,7 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// revision takes events of one revision. If they end a fragment, more of them may follow.
+// revision checks the events of one revision. If fragment is set, more of them may follow.
 func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Finding, Guarantee) {
 	if at != w.last {
 		if f, g := w.finish(); f != nil {
@@ -269,7 +264,7 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	return w.finish()
 }
 
-// finish ends the last revision that was sent, of which no event may be missing now.
+// finish checks that the last revision was delivered completely.
 func (w *watched) finish() (*Finding, Guarantee) {
 	if !w.open {
 		return nil, ""
@@ -308,11 +303,11 @@ func (w *watched) order(c Change) (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// unprepared is how many revisions after its creation, at the most, a watch may be sent without previous values. It is
-// a matter of microseconds, and of what a busy machine makes of them.
+// unprepared is the number of revisions after a watch's creation in which previous values may be missing. The race
+// lasts microseconds, but longer on a busy machine.
 const unprepared = 100
 
-// event compares an event with what happened.
+// event compares an event with the replayed change.
 func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	w.compared++
 	w.previous = w.previous || e.Prev != nil
@@ -336,7 +331,7 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	case !w.call.Op.Watch.Prev && e.Prev == nil:
 		return nil, ""
 	case e.Prev == nil && want.Prev != nil && !w.previous && c.Revision <= w.call.Result.Watched.Created+unprepared:
-		// etcd begins a watch before it notes that previous values were asked for (v3rpc/watch.go, recvLoop).
+		// etcd starts a watch before it records that previous values were requested (v3rpc/watch.go, recvLoop).
 		return nil, ""
 	case e.Prev == nil && want.Prev != nil && c.Revision <= w.marks.by(cmp.Or(w.at, w.call.End)):
 		return nil, ""
@@ -346,8 +341,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// silence is for how long a watch must be sent nothing of a change that its member knows until that is a violation.
-// etcd looks ten times a second for watches that are behind.
+// silence is how long a watch may lag behind its member before that is a violation. etcd looks for lagging watches ten
+// times a second.
 const silence = 5 * time.Second
 
 // silent looks for a change that a watch was never sent, although its member had it long before the watch ended and
@@ -364,7 +359,7 @@ func (w *watched) silent() *Finding {
 	shown := w.shownBy(w.call.Node, c.Revision)
 	since, until := max(shown, w.call.Begin), w.call.End
 	for _, f := range w.conditions.faults {
-		// A connection that was cut for a while may stay quiet for as long again, as TCP waits longer after each attempt.
+		// After a partition, a connection may stay quiet for as long again, because of TCP's exponential backoff.
 		quiet := f.Healed
 		if quiet != history.Never {
 			quiet += f.Healed - f.Began
@@ -373,7 +368,7 @@ func (w *watched) silent() *Finding {
 			until = min(until, f.Began)
 		}
 	}
-	unexplained := end.End != "" && until == w.call.End // the connection may have been dead for long
+	unexplained := end.End != "" && until == w.call.End // the connection may have been dead long before
 	if unexplained || since > until-silence {
 		return nil
 	}
@@ -382,7 +377,7 @@ func (w *watched) silent() *Finding {
 	return f
 }
 
-// shownBy returns when a node had first answered from a revision, or a later one; [history.Never] if it had not.
+// shownBy returns when a node first answered at or after a revision, or [history.Never].
 func (r *Replay) shownBy(node string, revision int64) time.Duration {
 	if r.shown == nil {
 		r.shown = make(map[string][]time.Duration)

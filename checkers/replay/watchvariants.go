@@ -19,14 +19,14 @@ const (
 	eventAfterCancel = "event-after-cancel"
 )
 
-// as gives the next finding of a watch a variant.
+// as sets the variant of the watch's next finding.
 func (w *watched) as(variant string) *watched {
 	w.variant = variant
 	return w
 }
 
-// gap returns the variant for a watch that was not sent some events of the revisions [from, before); empty if no
-// compaction can be the cause.
+// gap returns the variant for a watch that missed events in the revisions [from, before), or "" if no compaction can be
+// the cause.
 func (w *watched) gap(from, before int64) string {
 	var lost mvcc.Events
 	for at := from; at < min(before, int64(len(w.Changes))+firstRevision+1); at++ {
@@ -65,8 +65,8 @@ func (w *watched) partial() string {
 	return ""
 }
 
-// overtaken returns the variant for a progress notification that came without an event before it. The notification was
-// early if the event follows it. The event was lost if only later ones follow.
+// overtaken returns the variant for a progress notification that skipped an event. If the event follows, the
+// notification was early. If only later events follow, the event was lost.
 func (w *watched) overtaken(missed mvcc.Event, progress int64) string {
 	for _, b := range w.later {
 		if len(b.Events) == 0 {

@@ -45,7 +45,7 @@ func Check(ctx context.Context, t *Transactions) (*Finding, error) {
 }
 
 func (a *analysis) check() *Finding {
-	if a.checkReads(); a.budget.Err() != nil {
+	if (readChecker{a}).checkReads(); a.budget.Err() != nil {
 		return nil
 	}
 	if f := a.first(Garbage, Duplicate); f != nil {
@@ -84,7 +84,6 @@ func (a *analysis) check() *Finding {
 	return a.checkOpenOrders()
 }
 
-// first returns the finding of the first of the anomalies that was found.
 func (a *analysis) first(anomalies ...Anomaly) *Finding {
 	for _, anomaly := range anomalies {
 		if f := a.found[anomaly]; f != nil {

@@ -63,7 +63,6 @@ func count(cycle []step, k kind) (n int) {
 	return n
 }
 
-// adjacentRW reports whether a cycle has two rw edges in a row.
 func adjacentRW(cycle []step) bool {
 	for i, s := range cycle {
 		if s.kind&cycle[(i+1)%len(cycle)].kind&rw != 0 {

@@ -75,7 +75,6 @@ func (b *builder) add(from, to int32, k kind, version int32) {
 	}
 }
 
-// addTo adds an edge to the writer of version v.
 func (b *builder) addTo(from int32, k kind, v int32) { b.add(from, b.versions[v].writer, k, v) }
 
 // addToChains adds edges to the heads of all chains of a key.
@@ -100,7 +99,6 @@ func (b *builder) addWriteEdges() {
 	}
 }
 
-// addReadEdges adds the wr and rw edges.
 func (b *builder) addReadEdges() {
 	for i, x := range b.All {
 		if !b.budget.Step(len(x.ops)) {

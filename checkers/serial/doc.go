@@ -8,6 +8,8 @@
 //  2. Build the dependency graph (dependencies.go) and look for a cycle that the model forbids (cycle.go).
 //  3. If reads leave the order of some writes open, search for an order that creates no such cycle (search.go).
 //
-// A finding always proves a violation. The absence of a finding proves that the model holds, unless the search of
-// step 3 gave up; [Transactions.Loose] reports that.
+// A finding always proves a violation. The absence of a finding proves that the model holds, unless the search of step
+// 3 gave up; [Transactions.Loose] reports that.
+//
+// Users need only [Model], to choose a consistency model. The rest is frozen, and stays exported for compatibility.
 package serial

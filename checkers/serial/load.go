@@ -58,7 +58,6 @@ const (
 	elementBytes = 8
 )
 
-// loader builds Transactions.
 type loader struct {
 	*Transactions
 	budget  *budget.Budget
@@ -85,7 +84,7 @@ func (l *loader) invocations(h *history.History) error {
 		var err error
 		text := c.Asked().Text()
 		if parsed, err = l.parse(text, parsed[:0]); err != nil {
-			return fmt.Errorf("event %d: %.40q is no transaction: %w", c.Index(), c.F(), err)
+			return fmt.Errorf("event %d: %.40q is not a transaction: %w", c.Index(), c.F(), err)
 		}
 		if !l.budget.Step(len(text)) || !l.budget.Reserve(len(parsed)*opBytes+l.values.Growth()) {
 			return l.budget.Err()
@@ -203,7 +202,7 @@ func (l *loader) version(k int32, value canonical.ID) int32 {
 func (l *loader) newVersion(k int32, value canonical.ID) int32 {
 	l.budget.Reserve(versionBytes)
 	if n := len(l.versions); n == cap(l.versions) {
-		// Aim at the final size, which the share of transactions so far predicts: append would copy five times as much.
+		// Extrapolate the final size from the transactions so far: growing by append would copy five times as much.
 		predicted := n * (cap(l.All) + cap(l.All)/16) / max(1, len(l.All))
 		l.versions = append(make([]version, 0, min(max(predicted, n+n/4), 3*n)+16), l.versions...)
 	}
@@ -220,7 +219,7 @@ func (l *loader) completions(h *history.History) error {
 		var err error
 		text := h.Call(x.Index).Answer().Text()
 		if parsed, err = l.parse(text, parsed[:0]); err != nil {
-			err = fmt.Errorf("the completion is no transaction: %w", err)
+			err = fmt.Errorf("the completion is not a transaction: %w", err)
 		} else {
 			err = l.completion(int32(n), parsed)
 		}

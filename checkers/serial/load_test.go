@@ -33,7 +33,7 @@ func TestHistoriesThatCannotBeJudged(t *testing.T) {
 		{"is not the one invoked", "", []string{a, `[["append",4,2]]`}},
 		{"is not the one invoked", "", []string{a, w}},
 		{"is not the one invoked, read 1", "", []string{`[["r",1,null]]`, a}},
-		{"the completion is no transaction", "", []string{a, ``}},
+		{"the completion is not a transaction", "", []string{a, ``}},
 		{"the read of key 1 has no result", "", []string{`[["r",1]]`, `[["r",1]]`}},
 		{"key 1 is a list", "", []string{a, a, `[["r",1]]`, `[["r",1,2]]`}},
 		{"event 2: the test writes 2 to key 1 again (first at event 0)", "", []string{a, a, a}},

@@ -22,8 +22,8 @@ func (a *analysis) checkOpenOrders() *Finding {
 	if len(open) == 0 || !a.registers && a.level.isolation == serial {
 		return nil
 	}
-	// Stronger levels narrow the search greatly. An order that satisfies one satisfies the model too, and a few chains
-	// that rule one out may rule out the model as well.
+	// Stronger levels prune the search greatly, so try them first. An order that satisfies one also satisfies the
+	// model, and the chains that rule one out may rule out the model too.
 	for _, l := range slices.Compact([]level{{serial, realTimeOrder}, {a.level.isolation, realTimeOrder}, a.level}) {
 		if l != a.level && len(a.components(a.view(l))) > 0 {
 			continue
@@ -45,7 +45,8 @@ func (a *analysis) checkOpenOrders() *Finding {
 	return nil
 }
 
-// minimize returns few of the chains that still have no order at level l. It first looks around transaction near.
+// minimize returns a small subset of the chains that still has no order at level l. It first tries the chains around
+// transaction near.
 func (a *analysis) minimize(l level, chains []int32, near int32) []int32 {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -79,7 +80,6 @@ func (a *analysis) minimize(l level, chains []int32, near int32) []int32 {
 // maxShown bounds the writes and the transactions of a finding without a cycle.
 const maxShown = 24
 
-// explainNoOrder returns the finding for chains that have no order.
 func (a *analysis) explainNoOrder(chains []int32) *Finding {
 	weakest := a.level
 	for _, d := range definitions {

@@ -6,7 +6,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 )
 
-// function is the name of a micro-operation.
 type function uint8
 
 const (

@@ -7,17 +7,20 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
+// readChecker is the first step of an analysis, which finds the anomalies that need no graph.
+type readChecker struct{ *analysis }
+
 // wants reports whether an anomaly that violates isolation i should be recorded.
-func (a *analysis) wants(anomaly Anomaly, i isolation) bool {
+func (a readChecker) wants(anomaly Anomaly, i isolation) bool {
 	return a.level.isolation >= i && a.found[anomaly] == nil
 }
 
-func (a *analysis) record(anomaly Anomaly, i isolation, why string, txns ...int32) {
+func (a readChecker) record(anomaly Anomaly, i isolation, why string, txns ...int32) {
 	a.found[anomaly] = newFinding(anomaly, level{i, anyOrder}, why, txns...)
 }
 
-// checkReads finds the anomalies that need no graph, and determines which transactions committed.
-func (a *analysis) checkReads() {
+// checkReads records the anomalies, and determines which transactions committed.
+func (a readChecker) checkReads() {
 	a.committed, a.replacedBy = make([]bool, len(a.All)), filled(len(a.versions))
 	for n, x := range a.All {
 		a.committed[n] = x.Kind == history.OK
@@ -41,7 +44,7 @@ func (a *analysis) checkReads() {
 }
 
 // checkSource checks that a version that was read has a writer that may have committed.
-func (a *analysis) checkSource(reader, v int32) {
+func (a readChecker) checkSource(reader, v int32) {
 	ver := a.versions[v]
 	switch {
 	case ver.writer == none:
@@ -60,7 +63,7 @@ func (a *analysis) checkSource(reader, v int32) {
 }
 
 // checkList checks the elements of a list. lastList has, by version, the last list in which it was seen.
-func (a *analysis) checkList(id int32, lastList []int32) {
+func (a readChecker) checkList(id int32, lastList []int32) {
 	l := a.lists[id]
 	if main := a.keys[l.key].main; id != main && a.wants(IncompatibleOrder, committed) {
 		other, common := a.lists[main], 0
@@ -93,8 +96,8 @@ func (a *analysis) checkList(id int32, lastList []int32) {
 }
 
 // weakestWith returns the weakest isolation under which transaction n must have committed.
-func (a *analysis) weakestWith(n int32) isolation {
-	if a.All[n].Kind == history.OK {
+func (t *Transactions) weakestWith(n int32) isolation {
+	if t.All[n].Kind == history.OK {
 		return uncommitted
 	}
 	return committed
@@ -110,7 +113,7 @@ type keyState struct {
 }
 
 // checkTxn checks the reads of a committed transaction against its own operations.
-func (a *analysis) checkTxn(n int32, states []keyState) {
+func (a readChecker) checkTxn(n int32, states []keyState) {
 	ops := a.All[n].ops
 	for i, o := range ops {
 		s := &states[o.key]
@@ -142,7 +145,7 @@ func (a *analysis) checkTxn(n int32, states []keyState) {
 	}
 }
 
-func (a *analysis) checkWrite(n int32, o op, s *keyState) {
+func (a readChecker) checkWrite(n int32, o op, s *keyState) {
 	s.written = append(s.written, o.version)
 	ver := a.versions[o.version]
 	if ver.position != none && ver.position < s.longest.length && a.wants(FutureRead, committed) {
@@ -159,13 +162,13 @@ func (a *analysis) checkWrite(n int32, o op, s *keyState) {
 	}
 }
 
-func (a *analysis) futureRead(n, v int32) {
+func (a readChecker) futureRead(n, v int32) {
 	a.record(FutureRead, committed, fmt.Sprintf("a transaction read %s in key %s before it %s that value itself",
 		a.versionText(v), a.keyText(a.versions[v].key), a.wrote()), n)
 }
 
 // lostUpdate records that two transactions read the same version of key k and both wrote the key.
-func (a *analysis) lostUpdate(first, second, k int32) {
+func (a readChecker) lostUpdate(first, second, k int32) {
 	key, read := a.keyText(k), a.resultText(a.firstOp(first, k))
 	a.record(LostUpdate, snapshot, fmt.Sprintf("two transactions read key %s as %s, and both %s to it", key, read,
 		a.wrote()), first, second)
@@ -178,7 +181,7 @@ func (a *analysis) lostUpdate(first, second, k int32) {
 }
 
 // checkInternal checks that a read returns the transaction's previous read of the key, changed by its writes since.
-func (a *analysis) checkInternal(n int32, o op, s *keyState) {
+func (a readChecker) checkInternal(n int32, o op, s *keyState) {
 	if !s.lastRead.answered() && len(s.written) == 0 || !a.wants(Internal, snapshot) {
 		return
 	}
@@ -209,32 +212,32 @@ func (a *analysis) checkInternal(n int32, o op, s *keyState) {
 }
 
 // observed returns the version that a read of transaction n got from outside the transaction, or none.
-func (a *analysis) observed(n int32, o op) int32 {
+func (t *Transactions) observed(n int32, o op) int32 {
 	switch {
 	case !o.answered():
 		return none
-	case a.versions[o.version].writer != n:
+	case t.versions[o.version].writer != n:
 		return o.version
-	case a.registers:
+	case t.registers:
 		return none
 	}
-	for _, v := range slices.Backward(a.elements(o)) {
-		if a.versions[v].writer != n {
+	for _, v := range slices.Backward(t.elements(o)) {
+		if t.versions[v].writer != n {
 			return v
 		}
 	}
-	return a.keys[o.key].initial
+	return t.keys[o.key].initial
 }
 
 // firstOp returns the first write or answered read of key k by transaction n, which must have one.
-func (a *analysis) firstOp(n, k int32) op {
-	ops := a.All[n].ops
+func (t *Transactions) firstOp(n, k int32) op {
+	ops := t.All[n].ops
 	return ops[slices.IndexFunc(ops, func(o op) bool { return o.key == k && o.version != none })]
 }
 
 // finalWrite returns the last version that transaction n wrote to key k, or none.
-func (a *analysis) finalWrite(n, k int32) int32 {
-	for _, o := range slices.Backward(a.All[n].ops) {
+func (t *Transactions) finalWrite(n, k int32) int32 {
+	for _, o := range slices.Backward(t.All[n].ops) {
 		if o.write && o.key == k {
 			return o.version
 		}

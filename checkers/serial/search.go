@@ -7,7 +7,6 @@ import (
 	"time"
 )
 
-// outcome is the result of a search.
 type outcome uint8
 
 const (
@@ -153,7 +152,7 @@ func (s *search) successors(x int32, visit func(int32)) {
 	}
 }
 
-// enable takes a node whose predecessors have all run.
+// enable schedules a node whose predecessors have all run.
 func (s *search) enable(x int32) {
 	if s.acquires(x) {
 		s.addReady(x)
@@ -200,7 +199,7 @@ func (s *search) runFrom(i int) {
 	}
 }
 
-// undo takes back the last choice and returns its node.
+// undo reverts the last choice and returns its node.
 func (s *search) undo() int32 {
 	c := s.choices[len(s.choices)-1]
 	for _, x := range slices.Backward(s.trail[c.trail:]) {

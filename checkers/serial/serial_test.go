@@ -144,7 +144,7 @@ func TestWhatIsNoTransaction(t *testing.T) {
 		h := &history.History{}
 		require.NoError(t, h.Append(history.Event{Kind: history.Invoke, F: "txn", Value: json.RawMessage(text)}))
 		_, err := Read(h)
-		require.ErrorContains(t, err, "is no transaction", text)
+		require.ErrorContains(t, err, "is not a transaction", text)
 	}
 }
 

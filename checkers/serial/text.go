@@ -50,7 +50,6 @@ func (t *Transactions) listText(elements []int32) string {
 	return "[" + strings.Join(words, " ") + "]"
 }
 
-// resultText describes what a read returned.
 func (t *Transactions) resultText(o op) string {
 	if t.registers {
 		return t.versionText(o.version)
@@ -71,7 +70,6 @@ func (t *Transactions) opText(o op) string {
 	}
 }
 
-// wrote is the verb for a write.
 func (t *Transactions) wrote() string {
 	if t.registers {
 		return "wrote"

@@ -34,7 +34,6 @@ type op struct {
 	list, length int32
 }
 
-// answered reports whether o is a read with a result.
 func (o op) answered() bool { return !o.write && o.version != none }
 
 // version is a value of a register or an element of a list. Each key also has an initial version.
@@ -57,7 +56,7 @@ type key struct {
 	diverged bool
 }
 
-// list is the longest of some reads of a key that are prefixes of each other.
+// list is the longest among reads of a key that are prefixes of each other.
 type list struct {
 	key, reader int32
 	elements    []int32 // versions
@@ -81,7 +80,6 @@ type Transactions struct {
 // elements returns the list that a read returned.
 func (t *Transactions) elements(o op) []int32 { return t.lists[o.list].elements[:o.length] }
 
-// isInitial reports whether v is the initial version of its key.
 func (t *Transactions) isInitial(v int32) bool { return t.keys[t.versions[v].key].initial == v }
 
 // Sees reports whether transaction n read something other than the initial state.

@@ -23,14 +23,14 @@ func TestCases(t *testing.T) {
 		says []string
 	}{
 		"nil-read.edn":                {code: child.Valid, says: []string{"a read of nil says nothing, as in Knossos' register"}},
-		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "Nobody wrote 0: if the register may hold it at first, say so (--initial 0)."}},
+		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "No operation wrote 0: if it is the initial value, say so (--initial 0)."}},
 		"initial-zero.edn given 0":    {args: []string{"--initial", "0"}, code: child.Valid},
 		"initial-zero.edn given 0.0":  {args: []string{"--initial", "0.0"}, code: child.Valid},
 		"initial-zero.edn given 1":    {args: []string{"--initial", "1"}, code: child.Invalid},
 		"micro-ops-one.edn":           {code: child.Valid, says: []string{"2 transactions are strictly serializable"}},
 		"aborted-read.edn":            {code: child.Invalid, says: []string{"638 is the value of a write that was recorded as failed (event 2)"}},
 		"aborted-read-concurrent.edn": {code: child.Invalid, says: []string{"5 is the value of a write that was recorded as failed (event 1)"}},
-		"history.txt":                 {code: child.Invalid, says: []string{"read -> 7", "Nobody wrote 7"}},
+		"history.txt":                 {code: child.Invalid, says: []string{"read -> 7", "No operation wrote 7"}},
 		"bom.edn":                     {code: child.Valid},
 		"json-array.json":             {code: child.Unknown, says: []string{"no value that was written was ever read back"}},
 		"cas-three-tuple.edn":         {code: child.Valid, says: []string{"4 operations on 2 keys"}},
@@ -41,7 +41,7 @@ func TestCases(t *testing.T) {
 		"two micro-operations": {text: `{:process 0 :type :invoke :f :write :value [[:w 9 1] [:w 8 1]]} {:process 0 :type :ok :f :write :value [[:w 9 1] [:w 8 1]]}`,
 			code: child.Unknown, says: []string{"of 1 transaction, none read"}},
 		"a transaction": {text: `{:process 0 :type :invoke :f :txn :value [[:append 9 1]]} {:process 0 :type :ok :f :txn :value [[:append 9 1]]}`,
-			code: child.Unknown, says: []string{"none read what another one had appended"}},
+			code: child.Unknown, says: []string{"none read another one's append"}},
 		"a nil of a key": {text: keyed + `{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" nil]}
 			{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" 1]}`, code: child.Valid},
 		"processes with names": {text: `{:process "c-1" :type :invoke :f :write :value 1} {:process :c2 :type :invoke :f :read :value nil} {:process :nemesis :type :info :f :start}

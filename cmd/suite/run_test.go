@@ -32,7 +32,7 @@ func TestRunCell(t *testing.T) {
 		"unknown":                    {"exit 2", reports.ExpectInvalid, "unknown", reports.Unknown, "why"},
 		"they differ":                {"exit 0", reports.ExpectInvalid, "invalid", reports.Broken, "why"},
 		"invalid, however it ended":  {"kill -9 $$", reports.ExpectValid, "invalid", reports.Failed, "why"},
-		"no results that are any":    {"exit 0", reports.ExpectValid, "purple", reports.Broken, "is no verdict"},
+		"no results that are any":    {"exit 0", reports.ExpectValid, "purple", reports.Broken, "unknown verdict"},
 		"interrupted by itself":      {"exit 130", reports.ExpectValid, "valid", reports.Broken, "why"},
 		"invalid, and ended early":   {"exit 1", reports.ExpectInvalid, "invalid early", reports.Broken, "the run ended early: no heal"},
 	} {

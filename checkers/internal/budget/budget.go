@@ -19,7 +19,7 @@ type Budget struct {
 // New returns a budget that ends with ctx, or when more than memory bytes are in use. A memory of 0 is no limit.
 func New(ctx context.Context, memory uint64) *Budget { return &Budget{ctx: ctx, limit: memory} }
 
-// stepsPerPoll is the amount of work between two looks at the context.
+// stepsPerPoll is the amount of work between two checks of the context.
 const stepsPerPoll = 1 << 12
 
 // Step counts n units of work and reports whether the check may continue.

@@ -12,12 +12,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Of returns the same text for values that are the same, because other tools may write spaces, escapes and
-// numbers differently, and fields in another order. The text is empty for null and for no value.
+// Of returns the canonical text of a JSON value, because other tools may differ in spaces, escapes, number formats and
+// the order of fields. The text is empty for null and for a missing value.
 //
-// Two numbers are the same if they are equal: 1, 1.0 and 1e0 are. Halves of surrogate pairs are different characters,
-// although no Unicode text has them. Of returns false for a value with a number that is too large or too
-// small to be compared: see [maxExponent].
+// Numbers are compared by value, so 1, 1.0 and 1e0 are the same. Unpaired surrogates stay distinct. Of returns false if
+// a number is too large or too small to be compared: see [maxExponent].
 func Of(v history.Value) (text string, ok bool) {
 	if _, numeral := v.Numeral(); numeral {
 		return string(v.Text()), true
@@ -29,7 +28,7 @@ func Of(v history.Value) (text string, ok bool) {
 	return string(w.out), !w.extreme
 }
 
-// canon writes valid JSON anew.
+// canon rewrites valid JSON in canonical form.
 type canon struct {
 	in  []byte
 	pos int
@@ -47,7 +46,7 @@ func (c *canon) space() {
 	}
 }
 
-// here returns the next byte that is no space, or 0 at the end.
+// here skips white space and returns the next byte, or 0 at the end.
 func (c *canon) here() byte {
 	if c.space(); c.pos < len(c.in) {
 		return c.in[c.pos]
@@ -58,7 +57,7 @@ func (c *canon) here() byte {
 func (c *canon) value() {
 	switch c.here() {
 	case 0:
-		c.pos = len(c.in) // the end, or a NUL, which is no JSON
+		c.pos = len(c.in) // the end, or an invalid NUL
 	case '{':
 		c.object()
 	case '[':
@@ -88,7 +87,7 @@ func (c *canon) value() {
 		}
 		c.number(string(c.in[start:c.pos]))
 		if c.pos == start {
-			c.pos = len(c.in) // it is no JSON
+			c.pos = len(c.in) // invalid JSON
 		}
 	}
 }
@@ -117,7 +116,7 @@ func (c *canon) object() {
 	c.out = append(c.out, '{')
 	for i, f := range fields {
 		if i+1 < len(fields) && fields[i+1].name == f.name {
-			continue // the last one of a name counts, as it does for most readers of JSON
+			continue // the last duplicate wins, as in most JSON decoders
 		}
 		if c.out[len(c.out)-1] != '{' {
 			c.out = append(c.out, ',')
@@ -127,7 +126,7 @@ func (c *canon) object() {
 	c.out = append(c.out, '}')
 }
 
-// text reads a string as UTF-16 code units, in which halves of surrogate pairs are what they are.
+// text reads a string as UTF-16 code units, which preserves unpaired surrogates.
 func (c *canon) text() (units []uint16) {
 	for c.pos++; c.pos < len(c.in) && c.in[c.pos] != '"'; {
 		if c.in[c.pos] != '\\' {
@@ -154,7 +153,7 @@ func (c *canon) text() (units []uint16) {
 	return units
 }
 
-// appendString writes a string with as few escapes as there must be.
+// appendString appends a string with minimal escaping.
 func appendString(out []byte, units []uint16) []byte {
 	out = append(out, '"')
 	for i := 0; i < len(units); i++ {
@@ -179,11 +178,11 @@ func appendString(out []byte, units []uint16) []byte {
 	return append(out, '"')
 }
 
-// maxPlainZeros is up to how many zeros a number is written without an exponent.
+// maxPlainZeros is the number of digits up to which an integer is written without an exponent.
 const maxPlainZeros = 18
 
-// number writes a number in the one way that all equal to it are written in: an integer if it is a short one, and
-// else its digits without zeros at their ends, and a power of ten.
+// number writes a number in canonical form: a short integer as it is, and any other as its significant digits and a
+// power of ten.
 func (c *canon) number(text string) {
 	if !json.Valid([]byte(text)) {
 		c.out = append(c.out, text...)

@@ -155,7 +155,6 @@ func (c *classifier) once(v register.Value) bool {
 	return c.writer(v) != nil || v == register.Absent && len(c.writers[v]) == 0
 }
 
-// exists reports whether any operation of the key satisfies a condition.
 func (c *classifier) exists(holds func(o *Op) bool) bool {
 	for i := range c.Ops {
 		if holds(&c.Ops[i]) {

@@ -219,7 +219,6 @@ func (c *classifier) majority(nodes map[string]bool) bool {
 	return c.Nodes > 0 && len(nodes) > c.Nodes/2
 }
 
-// elected reports whether a node won a new term in a period.
 func (c *classifier) elected(from, to int64) bool {
 	return slices.ContainsFunc(c.Elections, func(at int64) bool { return from < at && at <= to })
 }

@@ -66,8 +66,7 @@ func (all Periods) Overlap(from, to time.Duration) bool {
 	return slices.ContainsFunc(all, func(p Period) bool { return p.From <= to && from <= p.To })
 }
 
-// EarlyExpiry is added to a report of a lease that ended early during a handover, and EtcdIssue after it if the store
-// is etcd.
+// EarlyExpiry is appended to the report of a lease that expired early during a handover. EtcdIssue follows it for etcd.
 const (
 	EarlyExpiry = "leadership had just changed, and a deposed leader can still renew or end leases"
 	EtcdIssue   = " (as in a known bug, what remains of etcd#15247)"

@@ -7,13 +7,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// retries are the times after a failed expiry of a session at which a Consul server tries it again
-// (agent/consul/session_ttl.go, invalidateSession). It does not check whether the session was renewed since.
+// retries are the delays after which a Consul server retries the failed expiry of a session
+// (agent/consul/session_ttl.go, invalidateSession). It does not check whether the session was renewed meanwhile.
 var retries = []time.Duration{
 	10 * time.Second, 30 * time.Second, 70 * time.Second, 150 * time.Second, 310 * time.Second,
 }
 
-// reportLag is by how much a node's status may follow its loss of leadership.
+// reportLag is the longest delay between a node's loss of leadership and the status that shows it.
 const reportLag = time.Second
 
 // Retries returns the periods in which a Consul server that leads again repeats the expiries that failed when it lost
@@ -34,7 +34,7 @@ func Retries(n *history.Notes) (all Periods) {
 	return all
 }
 
-// leadsAgain reports whether a node leads at some time in a period, in the process in which it was deposed.
+// leadsAgain reports whether a node leads at some time in a period, without having restarted since it was deposed.
 func leadsAgain(n *history.Notes, node string, deposed time.Duration, p Period) (leads bool) {
 	for _, claim := range n.Claims {
 		if claim.At > deposed && claim.At <= p.To {

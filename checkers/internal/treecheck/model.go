@@ -18,7 +18,7 @@ func step(from *state, c *Call, steady Steady, more func() bool) (next []*state)
 			t.compact()
 			next = append(next, t.state)
 		}
-		// Go on to the next sequence of choices, as an odometer does.
+		// Advance to the next sequence of choices, like an odometer.
 		for choices = t.choices; len(choices) > 0 && choices[len(choices)-1] == 0; {
 			choices = choices[:len(choices)-1]
 		}
@@ -288,7 +288,8 @@ func (t *trial) indexed(op kvtree.Op, index uint64) bool {
 	if newest == 0 {
 		return t.bindStore(index)
 	}
-	// Consul overlooks the tombstone of a shorter prefix. Both answers pass here, and [Regression] reports the harm.
+	// Consul overlooks the tombstone of a shorter prefix. Both answers pass here; [Regression] reports if the index
+	// went back.
 	if parent > newest && t.choose(2) == 0 {
 		newest = parent
 	}

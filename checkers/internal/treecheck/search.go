@@ -32,7 +32,7 @@ type Call struct {
 // Steady reports whether one leader served without faults throughout a period.
 type Steady func(from, to time.Duration) bool
 
-// Violation says where every order of the calls ends.
+// Violation describes the call at which every legal order gets stuck.
 type Violation struct {
 	// Culprit is the first call, by completion, whose answer no order explains.
 	Culprit *Call
@@ -55,7 +55,7 @@ type config struct {
 	serial int
 }
 
-// penalty is for how many completed calls the search backtracks before it assumes another indeterminate call.
+// penalty is the number of completed calls that the search backtracks over before it tries another indeterminate call.
 const penalty = 16
 
 func (c *config) score() int { return c.next + len(c.ahead) - penalty*len(c.used) }

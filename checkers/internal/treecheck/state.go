@@ -56,7 +56,7 @@ func (s *state) newVersion() version {
 	return version(len(s.indices))
 }
 
-// narrow learns that the index of a version is in a range, and reports whether that is possible.
+// narrow restricts the index of a version to a range, and reports whether the state is still consistent.
 func (s *state) narrow(v version, lo, hi uint64) bool {
 	own := &s.indices[v-1]
 	own.lo, own.hi = max(own.lo, lo), min(own.hi, hi)
@@ -75,7 +75,7 @@ func (s *state) narrow(v version, lo, hi uint64) bool {
 	return !slices.ContainsFunc(s.indices, func(i span) bool { return i.lo > i.hi })
 }
 
-// bind learns the index of a version. No version has the index 0.
+// bind fixes the index of a version. Version 0, which stands for no change, has index 0.
 func (s *state) bind(v version, index uint64) bool {
 	if v == 0 {
 		return index == 0
@@ -83,7 +83,7 @@ func (s *state) bind(v version, index uint64) bool {
 	return s.narrow(v, index, index)
 }
 
-// bindStore learns the index of the last change in the whole store, which may be in another tree.
+// bindStore fixes the index of the last change in the whole store, which may be in another tree.
 func (s *state) bindStore(index uint64) bool {
 	if index < s.floor || index == math.MaxUint64 {
 		return false
@@ -141,7 +141,7 @@ func (s *state) encode(b []byte) []byte {
 		b = append(append(b, k.value...), k.session...)
 	}
 	for _, i := range s.indices {
-		numbers(i.lo, i.hi+1) // no upper bound takes one byte
+		numbers(i.lo, i.hi+1) // an open upper bound wraps to 0, which takes one byte
 	}
 	return b
 }
