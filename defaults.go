@@ -4,17 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/harness"
@@ -24,17 +18,17 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// The defaults of tests.
+// Defaults of a test, shared by [Run] and the command line.
 const (
 	DefaultNodes     = 5
 	DefaultTimeLimit = 30 * time.Second
 	DefaultOpTimeout = time.Second
-	DefaultPatience  = 30 * time.Second // for launch and recovery
+	DefaultPatience  = 30 * time.Second // timeout of launch and of recovery
 	DefaultNemesis   = "watch"
-	DefaultProfile   = "swarm" // of the command line
+	DefaultProfile   = "swarm" // used only by the command line
 	DefaultHold      = 2 * time.Second
 	DefaultRest      = time.Second
-	// DefaultOut is where run directories are made.
+	// DefaultOut is the parent of the run directories.
 	DefaultOut = "runs"
 )
 
@@ -47,12 +41,12 @@ const (
 	FixedClientsPerNode = 2
 )
 
-// TidesMinRate is how many calls a second must succeed of a load that is low at times.
+// TidesMinRate is the minimum number of successful calls per second under a variable load ([workloads.Tides]).
 const TidesMinRate = 20
 
-// costly is a target of which a client costs much, such as a process of an interpreter.
+// costly is a target whose clients are expensive, for example because each is an interpreter process.
 type costly interface {
-	// MostClients is how many there should be; 0 is as many as it takes.
+	// MostClients limits the default number of clients. 0 means no limit.
 	MostClients() int
 }
 
@@ -62,10 +56,10 @@ type selfStarting interface {
 	CheckProgram(t *harness.Test) error
 }
 
-// NoFaults are the lanes of a test without faults. Lanes that are nil are the default ones.
+// NoFaults returns the value of a test's Lanes, its fault streams, that injects no faults. Nil selects the default.
 func NoFaults() []harness.Lane { return []harness.Lane{} }
 
-// WithDefaults sets what a test leaves out. It makes the run directory, if there is none yet.
+// WithDefaults fills in the fields that a test leaves unset, validates it, and creates its run directory.
 func WithDefaults(t harness.Test) (harness.Test, error) { return Runner{}.withDefaults(t) }
 
 func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
@@ -76,7 +70,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		return t, err
 	}
 	set(&t.Nodes, DefaultNodes)
-	if t.Clients == 0 { // as the command line has it: a load that changes, by more clients than any bug needs
+	if t.Clients == 0 { // a variable load, as in the command line's default profile
 		t.Clients = DefaultClients
 		if c, ok := t.Target.(costly); ok && c.MostClients() > 0 {
 			t.Clients = min(t.Clients, c.MostClients())
@@ -91,7 +85,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	set(&t.LaunchTimeout, DefaultPatience)
 	set(&t.RecoverTimeout, DefaultPatience)
 	least := float64(checkers.DefaultMinRate)
-	if all := t.AllWorkloads(); len(all) > 0 { // the first has most clients
+	if all := t.AllWorkloads(); len(all) > 0 { // the first workload has the most clients
 		if p, ok := all[0].Workload.(harness.Paced); ok {
 			least = p.LeastRate()
 		}
@@ -125,7 +119,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	if err := r.describe(&t); err != nil {
 		return t, err
 	}
-	planned := t // is validated before there is a directory
+	planned := t // validate before creating the directory
 	if t.Fleet == nil {
 		planned.Fleet = local.New("", 0) // holds no resources until a run plans it
 	}
@@ -159,7 +153,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	return t, nil
 }
 
-// describe says of a test what it does not say of itself.
+// describe fills in the unset fields of the test's description.
 func (r Runner) describe(t *harness.Test) error {
 	a := &t.About
 	if a.Started.IsZero() {
@@ -193,7 +187,7 @@ func (r Runner) describe(t *harness.Test) error {
 	if a.Checkers == nil {
 		for _, w := range t.AllWorkloads() {
 			if _, ok := w.Workload.(harness.Judged); !ok {
-				return fmt.Errorf("nobody knows how a run of %s is to be judged: let it be a harness.Judged, or name the "+
+				return fmt.Errorf("workload %s has no checkers: implement harness.Judged, or name the "+
 					"checkers in About.Checkers", nameOf(w.Workload))
 			}
 		}
@@ -202,8 +196,8 @@ func (r Runner) describe(t *harness.Test) error {
 	return nil
 }
 
-// checkersOf returns the checkers that a test asks for: those of its workload and of its target, as far as so many
-// members give them anything to say, and those that judge every run.
+// checkersOf returns the checkers of a test's workloads and target, except those that need a larger cluster, and the
+// checkers that apply to every run.
 func (r Runner) checkersOf(t *harness.Test) (names []string) {
 	registry := r.registry()
 	add := func(judged harness.Judged) {
@@ -224,7 +218,7 @@ func (r Runner) checkersOf(t *harness.Test) (names []string) {
 	return slices.Concat(names, checkers.Always())
 }
 
-// named is a part of a test that has a name other than that of its type.
+// named is a part of a test that names itself. Other parts are named by their type.
 type named interface{ Name() string }
 
 func nameOf(part any) string {
@@ -239,65 +233,4 @@ func set[T comparable](field *T, value T) {
 	if *field == zero {
 		*field = value
 	}
-}
-
-// NewDir makes the directory of a run in another one, which is made too: its name says when, what, and with which seed.
-func NewDir(out string, t harness.Test) (string, error) {
-	a := t.About
-	began := a.Started.UTC().Format("20060102T150405.000")
-	name := strings.Map(func(r rune) rune {
-		if strings.ContainsRune(":@,+=/", r) {
-			return '-'
-		}
-		return r
-	}, fmt.Sprintf("%s-%s-%s-%s-%d", began, a.Target, a.Workload, a.Nemesis, t.Seed))
-	return MakeDir(filepath.Join(out, name))
-}
-
-// LinkLatest lets "latest", beside the directory of a run, point to it. It is a convenience: where there are no links,
-// there is none.
-func LinkLatest(dir string) {
-	out, name := filepath.Split(dir)
-	// Another run may do the same at this moment; either link is as good.
-	next := filepath.Join(out, "."+name)
-	if os.Symlink(name, next) == nil && os.Rename(next, filepath.Join(out, "latest")) != nil {
-		_ = os.Remove(next)
-	}
-}
-
-// MakeDir makes the directory of a run by its path, or by one with a number after it: two runs may begin in the same
-// millisecond, and each has one of its own.
-func MakeDir(dir string) (string, error) {
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return "", err
-	}
-	for n, name := 2, dir; ; n++ {
-		if err := os.Mkdir(name, 0o755); !errors.Is(err, fs.ErrExist) {
-			return name, err
-		}
-		name = fmt.Sprintf("%s-%d", dir, n)
-	}
-}
-
-// BuildInfo says what runs on what.
-func BuildInfo() map[string]string {
-	info := map[string]string{
-		"go":     runtime.Version(),
-		"os":     runtime.GOOS + "/" + runtime.GOARCH,
-		"sunder": "(devel)",
-		"cpus":   fmt.Sprint(runtime.NumCPU()),
-	}
-	var u unix.Utsname
-	if unix.Uname(&u) == nil {
-		info["kernel"] = unix.ByteSliceToString(u.Release[:])
-	}
-	if b, ok := debug.ReadBuildInfo(); ok {
-		maps.Copy(info, map[string]string{"sunder": b.Main.Version})
-		for _, s := range b.Settings {
-			if s.Key == "vcs.revision" {
-				info["revision"] = s.Value
-			}
-		}
-	}
-	return info
 }

@@ -52,7 +52,7 @@ func TestDefaultsRefuse(t *testing.T) {
 	require.ErrorContains(t, err, "needs node.unplug", "which the default fleet does not have")
 	require.NoDirExists(t, "runs")
 	_, err = sunder.WithDefaults(harness.Test{Target: aRaft(t), Workload: unjudged{}})
-	require.ErrorContains(t, err, "nobody knows how a run of sunder_test.unjudged is to be judged")
+	require.ErrorContains(t, err, "workload sunder_test.unjudged has no checkers")
 	test, err := sunder.WithDefaults(harness.Test{Target: aRaft(t), Rate: 20, Dir: t.TempDir()})
 	require.NoError(t, err)
 	require.InDelta(t, 5, test.MinRate, 0, "a run that may make 20 calls a second cannot make 50")

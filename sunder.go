@@ -1,9 +1,11 @@
-// Package sunder is the front door: it runs a test of a cluster, judges what was recorded, and writes the report.
+// Package sunder runs a test of a cluster, checks the recorded history, and writes a report. It is the entry point for
+// users who write tests in Go.
 //
 //	outcome, err := sunder.Run(ctx, harness.Test{Target: mine, TimeLimit: 20 * time.Second, Dir: dir})
 //
-// What a test leaves out has a default: five nodes on the local fleet, the workload register, and the nemesis watch,
-// which chooses among all faults that the fleet and the target support. Under "go test", call [Require].
+// Only the target, the system under test, is required. The defaults are five nodes on the local fleet, the workload
+// register, and the nemesis watch, which chooses among the faults that the fleet and the target support. Under "go
+// test", call [Require].
 package sunder
 
 import (
@@ -22,40 +24,40 @@ import (
 	"github.com/sunder-dev/sunder/reports/page"
 )
 
-// Outcome is what came of a test.
+// Outcome is the result of a test.
 type Outcome struct {
 	Verdict checkers.Verdict
 	Results []checkers.Result
 	Summary reports.Summary
 	History *history.History
-	// Dir is the run directory, and Report the page in it; empty if it could not be written.
+	// Dir is the run directory. Report is the path of the HTML report, or empty if it could not be written.
 	Dir, Report string
-	// Trouble is what ended the run early; nil if nothing did.
+	// Trouble is the error that ended the run early, if any.
 	Trouble error
 }
 
-// Runner runs and judges tests. The zero Runner judges by sunder's own checkers.
+// Runner runs tests and checks their histories. The zero value uses the built-in checkers.
 type Runner struct {
-	// Checkers are those that there are; nil are [checkers.Default].
+	// Checkers are the available checkers. Nil means [checkers.Default].
 	Checkers checkers.Registry
-	// Options say how to check.
+	// Options configure the checkers.
 	Options checkers.Options
-	// Renderers show in the report what checkers attach, by kind; nil are [page.Default].
+	// Renderers draw the checkers' attachments in the report, by kind. Nil means [page.Default].
 	Renderers map[string]page.Renderer
-	// Judged, if it is there, is told the outcome as soon as the verdict is found, before the report is written.
+	// Judged, if not nil, is called as soon as the verdict is known, before the report is written.
 	Judged func(Outcome)
-	// Warn, if it is there, is told what went wrong beside the test, and changes nothing of its outcome.
+	// Warn, if not nil, receives errors that do not affect the outcome.
 	Warn func(what string, err error)
 }
 
-// Run is that of a zero [Runner].
+// Run calls [Runner.Run] on a zero Runner.
 func Run(ctx context.Context, t harness.Test) (Outcome, error) { return Runner{}.Run(ctx, t) }
 
-// Run makes a test, judges it, and writes its report. What the test leaves out is set as [WithDefaults] does.
+// Run runs a test, checks its history, and writes its report. Unset fields get the values of [WithDefaults].
 //
-// The outcome counts whatever the error: a run that ended early is judged by what it recorded, and a violation is one.
-// The error says why the run ended early, or why its results could not be written. A test that ctx interrupts is
-// healed, and judged all the same.
+// The error says why the run ended early, or why its results could not be written. The outcome is meaningful even then:
+// a partial history is checked too, and a violation in it is real. If ctx is canceled, the faults are healed and the
+// history is still checked.
 func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	t, err := r.withDefaults(t)
 	if err != nil {
@@ -72,7 +74,7 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 		t.Judge, stop = live, live.Stop
 	}
 	runErr := func() error {
-		defer stop() // also if something panics; the verdict is that of the whole history
+		defer stop() // even on a panic; the verdict comes from the whole history
 		return harness.Run(ctx, &t)
 	}()
 	if errors.Is(runErr, harness.ErrNotBegun) {
@@ -82,8 +84,8 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	return o, errors.Join(runErr, err)
 }
 
-// Judge judges what was recorded in a run directory, and writes the report there. Trouble is what ended the run early,
-// if anything did.
+// Judge checks the history in a run directory, and writes the report there. trouble is the error that ended the run
+// early, if any.
 func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, error) {
 	o := Outcome{Dir: dir, Trouble: trouble}
 	h, warning, err := history.ReadDir(dir)
@@ -106,19 +108,20 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	if r.Judged != nil {
 		r.Judged(o)
 	}
-	// The verdict is found. A report that cannot be written is an error all the same; other things are warnings.
-	if _, err = history.Compress(filepath.Join(dir, history.File)); !errors.Is(err, fs.ErrNotExist) { // it is compressed
+	// From here on, only a failure to write the results or the report is an error. Others are warnings.
+	_, err = history.Compress(filepath.Join(dir, history.File))
+	if !errors.Is(err, fs.ErrNotExist) { // a missing file is already compressed
 		r.warn("the history stays uncompressed", err)
 	}
 	if s, err := harness.ScheduleOf(h); err == nil {
 		r.warn("the schedule", s.Write(filepath.Join(dir, history.ScheduleFile)))
 	}
-	// The results are written first: a picture that cannot be drawn changes no verdict.
+	// Write the results first, so that a failure to render the report does not lose the verdict.
 	if err = errors.Join(run.WriteResults(), page.Write(run, r.Renderers)); err != nil {
 		err = fmt.Errorf("the results cannot be written: %w", err)
 	}
 	if o.Verdict == checkers.Valid && trouble == nil {
-		// Nodes' data is evidence only if there is something to look into.
+		// The nodes' data is needed only to investigate a failure.
 		r.warn("nodes' data stays", os.RemoveAll(filepath.Join(dir, history.DataDir)))
 	}
 	if file := filepath.Join(dir, reports.HTMLFile); exists(file) {
@@ -127,7 +130,6 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	return o, err
 }
 
-// registry are the checkers that there are.
 func (r Runner) registry() checkers.Registry {
 	if r.Checkers == nil {
 		return checkers.Default()

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// TB is what [Require] needs of a [testing.TB].
+// TB is the part of [testing.TB] that [Require] uses.
 type TB interface {
 	Helper()
 	Name() string
@@ -17,9 +17,9 @@ type TB interface {
 	Fatalf(format string, args ...any)
 }
 
-// Require runs a test and fails t unless its verdict is valid. The message is the verdict's sentence and the report's
-// path. The run is kept in the directory runs beside the test, unless the test says where; as it is new each time, "go
-// test" runs the test again, and does not take the result from its cache.
+// Require runs a test, and fails t with the reason and the report's path unless the verdict is valid. If the test sets
+// no Dir, the run is kept under "runs" in the package's directory. That directory changes with each run, so "go test"
+// does not cache the result.
 func Require(t TB, test harness.Test) Outcome {
 	t.Helper()
 	set(&test.About.Command, fmt.Sprintf("go test -run '^%s$' . # with Seed: %d", t.Name(), test.Seed))
@@ -28,7 +28,7 @@ func Require(t TB, test harness.Test) Outcome {
 		t.Fatalf("%s: %s%s\n%s", o.Verdict, o.Summary.Why, o.Summary.Story.Lines(), o.Report)
 	}
 	if err != nil {
-		t.Fatalf("the test did not come to its end: %v\n%s", err, o.Report)
+		t.Fatalf("the test did not finish: %v\n%s", err, o.Report)
 	}
 	t.Logf("%s: %s\n%s", o.Verdict, o.Summary.Why, o.Report)
 	return o

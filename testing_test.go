@@ -52,5 +52,5 @@ func TestRequire(t *testing.T) {
 
 	r = &recorder{T: t}
 	sunder.Require(r, harness.Test{})
-	require.Contains(t, r.failure, "did not come to its end: a test needs a target")
+	require.Contains(t, r.failure, "did not finish: a test needs a target")
 }

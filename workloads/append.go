@@ -27,10 +27,11 @@ func appendEntry() harness.WorkloadEntry {
 	}
 }
 
-// NewAppend returns the workload append, with so many lists of a length at a time.
+// NewAppend returns the workload append. It uses the given number of lists at a time, and replaces each at about the
+// given length.
 func NewAppend(keys, length int) (harness.Workload, error) {
 	if keys < 1 || length < 1 {
-		return nil, fmt.Errorf("%d lists of a length of %d: at least 1 each", keys, length)
+		return nil, fmt.Errorf("the number of lists and their length must be at least 1, got %d and %d", keys, length)
 	}
 	if err := checkKeys(keys, "lists"); err != nil {
 		return nil, err
@@ -38,32 +39,25 @@ func NewAppend(keys, length int) (harness.Workload, error) {
 	return &lists{transactions{listObject{}, keys, length}}, nil
 }
 
-// Needs implements [harness.Workload].
 func (*lists) Needs() []harness.Capability { return []harness.Capability{harness.Txn} }
 
-// appendOp is the operation that appends to a list, by Jepsen's name.
+// appendOp is Jepsen's name for the operation that appends to a list.
 const appendOp = "append"
 
 func (listObject) write() string { return appendOp }
 
 func (listObject) store(key int) string { return "list-" + strconv.Itoa(key) }
 
-// after implements [object]: a store has a list as numbers with a space between two.
+// after implements [object]. A list is stored as numbers separated by spaces.
 func (listObject) after(held string, value int) string {
 	return strings.TrimSpace(held + " " + strconv.Itoa(value))
 }
 
-func (listObject) found(held string) json.RawMessage {
-	text, err := json.Marshal(listOf(held))
-	if err != nil {
-		panic(err) // texts and numbers
-	}
-	return text
-}
+func (listObject) found(held string) json.RawMessage { return mustJSON(listOf(held)) }
 
-// listOf reads a list as it is stored. What is no number is recorded as the text that it is.
+// listOf parses a stored list. Elements that are not numbers are recorded as strings.
 func listOf(held string) []json.RawMessage {
-	const longest = 1 << 20 // of what anybody would have appended
+	const longest = 1 << 20 // far more than clients append
 	if len(held) > longest {
 		held = strings.ReplaceAll(bounded(held), " ", "_")
 	}
@@ -76,11 +70,10 @@ func listOf(held string) []json.RawMessage {
 
 func (listObject) add(ops []micro, m micro) []micro { return append(ops, m) }
 
-// scalar is a number, or the text that something else is.
+// scalar encodes a word as a JSON number if it is one, or else as a string.
 func scalar(word string) json.RawMessage {
 	if n, err := strconv.ParseUint(word, 10, 64); err == nil {
 		return number(n)
 	}
-	text, _ := json.Marshal(bounded(word)) // a text
-	return text
+	return mustJSON(bounded(word))
 }

@@ -2,10 +2,10 @@ package workloads
 
 import "slices"
 
-// lastLook returns which of the numbers from 0 to last are looked at when all is over: all of them, or at most as many
-// as said, half of them the last ones and the others evenly spread. What a fault has lost is found only where somebody
-// looks, and clients have long turned to other keys.
-func lastLook(last, most int) (numbers []int) {
+// finalSample chooses which of the generations 0 to last the final reads cover. If there are more than most, it takes
+// half from the newest and spreads the rest evenly. Lost data is found only if it is read, and clients have long moved
+// on from the old keys.
+func finalSample(last, most int) (numbers []int) {
 	young := (most + 1) / 2
 	older := last + 1 - young
 	if older <= most-young {

@@ -15,21 +15,21 @@ import (
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
-// Store is what a client must implement for the workload kv. An error that is a [harness.Refusal] is an answer of the
-// store: it has changed nothing, and says why.
+// Store is the client interface of the workload kv. A [harness.Refusal] error is a definite answer: the store changed
+// nothing, and gave a reason.
 type Store interface {
-	// Do does one operation. A watch lasts until ctx ends, and what it was sent by then is its answer.
+	// Do executes one operation. A watch lasts until ctx ends, and returns the events received by then.
 	Do(ctx context.Context, op mvcc.Op) (mvcc.Result, history.Stamp, error)
 }
 
-// storeMix mixes all requests that clients make to a store that counts revisions, on a few keys: those of typical
+// storeMix is the workload kv. It sends all kinds of requests to a few keys of a store with revisions: those of typical
 // clients such as Kubernetes, and those that package kvgen generates. One client in three watches.
 type storeMix struct {
 	keys  int
-	moods [tides]mood
-	// avoiding says that the trigger revisionBesideWrites is left out.
+	mixes [periods]opMix
+	// avoiding omits the trigger revisionBesideWrites.
 	avoiding bool
-	// newest is the newest revision that any client was answered from.
+	// newest is the highest revision that any client has seen.
 	newest atomic.Int64
 }
 
@@ -54,14 +54,14 @@ func kvEntry() harness.WorkloadEntry {
 	}
 }
 
-// NewKV returns the workload kv, with so many keys. What clients are after, and when, is drawn from the seed.
+// NewKV returns the workload kv on the given number of keys. The seed determines how the operation mix varies.
 func NewKV(keys int, seed uint64) (harness.Workload, error) {
 	if err := checkKeys(keys, "keys"); err != nil {
 		return nil, err
 	}
 	w, r := &storeMix{keys: keys}, rand.New(rand.NewPCG(seed, 0x300d))
-	for i := range w.moods {
-		w.moods[i] = drawMood(r)
+	for i := range w.mixes {
+		w.mixes[i] = randomMix(r)
 	}
 	return w, nil
 }
@@ -74,7 +74,6 @@ func (*storeMix) Operations() []harness.Operation {
 	}
 }
 
-// Needs implements [harness.Workload].
 func (*storeMix) Needs() []harness.Capability {
 	return []harness.Capability{harness.MVCC, harness.Lease}
 }
@@ -82,7 +81,7 @@ func (*storeMix) Needs() []harness.Capability {
 // Checkers implements [harness.Judged].
 func (*storeMix) Checkers() []string { return []string{"kv", "watch"} }
 
-// LeastRate implements [harness.Paced]: an operation is larger than one on a register, and many are refused.
+// LeastRate implements [harness.Paced]. It is low because operations are large, and many are refused.
 func (*storeMix) LeastRate() float64 { return 10 }
 
 // revisionBesideWrites is the trigger of transactions that both write and read at a given revision.
@@ -94,17 +93,12 @@ func (w *storeMix) Avoid(trigger string) bool {
 	return trigger == revisionBesideWrites
 }
 
-// callOf makes a call of an operation.
 func callOf(op mvcc.Op) harness.Call {
-	value, err := json.Marshal(op)
-	if err != nil {
-		panic(err) // a struct of texts and numbers
-	}
-	return harness.Call{F: nameOf(op), Value: value, ReadOnly: op.ReadOnly()}
+	return harness.Call{F: nameOf(op), Value: mustJSON(op), ReadOnly: op.ReadOnly()}
 }
 
 // nameOf returns the name of an operation. A transaction that needs no quorum counts as a range, because checkers take
-// the success of a txn for a sign that the cluster serves.
+// a successful txn as proof that the cluster serves.
 func nameOf(op mvcc.Op) string {
 	switch {
 	case op.Put != nil:
@@ -129,27 +123,26 @@ func nameOf(op mvcc.Op) string {
 	return compact
 }
 
-// readAll is a call that reads all keys.
 func readAll() harness.Call { return callOf(mvcc.Op{Range: &mvcc.Range{Span: kvgen.All()}}) }
 
-// watchers is how many clients there are for each that watches.
+// watchers is the number of clients per watching client.
 const watchers = 3
 
-// draw is the choice of one call.
-type draw struct {
+// kvGenerator holds the inputs for generating one call.
+type kvGenerator struct {
 	*storeMix
-	mood
+	opMix
 	*kvgen.Source
-	last   *harness.Outcome // of this client's last call; nil before the first
+	last   *harness.Outcome // outcome of this client's last call, or nil
 	lastOp mvcc.Op
 }
 
-func (w *storeMix) newDraw(r *rand.Rand, t harness.Turn) draw {
-	d := draw{storeMix: w, mood: w.moods[int(t.Elapsed/tideLength)%tides], last: t.Last}
-	d.Source = &kvgen.Source{
-		Rand: r, Keys: w.keys, Alone: t.Alone, Unique: strconv.Itoa(t.Seq*maxWorkers + t.Worker + 1), Kept: d.kept,
+func (w *storeMix) newGenerator(r *rand.Rand, t harness.Turn) kvGenerator {
+	d := kvGenerator{storeMix: w, opMix: w.mixes[int(t.Elapsed/periodLength)%periods], last: t.Last}
+	d.Source = &kvgen.Source{Fields: kvgen.Fields{
+		Rand: r, Keys: w.keys, Alone: t.Alone, Unique: strconv.Itoa(uniqueValue(t)), Kept: d.kept,
 		Elapsed: t.Elapsed, NoRevisionBesideWrites: w.avoiding,
-	}
+	}}
 	if t.Last != nil {
 		d.Revision = int64(t.Last.Answer.Stamp.Revision)
 		_ = json.Unmarshal(t.Last.Call.Value, &d.lastOp) // callOf has encoded it
@@ -165,19 +158,18 @@ func (w *storeMix) newDraw(r *rand.Rand, t harness.Turn) draw {
 	return d
 }
 
-// Next implements [harness.Workload].
 func (w *storeMix) Next(r *rand.Rand, t harness.Turn) harness.Call {
-	d := w.newDraw(r, t)
-	// A client that waits for changes asks until a member answers, such as one that comes back.
+	d := w.newGenerator(r, t)
+	// A failed watch is usually retried, so that it reaches a member just as that member comes back.
 	if d.lastOp.Watch != nil && t.Last.Kind != history.OK && len(d.lastOp.Flaws()) == 0 {
 		switch n := d.IntN(4); {
-		case n > 1: // for what it has missed
+		case n > 1: // from the same revision
 			return t.Last.Call
-		case n == 1: // by what others were told meanwhile
+		case n == 1: // from a revision that other clients have seen since
 			return d.watch()
 		}
 	}
-	if t.Rank%watchers == watchers-1 { // a single client writes, too
+	if t.Rank%watchers == watchers-1 { // never the first client, so that a single client writes
 		return d.watch()
 	}
 	op := d.request()
@@ -193,11 +185,10 @@ func (*storeMix) CanaryRead(*rand.Rand, harness.Turn) harness.Call { return read
 // Final implements [harness.Finalizer].
 func (*storeMix) Final(int) []harness.Call { return []harness.Call{readAll()} }
 
-// Invoke implements [harness.Workload].
 func (w *storeMix) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
 	store, ok := c.(Store)
 	if !ok {
-		return answer, fmt.Errorf("a %T is no store with revisions: %w", c, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("a %T is not a store with revisions: %w", c, harness.ErrNotApplied) // nothing was sent
 	}
 	var op mvcc.Op
 	if err := json.Unmarshal(call.Value, &op); err != nil {

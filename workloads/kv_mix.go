@@ -11,39 +11,38 @@ import (
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
-// mood is the operation mix for as long as a tide lasts. A bug may need many deletions, or revisions that are compacted
-// as soon as they have passed. No single mix exposes all bugs, just as no single load does.
-type mood struct {
-	sums []int // of the shares of the requests, each with those before it
-	kept int   // how many revisions, at the most, a compaction leaves
+// opMix is the operation mix of one load period. It varies because no single mix exposes all bugs: one may need many
+// deletions, and another aggressive compaction.
+type opMix struct {
+	sums []int // cumulative weights of requestKinds
+	kept int   // the most revisions that a compaction keeps
 }
 
-// mostKept is the most of them that any mood leaves.
-const mostKept = 500
+const maxKept = 500
 
-// ask is a kind of request, and its share of about ten thousand.
-type ask struct {
+// requestKind is a kind of request, with its weight out of about ten thousand.
+type requestKind struct {
 	share int
-	op    func(draw) mvcc.Op
+	op    func(kvGenerator) mvcc.Op
 }
 
-// asks are the requests of a client that is not a watcher.
-var asks = []ask{
-	{3000, either(0.4, draw.Range, draw.list)}, {400, draw.nextPage},
-	{2750, either(0.15, draw.Put, draw.write)},
-	{600, either(0.25, draw.Delete, draw.remove)},
-	{2600, either(0.5, draw.Txn, draw.update)},
-	{240, func(d draw) mvcc.Op { return d.Grant(d.LeaseInUse()) }},
-	{10, func(d draw) mvcc.Op { return d.Grant(0) }},
-	{200, draw.KeepAlive}, {150, draw.Revoke}, {100, draw.TimeToLive},
-	{100, func(d draw) mvcc.Op { return d.Compact(d.oldest()) }},
-	{25, func(d draw) mvcc.Op { w := d.Watch(); return mvcc.Op{Watch: &w} }},
-	{2, draw.Large},
+// requestKinds are the requests of a client that is not a watcher.
+var requestKinds = []requestKind{
+	{3000, either(0.4, kvGenerator.Range, kvGenerator.list)}, {400, kvGenerator.nextPage},
+	{2750, either(0.15, kvGenerator.Put, kvGenerator.write)},
+	{600, either(0.25, kvGenerator.Delete, kvGenerator.remove)},
+	{2600, either(0.5, kvGenerator.Txn, kvGenerator.update)},
+	{240, func(d kvGenerator) mvcc.Op { return d.Grant(d.LeaseInUse()) }},
+	{10, func(d kvGenerator) mvcc.Op { return d.Grant(0) }},
+	{200, kvGenerator.KeepAlive}, {150, kvGenerator.Revoke}, {100, kvGenerator.TimeToLive},
+	{100, func(d kvGenerator) mvcc.Op { return d.Compact(d.oldest()) }},
+	{25, func(d kvGenerator) mvcc.Op { w := d.Watch(); return mvcc.Op{Watch: &w} }},
+	{2, kvGenerator.Large},
 }
 
-// either takes a share of some requests from all that the API allows, and the rest from what typical clients send.
-func either(share float64, generated, typical func(draw) mvcc.Op) func(draw) mvcc.Op {
-	return func(d draw) mvcc.Op {
+// either returns a generator that uses generated with the given probability, and typical otherwise.
+func either(share float64, generated, typical func(kvGenerator) mvcc.Op) func(kvGenerator) mvcc.Op {
+	return func(d kvGenerator) mvcc.Op {
 		if d.Float64() < share {
 			return generated(d)
 		}
@@ -51,17 +50,17 @@ func either(share float64, generated, typical func(draw) mvcc.Op) func(draw) mvc
 	}
 }
 
-func drawMood(r *rand.Rand) mood {
-	m, sum := mood{kept: int(between(r, 1, mostKept))}, 0
-	for _, a := range asks {
+func randomMix(r *rand.Rand) opMix {
+	m, sum := opMix{kept: int(between(r, 1, maxKept))}, 0
+	for _, a := range requestKinds {
 		sum += max(1, int(float64(a.share)*between(r, 0.25, 4)))
 		m.sums = append(m.sums, sum)
 	}
 	return m
 }
 
-// request chooses what a client that is not a watcher asks for.
-func (d draw) request() mvcc.Op {
+// request chooses the next request of a client that is not a watcher.
+func (d kvGenerator) request() mvcc.Op {
 	if d.lastOp.Compact > 0 {
 		return d.atEdge(d.lastOp.Compact)
 	}
@@ -75,15 +74,15 @@ func (d draw) request() mvcc.Op {
 		}
 	}
 	n := d.IntN(d.sums[len(d.sums)-1])
-	op := asks[slices.IndexFunc(d.sums, func(sum int) bool { return n < sum })].op(d)
+	op := requestKinds[slices.IndexFunc(d.sums, func(sum int) bool { return n < sum })].op(d)
 	if op.Serializable() && !served { // a member without a quorum answers it, which would hide the outage
 		return d.list()
 	}
 	return op
 }
 
-// oldest is a revision to compact to: that of this client's last answer, perhaps its own change, or an earlier one.
-func (d draw) oldest() int64 {
+// oldest chooses a revision to compact to: that of this client's last response, or an earlier one.
+func (d kvGenerator) oldest() int64 {
 	if d.IntN(2) == 0 && d.last != nil {
 		return max(1, int64(d.last.Answer.Stamp.Revision))
 	}
@@ -91,7 +90,7 @@ func (d draw) oldest() int64 {
 }
 
 // atEdge follows a compaction. It asks for the oldest revision that is left, the one before it, or the one after.
-func (d draw) atEdge(edge int64) mvcc.Op {
+func (d kvGenerator) atEdge(edge int64) mvcc.Op {
 	at := max(1, edge+int64(d.IntN(3))-1)
 	if d.IntN(3) == 0 {
 		return mvcc.Op{Range: &mvcc.Range{Span: kvgen.All(), Revision: at}}
@@ -99,9 +98,9 @@ func (d draw) atEdge(edge int64) mvcc.Op {
 	return mvcc.Op{Watch: &mvcc.Watch{Span: kvgen.All(), From: at}}
 }
 
-// lost returns the lease that this client has just tried to use and was told is not there; 0 if there is none. Real
-// clients ask for a lease then. If ours did not, most calls with leases would be refused, and test little.
-func (d draw) lost() int64 {
+// lost returns the lease that this client's last call found missing, or 0. Real clients then request a new lease.
+// Without that, most calls with leases would be refused and test little.
+func (d kvGenerator) lost() int64 {
 	var refusal harness.Refusal
 	switch op := d.lastOp; {
 	case d.last == nil || !errors.As(d.last.Err, &refusal):

@@ -112,7 +112,7 @@ func TestKVHasMoods(t *testing.T) {
 	}
 	var counts []int
 	for i := range 12 {
-		counts = append(counts, deletes(1, time.Duration(i)*tideLength))
+		counts = append(counts, deletes(1, time.Duration(i)*periodLength))
 	}
 	require.Greater(t, slices.Max(counts), 4*slices.Min(counts))
 	require.Equal(t, counts[0], deletes(1, 0))
@@ -172,7 +172,7 @@ func TestKVMixesAll(t *testing.T) {
 		require.Greater(t, n, 10, name)
 	}
 	_, err = NewKV(0, 1)
-	require.ErrorContains(t, err, "0 keys: at least 1")
+	require.ErrorContains(t, err, "keys must be at least 1, and at most 1000000, got 0")
 	_, err = w.Invoke(t.Context(), noKV{}, harness.Call{})
 	require.ErrorIs(t, err, harness.ErrNotApplied)
 }

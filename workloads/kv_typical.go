@@ -5,8 +5,8 @@ import (
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
-// span is a key, a part of them, or all.
-func (d draw) span() mvcc.Span {
+// span chooses one key, a range of keys, or all keys.
+func (d kvGenerator) span() mvcc.Span {
 	switch d.IntN(4) {
 	case 0:
 		return mvcc.Span{Key: d.Key()}
@@ -18,7 +18,7 @@ func (d draw) span() mvcc.Span {
 }
 
 // list reads the newest state, or its first page.
-func (d draw) list() mvcc.Op {
+func (d kvGenerator) list() mvcc.Op {
 	q := &mvcc.Range{Span: d.span()}
 	if d.IntN(8) == 0 {
 		q.Limit = int64(1 + d.IntN(d.Keys))
@@ -28,7 +28,7 @@ func (d draw) list() mvcc.Op {
 
 // nextPage reads at the revision at which a list began: a recent one, one that may be compacted, or one that only
 // another member may have reached.
-func (d draw) nextPage() mvcc.Op {
+func (d kvGenerator) nextPage() mvcc.Op {
 	op, at := d.list(), d.Revision
 	switch d.IntN(8) {
 	case 0:
@@ -42,8 +42,8 @@ func (d draw) nextPage() mvcc.Op {
 	return op
 }
 
-// write sets a key, in one case of four under a lease.
-func (d draw) write() mvcc.Op {
+// write puts a key, with a lease one time in four.
+func (d kvGenerator) write() mvcc.Op {
 	p := &mvcc.Put{Key: d.Key(), Value: d.Unique, Prev: d.IntN(3) == 0}
 	if d.IntN(4) == 0 {
 		p.Lease = d.LeaseInUse()
@@ -52,7 +52,7 @@ func (d draw) write() mvcc.Op {
 }
 
 // remove deletes a key, or sometimes several.
-func (d draw) remove() mvcc.Op {
+func (d kvGenerator) remove() mvcc.Op {
 	del := &mvcc.Delete{Span: mvcc.Span{Key: d.Key()}, Prev: d.IntN(3) == 0}
 	if d.IntN(8) == 0 {
 		del.Span = d.span()
@@ -61,7 +61,7 @@ func (d draw) remove() mvcc.Op {
 }
 
 // update is the transaction by which Kubernetes creates, updates and deletes an object.
-func (d draw) update() mvcc.Op {
+func (d kvGenerator) update() mvcc.Op {
 	known := d.Known()
 	key := mvcc.Span{Key: known.Key}
 	change := mvcc.Op{Put: &mvcc.Put{Key: known.Key, Value: d.Unique}}

@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
-// watch goes on where this client's last watch ended, or begins now, in the past, or in the future.
-func (d draw) watch() harness.Call {
+// watch resumes this client's last watch, or starts one at the current, a past or a future revision.
+func (d kvGenerator) watch() harness.Call {
 	w := d.WatchOf(d.span())
 	if d.IntN(2) == 0 {
 		w.Span = kvgen.All()
@@ -27,30 +27,30 @@ func (d draw) watch() harness.Call {
 	case resume > 0 && d.IntN(2) == 0:
 		w.From = resume
 	case newest == 0 || how == 0: // now
-	case how < 3: // in the future, near or far: members behind the others take longer to come to it
+	case how < 3: // near or far in the future; lagging members take longer to get there
 		w.From = newest + int64(between(d.Rand, 2, 20_000))
-	case how < 5: // after what somebody has just read, maybe at another member
+	case how < 5: // just after the newest revision seen, perhaps at another member
 		w.From = newest + 1
 	default: // in the past
 		w.From = max(1, newest+1-int64(d.IntN(300)))
 	}
-	// Many are short, so that watches begin at all times, some outlast most faults, and a few go on for minutes, as those
-	// of Kubernetes do.
+	// Many watches are short, so that they start at all times. Some outlast most faults, and a few last for minutes,
+	// like those of Kubernetes.
 	if d.IntN(10) == 0 {
 		return d.lasting(w, 20, 300)
 	}
 	return d.lasting(w, 0.2, 20)
 }
 
-// lasting is a watch that goes on for some seconds, from least to most.
-func (d draw) lasting(w mvcc.Watch, least, most float64) harness.Call {
+// lasting returns a watch call with a random duration between least and most seconds.
+func (d kvGenerator) lasting(w mvcc.Watch, least, most float64) harness.Call {
 	call := callOf(mvcc.Op{Watch: &w})
 	call.Timeout, call.Lasting = time.Duration(between(d.Rand, least, most)*float64(time.Second)), true
 	return call
 }
 
-// resume is the revision after the last that this client's last watch has seen.
-func (d draw) resume() int64 {
+// resume returns the revision at which this client's last watch would continue, or 0.
+func (d kvGenerator) resume() int64 {
 	if d.last == nil || d.last.Call.F != watch {
 		return 0
 	}
@@ -64,7 +64,7 @@ func (d draw) resume() int64 {
 	for _, b := range slices.Backward(r.Watched.Batches) {
 		switch n := len(b.Events); {
 		case b.Fragment:
-		case n > 0: // the message may be of a later revision than the events that it had room for
+		case n > 0: // the message's revision may be ahead of the events that fit into it
 			return b.Events[n-1].Mod + 1
 		default:
 			return b.Revision + 1

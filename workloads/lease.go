@@ -13,22 +13,21 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Leaser is what a client must be able to do for lease, beside reading keys. An error that is a [harness.Refusal] is
-// the proof that nothing was changed: for [history.Taken] that another lease's key was there, and for [history.Gone]
-// that the lease was over.
+// Leaser is the client interface of the workload lease. A [harness.Refusal] error proves that nothing changed:
+// [history.Taken] means that another lease holds the key, and [history.Gone] that the lease has ended.
 type Leaser interface {
 	// Read returns the value of a key, or nil if there is none.
 	Read(ctx context.Context, key string) (*string, history.Stamp, error)
-	// Grant sets a key, if it is not there, under a lease of its own, and returns the lease's time.
+	// Grant creates a key with a new lease, unless the key exists. It returns the granted TTL.
 	Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error)
-	// KeepAlive gives the lease of a key with a value its time again, and returns that time.
+	// KeepAlive renews the lease of the key with this value, and returns the new TTL.
 	KeepAlive(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error)
-	// Revoke ends the lease of a key with a value, and so the key.
+	// Revoke ends the lease of the key with this value, which deletes the key.
 	Revoke(ctx context.Context, key string, value uint64) error
 }
 
-// leases is the workload lease: a few keys, of which each is set under a lease. Some of the leases are left to run out
-// at once, some are kept alive for a while, and some are revoked; everybody reads all keys.
+// leases is the workload lease. Each key has its own lease, which is left to expire, kept alive for a while, or
+// revoked. All clients read all keys.
 type leases struct {
 	keys int
 	ttl  time.Duration
@@ -52,13 +51,13 @@ func leaseEntry() harness.WorkloadEntry {
 	}
 }
 
-// NewLeases returns the workload lease, with so many keys.
+// NewLeases returns the workload lease on the given number of keys. ttl must be whole seconds.
 func NewLeases(keys int, ttl time.Duration) (harness.Workload, error) {
 	if err := checkKeys(keys, "keys with leases"); err != nil {
 		return nil, err
 	}
 	if ttl < time.Second || ttl%time.Second != 0 {
-		return nil, fmt.Errorf("a TTL of %v: whole seconds, at least one; servers count in them", ttl)
+		return nil, fmt.Errorf("the TTL must be a positive number of whole seconds, which servers count in, got %v", ttl)
 	}
 	return &leases{keys, ttl}, nil
 }
@@ -68,29 +67,27 @@ func (*leases) Operations() []harness.Operation {
 	return []harness.Operation{{F: grant}, {F: keepAlive}, {F: revoke}, {F: read, ReadOnly: true}}
 }
 
-// Needs implements [harness.Workload].
 func (*leases) Needs() []harness.Capability { return []harness.Capability{harness.Lease} }
 
 // Checkers implements [harness.Judged].
 func (*leases) Checkers() []string { return []string{"lease"} }
 
-// spells is the length of a cycle, in TTLs. Some of the leases are kept alive, during half of each cycle.
-const spells = 6
+// cycleTTLs is the length of a cycle, in TTLs. Some of the leases are kept alive, during half of each cycle.
+const cycleTTLs = 6
 
-// Next implements [harness.Workload].
 func (w *leases) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	key := w.key(r.IntN(w.keys))
 	held, known := heldBy(t, key)
 	chance := r.IntN(100)
 	if !known {
 		if chance < 30 {
-			value := uint64(t.Seq*maxWorkers + t.Worker + 1) // as register's: unique
+			value := uint64(uniqueValue(t))
 			return harness.Call{F: grant, Key: key, Value: number(value)}
 		}
 		return harness.Call{F: read, Key: key, ReadOnly: true}
 	}
-	spell := uint64(t.Elapsed/w.ttl) + held
-	switch kept := held%3 > 0 && spell%spells < spells/2; {
+	phase := uint64(t.Elapsed/w.ttl) + held
+	switch kept := held%3 > 0 && phase%cycleTTLs < cycleTTLs/2; {
 	case chance < 12 && held%3 == 2 && !kept:
 		return harness.Call{F: revoke, Key: key, Value: number(held)}
 	case chance < 15 && kept:
@@ -101,7 +98,7 @@ func (w *leases) Next(r *rand.Rand, t harness.Turn) harness.Call {
 
 // heldBy returns the value of a key, which identifies its lease. ok is false if the key is not known to be set.
 func heldBy(t harness.Turn, key string) (value uint64, ok bool) {
-	seen, _ := t.Seen(key) // what a read found, or the answer to a grant or keep-alive
+	seen, _ := t.Seen(key) // the result of a read, a grant or a keep-alive
 	if value, err := strconv.ParseUint(string(seen), 10, 64); err == nil {
 		return value, true
 	}
@@ -121,16 +118,15 @@ func (w *leases) Final(int) (reads []harness.Call) {
 	return reads
 }
 
-// Settle implements [harness.Settling]: all leases must be over, and a little more, as the bound must have passed.
+// Settle implements [harness.Settling]. It waits slightly longer than the checker allows a lease to last.
 func (w *leases) Settle() time.Duration { return history.LeaseOver(w.ttl) + 500*time.Millisecond }
 
-// granted is what the answer to a grant or a keep-alive tells.
+// granted is the result of a grant or a keep-alive.
 type granted struct {
 	Lease uint64 `json:"lease"` // the value that the key is set to
 	TTL   int64  `json:"ttl_ms"`
 }
 
-// Invoke implements [harness.Workload].
 func (w *leases) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
 	l, ok := c.(Leaser)
 	if !ok {

@@ -54,11 +54,11 @@ func TestLivesOfLeases(t *testing.T) {
 	}
 	require.Greater(t, len(values), 50)
 
-	did := func(held int, spell int) (all map[string]int) {
+	did := func(held int, phase int) (all map[string]int) {
 		all = map[string]int{}
 		for _, form := range []string{"%d", `{"lease":%d,"ttl_ms":2000}`} {
 			for range 1000 {
-				c := w.Next(r, harness.Turn{Seen: seen(fmt.Sprintf(form, held)), Elapsed: time.Duration(spell) * 2 * time.Second})
+				c := w.Next(r, harness.Turn{Seen: seen(fmt.Sprintf(form, held)), Elapsed: time.Duration(phase) * 2 * time.Second})
 				require.Contains(t, []string{"lease-1", "lease-2", "lease-3"}, c.Key)
 				if c.F != read {
 					require.Equal(t, fmt.Sprint(held), string(c.Value))
@@ -70,14 +70,14 @@ func TestLivesOfLeases(t *testing.T) {
 		require.Zero(t, all[grant])
 		return all
 	}
-	for spell := range 6 {
-		require.Equal(t, 2000, did(9, spell)[read], "it is left alone")
-		kept := did(10, spell)
+	for phase := range 6 {
+		require.Equal(t, 2000, did(9, phase)[read], "it is left alone")
+		kept := did(10, phase)
 		require.Zero(t, kept[revoke])
-		require.Equal(t, (spell+10)%6 < 3, kept[keepAlive] > 100)
-		ended := did(11, spell)
-		require.Equal(t, (spell+11)%6 < 3, ended[keepAlive] > 100)
-		require.Equal(t, (spell+11)%6 >= 3, ended[revoke] > 20)
+		require.Equal(t, (phase+10)%6 < 3, kept[keepAlive] > 100)
+		ended := did(11, phase)
+		require.Equal(t, (phase+11)%6 < 3, ended[keepAlive] > 100)
+		require.Equal(t, (phase+11)%6 >= 3, ended[revoke] > 20)
 	}
 }
 

@@ -27,34 +27,35 @@ type tenures struct {
 	hostedTarget string // see Host
 }
 
-// tenureWords are the names that lock and election have for what is the same in both.
+// tenureWords are the names in which the workloads lock and election differ.
 type tenureWords struct {
 	take, end string // operations of the workload
-	ask       string // what holders are asked to do
-	name      string // of what is held, before its number
+	holderOp  string // the holder's operation for take
+	name      string // prefix of the keys
 }
 
 var (
-	lockWords     = tenureWords{take: "acquire", end: "release", ask: holder.Acquire, name: "lock"}
-	electionWords = tenureWords{take: "campaign", end: "resign", ask: holder.Campaign, name: "election"}
+	lockWords     = tenureWords{take: "acquire", end: "release", holderOp: holder.Acquire, name: "lock"}
+	electionWords = tenureWords{take: "campaign", end: "resign", holderOp: holder.Campaign, name: "election"}
 )
 
-// TenureOptions are what can be chosen of the workloads lock and election.
+// TenureOptions configure the workloads lock and election. A tenure is a period in which a client holds a lock or
+// leads.
 type TenureOptions struct {
-	// Names is how many locks, or elections, there are.
+	// Names is the number of locks or elections.
 	Names int
-	// Holders is how many processes the clients are in.
+	// Holders is the number of processes that run the clients.
 	Holders int
-	// Writes is how many guarded writes a holder makes before it gives up what it holds, on average.
+	// Writes is the mean number of guarded writes per tenure.
 	Writes int
-	// TTL is after how long without a word from a holder what it holds is lost.
+	// TTL is the time after which a silent holder loses its lock.
 	TTL time.Duration
-	// Fencing lets the guarded resource refuse writes with an older token than one before.
+	// Fencing makes the guarded resource refuse writes with an outdated token.
 	Fencing bool
 	Recipe  holder.Recipe
 }
 
-// DefaultTenures returns options that do for most.
+// DefaultTenures returns the default options.
 func DefaultTenures() TenureOptions {
 	return TenureOptions{Names: 4, Holders: 5, Writes: 8, TTL: 2 * time.Second, Fencing: true, Recipe: holder.Own}
 }
@@ -75,8 +76,7 @@ func tenureEntry(words tenureWords, about string) harness.WorkloadEntry {
 			flags.IntVar(&o.Names, words.name+"s", o.Names, "number of "+words.name+"s")
 			flags.IntVar(&o.Holders, "holders", o.Holders, "number of processes that the clients run in")
 			flags.IntVar(&o.Writes, "writes", o.Writes, "mean number of guarded writes per holder")
-			flags.DurationVar(&o.TTL, "ttl", o.TTL,
-				"time after which a silent holder loses its lock or leadership")
+			flags.DurationVar(&o.TTL, "ttl", o.TTL, "time after which a silent holder loses its lock or leadership")
 			flags.BoolVar(&o.Fencing, "fencing", o.Fencing,
 				"make the guarded resource reject writes with an outdated fencing token")
 			flags.StringVar((*string)(&o.Recipe), "recipe", string(o.Recipe),
@@ -99,11 +99,11 @@ func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
 	}
 	switch {
 	case o.Holders < 2:
-		return nil, fmt.Errorf("%d processes: at least 2, or nobody competes", o.Holders)
+		return nil, fmt.Errorf("contention needs at least 2 holder processes, got %d", o.Holders)
 	case o.Writes < 1:
-		return nil, fmt.Errorf("%d guarded writes: at least 1", o.Writes)
+		return nil, fmt.Errorf("the number of guarded writes must be at least 1, got %d", o.Writes)
 	case o.TTL < time.Second:
-		return nil, fmt.Errorf("a TTL of %v: at least a second", o.TTL)
+		return nil, fmt.Errorf("the TTL must be at least a second, got %v", o.TTL)
 	}
 	if err := o.Recipe.Check(); err != nil {
 		return nil, err
@@ -116,7 +116,6 @@ func (w *tenures) Operations() []harness.Operation {
 	return []harness.Operation{{F: w.words.take}, {F: write}, {F: w.words.end}}
 }
 
-// Needs implements [harness.Workload].
 func (w *tenures) Needs() []harness.Capability {
 	if w.Recipe != holder.Own {
 		return []harness.Capability{harness.KV, harness.CAS}
@@ -132,7 +131,7 @@ func (w *tenures) Checkers() []string {
 	return []string{"mutex"}
 }
 
-// LeastRate implements [harness.Paced]: who waits for a lock calls nothing.
+// LeastRate implements [harness.Paced]. It is low because most clients are waiting for a lock.
 func (w *tenures) LeastRate() float64 { return 2 }
 
 // Lease implements [harness.Holding].
@@ -143,7 +142,6 @@ func (w *tenures) Holds(o harness.Outcome) bool {
 	return o.Kind == history.OK && (o.Call.F == w.words.take || o.Call.F == write)
 }
 
-// Next implements [harness.Workload].
 func (w *tenures) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	if t.Last == nil || !w.Holds(*t.Last) {
 		return harness.Call{F: w.words.take, Key: w.name(r.IntN(w.Names)), Timeout: w.patience() + answerTime}
@@ -152,12 +150,12 @@ func (w *tenures) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	if t.Last.Call.F == write && r.IntN(w.Writes) == 0 {
 		return harness.Call{F: w.words.end, Key: key}
 	}
-	value := strconv.Itoa(t.Seq*maxWorkers + t.Worker + 1) // as register's: unique
-	// A holder that is paused writes when it goes on, however late that is: nobody is there who could tell it not to.
+	value := strconv.Itoa(uniqueValue(t))
+	// A paused holder still sends this write when it resumes, however late that is: nothing can cancel it.
 	return harness.Call{F: write, Key: key, Value: json.RawMessage(value), Timeout: w.patience() + answerTime}
 }
 
-// Final implements [harness.Finalizer]: once all clients have given up what they held, everything can be taken.
+// Final implements [harness.Finalizer]. Once all clients have released their locks, each lock must be available.
 func (w *tenures) Final(int) (calls []harness.Call) {
 	for i := range w.Names {
 		calls = append(calls, harness.Call{F: w.words.take, Key: w.name(i), Timeout: w.patience() + answerTime})
@@ -167,27 +165,26 @@ func (w *tenures) Final(int) (calls []harness.Call) {
 
 func (w *tenures) name(i int) string { return fmt.Sprintf("%s-%d", w.words.name, i+1) }
 
-// patience is how long a client waits for a lock: longer than one that was lost is held.
+// patience is how long a client waits for a lock. It exceeds the time that an abandoned lock takes to expire.
 func (w *tenures) patience() time.Duration { return 3 * w.TTL }
 
-// answerTime is how much longer an answer may take than what was waited for.
+// answerTime is the time allowed for the response, on top of the wait.
 const answerTime = time.Second
 
-// taken is what the answer to an acquire or campaign tells.
+// taken is the result of an acquire or a campaign.
 type taken struct {
 	Token uint64 `json:"token"`
 }
 
-// Invoke implements [harness.Workload].
 func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
 	asked, ok := c.(*holder.Client)
 	if !ok {
-		return harness.Answer{}, fmt.Errorf("a %T is no client of holders: %w", c, harness.ErrNotApplied)
+		return harness.Answer{}, fmt.Errorf("a %T is not a holder client: %w", c, harness.ErrNotApplied)
 	}
 	what := holder.Call{F: call.F, Process: call.Process, Lock: call.Key, Timeout: w.patience()}
 	switch call.F {
 	case w.words.take:
-		what.F = w.words.ask
+		what.F = w.words.holderOp
 	case w.words.end:
 		what.F = holder.Release
 	case write:
@@ -201,14 +198,14 @@ func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Cal
 	}
 	answer := harness.Answer{Value: call.Value}
 	if call.F == w.words.take {
-		answer.Value, _ = json.Marshal(taken{reply.Token}) // a number
+		answer.Value = mustJSON(taken{reply.Token})
 	}
 	switch reply.Outcome {
 	case holder.Done:
 		return answer, nil
 	case holder.NotDone:
-		// Proof: the holder says that it did not send it, or that it gave up before it held anything: no client believes
-		// that it has what was asked for.
+		// This is definite: the holder did not send the call or gave it up, so no client believes that it holds the
+		// lock.
 		return harness.Answer{}, fmt.Errorf("%s: %w", reply.Err, harness.ErrNotApplied)
 	case holder.Refused:
 		return harness.Answer{}, harness.Refusal{Reason: history.Stale}
@@ -216,7 +213,6 @@ func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Cal
 	return harness.Answer{}, errors.New(reply.Err)
 }
 
-// guardName is the companion that the locks guard.
 const guardName = "guard"
 
 // Companions implements [harness.Accompanied].
@@ -253,17 +249,16 @@ func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 	return all
 }
 
-// rotated returns members beginning with another one.
+// rotated returns members rotated left, so that holders prefer different members.
 func rotated(members []harness.Member, by int) []harness.Member {
 	by %= max(1, len(members))
 	return slices.Concat(members[by:], members[:by])
 }
 
-// companionSpec launches a companion by a command of sunder itself, which takes its config as JSON.
+// companionSpec starts the running program with a command and a JSON configuration; see [ServeIfNode].
 func companionSpec(p harness.Placement, env []string, command string, config any) harness.NodeSpec {
-	text, _ := json.Marshal(config) // names and addresses
 	return harness.NodeSpec{
-		Name: p.Node, Self: true, Command: []string{command, string(text)}, Env: env, DataDir: p.DataDir,
+		Name: p.Node, Self: true, Command: []string{command, string(mustJSON(config))}, Env: env, DataDir: p.DataDir,
 	}
 }
 
@@ -285,17 +280,12 @@ func (w *tenures) Heed(line []byte, at func(monotonic int64) time.Duration) (str
 	if json.Unmarshal(line, &said) != nil {
 		return "", nil, false
 	}
-	var f string
-	var note any
-	switch {
-	case said.Guarded != nil:
-		f, note = history.FGuarded, said.Guarded
-	case said.Lost != nil:
-		l := said.Lost
-		f, note = history.FLost, history.Lost{Process: l.Process, Lock: l.Lock, Token: l.Token, At: at(l.Monotonic)}
-	default:
-		return "", nil, false
+	if said.Guarded != nil {
+		return history.FGuarded, mustJSON(said.Guarded), true
 	}
-	text, err := json.Marshal(note)
-	return f, text, err == nil
+	if l := said.Lost; l != nil {
+		lost := history.Lost{Process: l.Process, Lock: l.Lock, Token: l.Token, At: at(l.Monotonic)}
+		return history.FLost, mustJSON(lost), true
+	}
+	return "", nil, false
 }

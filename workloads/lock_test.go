@@ -17,11 +17,11 @@ import (
 
 func TestTenureOptions(t *testing.T) {
 	for want, spoil := range map[string]func(*TenureOptions){
-		"0 locks":           func(o *TenureOptions) { o.Names = 0 },
-		"1 processes":       func(o *TenureOptions) { o.Holders = 1 },
-		"0 guarded writes":  func(o *TenureOptions) { o.Writes = 0 },
-		"a TTL of 100ms":    func(o *TenureOptions) { o.TTL = 100 * time.Millisecond },
-		`no recipe "magic"`: func(o *TenureOptions) { o.Recipe = "magic" },
+		"locks must be at least 1":         func(o *TenureOptions) { o.Names = 0 },
+		"2 holder processes, got 1":        func(o *TenureOptions) { o.Holders = 1 },
+		"writes must be at least 1, got 0": func(o *TenureOptions) { o.Writes = 0 },
+		"a second, got 100ms":              func(o *TenureOptions) { o.TTL = 100 * time.Millisecond },
+		`no recipe "magic"`:                func(o *TenureOptions) { o.Recipe = "magic" },
 	} {
 		o := DefaultTenures()
 		spoil(&o)

@@ -17,30 +17,29 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// KV is what a client must be able to do for register.
+// KV is the client interface of the workload register.
 type KV interface {
 	// Read returns the value of a key, or nil if there is none.
 	Read(ctx context.Context, key string) (*string, history.Stamp, error)
 	Write(ctx context.Context, key, value string) (history.Stamp, error)
-	// CompareAndSet sets a key if it holds old. A [harness.Refusal] for [history.Mismatch] is the proof that it
-	// holds another value, or none.
+	// CompareAndSet sets a key if it holds old. A [harness.Refusal] with [history.Mismatch] proves that it holds
+	// another value, or none.
 	CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error)
 }
 
-// register is Jepsen's workload of the same name: every key is a register. Written values are
-// unique in the whole run, so that a value says which write a read saw. A few keys are in use at
-// a time, by all clients.
+// register is Jepsen's workload of the same name: every key is a register. Written values are unique in the run, so a
+// value identifies the write that a read saw. All clients share a few keys at a time.
 type register struct {
 	RegisterOptions
 	mix weights
-	// shifts are what the mix, and how many of the slots are in use, are in turn; empty if they do not change.
+	// shifts are the settings of successive load periods. It is empty unless Vary is set.
 	shifts []shift
-	// hot are the keys that clients contend for. There are cold ones only if the load varies.
+	// hot are the keys that clients contend for. Cold keys exist only if Vary is set.
 	hot, cold slots
 }
 
-// Contention exposes races, but hides other bugs: a lost write is overwritten before anybody reads it, and hardly any
-// compare-and-set succeeds. A load that varies therefore spreads one call in coldEvery over many cold keys.
+// Contention exposes races, but hides other bugs: a lost write is overwritten before it is read, and few
+// compare-and-sets succeed. With Vary, one call in coldEvery therefore goes to one of many cold keys.
 const coldKeys, coldEvery, coldLife = 32, 4, 200
 
 // Operations of a register.
@@ -50,13 +49,13 @@ const (
 	cas   = "cas"
 )
 
-// RegisterOptions are what can be chosen of the workload register.
+// RegisterOptions configure the workload register.
 type RegisterOptions struct {
 	// Keys is how many keys are in use at a time.
 	Keys int
-	// OpsPerKey is after how many calls, on average, a key is retired for a new one.
+	// OpsPerKey is the mean number of calls after which a key is replaced by a new one.
 	OpsPerKey int
-	// Mix is how often read, write and cas come.
+	// Mix gives the weights of read, write and cas.
 	Mix Mix
 	// Vary changes the number of keys in use every few seconds, and the mix if it is the default one. It also
 	// sends a quarter of the calls to cold keys, which come on top of Keys.
@@ -64,13 +63,13 @@ type RegisterOptions struct {
 	Seed uint64
 }
 
-// shift is what clients do for a while.
+// shift is the mix and the number of hot keys in one load period.
 type shift struct {
 	mix  weights
 	keys int
 }
 
-// DefaultRegister returns options that do for most.
+// DefaultRegister returns the default options.
 func DefaultRegister() RegisterOptions {
 	return RegisterOptions{Keys: 8, OpsPerKey: 200, Mix: Mix{read: 50, write: 25, cas: 25}}
 }
@@ -111,7 +110,7 @@ func NewRegister(o RegisterOptions) (harness.Workload, error) {
 		return nil, err
 	}
 	if o.OpsPerKey < 1 {
-		return nil, fmt.Errorf("%d operations a key: at least 1", o.OpsPerKey)
+		return nil, fmt.Errorf("the number of operations per key must be at least 1, got %d", o.OpsPerKey)
 	}
 	mix, err := newWeights(o.Mix, read, write, cas)
 	if err != nil {
@@ -123,36 +122,36 @@ func NewRegister(o RegisterOptions) (harness.Workload, error) {
 	w := &register{RegisterOptions: o, mix: mix, hot: newSlots("r", o.Keys, o.Keys, o.OpsPerKey, o.Seed)}
 	if o.Vary {
 		w.cold = newSlots("c", coldKeys, coldKeys*coldEvery, coldLife, o.Seed)
-		w.drawShifts()
+		w.chooseShifts()
 	}
 	return w, nil
 }
 
-// mixes are those that a load that varies draws from: what exposes a bug in one hides it in another. Each has something
-// of all operations, so that none goes untested in a run that is short.
+// mixes are the mixes that Vary chooses from, because a mix that exposes one bug hides another. Each has all
+// operations, so that even a short run tests them all.
 var mixes = []Mix{
 	{read: 50, write: 25, cas: 25}, {read: 80, write: 17, cas: 3}, {read: 80, write: 10, cas: 10},
 	{read: 20, write: 75, cas: 5}, {read: 48, write: 48, cas: 4}, {read: 30, cas: 60, write: 10},
 }
 
-func (w *register) drawShifts() {
+func (w *register) chooseShifts() {
 	r := rand.New(rand.NewPCG(w.Seed, 0x5417))
-	w.shifts = make([]shift, tides)
+	w.shifts = make([]shift, periods)
 	for i := range w.shifts {
 		s := shift{mix: w.mix, keys: max(1, min(w.Keys, int(between(r, 1, float64(w.Keys)+1))))}
-		if drawn := mixes[r.IntN(len(mixes))]; maps.Equal(w.Mix, DefaultRegister().Mix) { // no other was asked for
-			s.mix, _ = newWeights(drawn, read, write, cas) // they are right
+		if chosen := mixes[r.IntN(len(mixes))]; maps.Equal(w.Mix, DefaultRegister().Mix) { // the user chose no mix
+			s.mix, _ = newWeights(chosen, read, write, cas) // the table is valid
 		}
 		w.shifts[i] = s
 	}
 }
 
-// now returns what clients do after some time.
+// now returns the settings at a time in the run.
 func (w *register) now(elapsed time.Duration) shift {
 	if len(w.shifts) == 0 {
 		return shift{w.mix, w.Keys}
 	}
-	return w.shifts[int(elapsed/tideLength)%tides]
+	return w.shifts[int(elapsed/periodLength)%periods]
 }
 
 // Operations implements [harness.Operator].
@@ -163,7 +162,6 @@ func (w *register) Operations() (all []harness.Operation) {
 	return all
 }
 
-// Needs implements [harness.Workload].
 func (w *register) Needs() []harness.Capability {
 	if slices.Contains(w.mix.names, cas) {
 		return []harness.Capability{harness.KV, harness.CAS}
@@ -174,7 +172,6 @@ func (w *register) Needs() []harness.Capability {
 // Checkers implements [harness.Judged].
 func (w *register) Checkers() []string { return []string{"linear"} }
 
-// Next implements [harness.Workload].
 func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	now := w.now(t.Elapsed)
 	slot := r.IntN(now.keys)
@@ -183,8 +180,7 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	if w.Vary && r.IntN(coldEvery) == 0 {
 		key = w.cold.key(r.IntN(coldKeys), t.Calls)
 	}
-	// Unique: no other worker has this remainder, and this one no other multiple.
-	value := strconv.Itoa(t.Seq*maxWorkers + t.Worker + 1)
+	value := strconv.Itoa(uniqueValue(t))
 	switch f {
 	case write:
 		return harness.Call{F: write, Key: key, Value: json.RawMessage(value)}
@@ -192,7 +188,7 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 		switch old, ok := t.Seen(key); {
 		case ok && string(old) != null:
 			return harness.Call{F: cas, Key: key, Value: json.RawMessage("[" + string(old) + "," + value + "]")}
-		case ok && !w.mix.has(write): // nobody else would ever give it something to compare
+		case ok && !w.mix.has(write): // without writes, the key would never get a value to compare
 			return harness.Call{F: write, Key: key, Value: json.RawMessage(value)}
 		}
 	}
@@ -209,10 +205,13 @@ const (
 	null       = "null"
 )
 
-// finalKeys and finalColdKeys are how many keys are read at the end, at the most. A run of a minute has about so many.
+// uniqueValue returns a positive number that no other call of the run gets.
+func uniqueValue(t harness.Turn) int { return t.Seq*maxWorkers + t.Worker + 1 }
+
+// finalKeys and finalColdKeys limit the final reads. A run of one minute uses about this many keys.
 const finalKeys, finalColdKeys = 600, 200
 
-// Final implements [harness.Finalizer]: the keys in use, and those that were, are read once more.
+// Final implements [harness.Finalizer]. It reads the current keys and a sample of the retired ones.
 func (w *register) Final(calls int) []harness.Call {
 	var reads []harness.Call
 	for _, key := range slices.Concat(w.hot.lastKeys(calls, finalKeys), w.cold.lastKeys(calls, finalColdKeys)) {
@@ -221,7 +220,7 @@ func (w *register) Final(calls int) []harness.Call {
 	return reads
 }
 
-// maxValue bounds what is recorded of a value that was never written.
+// maxValue limits the recorded length of an unexpected value.
 const maxValue = 1024
 
 func bounded(value string) string {
@@ -233,7 +232,6 @@ func bounded(value string) string {
 
 var errNoKV = errors.New("the target's client cannot read, write and compare-and-set")
 
-// Invoke implements [harness.Workload].
 func (w *register) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
 	kv, ok := c.(KV)
 	if !ok {
@@ -262,15 +260,15 @@ func (w *register) Invoke(ctx context.Context, c harness.Client, call harness.Ca
 		case err == nil:
 			answer.Value = json.RawMessage(values[1])
 		case errors.As(err, &refusal) && refusal.Known:
-			answer.Value, _ = recorded(refusal.Found) // what cannot be written down is left out
+			answer.Value, _ = recorded(refusal.Found) // omitted if it cannot be encoded
 		}
 		return answer, err
 	}
 	return answer, fmt.Errorf("register has no operation %q: %w", call.F, harness.ErrNotApplied) // nothing was sent
 }
 
-// recorded is a value as it goes to the history. What a target says is data: if it is none of the
-// numbers that were written, it is recorded as the string that it is.
+// recorded encodes a value for the history. Targets may return anything, so a value that is not a number becomes a
+// string of limited length.
 func recorded(value *string) (json.RawMessage, error) {
 	if value == nil {
 		return json.RawMessage(null), nil

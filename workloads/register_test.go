@@ -246,11 +246,11 @@ func (noKV) Close() error { return nil }
 
 func TestOptionsAreValidated(t *testing.T) {
 	for want, spoil := range map[string]func(*RegisterOptions){
-		"0 keys: at least 1":             func(o *RegisterOptions) { o.Keys = 0 },
-		"0 operations a key: at least 1": func(o *RegisterOptions) { o.OpsPerKey = 0 },
-		`unknown operation "append"`:     func(o *RegisterOptions) { o.Mix = Mix{"append": 1} },
-		"read=-1: not below 0":           func(o *RegisterOptions) { o.Mix = Mix{"read": -1} },
-		"no operation of read":           func(o *RegisterOptions) { o.Mix = nil },
+		"keys must be at least 1, and at most 1000000, got 0": func(o *RegisterOptions) { o.Keys = 0 },
+		"operations per key must be at least 1, got 0":        func(o *RegisterOptions) { o.OpsPerKey = 0 },
+		`unknown operation "append"`:                          func(o *RegisterOptions) { o.Mix = Mix{"append": 1} },
+		"read=-1: a weight must not be negative":              func(o *RegisterOptions) { o.Mix = Mix{"read": -1} },
+		"no operation of read":                                func(o *RegisterOptions) { o.Mix = nil },
 	} {
 		o := options
 		spoil(&o)

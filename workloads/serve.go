@@ -132,7 +132,7 @@ func ignoresCompanionCommands() (bool, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	probe := exec.CommandContext(ctx, program, guardCommand, "{")
-	probe.Env = append(os.Environ(), probeEnv+"=1", harness.WatchdogEnv+"=0") // standard input is at its end
+	probe.Env = append(os.Environ(), probeEnv+"=1", harness.WatchdogEnv+"=0") // standard input, which is at EOF
 	if err = probe.Run(); errors.As(err, new(*exec.ExitError)) {
 		return false, nil
 	}

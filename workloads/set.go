@@ -14,13 +14,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// sets is Jepsen's workload set: clients add elements, each once, and read the whole. What was added must be there in
-// every read after that.
+// sets is Jepsen's workload set: clients add unique elements and read the whole set. An added element must appear in
+// every later read.
 type sets struct{ size int }
 
 const (
 	add       = "add"
-	setPrefix = "set-" // and a number
+	setPrefix = "set-" // followed by a number
 )
 
 func setEntry() harness.WorkloadEntry {
@@ -33,10 +33,10 @@ func setEntry() harness.WorkloadEntry {
 	}
 }
 
-// NewSet returns the workload set, with sets that are in use for so many calls.
+// NewSet returns the workload set. Each set is replaced by a new one after size calls.
 func NewSet(size int) (harness.Workload, error) {
 	if size < 1 {
-		return nil, fmt.Errorf("a set for %d calls: at least 1", size)
+		return nil, fmt.Errorf("the number of calls per set must be at least 1, got %d", size)
 	}
 	return &sets{size}, nil
 }
@@ -46,38 +46,35 @@ func (*sets) Operations() []harness.Operation {
 	return []harness.Operation{{F: add}, {F: read, ReadOnly: true}}
 }
 
-// Needs implements [harness.Workload].
 func (*sets) Needs() []harness.Capability { return []harness.Capability{harness.Txn} }
 
 // Checkers implements [harness.Judged].
 func (*sets) Checkers() []string { return []string{"set"} }
 
-// LeastRate implements [harness.Paced]: clients stand in each other's way.
+// LeastRate implements [harness.Paced]. It is low because clients conflict.
 func (*sets) LeastRate() float64 { return 10 }
 
 func (w *sets) name(calls int) string { return setPrefix + strconv.Itoa(calls/w.size) }
 
-// Next implements [harness.Workload].
 func (w *sets) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	key := w.name(t.Calls)
 	if r.IntN(2) == 0 {
 		return harness.Call{F: read, Key: key, ReadOnly: true}
 	}
-	return harness.Call{F: add, Key: key, Value: number(uint64(t.Seq*maxWorkers + t.Worker + 1))}
+	return harness.Call{F: add, Key: key, Value: number(uint64(uniqueValue(t)))}
 }
 
-// lastSets is how many sets are read at the end, at the most.
+// lastSets limits the final reads.
 const lastSets = 200
 
 // Final implements [harness.Finalizer].
 func (w *sets) Final(calls int) (reads []harness.Call) {
-	for _, i := range lastLook(calls/w.size, lastSets) {
+	for _, i := range finalSample(calls/w.size, lastSets) {
 		reads = append(reads, harness.Call{F: read, Key: w.name(i * w.size), ReadOnly: true})
 	}
 	return reads
 }
 
-// Invoke implements [harness.Workload].
 func (w *sets) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
 	if system, ok := c.(TransactingClient); ok {
 		return w.transact(ctx, system, call)
@@ -89,7 +86,7 @@ func (w *sets) Invoke(ctx context.Context, c harness.Client, call harness.Call) 
 	for range attempts {
 		held, at, err := store.ReadAll(ctx, []string{call.Key})
 		if answer.Stamp = at; err != nil {
-			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was asked but to read
+			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
 		}
 		if call.F == read {
 			answer.Value, err = json.Marshal(listOf(held[0].Value))
@@ -108,7 +105,7 @@ func (w *sets) Invoke(ctx context.Context, c harness.Client, call harness.Call) 
 	return harness.Answer{Stamp: answer.Stamp}, harness.Refusal{Reason: history.Conflict}
 }
 
-// transact lets a system that has lists add an element to one, or read one.
+// transact adds to or reads a set that is stored as one of the system's lists.
 func (*sets) transact(
 	ctx context.Context, system TransactingClient, call harness.Call,
 ) (answer harness.Answer, err error) {
@@ -120,13 +117,13 @@ func (*sets) transact(
 	if call.F == add {
 		op.f, op.value = appendOp, call.Value
 	}
-	answer, err = made(ctx, system, callTxn([]micro{op}))
+	answer, err = execute(ctx, system, callTxn([]micro{op}))
 	if err != nil {
 		return answer, err
 	}
 	var done []micro
 	if err := json.Unmarshal(answer.Value, &done); err != nil || len(done) != 1 {
-		return answer, fmt.Errorf("the answer to %s: %s", call.F, answer.Value) // it may have been made
+		return answer, fmt.Errorf("the answer to %s: %s", call.F, answer.Value) // it may have taken effect
 	}
 	if answer.Value = done[0].value; string(answer.Value) == null {
 		answer.Value = json.RawMessage("[]") // there is no such list yet

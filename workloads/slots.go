@@ -5,18 +5,16 @@ import (
 	"math/rand/v2"
 )
 
-// slots are the keys that are in use at a time. Each slot retires its key for a new one after a number of calls that
-// differs from key to key, so that keys do not change in step with anything else.
+// slots are the keys in use at a time. Each slot replaces its key after a random number of calls, so that keys do not
+// change in step with anything else.
 type slots struct {
 	prefix string
-	// A slot gets one in every so many calls of the run. On average, it keeps a key for life of its own calls.
+	// A slot gets 1/every of the run's calls, and keeps a key for life of them on average.
 	every, life int
-	// lives[slot] lists for how many of the slot's calls each of its keys is in use, in order. After the last one, the
-	// list begins again.
+	// lives[slot] lists the lifetimes of the slot's successive keys, in calls. The list repeats.
 	lives [][]int
 }
 
-// livesPerSlot is after how many keys the lengths of a slot's lives repeat.
 const livesPerSlot = 64
 
 func newSlots(prefix string, n, every, life int, seed uint64) slots {
@@ -24,7 +22,7 @@ func newSlots(prefix string, n, every, life int, seed uint64) slots {
 	for slot := range n {
 		jitter := rand.New(rand.NewPCG(seed, uint64(slot)))
 		lives := make([]int, livesPerSlot)
-		for i := range lives { // between three and five quarters of the average
+		for i := range lives { // 75 % to 125 % of the mean
 			lives[i] = max(1, life*3/4+jitter.IntN(life/2+1))
 		}
 		s.lives = append(s.lives, lives)
@@ -32,7 +30,7 @@ func newSlots(prefix string, n, every, life int, seed uint64) slots {
 	return s
 }
 
-// key returns the name of the key that is in use in a slot after so many calls of all workers.
+// key returns a slot's key after the given number of calls by all workers.
 func (s slots) key(slot, calls int) string { return s.name(slot, s.generation(slot, calls)) }
 
 func (s slots) name(slot, generation int) string {
@@ -60,10 +58,10 @@ func (s slots) generation(slot, calls int) int {
 	return generation
 }
 
-// lastKeys returns the keys that are in use after so many calls, and retired ones as long as the total is below most.
+// lastKeys returns the current keys after the given number of calls, and retired ones up to a total of most.
 func (s slots) lastKeys(calls, most int) (keys []string) {
 	for slot := range s.lives {
-		for _, g := range lastLook(s.generation(slot, calls), max(1, most/len(s.lives))) {
+		for _, g := range finalSample(s.generation(slot, calls), max(1, most/len(s.lives))) {
 			keys = append(keys, s.name(slot, g))
 		}
 	}

@@ -8,38 +8,39 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// tideLength is how long the load stays as it was drawn, and tides after how many it begins again.
+// The load changes every periodLength, and repeats after the given number of periods.
 const (
-	tideLength = 5 * time.Second
-	tides      = 64
+	periodLength = 5 * time.Second
+	periods      = 64
 )
 
-// tide is the load of a while.
-type tide struct {
+type loadPeriod struct {
 	harness.Load
-	// Idle spells: every so long, for a share of the time, hardly anybody calls.
+	// If every is set, the load is nearly idle for the last fraction idle of each such interval.
 	every time.Duration
 	idle  float64
 }
 
-// Tides returns a load that is drawn anew every five seconds: from a trickle to as much as goes, by few clients or all
-// of them, spread or all at one node, with idle spells now and then. Bugs hide from any one load.
+// Tides returns a variable load that changes at random every five seconds: from a trickle to saturation, from a few
+// clients to all, spread over the nodes or sent to one, and with occasional idle spells. No single load exposes all
+// bugs.
 func Tides(seed uint64, clients int) harness.Tide {
 	r := rand.New(rand.NewPCG(seed, 0x71de))
-	var drawn [tides]tide
-	for i := range drawn {
-		t := tide{Load: harness.Load{Clients: int(math.Round(between(r, max(1, float64(clients)/3), float64(clients))))}}
+	var chosen [periods]loadPeriod
+	for i := range chosen {
+		var t loadPeriod
+		t.Clients = int(math.Round(between(r, max(1, float64(clients)/3), float64(clients))))
 		switch n := r.IntN(10); {
-		case n < 5: // as much as goes
+		case n < 5: // no limit
 		case n < 6:
 			t.Rate = between(r, 20, 100)
 		default:
 			t.Rate = between(r, 300, 5000)
 		}
-		if i == 0 && t.Rate > 0 { // what was served before the first fault is what everything else is compared with
+		if i == 0 && t.Rate > 0 { // the load before the first fault is the baseline, so it must not be low
 			t.Rate = max(t.Rate, 500)
 		}
-		if i > 0 { // what nodes serve before the first fault is seen of all of them
+		if i > 0 { // the baseline must cover all nodes
 			t.Crowd, t.Node = []harness.Crowd{
 				harness.Spread, harness.Spread, harness.Spread, harness.Spread, harness.Spread, harness.Spread,
 				harness.AtLeader, harness.AtOne,
@@ -49,10 +50,10 @@ func Tides(seed uint64, clients int) harness.Tide {
 			t.every, t.idle = time.Duration(between(r, 0.5, 4)*float64(time.Second)), 0.1+0.3*r.Float64()
 		}
 		t.Clients = min(t.Clients, clients)
-		drawn[i] = t
+		chosen[i] = t
 	}
 	return func(elapsed time.Duration) harness.Load {
-		t := &drawn[int(elapsed/tideLength)%tides]
+		t := &chosen[int(elapsed/periodLength)%periods]
 		if t.every > 0 && elapsed%t.every > time.Duration((1-t.idle)*float64(t.every)) {
 			return harness.Load{Rate: 2, Clients: 1, Crowd: t.Crowd, Node: t.Node}
 		}
@@ -60,5 +61,5 @@ func Tides(seed uint64, clients int) harness.Tide {
 	}
 }
 
-// between draws from low to high, as likely to be below as above their geometric mean.
+// between returns a log-uniform random number between low and high.
 func between(r *rand.Rand, low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
 )
 
-// TreeStore is what a client must be able to do for the workload tree.
+// TreeStore is the client interface of the workload tree.
 type TreeStore interface {
 	// Tree sends a request about the keys below a root. A refusal is an answer, and not an error.
 	Tree(ctx context.Context, root string, r kvtree.Request) (kvtree.Answer, error)
@@ -41,7 +41,7 @@ const (
 	treeFinals = 32
 	// treeSessions is how many of a tree's sessions the clients remember.
 	treeSessions = 2
-	// treeLockDelay is short enough to end several times in the life of a tree, in milliseconds.
+	// treeLockDelay, in milliseconds, is short enough to expire several times in the life of a tree.
 	treeLockDelay = 150
 	// noSession is a well-formed ID that no session has.
 	noSession = "00000000-0000-4000-8000-000000000000"
@@ -53,7 +53,6 @@ var (
 	treePrefixes = []string{"", "", "a", "d/"}
 )
 
-// Needs implements [harness.Workload].
 func (trees) Needs() []harness.Capability { return []harness.Capability{harness.KVTree} }
 
 // Checkers implements [harness.Judged].
@@ -69,7 +68,6 @@ func (trees) Operations() []harness.Operation {
 
 func treeRoot(team, generation int) string { return fmt.Sprintf("t%d.%d/", team, generation) }
 
-// Next implements [harness.Workload].
 func (trees) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	g := treeGenerator{r: r, turn: t, root: treeRoot(t.Worker/treeTeam, t.Calls/treeCalls)}
 	g.known = g.seen("")
@@ -88,18 +86,14 @@ func (trees) Next(r *rand.Rand, t harness.Turn) harness.Call {
 
 // Final implements [harness.Finalizer].
 func (trees) Final(calls int) (last []harness.Call) {
-	for _, generation := range lastLook(calls/treeCalls, treeFinals) {
+	for _, generation := range finalSample(calls/treeCalls, treeFinals) {
 		last = append(last, treeCall(treeRoot(0, generation), kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.GetTree}}}))
 	}
 	return last
 }
 
 func treeCall(root string, r kvtree.Request) harness.Call {
-	value, err := json.Marshal(r)
-	if err != nil {
-		panic(err) // texts and numbers
-	}
-	call := harness.Call{F: kvtree.FWrite, Key: root + r.Ops[0].Key, Value: value, ReadOnly: !r.Writes()}
+	call := harness.Call{F: kvtree.FWrite, Key: root + r.Ops[0].Key, Value: mustJSON(r), ReadOnly: !r.Writes()}
 	switch verb := r.Ops[0].Verb; {
 	case r.After > 0:
 		call.F, call.Lasting, call.Timeout = kvtree.FWait, true, time.Duration(r.Patience)*time.Millisecond+waitMargin
@@ -113,7 +107,6 @@ func treeCall(root string, r kvtree.Request) harness.Call {
 	return call
 }
 
-// Invoke implements [harness.Workload].
 func (trees) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
 	store, ok := c.(TreeStore)
 	if !ok {
@@ -137,7 +130,6 @@ func (trees) Invoke(ctx context.Context, c harness.Client, call harness.Call) (h
 	return harness.Answer{Value: value}, err
 }
 
-// treeGenerator makes up one request.
 type treeGenerator struct {
 	r    *rand.Rand
 	turn harness.Turn
@@ -202,7 +194,6 @@ func (g *treeGenerator) request() kvtree.Request {
 	return r
 }
 
-// treeFlaws are the malformed requests.
 var treeFlaws = []struct {
 	flaw kvtree.Flaw
 	verb kvtree.Verb
@@ -246,7 +237,7 @@ func (g *treeGenerator) op(verb kvtree.Verb) kvtree.Op {
 	return op
 }
 
-// entry chooses a key, with what is known of it. For the verbs about a holder, it prefers a key that has one.
+// entry chooses a key, with its last known state. For verbs that need a lock holder, it prefers a locked key.
 func (g *treeGenerator) entry(verb kvtree.Verb) kvtree.Entry {
 	known := slices.Clone(g.known.Entries)
 	if verb == kvtree.Unlock || verb == kvtree.CheckSession || verb == kvtree.DestroySession {

@@ -13,47 +13,46 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Transactor is what a client must implement for the workloads append, wr and set; for append and wr, a
-// [TransactingClient] will do as well. A Transactor reads several keys at one moment. It also writes several keys at
-// once, provided that the keys that were read have not changed since. Users of such stores build their transactions
-// in this way.
+// Transactor is the client interface of the workloads append, wr and set, unless the client is a [TransactingClient].
+// The workloads build optimistic transactions from it: an atomic read of several keys, and then an atomic write that
+// succeeds only if those keys are unchanged.
 type Transactor interface {
-	// ReadAll returns what keys hold, in their order. One that is not there has no revision.
+	// ReadAll reads keys atomically, and returns them in the same order. A missing key has revision 0.
 	ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error)
-	// WriteAll sets keys if all that was read still has the revision that it had then. A [harness.Refusal] for
-	// [history.Conflict] is the proof that something had changed, and nothing was set.
+	// WriteAll sets keys if all keys in read still have the same revisions. A [harness.Refusal] with [history.Conflict]
+	// proves that one had changed, and that nothing was set.
 	WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error)
 }
 
-// TransactingClient is a client of a system that makes the transactions of append or wr itself, each in one call.
+// TransactingClient is a client of a system that executes a whole transaction in one call.
 type TransactingClient interface {
-	// Transact makes a transaction, written as Jepsen does, and returns it with what was read: [["r",4,null]] becomes
-	// [["r",4,[1,2]]].
+	// Transact executes a transaction in Jepsen's notation, and returns it with the results of its reads:
+	// [["r",4,null]] becomes [["r",4,[1,2]]].
 	Transact(ctx context.Context, txn string) (string, history.Stamp, error)
 }
 
-// transactions are what clients do in Elle's workloads: each reads and changes several keys at once.
+// transactions is the common part of Elle's workloads, whose calls read and write several keys at once.
 type transactions struct {
 	object
 	keys   int // in use at a time
-	writes int // to a key, about, before another one takes its place
+	writes int // approximate writes to a key before it is replaced
 }
 
-// object is what keys hold: lists, or registers.
+// object is the data type of the keys: lists or registers.
 type object interface {
-	// write is the operation that changes one, by Jepsen's name.
+	// write returns Jepsen's name for the write operation.
 	write() string
-	// store is the key that a store has it under.
+	// store returns the name of a key in the store.
 	store(key int) string
-	// after is what a store holds after a write, given what it held; nothing is the empty text.
+	// after returns the stored text after a write. A missing key is the empty string.
 	after(held string, value int) string
-	// found is what was read, as Jepsen writes it.
+	// found converts stored text to Jepsen's notation.
 	found(held string) json.RawMessage
-	// add adds an operation to a transaction, and what it needs.
+	// add appends an operation to a transaction, with any operations that must precede it.
 	add(ops []micro, m micro) []micro
 }
 
-// transaction is the operation of these workloads, by Jepsen's name.
+// transaction is Jepsen's name for the operation of these workloads.
 const transaction = "txn"
 
 // Operations implements [harness.Operator].
@@ -62,23 +61,21 @@ func (*transactions) Operations() []harness.Operation { return []harness.Operati
 // Checkers implements [harness.Judged].
 func (*transactions) Checkers() []string { return []string{"cycles"} }
 
-// LeastRate implements [harness.Paced]: clients stand in each other's way.
+// LeastRate implements [harness.Paced]. It is low because transactions conflict.
 func (*transactions) LeastRate() float64 { return 10 }
 
 // micro is one operation of a transaction, as Jepsen writes it: ["append",3,7], ["w",3,7], ["r",4,[1,2]].
 type micro struct {
 	f     string
 	key   int
-	value json.RawMessage // what is written, or was read; null before
+	value json.RawMessage // the value written or read; null for a pending read
 }
 
-// readOp is the operation that reads, by Jepsen's name.
+// readOp is Jepsen's name for a read.
 const readOp = "r"
 
-// MarshalJSON implements [json.Marshaler].
 func (m micro) MarshalJSON() ([]byte, error) { return json.Marshal([]any{m.f, m.key, m.value}) }
 
-// UnmarshalJSON implements [json.Unmarshaler].
 func (m *micro) UnmarshalJSON(text []byte) error {
 	var parts []json.RawMessage
 	err := json.Unmarshal(text, &parts)
@@ -92,42 +89,36 @@ func (m *micro) UnmarshalJSON(text []byte) error {
 	return errors.Join(json.Unmarshal(parts[0], &m.f), json.Unmarshal(parts[1], &m.key))
 }
 
-// mostMicro is how many operations a transaction has at the most, without the reads that come before writes.
-const mostMicro = 4
+// maxMicroOps limits the operations of a transaction, not counting reads that add puts before writes.
+const maxMicroOps = 4
 
-// generation is how often all keys have been replaced after so many calls: a transaction has one write, on average.
+// generation returns how often the keys have been replaced after a number of calls, assuming one write per call.
 func (w *transactions) generation(calls int) int { return calls / (w.keys * w.writes) }
 
-// Next implements [harness.Workload].
 func (w *transactions) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	var ops []micro
 	reads := r.IntN(3) == 0
-	for i := range 1 + r.IntN(mostMicro) {
+	for i := range 1 + r.IntN(maxMicroOps) {
 		m := micro{f: readOp, key: w.generation(t.Calls)*w.keys + r.IntN(w.keys)}
 		if !reads && r.IntN(2) == 0 {
-			m.f, m.value = w.write(), number(uint64((t.Seq*mostMicro+i)*maxWorkers+t.Worker+1))
+			m.f, m.value = w.write(), number(uint64((t.Seq*maxMicroOps+i)*maxWorkers+t.Worker+1))
 		}
 		ops = w.add(ops, m)
 	}
 	return callTxn(ops)
 }
 
-// callTxn makes a call of a transaction.
 func callTxn(ops []micro) harness.Call {
-	value, err := json.Marshal(ops)
-	if err != nil {
-		panic(err) // texts and numbers
-	}
-	return harness.Call{F: transaction, Value: value,
+	return harness.Call{F: transaction, Value: mustJSON(ops),
 		ReadOnly: !slices.ContainsFunc(ops, func(m micro) bool { return m.f != readOp })}
 }
 
-// lastGenerations is of how many generations the keys are read at the end, at the most.
+// lastGenerations limits the generations of keys that the final reads cover.
 const lastGenerations = 200
 
 // Final implements [harness.Finalizer].
 func (w *transactions) Final(calls int) (all []harness.Call) {
-	for _, g := range lastLook(w.generation(calls), lastGenerations) {
+	for _, g := range finalSample(w.generation(calls), lastGenerations) {
 		var ops []micro
 		for i := range w.keys {
 			ops = append(ops, micro{f: readOp, key: g*w.keys + i})
@@ -137,15 +128,14 @@ func (w *transactions) Final(calls int) (all []harness.Call) {
 	return all
 }
 
-// attempts is how often a transaction is tried that others get in the way of.
+// attempts is the number of tries for a transaction that conflicts.
 const attempts = 4
 
-// Invoke implements [harness.Workload].
 func (w *transactions) Invoke(
 	ctx context.Context, c harness.Client, call harness.Call,
 ) (answer harness.Answer, err error) {
 	if system, ok := c.(TransactingClient); ok {
-		return made(ctx, system, call)
+		return execute(ctx, system, call)
 	}
 	store, ok := c.(Transactor)
 	if !ok {
@@ -164,28 +154,28 @@ func (w *transactions) Invoke(
 	return answer, err
 }
 
-// made lets a system run a transaction by itself. The answer must contain the same operations. What they have read is
-// recorded as it is, even if nobody has written it.
-func made(ctx context.Context, system TransactingClient, call harness.Call) (answer harness.Answer, err error) {
+// execute sends a whole transaction to the system. The response must have the same operations. The results of reads are
+// recorded unchecked, for the checker to judge.
+func execute(ctx context.Context, system TransactingClient, call harness.Call) (answer harness.Answer, err error) {
 	text, at, err := system.Transact(ctx, string(call.Value))
 	if answer.Stamp = at; err != nil {
 		return answer, err
 	}
 	var asked, done []micro
 	if err := errors.Join(json.Unmarshal(call.Value, &asked), json.Unmarshal([]byte(text), &done)); err != nil {
-		return answer, fmt.Errorf("the answer to a transaction: %w", err) // it may have been made
+		return answer, fmt.Errorf("the answer to a transaction: %w", err) // it may have taken effect
 	}
 	if !slices.EqualFunc(asked, done, func(a, b micro) bool {
 		return a.f == b.f && a.key == b.key && (a.f == readOp || string(a.value) == string(b.value))
 	}) {
-		return answer, fmt.Errorf("the answer is of another transaction: %s", bounded(text))
+		return answer, fmt.Errorf("the answer belongs to another transaction: %s", bounded(text))
 	}
 	answer.Value, err = json.Marshal(done)
 	return answer, err
 }
 
-// try reads all keys of a transaction at one moment, does what it is to do, and sets what it changed if nobody else has
-// changed any of them.
+// try makes one attempt at an optimistic transaction: it reads all keys, applies the operations locally, and writes the
+// changes if no key has changed meanwhile.
 func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (answer harness.Answer, err error) {
 	var keys []string
 	for _, m := range ops {
@@ -195,7 +185,7 @@ func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (
 	}
 	read, at, err := store.ReadAll(ctx, keys)
 	if err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was asked but to read
+		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
 	}
 	held := map[string]string{}
 	for _, kv := range read {
@@ -211,7 +201,7 @@ func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (
 		}
 		var value int
 		if err := json.Unmarshal(m.value, &value); err != nil {
-			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was asked but to read
+			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
 		}
 		held[name] = w.after(held[name], value)
 		set[name] = held[name]

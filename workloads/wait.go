@@ -12,23 +12,23 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Waiter is what a client must be able to do for wait, beside what [KV] has.
+// Waiter is the client interface of the workload wait, in addition to [KV].
 type Waiter interface {
-	// Await waits until the store tells that a key has another version than at an earlier read, and reports whether it did
-	// within some time.
+	// Await waits until the store reports that a key's version differs from the given one, for at most patience. It
+	// reports whether that happened.
 	Await(ctx context.Context, key string, version uint64, patience time.Duration) (woken bool, err error)
 }
 
 // ValueWaiter is a [Waiter] whose store times the wait itself, on the member whose state answers the client's reads,
 // and answers with the value of the key. The value is checked too.
 type ValueWaiter interface {
-	// AwaitValue waits as Await does, and returns what the key holds. The client was woken if its version is higher.
+	// AwaitValue is like Await, but returns the key's value. A higher version in the stamp means that the wait was
+	// woken.
 	AwaitValue(ctx context.Context, key string, version uint64, patience time.Duration) (*string, history.Stamp, error)
 }
 
-// waits is the workload register, in which some clients read a key whenever the store tells that it has changed, as
-// Consul's blocking queries and ZooKeeper's watches do it. What they read must be as right as all that others read, and
-// no change may be kept from them.
+// waits is the workload register, plus clients that read a key whenever the store reports a change, as with Consul's
+// blocking queries and ZooKeeper's watches. Their reads must be linearizable too, and they must miss no change.
 type waits struct{ register }
 
 // await is the operation of a client that waits for a change.
@@ -44,7 +44,7 @@ func waitEntry() harness.WorkloadEntry {
 	}
 }
 
-// NewWait returns the workload wait, with so many keys in use at a time.
+// NewWait returns the workload wait, with the given number of keys in use at a time.
 func NewWait(keys int, seed uint64) (harness.Workload, error) {
 	o := DefaultRegister()
 	o.Keys, o.Seed = keys, seed
@@ -57,7 +57,6 @@ func NewWait(keys int, seed uint64) (harness.Workload, error) {
 	return &waits{own}, nil
 }
 
-// Needs implements [harness.Workload].
 func (w *waits) Needs() []harness.Capability { return append(w.register.Needs(), harness.Await) }
 
 // Checkers implements [harness.Judged].
@@ -68,21 +67,20 @@ func (w *waits) Operations() []harness.Operation {
 	return append(w.register.Operations(), harness.Operation{F: await, ReadOnly: true, Lasting: true})
 }
 
-// waiters is how many clients there are for each that waits.
+// waiters is the number of clients per waiting client.
 const waiters = 2
 
-// How long a client waits for a change, at the least and at the most, and how much longer for the answer.
+// The range of a wait's duration, and the extra time allowed for its response.
 const (
 	shortWait, longWait = 200 * time.Millisecond, 3 * time.Second
 	waitMargin          = time.Second
 )
 
-// Next implements [harness.Workload]. A client that waits reads a key, waits for it to change, and reads it again,
-// until nothing changes any more.
+// Next implements [harness.Workload]. A waiting client alternates between reading a key and waiting for it to change.
 func (w *waits) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	last := t.Last
 	switch {
-	case t.Rank%waiters != waiters-1: // a single client writes, too
+	case t.Rank%waiters != waiters-1: // the first client never waits, so that a single client writes
 		return w.register.Next(r, t)
 	case last != nil && last.Kind == history.OK && last.Call.F == await:
 		return harness.Call{F: read, Key: last.Call.Key, ReadOnly: true}
@@ -90,15 +88,11 @@ func (w *waits) Next(r *rand.Rand, t harness.Turn) harness.Call {
 		return harness.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
 	}
 	patience := shortWait + time.Duration(r.Int64N(int64(longWait-shortWait))) // only a long wait can show a miss
-	value, err := json.Marshal(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})
-	if err != nil {
-		panic(err) // numbers
-	}
+	value := mustJSON(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})
 	return harness.Call{F: await, Key: last.Call.Key, Value: value, ReadOnly: true, Lasting: true,
 		Timeout: patience + waitMargin}
 }
 
-// Invoke implements [harness.Workload].
 func (w *waits) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
 	if call.F != await {
 		return w.register.Invoke(ctx, c, call)

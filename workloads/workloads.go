@@ -1,7 +1,13 @@
-// Package workloads holds what clients can do: one file a workload, and one line for it here.
+// Package workloads has the built-in workloads. A workload generates the operations of clients, executes them through a
+// target's client, and names the checkers for the resulting history.
+//
+// This package is meant for users: pass a workload such as [NewRegister] to a test, and implement its client interface,
+// such as [KV], in the target. The packages below it are implementation details. Each workload has a file here, and an
+// entry in [Default].
 package workloads
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Default returns the workloads of sunder.
+// Default returns the built-in workloads by name.
 func Default() map[string]harness.WorkloadEntry {
 	return map[string]harness.WorkloadEntry{
 		"register": registerEntry(),
@@ -27,7 +33,7 @@ func Default() map[string]harness.WorkloadEntry {
 	}
 }
 
-// Mix is how often each operation comes, relative to the others. It is an option: read=50,write=25.
+// Mix gives the relative weight of each operation. As a flag it is written read=50,write=25.
 type Mix map[string]int
 
 // String implements [flag.Value].
@@ -54,7 +60,7 @@ func (m *Mix) Set(text string) error {
 	return nil
 }
 
-// weights are the operations of a mix in a fixed order, for drawing by chance.
+// weights holds a mix in a fixed order, for a weighted random choice.
 type weights struct {
 	names []string
 	sums  []int
@@ -68,7 +74,7 @@ func newWeights(mix Mix, known ...string) (weights, error) {
 		case !slices.Contains(known, name):
 			return w, fmt.Errorf("mix: unknown operation %q; known are %s", name, strings.Join(known, ", "))
 		case n < 0:
-			return w, fmt.Errorf("mix: %s=%d: not below 0", name, n)
+			return w, fmt.Errorf("mix: %s=%d: a weight must not be negative", name, n)
 		}
 	}
 	for _, name := range known {
@@ -83,10 +89,9 @@ func newWeights(mix Mix, known ...string) (weights, error) {
 	return w, nil
 }
 
-// has reports whether an operation has a share.
 func (w weights) has(name string) bool { return slices.Contains(w.names, name) }
 
-// total is the sum of all shares; pick returns the operation at n, 0 <= n < total.
+// total returns the sum of the weights. pick returns the operation at n, for 0 <= n < total.
 func (w weights) total() int { return w.sums[len(w.sums)-1] }
 
 func (w weights) pick(n int) string {
@@ -97,10 +102,19 @@ func (w weights) pick(n int) string {
 	return w.names[i]
 }
 
-// checkKeys returns an error if a workload cannot use so many keys, which it calls by a name of its own.
+// checkKeys checks a number of keys. name is the workload's word for them.
 func checkKeys(n int, name string) error {
 	if n < 1 || n > harness.MaxKeys {
-		return fmt.Errorf("%d %s: at least 1, and at most %d", n, name, harness.MaxKeys)
+		return fmt.Errorf("the number of %s must be at least 1, and at most %d, got %d", name, harness.MaxKeys, n)
 	}
 	return nil
+}
+
+// mustJSON encodes a value of strings and numbers, which cannot fail.
+func mustJSON(value any) json.RawMessage {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return text
 }

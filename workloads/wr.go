@@ -25,10 +25,10 @@ func wrEntry() harness.WorkloadEntry {
 	}
 }
 
-// registerWrites is how often a register is written to, about, before another one takes its place.
+// registerWrites is the approximate number of writes after which a register is replaced.
 const registerWrites = 64
 
-// NewWR returns the workload wr, with so many registers at a time.
+// NewWR returns the workload wr, with the given number of registers in use at a time.
 func NewWR(keys int) (harness.Workload, error) {
 	if err := checkKeys(keys, "registers"); err != nil {
 		return nil, err
@@ -36,7 +36,6 @@ func NewWR(keys int) (harness.Workload, error) {
 	return &registers{transactions{registerObject{}, keys, registerWrites}}, nil
 }
 
-// Needs implements [harness.Workload].
 func (*registers) Needs() []harness.Capability { return []harness.Capability{harness.TxnRegister} }
 
 func (registerObject) write() string { return "w" }
@@ -52,8 +51,8 @@ func (registerObject) found(held string) json.RawMessage {
 	return scalar(held)
 }
 
-// add implements [object]. A transaction reads a register before it writes it, which tells what was replaced, and
-// writes it once, as stores want it.
+// add implements [object]. A transaction reads a register before writing it, which reveals the version order. It writes
+// each register only once, because stores require that.
 func (registerObject) add(ops []micro, m micro) []micro {
 	same := func(o micro) bool { return o.key == m.key }
 	switch {

@@ -84,7 +84,7 @@ func TestBadUsage(t *testing.T) {
 		"reads only":       {[]string{"run", "--mix", "read=1"}, "nothing is ever written"},
 		"least rate":       {[]string{"run", "--rate", "10", "--min-rate", "11"}, "--min-rate 11 is more than --rate 10 allows"},
 		"no rate":          {[]string{"run", "--min-rate", "0"}, "--min-rate must be above 0"},
-		"many keys":        {[]string{"run", "--keys", "2000000000"}, "2000000000 keys: at least 1, and at most 1000000"},
+		"many keys":        {[]string{"run", "--keys", "2000000000"}, "the number of keys must be at least 1, and at most 1000000, got 2000000000"},
 		"no such workload": {[]string{"run", "--workload", "register,regster"}, `unknown workload "regster"`},
 		"two with holders": {[]string{"run", "--workload", "lock,election"}, "lock and election both start client processes"},
 		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use tolerate or fail"},

@@ -1,4 +1,6 @@
-// Package endpoint is how companions of a cluster are called: JSON by HTTP, at one address.
+// Package endpoint is the JSON-over-HTTP transport for calls to companions, the helper processes of a workload.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package endpoint
 
 import (
@@ -15,10 +17,10 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// maxBody bounds what either side can make the other read.
+// maxBody limits the size of requests and responses.
 const maxBody = 1 << 16
 
-// Serve lets a handler answer at an address until ctx ends.
+// Serve serves a handler at an address until ctx ends.
 func Serve(ctx context.Context, listen string, h http.Handler) error {
 	var config net.ListenConfig
 	l, err := config.Listen(ctx, "tcp", listen)
@@ -33,7 +35,7 @@ func Serve(ctx context.Context, listen string, h http.Handler) error {
 	return nil
 }
 
-// Decode reads the body of a request, and answers it with an error if it cannot be read.
+// Decode decodes the body of a request. If that fails, it responds with an error and returns false.
 func Decode(w http.ResponseWriter, r *http.Request, into any) bool {
 	d := json.NewDecoder(io.LimitReader(r.Body, maxBody))
 	d.DisallowUnknownFields()
@@ -65,7 +67,7 @@ func Post(ctx context.Context, c *http.Client, addr string, what any) (status in
 	return answer.StatusCode, body, err
 }
 
-// Ready returns nil if whoever serves at an address says that it is ready, by 200 for a GET.
+// Ready returns nil if the server at addr answers a GET with status 200.
 func Ready(ctx context.Context, addr string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/", nil)
 	if err != nil {
@@ -77,7 +79,7 @@ func Ready(ctx context.Context, addr string) error {
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxBody)) // the status says enough
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxBody)) // the body is optional detail
 		return fmt.Errorf("it answers %d: %s", answer.StatusCode, bytes.TrimSpace(text))
 	}
 	return nil

@@ -1,6 +1,8 @@
-// Package guard is the resource that a lock guards: a small server that clients write to while they hold the lock. It
-// prints every write, and can refuse those that come with an older token than one before (fencing; Kleppmann, How to do
-// distributed locking, 2016).
+// Package guard is the resource that a lock protects: a small server that clients write to while they hold the lock. It
+// logs every write, and can refuse writes with an outdated fencing token (Kleppmann, "How to do distributed locking",
+// 2016).
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package guard
 
 import (
@@ -23,7 +25,7 @@ type Config struct {
 	Fencing bool   `json:"fencing"`
 }
 
-// Write is a write to what a lock guards.
+// Write is a request to write to the resource.
 type Write struct {
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
@@ -31,10 +33,10 @@ type Write struct {
 	Value   uint64 `json:"value"`
 }
 
-// ErrStale says that a write was refused: a later holder has written before.
+// ErrStale reports that a write was refused because a later holder had already written.
 var ErrStale = errors.New("a later holder has written before")
 
-// Guard keeps what was written, and the highest token that came with a write of each lock's.
+// Guard is the resource. It tracks the highest token of each lock.
 type Guard struct {
 	fencing bool
 	out     io.Writer
@@ -44,12 +46,12 @@ type Guard struct {
 	highest map[string]uint64
 }
 
-// New returns a guard that prints what becomes of each write, as a line for [history.FGuarded].
+// New returns a guard that logs the outcome of each write to out, as a line for [history.FGuarded].
 func New(fencing bool, out io.Writer) *Guard {
 	return &Guard{fencing: fencing, out: out, highest: map[string]uint64{}}
 }
 
-// Write makes a write, or returns [ErrStale].
+// Write applies a write, or returns [ErrStale].
 func (g *Guard) Write(w Write) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -60,7 +62,7 @@ func (g *Guard) Write(w Write) error {
 		Highest: highest, Value: w.Value, Accepted: accepted,
 	}})
 	if err == nil {
-		_, err = g.out.Write(append(said, '\n')) // before it counts: what is not in the log was not made
+		_, err = g.out.Write(append(said, '\n')) // log first, so that no write takes effect unlogged
 	}
 	if err != nil {
 		return err
@@ -78,10 +80,10 @@ type Line struct {
 	Guarded *history.Guarded `json:"guarded,omitempty"`
 }
 
-// ServeHTTP takes a [Write] by POST, and answers 200 if it was made and 409 if it is stale.
+// ServeHTTP accepts a [Write] by POST. It responds with 200 if the write was applied, and with 409 if it is stale.
 func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
-		return // whoever asks whether it serves
+		return // a readiness probe
 	}
 	var write Write
 	if !endpoint.Decode(w, r, &write) {
@@ -111,7 +113,7 @@ func NewClient(addr string) *Client {
 	return &Client{addr: addr, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 16}}}
 }
 
-// Write makes a write. [ErrStale] says that it was refused; after any other error nobody knows.
+// Write sends a write. [ErrStale] means that it was refused. After any other error, the outcome is unknown.
 func (c *Client) Write(ctx context.Context, w Write) error {
 	status, body, err := endpoint.Post(ctx, c.http, c.addr, w)
 	switch {

@@ -1,5 +1,7 @@
-// Package holder is a client that takes locks, as a process of its own: a fault can pause it, kill it and cut it off as
-// it can members of the cluster. The controller tells it what to call, and it calls as users do, by all members.
+// Package holder runs lock clients in a separate process, so that faults can pause, kill and partition them like
+// cluster members. The controller sends it calls, and it makes them as an application would, through any member.
+//
+// Users need only [Recipe]. The rest is frozen, and stays exported for compatibility.
 package holder
 
 import (
@@ -17,39 +19,37 @@ import (
 	"github.com/sunder-dev/sunder/workloads/guard"
 )
 
-// Config says what a holder is.
+// Config configures a holder process.
 type Config struct {
-	// Listen is where it is told what to call.
+	// Listen is the address at which it receives calls.
 	Listen string `json:"listen"`
-	// Guard is the address of what the locks guard.
+	// Guard is the address of the guarded resource.
 	Guard string `json:"guard"`
-	// Target is the system that provides the locks, named as on the command line. Members are the members of its
-	// cluster, in the order in which they are called.
+	// Target names the system that provides the locks. Members are its nodes, in the order in which they are tried.
 	Target string `json:"target"`
 	// Options are the options of the run. The target takes its own options from them.
 	Options map[string]string `json:"options,omitempty"`
 	Members []harness.Member  `json:"members"`
-	// Locks are the names of all locks that are taken, and Recipe is how.
+	// Locks are the names of all locks, and Recipe selects their implementation.
 	Locks  []string `json:"locks"`
 	Recipe Recipe   `json:"recipe"`
-	// Prepares says that it is the one that prepares the locks, if the recipe needs that.
+	// Prepares selects the one holder that initializes the locks, if the recipe needs that.
 	Prepares bool `json:"prepares,omitempty"`
-	// TTL is after how long without a word from a holder what it holds is lost.
+	// TTL is the time after which a silent holder loses its locks.
 	TTL time.Duration `json:"ttl_ns"`
 }
 
-// Recipe is how locks are taken.
+// Recipe names a lock implementation.
 type Recipe string
 
 // The recipes.
 const (
-	// Own is that of the target itself: its client library, or what its documentation says.
+	// Own is the target's own lock: that of its client library, or its documented algorithm.
 	Own Recipe = "own"
-	// Lease is a lease under a key, for all targets that can compare and set; see [NewLeases].
+	// Lease is a lease record in a key, for any target with compare-and-set; see [NewLeases].
 	Lease Recipe = "lease"
-	// ClientGo is Lease with the tokens of Kubernetes' client-go, which count how often the holder has changed
-	// (leaseTransitions). A client that loses a lease and takes it back before anybody else does therefore has the
-	// same token again.
+	// ClientGo is Lease with the tokens of Kubernetes' client-go, which count the changes of holder (leaseTransitions).
+	// A client that loses a lease and retakes it before any other client does gets the same token again.
 	ClientGo Recipe = "client-go"
 )
 
@@ -61,12 +61,12 @@ func (r Recipe) Check() error {
 	return nil
 }
 
-// Lost is what a holder prints when it learns that it may hold something no more.
+// Lost is logged when a holder learns that it may have lost a lock.
 type Lost struct {
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
 	Token   uint64 `json:"token"`
-	// Monotonic is when, by [harness.Monotonic].
+	// Monotonic is the time of that, from [harness.Monotonic].
 	Monotonic int64 `json:"monotonic_ns"`
 }
 
@@ -75,32 +75,32 @@ type Line struct {
 	Lost *Lost `json:"lost,omitempty"`
 }
 
-// What a holder is asked to do.
+// The operations of a holder.
 const (
 	Acquire  = "acquire"
 	Campaign = "campaign"
 	Write    = "write"
 	Release  = "release"
-	End      = "end" // of a process: whatever it holds is given up
+	End      = "end" // ends a process and releases its locks
 )
 
-// Call is something that a process is to call.
+// Call is an operation for one logical process.
 type Call struct {
 	F       string `json:"f"`
 	Process int    `json:"process"`
-	// Client identifies who makes the calls of the process. If it changes, whatever the process held is given up.
+	// Client identifies the caller. When it changes, the process's locks are released.
 	Client string `json:"client"`
 	Lock   string `json:"lock"`
 	Value  uint64 `json:"value,omitempty"`
-	// Timeout is after how long what is waited for is given up, where that can be done so that nothing is in doubt.
+	// Timeout limits the wait for a lock, and for the response to a write.
 	Timeout time.Duration `json:"timeout_ns,omitempty"`
 }
 
-// Reply is what came of a call.
+// Reply is the result of a call.
 type Reply struct {
-	// Token is that of the tenure that the call began, or was made under.
+	// Token is the fencing token of the tenure that the call started or ran under.
 	Token uint64 `json:"token,omitempty"`
-	// Err says why it failed, and Outcome whether it is known to have.
+	// Err says why the call failed, and Outcome whether it may have taken effect.
 	Err     string  `json:"err,omitempty"`
 	Outcome Outcome `json:"outcome"`
 }
@@ -111,19 +111,19 @@ type Outcome string
 // The outcomes.
 const (
 	Done     Outcome = "done"
-	NotDone  Outcome = "not-done" // and never will be
-	Refused  Outcome = "refused"  // by the guard, for its token
+	NotDone  Outcome = "not-done" // and never will be done
+	Refused  Outcome = "refused"  // by the guard, because of its token
 	NotKnown Outcome = "not-known"
 )
 
-// errors of calls that were not made.
+// Errors of calls that had no effect.
 var (
 	errHolds = errors.New("the process holds it already")
 	errIdle  = errors.New("the process does not hold it")
 	errLost  = errors.New("the process was told that it holds it no more")
 )
 
-// Holder makes the calls of processes, each with a locker of its own.
+// Holder executes the calls of several logical processes, each with its own locker.
 type Holder struct {
 	// open returns a new locker for a process.
 	open  func(process int) (harness.Locker, error)
@@ -138,39 +138,38 @@ type Holder struct {
 	watching  sync.WaitGroup
 }
 
-// process is one client. It makes one call at a time.
+// process is one logical client. It makes one call at a time.
 type process struct {
-	calling sync.Mutex
-	client  string // who asks for it
-	called  time.Time
-	doubt   bool // a write may be under way still: what guards it is not given up to others
-	locker  harness.Locker
-	held    map[string]*tenure
+	calling      sync.Mutex
+	client       string // see [Call].Client
+	called       time.Time
+	writePending bool // a write may still be in flight, so its lock must not be released early
+	locker       harness.Locker
+	held         map[string]*tenure
 }
 
-// tenure is something that is held, or was until its holder was told that it is not.
+// tenure is a lock that the process holds, or has not yet learned that it lost.
 type tenure struct {
 	harness.Tenure
 	token uint64
-	over  chan struct{} // closed when it was given up
+	over  chan struct{} // closed when it is released
 }
 
-// idle is after how long without a call a process gives up what it holds: whoever asked for it may be gone.
+// idle is the time without a call after which a process releases its locks, because its caller may be gone.
 const idle = 15 * time.Second
 
-// New returns a holder whose processes get their lockers from open. What it learns it prints to out, with the time by
-// now.
+// New returns a holder whose processes get their lockers from open. It logs lost locks to out, with times from now.
 func New(open func(process int) (harness.Locker, error), g *guard.Client, now func() int64, out io.Writer) *Holder {
 	return &Holder{open: open, guard: g, now: now, out: out, processes: map[int]*process{}}
 }
 
-// Call makes a call of a process.
+// Call executes a call.
 func (h *Holder) Call(ctx context.Context, c Call) Reply {
 	p := h.process(c.Process)
 	p.calling.Lock()
 	defer p.calling.Unlock()
 	if c.F == End {
-		if p.client == c.Client { // otherwise another one asks for the process by now
+		if p.client == c.Client { // otherwise another caller has taken the process over
 			h.drop(p)
 		}
 		return Reply{Outcome: Done}
@@ -204,7 +203,6 @@ func (h *Holder) process(n int) *process {
 	return p
 }
 
-// take acquires a lock, or wins an election.
 func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 	if p.held[c.Lock] != nil {
 		return failed(NotDone, errHolds)
@@ -219,8 +217,7 @@ func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 	defer cancel()
 	took, err := h.begin(ctx, p, c)
 	if err != nil {
-		// It is not certain that the process holds nothing now. It therefore gives up whatever it may hold, and uses
-		// another locker for its next call.
+		// The acquire may have succeeded after all, so release everything and use a new locker for the next call.
 		h.drop(p)
 		return failed(NotDone, err)
 	}
@@ -237,7 +234,7 @@ func (h *Holder) begin(ctx context.Context, p *process, c Call) (harness.Tenure,
 	return p.locker.Acquire(ctx, c.Lock)
 }
 
-// watch prints when a tenure is lost, and gives it up when nobody has asked for its process for long.
+// watch logs the loss of a tenure, and releases the tenure if its process is idle.
 func (h *Holder) watch(p *process, t *tenure, c Call) {
 	look := time.NewTicker(idle / 4)
 	defer look.Stop()
@@ -253,20 +250,20 @@ func (h *Holder) watch(p *process, t *tenure, c Call) {
 	}
 	at := h.now()
 	select {
-	case <-t.over: // what is given up is lost too, in some systems
+	case <-t.over: // some systems report a released lock as lost
 		return
 	default:
 	}
 	line, err := json.Marshal(Line{Lost: &Lost{Process: c.Process, Lock: c.Lock, Token: t.token, Monotonic: at}})
 	if err != nil {
-		return // numbers and a name
+		return // cannot fail
 	}
 	h.printing.Lock()
 	defer h.printing.Unlock()
-	_, _ = h.out.Write(append(line, '\n')) // nobody is left to be told
+	_, _ = h.out.Write(append(line, '\n')) // there is nowhere to report the error
 }
 
-// write writes to what the lock guards, unless the process knows that it holds the lock no more.
+// write writes to the guarded resource, unless the process knows that it has lost the lock.
 func (h *Holder) write(ctx context.Context, p *process, c Call) Reply {
 	t := p.held[c.Lock]
 	if t == nil {
@@ -280,16 +277,16 @@ func (h *Holder) write(ctx context.Context, p *process, c Call) Reply {
 		return failed(NotDone, errLost)
 	default:
 	}
-	// Whoever has sent something cannot take it back.
+	// A write that was sent cannot be recalled, so it ignores cancellation.
 	sending, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Timeout)
 	defer cancel()
 	err := h.guard.Write(sending, w)
 	switch {
 	case errors.Is(err, guard.ErrStale):
-		h.drop(p) // whoever is told so holds it no more
+		h.drop(p) // the refusal proves that the lock is lost
 		r.Outcome, r.Err = Refused, err.Error()
 	case err != nil:
-		p.doubt = true
+		p.writePending = true
 		r.Outcome, r.Err = NotKnown, err.Error()
 	}
 	return r
@@ -302,7 +299,7 @@ func (h *Holder) release(ctx context.Context, p *process, c Call) Reply {
 	}
 	select {
 	case <-t.Lost():
-		h.drop(p) // which releases it: a client may go on renewing a lock that it has lost sight of
+		h.drop(p) // release it, because a client may keep renewing a lock that it reported as lost
 		return failed(NotDone, errLost)
 	default:
 	}
@@ -315,10 +312,10 @@ func (h *Holder) release(ctx context.Context, p *process, c Call) Reply {
 	return Reply{Outcome: Done, Token: t.token}
 }
 
-// dropIdle gives up what a process holds that nobody has asked for for long.
+// dropIdle releases the locks of a process that has been idle for too long.
 func (h *Holder) dropIdle(p *process, t *tenure, lock string) {
 	if !p.calling.TryLock() {
-		return // somebody does
+		return // a call is in progress
 	}
 	defer p.calling.Unlock()
 	if p.held[lock] == t && time.Since(p.called) > idle {
@@ -326,10 +323,9 @@ func (h *Holder) dropIdle(p *process, t *tenure, lock string) {
 	}
 }
 
-// dropTimeout bounds the giving up of what a process may hold.
 const dropTimeout = 2 * time.Second
 
-// drop gives up whatever a process holds, and its locker; the caller holds calling.
+// drop releases a process's locks and closes its locker. The caller holds p.calling.
 func (h *Holder) drop(p *process) {
 	var held []*tenure
 	for name, t := range p.held {
@@ -337,8 +333,8 @@ func (h *Holder) drop(p *process) {
 		delete(p.held, name)
 		held = append(held, t)
 	}
-	if p.doubt { // the write may come yet: nobody else is to hold the lock before its time
-		held, p.doubt = nil, false
+	if p.writePending { // the write may still arrive, so let the locks expire instead
+		held, p.writePending = nil, false
 	}
 	if l := p.locker; l != nil {
 		p.locker = nil
@@ -346,14 +342,14 @@ func (h *Holder) drop(p *process) {
 			ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
 			defer cancel()
 			for _, t := range held {
-				_ = t.Release(ctx) // what it cannot give up, it loses after its time
+				_ = t.Release(ctx) // on failure, the lock expires
 			}
 			_ = l.Close(ctx)
 		})
 	}
 }
 
-// Close ends all processes, and waits until they have given up what they hold.
+// Close ends all processes, and waits until they have released their locks.
 func (h *Holder) Close() {
 	h.mu.Lock()
 	all := slices.Collect(maps.Values(h.processes))

@@ -13,20 +13,20 @@ import (
 	"github.com/sunder-dev/sunder/workloads/endpoint"
 )
 
-// ServeHTTP takes a [Call] by POST and answers with a [Reply].
+// ServeHTTP accepts a [Call] by POST and responds with a [Reply].
 func (h *Holder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
-		return // whoever asks whether it serves
+		return // a readiness probe
 	}
 	var c Call
 	if !endpoint.Decode(w, r, &c) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(h.Call(r.Context(), c)) // whoever has hung up wants no answer
+	_ = json.NewEncoder(w).Encode(h.Call(r.Context(), c)) // the caller may have hung up
 }
 
-// Client tells a holder what one process is to call.
+// Client sends the calls of one process to a holder.
 type Client struct {
 	addr      string
 	name      string
@@ -40,8 +40,7 @@ func Dial(addr string) *Client {
 	return &Client{addr: addr, name: rand.Text(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1}}}
 }
 
-// Call lets a process make a call. An error says that there was no answer; it wraps [harness.ErrNotApplied] if nothing
-// was sent.
+// Call sends a call. An error means that there was no reply; it wraps [harness.ErrNotApplied] if nothing was sent.
 func (c *Client) Call(ctx context.Context, call Call) (r Reply, err error) {
 	c.process, c.hasCalled = call.Process, true
 	call.Client = c.name
@@ -51,7 +50,7 @@ func (c *Client) Call(ctx context.Context, call Call) (r Reply, err error) {
 	}
 	switch status {
 	case http.StatusOK:
-	case http.StatusServiceUnavailable: // it has not begun to take calls
+	case http.StatusServiceUnavailable: // not accepting calls yet
 		return r, fmt.Errorf("the holder is not ready: %w", harness.ErrNotApplied)
 	default:
 		return r, fmt.Errorf("the holder answers %d", status)
@@ -62,10 +61,10 @@ func (c *Client) Call(ctx context.Context, call Call) (r Reply, err error) {
 	return r, nil
 }
 
-// endTimeout bounds the telling of a holder that a process has ended: it may be paused, or gone.
+// endTimeout limits the End call, because the holder may be paused or gone.
 const endTimeout = 300 * time.Millisecond
 
-// Close ends the process: whatever it holds is given up.
+// Close ends the process, which releases its locks.
 func (c *Client) Close() error {
 	defer c.http.CloseIdleConnections()
 	if !c.hasCalled {
@@ -73,6 +72,6 @@ func (c *Client) Close() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), endTimeout)
 	defer cancel()
-	_, _ = c.Call(ctx, Call{F: End, Process: c.process}) // what is not given up, the holder gives up when nobody calls
+	_, _ = c.Call(ctx, Call{F: End, Process: c.process}) // on failure, the holder releases them once the process is idle
 	return nil
 }

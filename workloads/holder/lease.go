@@ -13,44 +13,43 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// registers is what a client of one member must be able to do for leases.
+// registers is the client interface that leases need.
 type registers interface {
 	Read(ctx context.Context, key string) (*string, history.Stamp, error)
 	Write(ctx context.Context, key, value string) (history.Stamp, error)
 	CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error)
 }
 
-// leases takes locks by means of a lease that is stored under a key. It follows the rules of Kubernetes' client-go
-// (tools/leaderelection, 2025). The holder renews a record under the key. A waiting client takes the record over if
-// it has not seen it change for the duration of the lease, measured by its own clock. A holder that could not renew
-// the record for two thirds of that duration gives up the lock. This time counts from when the last successful
-// renewal was sent; in client-go, it counts from the answer.
+// leases implements locks with a lease record in a key, as Kubernetes' client-go does (tools/leaderelection, 2025). The
+// holder renews the record. A waiting client takes it over after seeing no change for the lease's duration, by its own
+// clock. A holder that could not renew for two thirds of that duration gives up the lock. That time counts from when
+// the last successful renewal was sent; client-go counts from the response.
 //
-// Clocks are never compared with each other, but all of them must run at the same speed. A holder that is paused
-// notices too late that it has lost the lock; only a fencing token helps against that.
+// Clocks are never compared, but must run at the same speed. A paused holder notices too late that it has lost the
+// lock; only a fencing token helps against that.
 type leases struct {
 	dial    func(ctx context.Context, member int) (harness.Client, error)
 	members int
-	at      int // the member that is called
+	at      int // index of the current member
 	client  harness.Client
 	ttl     time.Duration
 	who     string
 	recipe  Recipe // Lease or ClientGo
 
-	calling sync.Mutex // held while the store is called: a renewal must not be in the way of a release
+	calling sync.Mutex // serializes calls to the store, so that a renewal cannot race with a release
 	closing context.CancelFunc
 	closed  context.Context
 	renewal sync.WaitGroup
 }
 
-// The times of client-go's defaults, 15 s, 10 s and 2 s, as shares of the first.
+// client-go's default renew deadline (10 s) and retry period (2 s), as fractions of its lease duration (15 s).
 const (
 	deadlineShare = 10. / 15
 	retryShare    = 2. / 15
 )
 
-// NewLeases returns a locker by the name of who, which calls one member after the other, by dial, when one fails. It
-// begins with the given one. The recipe is [Lease] or [ClientGo].
+// NewLeases returns a locker with the identity who. It connects to member first, and moves to the next member after an
+// error. The recipe is [Lease] or [ClientGo].
 func NewLeases(
 	recipe Recipe, dial func(ctx context.Context, member int) (harness.Client, error), members, first int,
 	ttl time.Duration, who string,
@@ -64,16 +63,16 @@ func NewLeases(
 
 func (l *leases) share(s float64) time.Duration { return time.Duration(float64(l.ttl) * s) }
 
-// record is what is under the key.
+// record is the value of a lock's key.
 type record struct {
 	Holder string `json:"holder"` // empty if it was released
-	// Transitions counts the holders; it is their token.
+	// Transitions counts the holders, and serves as the fencing token.
 	Transitions uint64 `json:"transitions"`
 	Renewals    uint64 `json:"renewals"`
 }
 
 func (r record) text() string {
-	b, _ := json.Marshal(r) // a name and numbers
+	b, _ := json.Marshal(r) // cannot fail
 	return string(b)
 }
 
@@ -83,7 +82,7 @@ type stored struct {
 	found bool
 }
 
-// call calls the store at one member, and goes on to the next when that fails.
+// call calls the current member, and switches to the next one after an error.
 func (l *leases) call(ctx context.Context, do func(ctx context.Context, c registers) error) error {
 	l.calling.Lock()
 	defer l.calling.Unlock()
@@ -103,7 +102,7 @@ func (l *leases) call(ctx context.Context, do func(ctx context.Context, c regist
 	}
 	err := do(ctx, store)
 	if refusal := (harness.Refusal{}); err != nil && !errors.As(err, &refusal) {
-		_ = l.client.Close() // nothing of it is used again
+		_ = l.client.Close() // the client is discarded
 		l.client, l.at = nil, (l.at+1)%l.members
 	}
 	return err
@@ -121,8 +120,8 @@ func (l *leases) read(ctx context.Context, name string) (s stored, err error) {
 	return s, err
 }
 
-// set replaces a record. If that seems to fail, set reads the record, which tells whether this write was made after
-// all: no two writes are the same, except those of one renewal that was tried twice.
+// set replaces a record. After an error it reads the record to see whether the write succeeded anyway. That works
+// because all writes differ, except for retries of one renewal.
 func (l *leases) set(ctx context.Context, name string, old, to record) error {
 	err := l.call(ctx, func(ctx context.Context, c registers) error {
 		_, err := c.CompareAndSet(ctx, name, old.text(), to.text())
@@ -137,25 +136,25 @@ func (l *leases) set(ctx context.Context, name string, old, to record) error {
 	return err
 }
 
-// Prepare puts an empty record under each name that has none, before anybody takes the locks: there is nothing to
-// compare with then. It writes once: a write that is made late would take a lock away from whoever has it by then.
+// Prepare creates an empty record for each lock that has none, because a compare-and-set needs an existing value. It
+// never repeats a write that may have been sent: a delayed write would take the lock from its holder.
 func Prepare(
 	ctx context.Context, dial func(ctx context.Context, member int) (harness.Client, error), members int, names []string,
 ) error {
 	l := NewLeases(Lease, dial, members, 0, prepareTime, "").(*leases)
-	defer func() { _ = l.Close(ctx) }() // connections
+	defer func() { _ = l.Close(ctx) }() // only closes connections
 	for _, name := range names {
-		for inDoubt := false; ; {
+		for maybeSent := false; ; {
 			s, err := l.read(ctx, name)
 			if err == nil && s.found {
 				break
 			}
-			if err == nil && !inDoubt {
+			if err == nil && !maybeSent {
 				err = l.call(ctx, func(ctx context.Context, c registers) error {
 					_, err := c.Write(ctx, name, record{}.text())
 					return err
 				})
-				inDoubt = err == nil || !errors.Is(err, harness.ErrNotApplied)
+				maybeSent = err == nil || !errors.Is(err, harness.ErrNotApplied)
 			}
 			select {
 			case <-ctx.Done():
@@ -167,7 +166,7 @@ func Prepare(
 	return nil
 }
 
-// prepareTime is three times what one call may take while locks are prepared.
+// prepareTime is three times the timeout of one call in Prepare.
 const prepareTime = 3 * time.Second
 
 // Acquire implements [harness.Locker].
@@ -188,7 +187,8 @@ func (l *leases) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 			}
 			mine := record{Holder: l.who, Transitions: seen.Transitions + 1, Renewals: 1}
 			if again {
-				// One more than the last renewal of the lost tenure, which may be on its way: it must not be taken for this.
+				// Skip one number: a renewal of the lost tenure may still be in flight, and must not be mistaken for
+				// this write.
 				mine.Transitions, mine.Renewals = seen.Transitions, seen.Renewals+2
 			}
 			asked := time.Now()
@@ -199,7 +199,7 @@ func (l *leases) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%s was not acquired: %w", name, errors.Join(ctx.Err(), err))
 		}
-		wait := time.NewTimer(l.share(retryShare * (0.5 + rand.Float64()))) // as client-go's jitter
+		wait := time.NewTimer(l.share(retryShare * (0.5 + rand.Float64()))) // jitter, as in client-go
 		select {
 		case <-ctx.Done():
 			wait.Stop()
@@ -208,8 +208,8 @@ func (l *leases) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	}
 }
 
-// hold renews a record until it is released, or could not be renewed in time. asked is when the record was requested:
-// nobody can have seen it before.
+// hold renews a record until it is released or a renewal is too late. asked is when its write was sent, before which no
+// other client can have seen it.
 func (l *leases) hold(name string, r record, asked time.Time) *lease {
 	t := &lease{
 		leases: l, name: name, token: r.Transitions, now: r, next: r, lost: make(chan struct{}), over: make(chan struct{}),
@@ -218,7 +218,7 @@ func (l *leases) hold(name string, r record, asked time.Time) *lease {
 	return t
 }
 
-// Close implements [harness.Locker]: what it holds is renewed no more, and others take it over after its time.
+// Close implements [harness.Locker]. It stops the renewals, so the locks expire.
 func (l *leases) Close(context.Context) error {
 	l.closing()
 	l.renewal.Wait()
@@ -232,7 +232,7 @@ func (l *leases) Close(context.Context) error {
 	return c.Close()
 }
 
-// lease is a tenure.
+// lease implements [harness.Tenure].
 type lease struct {
 	*leases
 	name  string
@@ -242,21 +242,19 @@ type lease struct {
 	once  sync.Once
 
 	mu        sync.Mutex
-	now, next record    // as it is, and as it may be by now
-	asked     time.Time // when next was asked for first
+	now, next record    // the confirmed record, and the pending renewal
+	asked     time.Time // when next was first sent
 }
 
-// Token implements [harness.Tenure].
 func (t *lease) Token() uint64 { return t.token }
 
-// Lost implements [harness.Tenure].
 func (t *lease) Lost() <-chan struct{} { return t.lost }
 
-// lose says that it is held no more, once.
+// lose marks the lease as lost. It is idempotent.
 func (t *lease) lose() { t.once.Do(func() { close(t.lost) }) }
 
-// renew renews the record. It is lost two thirds of its time after the last renewal that was made was asked for, even
-// while a call hangs: others count from when they saw that renewal, which cannot be before it was asked for.
+// renew keeps renewing the record. The lease is lost two thirds of its TTL after the last successful renewal was sent,
+// even if a call hangs. That is safe because other clients count from when they saw that renewal.
 func (t *lease) renew(asked time.Time) {
 	deadline := asked.Add(t.share(deadlineShare))
 	expiry := time.AfterFunc(time.Until(deadline), t.lose)
@@ -285,8 +283,8 @@ func (t *lease) renew(asked time.Time) {
 	}
 }
 
-// renewOnce tries to renew the record. It returns when this renewal was first requested, because an attempt that
-// seemed to fail may have succeeded. known reports that the record belongs to somebody else.
+// renewOnce tries to renew the record. It returns when this renewal was first sent, because an attempt that seemed to
+// fail may have succeeded. known reports that another client owns the record.
 func (t *lease) renewOnce(ctx context.Context) (asked time.Time, known bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -307,17 +305,15 @@ func (t *lease) renewOnce(ctx context.Context) (asked time.Time, known bool, err
 	return t.asked, errors.As(err, &refusal), err
 }
 
-// errReleased says that there is nothing to renew.
 var errReleased = errors.New("it was released")
 
-// Release implements [harness.Tenure].
 func (t *lease) Release(ctx context.Context) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	close(t.over)
 	free := record{Transitions: t.now.Transitions, Renewals: t.now.Renewals + 1}
 	err := t.set(ctx, t.name, t.now, free)
-	if refusal := (harness.Refusal{}); errors.As(err, &refusal) && t.next != t.now { // which was made after all
+	if refusal := (harness.Refusal{}); errors.As(err, &refusal) && t.next != t.now { // next may have been written
 		err = t.set(ctx, t.name, t.next, free)
 	}
 	return err

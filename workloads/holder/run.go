@@ -14,24 +14,16 @@ import (
 
 // Run runs a holder of a target's locks, and serves until ctx ends.
 func Run(ctx context.Context, c Config, target harness.Target, out io.Writer) error {
-	way := wayOf(c, target)
-	h := New(way.open, guard.NewClient(c.Guard), harness.Monotonic, out)
+	impl := lockImplOf(c, target)
+	h := New(impl.open, guard.NewClient(c.Guard), harness.Monotonic, out)
 	defer h.Close()
 	var prepared atomic.Bool
-	failed := make(chan error, 1)
-	go func() {
-		err := way.prepare(ctx)
-		if prepared.Store(err == nil); err != nil {
-			failed <- fmt.Errorf("prepare the locks: %w", err)
-		}
-	}()
 	serving, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		select {
-		case err := <-failed:
-			cancel(err)
-		case <-serving.Done():
+		err := impl.prepare(ctx)
+		if prepared.Store(err == nil); err != nil {
+			cancel(fmt.Errorf("prepare the locks: %w", err))
 		}
 	}()
 	err := endpoint.Serve(serving, c.Listen, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -47,15 +39,14 @@ func Run(ctx context.Context, c Config, target harness.Target, out io.Writer) er
 	return err
 }
 
-// way is how locks of a target are taken.
-type way struct {
+type lockImpl struct {
 	prepare func(ctx context.Context) error
 	open    func(process int) (harness.Locker, error)
 }
 
-func wayOf(c Config, target harness.Target) way {
+func lockImplOf(c Config, target harness.Target) lockImpl {
 	if l, ok := target.(harness.Locking); ok && c.Recipe == Own {
-		return way{
+		return lockImpl{
 			prepare: func(context.Context) error { return nil },
 			open:    func(int) (harness.Locker, error) { return l.Locker(c.Members, c.TTL) },
 		}
@@ -63,7 +54,7 @@ func wayOf(c Config, target harness.Target) way {
 	dial := func(ctx context.Context, member int) (harness.Client, error) {
 		return target.Dial(ctx, remote(c.Members[member]))
 	}
-	return way{
+	return lockImpl{
 		prepare: func(ctx context.Context) error {
 			if !c.Prepares {
 				return nil
@@ -76,7 +67,7 @@ func wayOf(c Config, target harness.Target) way {
 	}
 }
 
-// remote is a member that is called, and that nothing can be done to.
+// remote returns a node that supports only Name and Addr, which is enough to dial it.
 func remote(m harness.Member) harness.Node { return remoteNode{Node: nil, member: m} }
 
 type remoteNode struct {
@@ -84,8 +75,6 @@ type remoteNode struct {
 	member harness.Member
 }
 
-// Name implements [harness.Node].
 func (n remoteNode) Name() string { return n.member.Name }
 
-// Addr implements [harness.Node].
 func (n remoteNode) Addr(port string) string { return n.member.Addr[port] }

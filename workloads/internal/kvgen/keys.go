@@ -91,7 +91,6 @@ func (s *Source) compare() mvcc.Compare {
 	return c
 }
 
-// maxDepth is how deeply transactions are nested.
 const maxDepth = 2
 
 // Txn generates a TxnRequest.
@@ -149,9 +148,9 @@ func (s *Source) branch(depth int) (ops []mvcc.Op) {
 
 func overlaps(branch []mvcc.Op) int { return len(mvcc.Op{Txn: &mvcc.Txn{Then: branch}}.Overlaps()) }
 
-// defused makes sure that a branch which modifies a key twice is not taken. The store must refuse the request all the
-// same. One that fails to is found out, but does not execute what the API leaves undefined: etcd can crash on that, and
-// again on every restart.
+// defused ensures that a branch that modifies a key twice is not taken. The store must still refuse the request. A
+// store that accepts it is caught, but does not execute undefined behaviour: etcd can crash on that, and again on every
+// restart.
 func (s *Source) defused(op mvcc.Op) mvcc.Op {
 	switch t := op.Txn; {
 	case overlaps(t.Then) > 0:

@@ -21,8 +21,11 @@ const Prefix = "~k"
 // All returns the span of all keys.
 func All() mvcc.Span { return mvcc.Prefix(Prefix) }
 
-// Source generates one request from what a client knows.
-type Source struct {
+// Source generates one request. It has a method for each message of the API.
+type Source struct{ Fields }
+
+// Fields chooses the values of a request's fields from what a client knows.
+type Fields struct {
 	*rand.Rand
 	// Keys is the number of ordinary keys.
 	Keys int
@@ -32,7 +35,7 @@ type Source struct {
 	NoRevisionBesideWrites bool
 	// Unique is a value that no other request writes.
 	Unique string
-	// Revision is the newest that the client knows, and Kept is about how many older ones are not compacted.
+	// Revision is the newest revision that the client knows. Kept is roughly how many older ones are not compacted.
 	Revision int64
 	Kept     int
 	// Seen are keys that a client has just read.
@@ -42,7 +45,7 @@ type Source struct {
 
 	density float64 // the chance that an optional field is set
 	nesting float64 // the chance that an operation of a transaction is a transaction
-	pending flaw    // the request is to get it, and has none yet
+	pending flaw    // the flaw that the request has yet to get
 	values  int     // generated so far
 	lease   int64   // of the request's puts
 }
@@ -56,20 +59,21 @@ const (
 	keyTwice
 )
 
-// begin chooses the character of a request. Sparse requests isolate a field, and dense ones combine many.
-func (s *Source) begin() {
+// begin chooses the parameters of a request. Sparse requests isolate a field, and dense ones combine many.
+func (s *Fields) begin() {
 	s.density, s.nesting, s.lease = oneOf(s, 0.1, 0.3, 0.6), oneOf(s, 0, 0.1, 0.2, 0.5), s.leaseID()
 	s.pending = oneOf(s, noFlaw, noFlaw, noFlaw, noFlaw, noFlaw, noFlaw, badField, keyTwice)
 }
 
 // set decides whether an optional field is set.
-func (s *Source) set() bool { return s.Float64() < s.density }
+func (s *Fields) set() bool { return s.Float64() < s.density }
 
-// seldom is set for a field that makes most others irrelevant, or often has the request refused.
-func (s *Source) seldom() bool { return s.Float64() < s.density/4 }
+// seldom is like set, for a field that makes most others irrelevant or often causes a refusal.
+func (s *Fields) seldom() bool { return s.Float64() < s.density/4 }
 
-// flawed decides, with a chance of one in n, that the request has its flaw here. A second would hide a missing check.
-func (s *Source) flawed(kind flaw, n int) bool {
+// flawed decides, with a chance of one in n, to put the request's flaw here. A request gets only one, because a second
+// could hide a missing check.
+func (s *Fields) flawed(kind flaw, n int) bool {
 	if s.pending != kind || s.IntN(n) > 0 {
 		return false
 	}
@@ -77,16 +81,16 @@ func (s *Source) flawed(kind flaw, n int) bool {
 	return true
 }
 
-func oneOf[T any](s *Source, choices ...T) T { return choices[s.IntN(len(choices))] }
+func oneOf[T any](s interface{ IntN(int) int }, choices ...T) T { return choices[s.IntN(len(choices))] }
 
 // Name returns the i-th ordinary key.
 func Name(i int) string { return fmt.Sprintf("%s%02d", Prefix, i) }
 
 // Key returns an ordinary key.
-func (s *Source) Key() string { return Name(s.IntN(s.Keys)) }
+func (s *Fields) Key() string { return Name(s.IntN(s.Keys)) }
 
 // Known returns a key that a client has just read, or else one that may not exist.
-func (s *Source) Known() mvcc.KV {
+func (s *Fields) Known() mvcc.KV {
 	if len(s.Seen) > 0 {
 		return s.Seen[s.IntN(len(s.Seen))]
 	}
@@ -94,7 +98,7 @@ func (s *Source) Known() mvcc.KV {
 }
 
 // key is an ordinary key, the prefix of all keys, or the immediate successor of a key.
-func (s *Source) key() string {
+func (s *Fields) key() string {
 	if s.IntN(16) == 0 {
 		return oneOf(s, Prefix, Name(0)+"\x00")
 	}
@@ -102,7 +106,7 @@ func (s *Source) key() string {
 }
 
 // span is a key, or a range in one of the forms that the API defines. It may be empty or inverted.
-func (s *Source) span() mvcc.Span {
+func (s *Fields) span() mvcc.Span {
 	key := s.key()
 	switch s.IntN(12) {
 	case 0, 1:
@@ -122,7 +126,7 @@ func (s *Source) span() mvcc.Span {
 }
 
 // target is the span of a request that must name a key: a range with a chance of one in n, or else the given key.
-func (s *Source) target(key string, n int) mvcc.Span {
+func (s *Fields) target(key string, n int) mvcc.Span {
 	switch {
 	case s.flawed(badField, 12):
 		return mvcc.Span{}
@@ -133,7 +137,7 @@ func (s *Source) target(key string, n int) mvcc.Span {
 }
 
 // value is empty, or else unique.
-func (s *Source) value() string {
+func (s *Fields) value() string {
 	if s.IntN(20) == 0 {
 		return ""
 	}
@@ -142,7 +146,7 @@ func (s *Source) value() string {
 }
 
 // near returns a number, one of its neighbours, or an extreme.
-func (s *Source) near(n int64) int64 {
+func (s *Fields) near(n int64) int64 {
 	if s.IntN(8) == 0 {
 		return oneOf[int64](s, 0, 1, -1, math.MaxInt64, math.MinInt64)
 	}
@@ -150,7 +154,7 @@ func (s *Source) near(n int64) int64 {
 }
 
 // revision returns one that is current, recent, perhaps compacted, or in the future.
-func (s *Source) revision() int64 {
+func (s *Fields) revision() int64 {
 	age := oneOf(s, 0, 0, s.Int64N(10), s.Int64N(50), s.Int64N(2*int64(s.Kept)), -s.Int64N(50))
 	return s.near(max(1, s.Revision-age))
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func source(seed uint64) *Source {
-	return &Source{Rand: rand.New(rand.NewPCG(seed, 1)), Keys: 6, Unique: "7", Revision: 100, Kept: 20}
+	return &Source{Fields{Rand: rand.New(rand.NewPCG(seed, 1)), Keys: 6, Unique: "7", Revision: 100, Kept: 20}}
 }
 
 // Every flaw occurs, no request has two, and most have none.

@@ -16,8 +16,8 @@ func (s *Source) largePut(size int) mvcc.Op {
 	return mvcc.Op{Put: &mvcc.Put{Key: largeKey, Value: mvcc.Large(s.Unique, size)}}
 }
 
-// AfterLarge returns the request that follows one which succeeded at a revision, if that began with [Source.Large]: a
-// transaction that replaces the value, a delete, and a watch that is sent all of this in fragments.
+// AfterLarge returns the next request of the sequence that [Source.Large] starts, given the last one and its revision:
+// a transaction that replaces the value, a delete, and a watch that receives all of this in fragments.
 func (s *Source) AfterLarge(last mvcc.Op, revision int64) (next mvcc.Op, ok bool) {
 	switch {
 	case last.Put != nil && last.Put.Key == largeKey:

@@ -9,9 +9,9 @@ import (
 // neverGranted is below the lease IDs of other workloads, and far above those that are in use.
 const neverGranted = 1 << 47
 
-// LeaseInUse returns the ID of one of the few leases in use at this time; the first client to ask is granted it. Each
-// second, one is left to expire and a new one comes into use, so that leases begin and end at all times.
-func (s *Source) LeaseInUse() int64 {
+// LeaseInUse returns one of the few current lease IDs. The first client to request it is granted it. Each second, one
+// ID is left to expire and a new one is added, so that leases begin and end throughout the run.
+func (s *Fields) LeaseInUse() int64 {
 	const inUse = 4
 	return int64(s.Elapsed/time.Second) + s.Int64N(inUse) + 1
 }
@@ -19,8 +19,8 @@ func (s *Source) LeaseInUse() int64 {
 // Grantable reports whether a lease ID is one that clients ask to be granted.
 func Grantable(id int64) bool { return id > 0 && id < neverGranted }
 
-// leaseID is that of a lease in use, or seldom one that cannot exist.
-func (s *Source) leaseID() int64 {
+// leaseID returns a current lease ID, or occasionally one that cannot exist.
+func (s *Fields) leaseID() int64 {
 	if s.IntN(16) == 0 {
 		return oneOf[int64](s, 0, -1, neverGranted)
 	}

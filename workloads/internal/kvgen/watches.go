@@ -12,7 +12,7 @@ func (s *Source) Watch() mvcc.Watch {
 	w := s.WatchOf(s.span())
 	w.NoPut, w.NoDelete = s.set(), s.set()
 	if w.Key == "\x00" && s.IntN(2) == 0 {
-		w.Key = "" // a watch takes the empty key for the smallest
+		w.Key = "" // for a watch, the empty key is the smallest key
 	}
 	if s.IntN(4) > 0 {
 		w.From = max(0, s.revision())
