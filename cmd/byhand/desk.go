@@ -1,5 +1,7 @@
-// Package byhand lets somebody break and heal a cluster that is up: by lines that are typed at a prompt, or sent to a
-// socket. Whatever they do is a fault of the run, recorded like any other.
+// Package byhand injects and heals faults in a running cluster on command, from a prompt or a socket. These manual
+// faults are recorded like any other.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package byhand
 
 import (
@@ -18,7 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// Desk is where lines are carried out.
+// Desk executes commands on a running cluster.
 type Desk struct {
 	Hands    *harness.Hands
 	Families nemesis.Families
@@ -29,20 +31,20 @@ type Desk struct {
 	progress harness.Progress
 }
 
-// See takes note of how the run is going.
+// See records the progress of the run, for the status.
 func (d *Desk) See(p harness.Progress) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.progress = p
 }
 
-// State is how the cluster fares.
+// State is a snapshot of the cluster.
 type State struct {
 	Dir     string        `json:"dir"`
-	Elapsed time.Duration `json:"elapsed_ns"` // since the cluster serves
+	Elapsed time.Duration `json:"elapsed_ns"` // since the load began
 	Nodes   []Node        `json:"nodes"`
 	Faults  []Fault       `json:"faults"`
-	// OK, Fail and Info are how many calls of clients had which outcome so far.
+	// OK, Fail and Info count the outcomes of the clients' calls so far.
 	OK   int64 `json:"ok"`
 	Fail int64 `json:"fail"`
 	Info int64 `json:"info"`
@@ -55,26 +57,26 @@ type State struct {
 // Node is a node of the cluster.
 type Node struct {
 	Name   string `json:"name"`
-	Client string `json:"client"` // where clients reach it
-	// Up says that it runs, is not paused, and has a network.
+	Client string `json:"client"` // address for clients
+	// Up reports that the node is running, not paused, and connected.
 	Up bool `json:"up"`
-	// Role, Term and Leader are what it says of itself; empty if it says nothing.
+	// Role, Term and Leader are from the node's own status, if it reports one.
 	Role   string `json:"role,omitempty"`
 	Term   uint64 `json:"term,omitempty"`
 	Leader string `json:"leader,omitempty"`
 }
 
-// Fault is a fault in force.
+// Fault is an active fault.
 type Fault struct {
 	ID    int            `json:"id"`
 	Name  string         `json:"name"`
 	Nodes []string       `json:"nodes,omitempty"`
 	Cut   []harness.Link `json:"cut,omitempty"`
-	// Since is when it came into force, since the cluster serves.
+	// Since is when it took effect, on the same clock as Elapsed.
 	Since time.Duration `json:"since_ns"`
 }
 
-// State looks at the cluster.
+// State returns the current state of the cluster.
 func (d *Desk) State() (State, error) {
 	v, err := d.Hands.View()
 	if err != nil {
@@ -114,7 +116,7 @@ func faultOf(f harness.Standing) Fault {
 	return out
 }
 
-// String says which fault it is, and whom it hits: "3 kill n1".
+// String returns the fault's ID, name and nodes: "3 kill n1".
 func (f Fault) String() string {
 	whom := f.Nodes
 	if len(whom) == 0 {
@@ -138,11 +140,11 @@ const Commands = `  kill leader          inject a fault: hit leader, one, minori
   help                 show this text
 `
 
-// ErrDown says that the cluster is to go down.
+// ErrDown reports that the cluster is shutting down.
 var ErrDown = errors.New("the cluster goes down")
 
-// Do carries out one line, and writes what came of it. [ErrDown] is the answer to down; any other error is about the
-// line, and nothing was done.
+// Do executes one command and writes its output. The command down returns [ErrDown]. Any other error means that the
+// command had no effect.
 func (d *Desk) Do(ctx context.Context, line string, w io.Writer) error {
 	words := strings.Fields(line)
 	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
@@ -184,7 +186,7 @@ func wait(ctx context.Context, words []string) error {
 	}
 }
 
-// inject carries out "kill leader for 3s" and "cut n1 n2".
+// inject executes commands such as "kill leader for 3s" and "cut n1 n2".
 func (d *Desk) inject(words []string, w io.Writer) error {
 	var hold time.Duration
 	if n := len(words); n > 2 && words[n-2] == "for" {
@@ -209,7 +211,7 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	return nil
 }
 
-// lane returns what is to be done.
+// lane parses a command into a fault stream.
 func (d *Desk) lane(words []string) (harness.Lane, error) {
 	if words[0] == "cut" {
 		links, err := d.links(words[1:])
@@ -218,20 +220,19 @@ func (d *Desk) lane(words []string) (harness.Lane, error) {
 	aim := ""
 	switch {
 	case len(words) > 2:
-		return harness.Lane{}, fmt.Errorf("%q is not understood; 'help' shows what is", strings.Join(words, " "))
+		return harness.Lane{}, fmt.Errorf("%q is not understood; 'help' shows the commands", strings.Join(words, " "))
 	case len(words) == 2:
 		aim = words[1]
 		for name := range strings.SplitSeq(aim, ",") {
 			if _, err := strconv.Atoi(strings.TrimPrefix(name, "n")); err == nil && !slices.Contains(d.Nodes, name) {
-				return harness.Lane{}, fmt.Errorf(
-					"there is no node %s; nodes are %s", name, strings.Join(d.Nodes, ", "))
+				return harness.Lane{}, fmt.Errorf("there is no node %s; nodes are %s", name, strings.Join(d.Nodes, ", "))
 			}
 		}
 	}
 	return d.Families.Pick(words[0], aim)
 }
 
-// links reads "n1 n2", both ways, and "n1>n2", one way; several of those too.
+// links parses "n1 n2" as both directions, or a list of one-way links such as "n1>n2".
 func (d *Desk) links(words []string) (links []harness.Link, err error) {
 	node := func(name string) string {
 		if !slices.Contains(d.Nodes, name) {
@@ -255,13 +256,13 @@ func (d *Desk) links(words []string) (links []harness.Link, err error) {
 	return links, err
 }
 
-// heal heals all, or those that are named.
+// heal heals the faults with the given IDs, or all faults.
 func (d *Desk) heal(words []string, w io.Writer) error {
 	var ids []int
 	for _, word := range words {
 		id, err := strconv.Atoi(word)
 		if err != nil {
-			return fmt.Errorf("%q is no number of a fault; 'status' shows them", word)
+			return fmt.Errorf("%q is not the number of a fault; 'status' shows them", word)
 		}
 		ids = append(ids, id)
 	}
@@ -280,7 +281,6 @@ func (d *Desk) heal(words []string, w io.Writer) error {
 	return err
 }
 
-// status writes how the cluster fares.
 func (d *Desk) status(w io.Writer) error {
 	s, err := d.State()
 	if err != nil {

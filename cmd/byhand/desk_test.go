@@ -100,7 +100,7 @@ func TestWrongLines(t *testing.T) {
 		"cut n1":               "name the links",
 		"cut n1 n1":            "name the links",
 		"cut n1 n9":            `there is no node "n9"`,
-		"heal x":               `"x" is no number of a fault`,
+		"heal x":               `"x" is not the number of a fault`,
 		"heal 7":               "there is no fault 7 in force",
 		"wait":                 "give a duration",
 		"wait long":            "invalid duration",

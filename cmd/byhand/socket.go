@@ -17,13 +17,13 @@ import (
 	"time"
 )
 
-// SocketFile is the socket in the directory of a run that is up.
+// SocketFile is the name of the control socket in the directory of a running test.
 const SocketFile = "control.sock"
 
-// maxSocketPath is how long a socket's path may be, by Linux and others.
+// maxSocketPath is the longest socket path that all platforms accept.
 const maxSocketPath = 103
 
-// Listen makes the socket of a run: whoever may write in its directory may send lines.
+// Listen creates the control socket in a run directory. Only its owner can connect.
 func Listen(ctx context.Context, dir string) (net.Listener, error) {
 	path, done, err := socketIn(dir)
 	if err != nil {
@@ -41,20 +41,19 @@ func Listen(ctx context.Context, dir string) (net.Listener, error) {
 	return &listener{l, done}, nil
 }
 
-// listener lets go of the directory, by which it is named, when it is closed.
+// listener also closes the directory descriptor that its path refers to.
 type listener struct {
 	net.Listener
 	done func()
 }
 
-// Close implements [net.Listener].
 func (l *listener) Close() error {
 	defer l.done()
 	return l.Listener.Close()
 }
 
-// socketIn returns a path of a directory's socket that is short enough, until done is called: where it has to be, by a
-// descriptor of the directory, as Linux has them.
+// socketIn returns a path to a directory's socket, which is valid until done is called. If the real path is too long,
+// it goes through a descriptor in /proc/self/fd, which needs Linux.
 func socketIn(dir string) (path string, done func(), err error) {
 	path = filepath.Join(dir, SocketFile)
 	if len(path) <= maxSocketPath {
@@ -73,7 +72,7 @@ func socketIn(dir string) (path string, done func(), err error) {
 	return filepath.Join(short, SocketFile), sync.OnceFunc(func() { open.Close() }), nil
 }
 
-// Serve carries out what is sent to a socket, until ctx ends.
+// Serve executes the commands that arrive on a socket, until ctx ends.
 func (d *Desk) Serve(ctx context.Context, l net.Listener) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /do", func(w http.ResponseWriter, r *http.Request) {
@@ -87,7 +86,7 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener) error {
 			fmt.Fprintln(w, err)
 			return
 		}
-		_, _ = out.WriteTo(w) // whoever sent it may be gone
+		_, _ = out.WriteTo(w) // the client may be gone
 	})
 	mux.HandleFunc("GET /state", func(w http.ResponseWriter, _ *http.Request) {
 		s, err := d.State()
@@ -96,7 +95,7 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener) error {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(s) // whoever asked may be gone
+		_ = json.NewEncoder(w).Encode(s) // the client may be gone
 	})
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
@@ -108,17 +107,17 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener) error {
 }
 
 // Remote is a cluster that another process keeps running.
-type Remote struct{ Dir string } // of its run
+type Remote struct{ Dir string } // the run directory
 
-// ErrNotUp says that nobody holds a cluster up.
+// ErrNotUp reports that no cluster is running in the directory.
 var ErrNotUp = errors.New("no cluster is up there; 'sunder up' starts one")
 
-// Do has a line carried out, and returns what came of it.
+// Do executes a command, and returns its output.
 func (r Remote) Do(ctx context.Context, line string) (string, error) {
 	return r.call(ctx, http.MethodPost, "/do", line)
 }
 
-// State looks at the cluster.
+// State returns the current state of the cluster.
 func (r Remote) State(ctx context.Context) (s State, err error) {
 	text, err := r.call(ctx, http.MethodGet, "/state", "")
 	if err != nil {

@@ -1,5 +1,6 @@
-// Package child runs `sunder run` in a process of its own, and reads how it ended: whatever becomes of it, whoever
-// asked for it goes on.
+// Package child runs `sunder run` in a child process, so that the caller survives a crash, and reads its results.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package child
 
 import (
@@ -18,14 +19,14 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Ended is how a run in a process of its own ended.
+// Ended is the result of a child process.
 type Ended struct {
 	Code    int
-	Dir     string           // of the run, below the directory that it was given; "" if it left none
-	Summary *reports.Summary // of its results, if it left any
-	Trouble string           // what ended the run early, by its results; empty if nothing did
-	Stderr  string           // the last of it
-	// CPU is the time of processors that the run took, with its nodes as far as they are processes below it.
+	Dir     string           // name of the run directory in out, or ""
+	Summary *reports.Summary // nil if the run wrote no results
+	Trouble string           // the recorded reason for an early end, or ""
+	Stderr  string           // the last 4 KiB
+	// CPU is the processor time of the run, including nodes that are its descendants.
 	CPU time.Duration
 }
 
@@ -40,7 +41,7 @@ func (e Ended) Says() (v checkers.Verdict, same bool) {
 	return e.Summary.Verdict, e.Code == code || e.Code == Interrupted && e.Summary.Verdict == checkers.Invalid
 }
 
-// OwnFlagsEnv tells a process that all of its flags are given, and that sunder.yaml has none for it.
+// OwnFlagsEnv tells a process that its command line is complete, so that it ignores sunder.yaml.
 const OwnFlagsEnv = "SUNDER_OWN_FLAGS"
 
 // Run runs `sunder run` and waits until it has ended. The error is not nil if the process could not be started or was
@@ -53,7 +54,7 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 	child.Stdout, child.Stderr = &tail{w: &stdout}, &tail{w: &stderr}
 	child.Env = append(os.Environ(), OwnFlagsEnv+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) } // it heals, judges and reports
+	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
 	child.WaitDelay = 3 * time.Minute
 	if err := child.Start(); err != nil {
 		return end, err
@@ -76,7 +77,7 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 	return end, nil
 }
 
-// tail keeps the last of what is written.
+// tail keeps the last 4 KiB that are written to it.
 type tail struct{ w *bytes.Buffer }
 
 func (t *tail) Write(p []byte) (int, error) {
@@ -87,7 +88,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// CommandLine is a run as it is typed.
+// CommandLine returns the shell command for a run with these arguments.
 func CommandLine(args []string) string {
 	words := []string{"sunder run"}
 	for _, a := range args {

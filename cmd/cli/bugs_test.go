@@ -51,7 +51,7 @@ func TestEveryBugIsFound(t *testing.T) {
 	if *bugSeeds == 0 {
 		t.Skip("needs -bugs.seeds: make bugs")
 	}
-	for _, bug := range (app{Catalogue: Default()}).hunted() {
+	for _, bug := range (app{Catalogue: Default()}).reproducible() {
 		t.Run(bug.Name, func(t *testing.T) {
 			var took []time.Duration
 			runs := 0

@@ -48,7 +48,7 @@ for redistribution.`,
 	return cmd
 }
 
-// recipes returns how the targets that are named are built, and whether the program of one of them is sunder itself.
+// recipes returns the build recipes of the named targets, and whether one of the targets runs sunder itself.
 func (a app) recipes(targets []string) (recipes []programs.Recipe, self bool, err error) {
 	for _, spec := range targets {
 		name, versions, entry, err := a.findTarget(spec)

@@ -29,22 +29,23 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// Catalogue is all that the command line knows, by name. A program of one's own adds entries to those of [Default].
+// Catalogue has the targets, fleets, workloads, faults and checkers that the command line offers, by name. A custom
+// program adds its own entries to those of [Default].
 type Catalogue struct {
 	Targets map[string]harness.TargetEntry
-	// Describe reads a file that describes a target, which is then one like the others for a run. Nil reads none.
+	// Describe reads a target from a YAML file. If it is nil, such files are not supported.
 	Describe  func(path string) (name string, e harness.TargetEntry, err error)
 	Fleets    map[string]harness.FleetEntry
 	Workloads map[string]harness.WorkloadEntry
 	Nemeses   nemesis.Families
 	Checkers  checkers.Registry
-	// Demos are runs that show something, in the order in which they are best seen.
+	// Demos are the runs of 'sunder demo', in the suggested order.
 	Demos []Demo
-	// Renderers show in reports what checkers attach, by kind.
+	// Renderers draw the checkers' attachments in reports, by kind.
 	Renderers map[string]page.Renderer
 }
 
-// Default returns what comes with sunder. Each call returns a new one.
+// Default returns a new catalogue of the built-in entries.
 func Default() Catalogue {
 	return Catalogue{
 		Targets: map[string]harness.TargetEntry{
@@ -71,13 +72,13 @@ func Default() Catalogue {
 	}
 }
 
-// described reports whether a target is named by a file that describes it.
+// described reports whether a value of --target is the path of a target description.
 func (c Catalogue) described(spec string) bool {
 	return c.Describe != nil && slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(spec))
 }
 
-// findTarget reads "etcd@v3.6.5" into the target and the version, which is its default if none is
-// named, and "./mydb.yaml" into what the file describes.
+// findTarget resolves a value of --target: a name with optional versions, such as "etcd@v3.6.5", or the path of a
+// target description.
 func (c Catalogue) findTarget(spec string) (name string, versions []string, entry harness.TargetEntry, err error) {
 	if c.described(spec) {
 		name, entry, err = c.Describe(spec)
@@ -103,9 +104,14 @@ func (c Catalogue) findTarget(spec string) (name string, versions []string, entr
 	return name, versions, entry, nil
 }
 
-// names lists the names of entries for help texts.
-func names[E any](entries map[string]E) string {
-	return strings.Join(sorted(entries), ", ")
+func names[E any](entries map[string]E) string { return joined(sorted(entries)) }
+
+func joined[S ~string](names []S) string {
+	words := make([]string, len(names))
+	for i, name := range names {
+		words[i] = string(name)
+	}
+	return strings.Join(words, ", ")
 }
 
 // planted returns all bugs that can be planted, with the targets that have them, sorted by name.
@@ -141,30 +147,29 @@ func (c Catalogue) unknownBug(target string, bugs []string) error {
 	return nil
 }
 
-// hunted returns the bugs that there is a run for which is made to find them.
-func (c Catalogue) hunted() []plantedBug {
+// reproducible returns the bugs that have a reproduction command.
+func (c Catalogue) reproducible() []plantedBug {
 	return slices.DeleteFunc(c.planted(), func(b plantedBug) bool { return b.Hunt == "" })
 }
 
-// plantedBug is a bug and the target that it can be planted in.
 type plantedBug struct {
 	harness.Bug
 	Target string
 }
 
-// command is that of a run which is made to find the bug.
+// command returns the bug's reproduction command.
 func (b plantedBug) command() string { return "sunder run " + strings.Join(b.args(), " ") }
 
 func (b plantedBug) args() []string {
 	args := []string{"--target", b.Target, "--bug", b.Name}
-	if b.Hunt != "" { // it says all that matters
+	if b.Hunt != "" { // the command specifies everything that matters
 		args = append(args, "--profile", spec.ProfileFixed)
 	}
 	return append(args, strings.Fields(b.Hunt)...)
 }
 
-// huntOf returns the command of a run that is made to find a planted bug; empty if there is none, or several.
-func (c Catalogue) huntOf(bugs []string) string {
+// reproCommand returns the reproduction command of a single planted bug, or "".
+func (c Catalogue) reproCommand(bugs []string) string {
 	for _, b := range c.planted() {
 		if slices.Equal(bugs, []string{b.Name}) && b.Hunt != "" {
 			return b.command()

@@ -67,7 +67,7 @@ history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 				return usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
 			}
 			if format == printedJSON {
-				return a.judgeForPrograms(cmd, h, only, o)
+				return a.judgeJSON(cmd, h, only, o)
 			}
 			_, err = a.judge(cmd, h, only, o, verbose)
 			return err
@@ -114,13 +114,13 @@ For a directory that contains runs or suites, only rewrite the index.`,
 			}
 			results, verdict := a.judge(cmd, h, names, check.options(cmd.ErrOrStderr()), verbose)
 			if results == nil || cmd.Context().Err() != nil {
-				return verdict // what was found before stays
+				return verdict // keep the earlier results
 			}
 			run := reports.Run{Dir: dir, History: h, Results: results, Trouble: reports.Trouble(dir)}
 			if err := errors.Join(run.WriteResults(), page.Write(run, a.Renderers)); err != nil {
 				return err
 			}
-			// The indexes tell of this verdict too, if there are any.
+			// Update the indexes, if any, because they show the verdict too.
 			if whole, err := filepath.EvalSymlinks(dir); err == nil { // it may be runs/latest
 				if whole, err = filepath.Abs(whole); err == nil && exists(filepath.Join(filepath.Dir(whole), reports.IndexFile)) {
 					err = writeIndexes(filepath.Dir(whole))
@@ -138,7 +138,7 @@ For a directory that contains runs or suites, only rewrite the index.`,
 	return cmd
 }
 
-// hasRuns says whether a directory is one of runs, or of suites, and not of a run.
+// hasRuns reports whether a directory contains runs or suites, and is not itself a run.
 func hasRuns(dir string) bool {
 	if slices.ContainsFunc(history.Files(), func(name string) bool { return exists(filepath.Join(dir, name)) }) {
 		return false
@@ -155,13 +155,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// judge runs checkers and prints what they find. The error is the verdict, if it is no pass.
+// judge runs checkers and prints their results. A verdict other than valid is returned as the error.
 func (a app) judge(
-	cmd *cobra.Command,
-	h *history.History,
-	names []string,
-	o checkers.Options,
-	verbose bool,
+	cmd *cobra.Command, h *history.History, names []string, o checkers.Options, verbose bool,
 ) ([]checkers.Result, error) {
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
@@ -179,8 +175,7 @@ func (a app) judge(
 	return results, nil
 }
 
-// judgeForPrograms runs checkers and prints a document of what they find.
-func (a app) judgeForPrograms(cmd *cobra.Command, h *history.History, names []string, o checkers.Options) error {
+func (a app) judgeJSON(cmd *cobra.Command, h *history.History, names []string, o checkers.Options) error {
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
 		return err

@@ -18,7 +18,6 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// checkFlags are the flags that say how to check.
 type checkFlags struct {
 	time   time.Duration
 	memory mebibytes
@@ -34,8 +33,8 @@ func (f *checkFlags) add(flags *pflag.FlagSet) {
 	f.memory = mebibytes(checkers.Defaults().Memory >> 20)
 	flags.Var(&f.memory, "check-memory", "memory limit of each checker in MiB, not counting the history")
 	flags.Var(&f.engine, "engine",
-		"linearizability algorithm: "+engineNames()+"; auto picks the fastest exact one for each key")
-	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+modelNames()+
+		"linearizability algorithm: "+joined(register.Engines())+"; auto picks the fastest exact one for each key")
+	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+joined(serial.Models())+
 		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
 	f.known = tolerateKnownBugs
 	flags.Var(&f.known, "known-bugs", "how to treat upstream bugs that have no fix in the target's release series: "+
@@ -66,7 +65,7 @@ func (f *checkFlags) appliesToTest(test *harness.Test) error {
 	return f.appliesTo(names)
 }
 
-// options returns what the flags say; how far a long check is gets written to w.
+// options returns the checkers' options. A long check reports its progress to w.
 func (f *checkFlags) options(w io.Writer) checkers.Options {
 	return checkers.Options{
 		Time:     f.time,
@@ -103,18 +102,10 @@ func (e *engineFlag) Type() string   { return "string" }
 
 func (e *engineFlag) Set(name string) error {
 	if !slices.Contains(register.Engines(), register.Engine(name)) {
-		return fmt.Errorf("use one of %s", engineNames())
+		return fmt.Errorf("use one of %s", joined(register.Engines()))
 	}
 	*e = engineFlag(name)
 	return nil
-}
-
-func engineNames() string {
-	var names []string
-	for _, e := range register.Engines() {
-		names = append(names, string(e))
-	}
-	return strings.Join(names, ", ")
 }
 
 // modelFlag is the name of a consistency model, or empty; it implements [pflag.Value].
@@ -130,12 +121,4 @@ func (m *modelFlag) Set(name string) (err error) {
 	}
 	*m = modelFlag(model)
 	return err
-}
-
-func modelNames() string {
-	var names []string
-	for _, m := range serial.Models() {
-		names = append(names, string(m))
-	}
-	return strings.Join(names, ", ")
 }

@@ -1,5 +1,7 @@
-// Package cli is the command line of sunder. Its commands work on a [Catalogue] of targets, fleets, workloads,
-// nemeses and checkers, which is passed to [Main].
+// Package cli is the command line of sunder. Its commands work on a [Catalogue] of targets, fleets, workloads, faults
+// and checkers.
+//
+// This package is meant for users who build their own binary: add entries to [Default], and pass the result to [Main].
 package cli
 
 import (
@@ -23,7 +25,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 )
 
-// Main runs the command line of the program over a catalogue, and ends the program with its exit code.
+// Main runs the command line with a catalogue, and exits. A first interrupt ends a run gracefully, and a second at
+// once.
 func Main(c Catalogue) {
 	netns.Arrive()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -46,7 +49,7 @@ const leftBehind = `sunder: stopped at once, without healing, checking or cleani
   - Nodes on the local and netns fleets exit by themselves.
 `
 
-// Execute runs one command line over a catalogue and returns its exit code.
+// Execute runs one command with a catalogue, and returns its exit code.
 func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.Writer) (code int) {
 	defer func() {
 		if p := recover(); p != nil { // Go would exit with 2, which means unknown
@@ -90,7 +93,7 @@ func printError(w io.Writer, err error) {
 	}
 }
 
-// verdictError makes a verdict the exit code. It is not printed: the verdict was.
+// verdictError turns a verdict into an exit code. It is not printed, because the verdict already was.
 type verdictError checkers.Verdict
 
 func (v verdictError) Error() string { return checkers.Verdict(v).String() }
@@ -102,7 +105,6 @@ func (v verdictError) code() int {
 	return child.Unknown
 }
 
-// usageError is a command line that cannot be meant.
 type usageError struct {
 	command string
 	err     error
@@ -113,7 +115,7 @@ func (e usageError) Unwrap() error { return e.err }
 
 func usage(cmd *cobra.Command, err error) error { return usageError{cmd.CommandPath(), err} }
 
-// app is the command line over a catalogue.
+// app holds what all commands share.
 type app struct {
 	Catalogue
 	args []string // of the whole command line

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads/holder"
 )
 
-// newGuarddCommand runs the resource that locks guard, as a companion of a cluster.
+// newGuarddCommand returns the command that runs the guarded resource of the lock workloads.
 func newGuarddCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "guardd CONFIG",
@@ -36,7 +36,7 @@ workloads start this command themselves. CONFIG is JSON.`,
 	}
 }
 
-// newHolderdCommand runs clients that take locks, as a companion of a cluster.
+// newHolderdCommand returns the command that runs the clients of the lock workloads.
 func (a app) newHolderdCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "holderd CONFIG",

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
-// complete lets shells complete the values of a command's flags, as far as it has them.
+// complete registers shell completions for the values of a command's flags.
 func (a app) complete(cmd *cobra.Command) {
 	var bugs []string
 	for _, b := range a.planted() {
@@ -31,17 +31,11 @@ func (a app) complete(cmd *cobra.Command) {
 			continue
 		}
 		what := cobra.ShellCompDirectiveNoFileComp
-		if name == "target" { // or a file that describes one
+		if name == "target" { // may also be a file
 			what = cobra.ShellCompDirectiveDefault
 		}
-		err := cmd.RegisterFlagCompletionFunc(
-			name,
-			func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-				return values, what
-			},
-		)
-		if err != nil {
-			panic(err) // there is such a flag, and nobody else completes it
+		if err := cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, what)); err != nil {
+			panic(err) // the flag exists, and has no other completion
 		}
 	}
 }

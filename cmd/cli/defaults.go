@@ -15,8 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
-// defaultsFile has, in the directory that a command is given in, what flags are if they are not given: so that a team's
-// runs are one word.
+// defaultsFile, in the working directory, sets the defaults of flags for each command, so that a team can share them:
 //
 //	run:
 //	  target: ./mydb.yaml
@@ -24,8 +23,8 @@ import (
 //	  mix: read=50,write=50
 const defaultsFile = "sunder.yaml"
 
-// applyDefaults gives a command the flags of the file that are not given otherwise. A run that a suite, a score or a
-// shrinking makes has all of its flags, and takes none.
+// applyDefaults sets the flags that the file has and the command line does not. Nodes, and runs that a suite, score or
+// shrink starts, ignore the file.
 func (a app) applyDefaults(cmd *cobra.Command, _ []string) error {
 	isNode := os.Getenv(harness.WatchdogEnv) != ""
 	if isNode || os.Getenv(child.OwnFlagsEnv) != "" {
@@ -76,16 +75,15 @@ func (a app) applyDefaults(cmd *cobra.Command, _ []string) error {
 	return nil
 }
 
-// withoutDefaults makes a command do what it does whatever the file says: nodes, and what ends a cluster.
+// withoutDefaults makes a command ignore the file, so that a mistake in it cannot stop a node or a shutdown.
 func withoutDefaults(cmd *cobra.Command) *cobra.Command {
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return nil }
 	return cmd
 }
 
-// yieldsTo are flags of the file that make room for one of the command line with which they cannot be.
+// yieldsTo maps a flag of the file to a conflicting flag that overrides it when given on the command line.
 var yieldsTo = map[string]string{"nemesis": "schedule", "hold": "schedule", "rest": "schedule", "rate": "load"}
 
-// scalarValue refuses what is no word.
 func scalarValue(value any) error {
 	switch value.(type) {
 	case string, bool, int, int64, uint64, float64:
@@ -96,7 +94,7 @@ func scalarValue(value any) error {
 	return errors.New(`expected a word, a number or a list of them; write pairs in quotes, such as "name=value"`)
 }
 
-// placeOf says where in the file something is wrong.
+// placeOf adds the position in the file to an error.
 func placeOf(text []byte, path string, err error) error {
 	if line, column := yamlfile.Locate(text, path); line > 0 {
 		return fmt.Errorf("%s:%d:%d: %s: %w", defaultsFile, line, column, path, err)

@@ -15,24 +15,21 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 )
 
-// Demo is a run that shows something, in less than a minute.
+// Demo is a run of less than a minute that demonstrates a failure or its remedy.
 type Demo struct {
 	Name, About string
-	// Args are those of 'sunder run', with what the run is expected to end with.
+	// Args are the arguments of 'sunder run', including --expect.
 	Args string
-	// Lesson is what there is to be learned from it.
+	// Lesson is printed after a run that went as expected.
 	Lesson string
 }
 
-// demoLimit is how long clients call in a demo.
 const demoLimit = "20s"
 
-// args are the arguments of the run.
 func (d Demo) args() []string {
-	return append([]string{"--profile", spec.ProfileFixed, "--time-limit", demoLimit, "--seed", "1"}, strings.Fields(d.Args)...)
+	return strings.Fields("--profile " + spec.ProfileFixed + " --time-limit " + demoLimit + " --seed 1 " + d.Args)
 }
 
-// command is the command of the run.
 func (d Demo) command() string { return "sunder run " + strings.Join(d.args(), " ") }
 
 func (a app) newDemoCommand() *cobra.Command {
@@ -73,7 +70,7 @@ is one run of less than a minute, with a report. Without a name, list the demos.
 	return cmd
 }
 
-// show runs a demo, and says what there is to be learned if it went as it should.
+// show runs a demo, and prints its lesson if it went as expected.
 func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	console.New(cmd.ErrOrStderr()).Item("Demo: ", d.About)
 	args := append(d.args(), "--out", out, "--lesson", d.Lesson)
@@ -82,7 +79,7 @@ func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	if err := run.ParseFlags(args); err != nil {
 		return usage(cmd, err)
 	}
-	f.args = append([]string{"run"}, args...) // which a fleet may begin again with, and with nothing else
+	f.args = append([]string{"run"}, args...) // an enclosed fleet starts the program again with these arguments
 	if err := os.Setenv(child.OwnFlagsEnv, "1"); err != nil {
 		return err
 	}
@@ -91,7 +88,7 @@ func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	run.SetOut(cmd.OutOrStdout())
 	run.SetErr(cmd.ErrOrStderr())
 	err := f.run(run)
-	var exit exitCode // of a run in an enclosure
+	var exit exitCode // from a run in an enclosed fleet
 	if err == nil || errors.As(err, &exit) && exit == child.Valid {
 		fmt.Fprintln(cmd.OutOrStdout())
 		console.New(cmd.OutOrStdout()).Linef("%s", d.Lesson)

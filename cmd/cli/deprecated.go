@@ -18,7 +18,6 @@ func (f checkFormat) add(flags *pflag.FlagSet) {
 	flags.Lookup("format").Value = f
 }
 
-// Set implements [pflag.Value].
 func (f checkFormat) Set(name string) error {
 	switch inputFormat(name) {
 	case formatAuto, formatSunder, formatJepsen, formatLog:

@@ -39,7 +39,7 @@ func newDoCommand() *cobra.Command {
 			return nil
 		},
 	}
-	// What is done may look like a flag of ours: n1>n2 --no.
+	// The words of the command may look like flags, so stop parsing at the first one.
 	cmd.Flags().SetInterspersed(false)
 	declareRun(cmd, &dir)
 	return cmd
@@ -66,7 +66,7 @@ last line printed is the path of the report. The exit code follows the verdict.`
 }
 
 func down(cmd *cobra.Command, dir string) error {
-	dir, err := filepath.EvalSymlinks(dir) // latest may be another one by the time that this one is down
+	dir, err := filepath.EvalSymlinks(dir) // "latest" may point to another run by the time this one ends
 	if err != nil {
 		return usage(cmd, fmt.Errorf("%w: %w", byhand.ErrNotUp, err))
 	}
@@ -81,20 +81,15 @@ func down(cmd *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(
-		cmd.OutOrStdout(),
-		"%s: %s\n%s\n",
-		summary.Verdict,
-		console.OneLine(summary.Why),
-		filepath.Join(dir, reports.HTMLFile),
-	)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n%s\n", summary.Verdict, console.OneLine(summary.Why),
+		filepath.Join(dir, reports.HTMLFile))
 	if summary.Verdict != checkers.Valid {
 		return verdictError(summary.Verdict)
 	}
 	return nil
 }
 
-// gone waits until nobody keeps the cluster running any more.
+// gone waits until the cluster has shut down.
 func gone(ctx context.Context, r byhand.Remote) error {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()

@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// The defaults leave half a second of five for starting the program.
+// These keep the command under five seconds, including half a second to start the program.
 const (
 	doctorTimeout = 3500 * time.Millisecond
 	doctorGrace   = time.Second // for a check that timed out to clean up

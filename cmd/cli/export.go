@@ -53,7 +53,7 @@ Transactions need no --key.`,
 				}
 				return nil
 			}
-			// What is there stays until all is written, and for good if it cannot be.
+			// Convert in memory first, so that a failure leaves an existing file untouched.
 			var edn bytes.Buffer
 			if err := jepsen.WriteEDN(&edn, h, only); err != nil {
 				return usage(cmd, err)

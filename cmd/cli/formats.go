@@ -30,7 +30,6 @@ const (
 	formatJSON   inputFormat = "json"
 )
 
-// formats lists the kinds of files that histories are read from.
 var formats = map[inputFormat]struct {
 	about string
 	read  func(r io.Reader, name string) (h *history.History, warning string, err error)
@@ -42,7 +41,7 @@ var formats = map[inputFormat]struct {
 	formatJSON:   {"Jepsen's operations as JSON, in one array or one per line", unwarned(jepsen.ReadJSON)},
 }
 
-// unwarned is a reader that has nothing to warn of.
+// unwarned adapts a reader that returns no warnings.
 func unwarned(
 	read func(io.Reader, string) (*history.History, error),
 ) func(io.Reader, string) (*history.History, string, error) {
@@ -71,7 +70,7 @@ func (f *inputFormat) Set(name string) error {
 	return nil
 }
 
-// detect says what a file is that begins in this way.
+// detect guesses the format of a file from its first bytes.
 func detect(start []byte) inputFormat {
 	start = bytes.TrimLeft(start, " \t\r\n")
 	switch {
@@ -86,7 +85,7 @@ func detect(start []byte) inputFormat {
 	case bytes.Contains(start, []byte("jepsen.")):
 		return formatLog
 	default:
-		return formatSunder // which says what is wrong
+		return formatSunder // its reader reports the error
 	}
 }
 
@@ -108,16 +107,16 @@ func isJepsenObject(start []byte) bool {
 	return has["type"] && (!has["at"] || !has["kind"])
 }
 
-// How a JSON array of objects, and a line of history.txt, begin.
+// The first bytes of a JSON array of objects, and of a line of history.txt.
 var (
 	jsonArray     = regexp.MustCompile(`^\[\s*(\{\s*"|\])`)
 	operationLine = regexp.MustCompile(`^\S+\s+:(invoke|ok|fail|info)\s+:`)
 )
 
-// stdin is the name of standard input among files.
+// stdin is the file name that stands for standard input.
 const stdin = "-"
 
-// open reads the history of a run directory, or a history file, and says in which directory it is.
+// open reads a history from a run directory or a file, and also returns the directory.
 func open(path string, from inputFormat, warnings io.Writer) (h *history.History, dir string, err error) {
 	if path == stdin {
 		h, err := readHistory(os.Stdin, "standard input", from, warnings)
@@ -157,7 +156,7 @@ func readHistory(f io.Reader, name string, from inputFormat, warnings io.Writer)
 	}
 	r := bufio.NewReader(text)
 	if from == formatAuto {
-		start, _ := r.Peek(r.Size()) // the reader of the format meets the same error
+		start, _ := r.Peek(r.Size()) // the format's reader will report the error
 		from = detect(start)
 	}
 	h, warning, err := formats[from].read(r, name)

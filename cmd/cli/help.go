@@ -67,7 +67,6 @@ func printSection(p console.Printer, title string, rows []console.Row) {
 	}
 }
 
-// flagRows describes the visible flags of a set.
 func flagRows(flags *pflag.FlagSet) (rows []console.Row) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && f.Name != "help" {

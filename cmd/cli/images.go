@@ -34,14 +34,8 @@ zookeeper, it makes an image from the program installed on this machine.`,
 				return err
 			}
 			for _, i := range list {
-				fmt.Fprintf(
-					cmd.OutOrStdout(),
-					"%-30s %6.1f MB  made %s  %s\n",
-					i.Ref,
-					float64(i.Bytes)/1e6,
-					i.Made.Format(time.DateTime),
-					i.Version,
-				)
+				fmt.Fprintf(cmd.OutOrStdout(), "%-30s %6.1f MB  made %s  %s\n", i.Ref, float64(i.Bytes)/1e6,
+					i.Made.Format(time.DateTime), i.Version)
 			}
 			if len(list) == 0 {
 				fmt.Fprintln(cmd.OutOrStdout(), "no images yet; 'sunder images build etcd' makes one")

@@ -31,7 +31,6 @@ type listed struct {
 	About string `json:"about"`
 }
 
-// listFlags are the flags of sunder list.
 type listFlags struct {
 	app
 	format outputFormat
@@ -155,12 +154,10 @@ func (f *listFlags) entries(part string) ([]listed, error) {
 	return all, nil
 }
 
-// bugs returns the planted bugs that match the filter.
 func (f *listFlags) bugs() []plantedBug {
 	return slices.DeleteFunc(f.planted(), func(b plantedBug) bool { return !matches(f.only.Target, b.Target) })
 }
 
-// cases returns the entries of the matrix that match the filters.
 func (f *listFlags) cases() ([]spec.Combination, error) {
 	all, err := f.matrix()
 	return slices.DeleteFunc(all, func(c spec.Combination) bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// entryOptions are the options of all entries that a run can choose from, as flags of one command. Entries may have
-// options of the same name: the flag is then that of each.
+// entryOptions exposes the options of all catalogue entries as flags of one command. If several entries have an option
+// of the same name, the flag sets all of them.
 type entryOptions struct {
 	flags     *pflag.FlagSet
 	owners    map[string][]spec.Owner       // by flag
@@ -52,7 +52,7 @@ func newEntryOptions(c Catalogue, flags *pflag.FlagSet) *entryOptions {
 	return o
 }
 
-// add makes an option a flag of the command, or of the flag that is there another entry's too.
+// add declares an option as a flag, or attaches it to the flag of another entry's option with the same name.
 func (o *entryOptions) add(by spec.Owner, f *flag.Flag) {
 	theirs := pflag.PFlagFromGoFlag(f)
 	there := o.flags.Lookup(f.Name)
@@ -61,7 +61,7 @@ func (o *entryOptions) add(by spec.Owner, f *flag.Flag) {
 		theirs.Value = &sharedValue{theirs.Value}
 		o.flags.AddFlag(theirs)
 	case o.owners[f.Name] == nil:
-		panic(fmt.Sprintf("%s has an option --%s, which the command itself has", by, f.Name)) // a mistake in a catalogue
+		panic(fmt.Sprintf("%s has an option --%s, which the command itself has", by, f.Name)) // a bug in the catalogue
 	default:
 		shared := there.Value.(*sharedValue)
 		*shared = append(*shared, theirs.Value)
@@ -76,10 +76,9 @@ func (o *entryOptions) parts(c Catalogue) spec.Parts {
 	}
 }
 
-// sharedValue is the value of a flag that is one option of several entries.
+// sharedValue sets the options of several entries from one flag.
 type sharedValue []pflag.Value
 
-// String implements [pflag.Value].
 func (s *sharedValue) String() string {
 	if len(*s) == 0 {
 		return ""
@@ -87,10 +86,8 @@ func (s *sharedValue) String() string {
 	return (*s)[0].String()
 }
 
-// Type implements [pflag.Value].
 func (s *sharedValue) Type() string { return strings.ToLower((*s)[0].Type()) }
 
-// Set implements [pflag.Value].
 func (s *sharedValue) Set(text string) error {
 	for _, v := range *s {
 		if err := v.Set(text); err != nil {

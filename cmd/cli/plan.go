@@ -18,11 +18,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// plan is a run that is put together, and has not begun.
+// plan is a validated run that has not started.
 type plan struct {
 	test *harness.Test
-	// fleets are those that the run can be on, the preferred one first, and why explains that preference. [plan.settle]
-	// chooses one that is available.
+	// fleets can run the test, the preferred one first, and why explains that preference. [plan.settle] chooses one
+	// that is available.
 	fleets   []string
 	why      string
 	fellBack bool // the preferred fleet is not available, or its check timed out
@@ -31,7 +31,7 @@ type plan struct {
 	drawn    spec.Settings // the settings that the profile chose
 }
 
-// try says what is wrong with the arguments of a run, and runs nothing.
+// try validates the arguments of a run without running it.
 func (a app) try(args []string) error {
 	f := runFlags{app: a}
 	cmd := a.newRun(&f)
@@ -45,7 +45,6 @@ func (a app) try(args []string) error {
 	return closeTarget(p.test.Target)
 }
 
-// closeTarget ends what a target holds open, if it does.
 func closeTarget(t harness.Target) error {
 	if c, ok := t.(io.Closer); ok {
 		return c.Close()
@@ -99,7 +98,7 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (_ *plan, err error) {
 	}
 	test, where, err := s.Build(target, history.Test{
 		Started: time.Now(), Command: f.command(flags), Options: optionsOf(flags), Drawn: sorted(random),
-		Build: sunder.BuildInfo(), Hunt: f.huntOf(s.Bugs), Unrelated: f.unrelatedTo(s.Bugs), Lesson: f.lesson,
+		Build: sunder.BuildInfo(), Hunt: f.reproCommand(s.Bugs), Unrelated: f.unrelatedTo(s.Bugs), Lesson: f.lesson,
 	})
 	if err != nil {
 		return nil, err
@@ -150,7 +149,7 @@ const settleTimeout = 4 * time.Second
 // rule its fleet out: a busy machine must not change where a run takes place.
 func (p *plan) settle(ctx context.Context, options *entryOptions, timeout time.Duration) error {
 	if len(p.fleets) == 1 {
-		return nil // what it lacks, it says itself
+		return nil // opening the fleet reports any problem
 	}
 	checking, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

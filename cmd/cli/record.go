@@ -38,7 +38,7 @@ func (f *runFlags) commandLine(command string, flags *pflag.FlagSet, skip ...str
 	return strings.Join(append(words, "--seed", strconv.FormatUint(f.spec.Seed, 10)), " ")
 }
 
-// flagValue writes a flag's value as it can be given again: maps without their brackets, and in one order.
+// flagValue formats a flag's value so that it can be parsed again: lists and maps lose their brackets.
 func flagValue(flag *pflag.Flag) string {
 	v := flag.Value.String()
 	switch flag.Value.Type() {
@@ -48,7 +48,6 @@ func flagValue(flag *pflag.Flag) string {
 	return v
 }
 
-// optionsOf returns the values of all flags.
 func optionsOf(flags *pflag.FlagSet) map[string]string {
 	all := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {

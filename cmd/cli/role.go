@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// newRoleCommand returns the command by which sunder is one member of a target.
+// newRoleCommand returns the command with which sunder runs as a node of a target.
 func newRoleCommand(r harness.Role) *cobra.Command {
 	options := flag.NewFlagSet(r.Name, flag.ContinueOnError)
 	read := r.New(options)

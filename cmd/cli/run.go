@@ -50,7 +50,7 @@ fix how calls and faults interleave, so it finds a bug again often, not always.`
 
 func (f *runFlags) run(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("seed") {
-		f.spec.Seed = uint64(rand.Uint32()) // the one draw that no seed decides; it is printed and recorded
+		f.spec.Seed = uint64(rand.Uint32()) // the only unseeded choice; it is printed and recorded
 	}
 	repeat := f.commandLine("sunder "+cmd.Name(), cmd.Flags()) // before the profile adds its settings
 	p, err := f.plan(cmd.Flags())
@@ -65,7 +65,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	config := p.config
 	config.Say = cmd.ErrOrStderr()
 	enclosed, isEnclosed := fleet.(harness.Enclosed)
-	if !isEnclosed || !enclosed.Inside() { // which prints to the same terminal as the outside
+	if !isEnclosed || !enclosed.Inside() { // the outer process has already printed this
 		p.introduce(console.New(cmd.ErrOrStderr()), f.verbose)
 	}
 	if isEnclosed && !enclosed.Inside() {
@@ -94,12 +94,12 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		test.Progress = show.Update
 	}
 	say := cmd.OutOrStdout()
-	if f.format == printedJSON { // the document alone is on standard output
+	if f.format == printedJSON { // standard output is reserved for the JSON document
 		say = cmd.ErrOrStderr()
 	}
 	if f.spec.Manual {
-		letGo := f.letHandsAct(cmd, say, test, fleet)
-		defer letGo()
+		stop := f.enableManualFaults(cmd, say, test, fleet)
+		defer stop()
 	}
 	options := f.check.options(cmd.ErrOrStderr())
 	if f.spec.Expect.AllowsViolation() && len(f.spec.Bugs) == 0 && !f.spec.Given["known-bugs"] {
@@ -119,7 +119,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	return f.conclude(cmd, say, outcome, err)
 }
 
-// introduce says what is tested, where, for how long and with which seed.
+// introduce prints the target, fleet, duration and seed of the test.
 func (p *plan) introduce(out console.Printer, verbose bool) {
 	t := p.test
 	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
@@ -148,7 +148,7 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 	fmt.Fprintln(out)
 }
 
-// runner judges by the catalogue's checkers; warnings are written to w.
+// runner returns a runner with the catalogue's checkers, which writes warnings to w.
 func (a app) runner(o checkers.Options, w io.Writer) sunder.Runner {
 	return sunder.Runner{
 		Checkers: a.Checkers, Options: o, Renderers: a.Renderers,
@@ -171,8 +171,7 @@ func (f *runFlags) say(out console.Printer, o sunder.Outcome) {
 	}
 }
 
-// conclude says where the report is, renews the index, and turns what came of the run into one error: a violation is
-// one, whatever else went wrong.
+// conclude prints the report's path, updates the index, and turns the outcome into an error for the exit code.
 func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome, err error) error {
 	if o.Results != nil {
 		if indexErr := index.Write(f.out); indexErr != nil {
@@ -186,7 +185,7 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		}
 	}
 	switch {
-	case f.spec.Expect.AllowsViolation() && err != nil: // whatever was found, the run did not come to its end
+	case f.spec.Expect.AllowsViolation() && err != nil: // an expectation is not met by a run that did not finish
 		return err
 	case f.spec.Expect.AllowsViolation() && o.Results != nil:
 		if unmet := f.spec.Expect.Unmet(o.Summary); unmet != "" {
@@ -197,7 +196,7 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 			return verdictError(checkers.Invalid)
 		}
 	case o.Verdict == checkers.Invalid && !errors.Is(o.Trouble, context.Canceled):
-		if err != nil { // a violation is one, whatever else went wrong
+		if err != nil { // a violation takes precedence over other errors
 			printError(cmd.ErrOrStderr(), err)
 		}
 		return verdictError(o.Verdict)
@@ -209,7 +208,6 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 	return nil
 }
 
-// writeDocument writes an outcome for programs.
 func writeDocument(w io.Writer, o sunder.Outcome) error {
 	document := struct {
 		Dir     string            `json:"dir"`

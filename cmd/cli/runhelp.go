@@ -55,9 +55,9 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 	printSection(p, "More flags, which --help --verbose describes", more)
 
 	target, _, _ := strings.Cut(f.spec.Target, "@")
-	named := slices.DeleteFunc(
-		slices.Concat(spec.Owners("workload", f.spec.Workload), spec.Owners("target", target), spec.Owners("fleet", f.spec.Fleet)),
-		func(o spec.Owner) bool { return !flags.Changed(o.Kind) })
+	named := slices.Concat(spec.Owners("workload", f.spec.Workload), spec.Owners("target", target),
+		spec.Owners("fleet", f.spec.Fleet))
+	named = slices.DeleteFunc(named, func(o spec.Owner) bool { return !flags.Changed(o.Kind) })
 	for _, o := range named {
 		var rows []console.Row
 		if declared := f.options.declared[o]; declared != nil {

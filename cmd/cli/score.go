@@ -23,13 +23,12 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// scoreFlags are the flags of sunder score.
 type scoreFlags struct {
 	app
 	target, bugs, out, shard, baseline string
 	format                             outputFormat
 	profiles                           []string
-	seeds, rights                      int
+	seeds, controls                    int
 	seed                               uint64
 	limit, budget                      time.Duration
 	list                               bool
@@ -73,17 +72,16 @@ found less often than in --baseline; else 0.`,
 	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
 		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
-	flags.IntVar(&f.rights, "control-runs", -1,
+	flags.IntVar(&f.controls, "control-runs", -1,
 		"runs without a bug for each profile; -1 means as many as with a bug; --right is an alias")
-	flags.IntVar(&f.rights, "right", -1, "alias of --control-runs")
+	flags.IntVar(&f.controls, "right", -1, "alias of --control-runs")
 	flags.Lookup("right").Hidden = true
 	flags.Uint64Var(&f.seed, "seed", 1, "first seed; each bug adds its own offset")
 	flags.DurationVar(&f.limit, "time-limit", time.Minute, "time limit of each run")
 	flags.StringVar(&f.shard, "shard", "1/1", "run only the i-th of n parts, as i/n")
 	flags.DurationVar(&f.budget, "time-budget", 0, "do not start runs that may end after this time (default no limit)")
 	flags.StringVarP(&f.out, "out", "o", filepath.Join(sunder.DefaultOut, "score"), "`directory` for results")
-	flags.StringVar(&f.baseline, "baseline", "",
-		"earlier score; fail if a bug is now found significantly less often")
+	flags.StringVar(&f.baseline, "baseline", "", "earlier score; fail if a bug is now found significantly less often")
 	flags.BoolVar(&f.list, "list", false, "print the existing results without running anything")
 	f.format.add(flags)
 	return cmd
@@ -128,7 +126,7 @@ func (f *scoreFlags) run(cmd *cobra.Command, parts []string) error {
 	return f.conclude(cmd, s, former)
 }
 
-// build builds the servers of the runs, if they are built: that takes longer than a run may.
+// build builds the target's servers in advance, because that takes longer than a run is allowed to.
 func (f *scoreFlags) build(cmd *cobra.Command) error {
 	entry := f.Targets[f.target]
 	if entry.Recipe == nil {
@@ -143,7 +141,7 @@ func (f *scoreFlags) build(cmd *cobra.Command) error {
 	return nil
 }
 
-// plan says which runs are to be made.
+// plan returns the runs of this shard, and the baseline if there is one.
 func (f *scoreFlags) plan() (cells []scoring.Cell, former *score.Score, err error) {
 	i, n, err := parseShard(f.shard)
 	switch {
@@ -173,15 +171,15 @@ func (f *scoreFlags) plan() (cells []scoring.Cell, former *score.Score, err erro
 			return nil, nil, fmt.Errorf("--profile %q: %w", p, err)
 		}
 	}
-	rights := f.rights
-	if rights < 0 {
-		rights = len(bugs) * f.seeds
+	controls := f.controls
+	if controls < 0 {
+		controls = len(bugs) * f.seeds
 	}
-	cells = scoring.Plan(f.profiles, bugs, rights, f.target, f.seed, f.seeds)
+	cells = scoring.Plan(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
 	return scoring.Shard(cells, len(f.profiles), i, n), former, nil
 }
 
-// choose returns the bugs that are asked for.
+// choose returns the bugs that --bugs selects.
 func (f *scoreFlags) choose() (cells []scoring.Cell, err error) {
 	names := strings.Split(f.bugs, ",")
 	for _, b := range f.planted() {
@@ -198,10 +196,7 @@ func (f *scoreFlags) choose() (cells []scoring.Cell, err error) {
 	}
 	if f.bugs != bugsAll && f.bugs != bugsTuned && f.bugs != bugsHeldOut && len(cells) != len(names) {
 		return nil, fmt.Errorf(
-			"%q is not all, tuned, heldout, or a list of bugs of %s; 'sunder list bugs' has their names",
-			f.bugs,
-			f.target,
-		)
+			"%q is not all, tuned, heldout, or a list of bugs of %s; 'sunder list bugs' has their names", f.bugs, f.target)
 	}
 	if len(cells) == 0 {
 		return nil, fmt.Errorf("no bugs can be planted in %s", f.target)
@@ -209,7 +204,7 @@ func (f *scoreFlags) choose() (cells []scoring.Cell, err error) {
 	return cells, nil
 }
 
-// begin returns the score that is in the directory already, or a new one, with the runs of other scores.
+// begin loads the score in the output directory, or creates one, and merges the other scores into it.
 func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, err error) {
 	if err := os.MkdirAll(f.out, 0o755); err != nil {
 		return s, err
@@ -227,12 +222,8 @@ func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, 
 	case s.Target != f.target && !f.list:
 		return s, fmt.Errorf("%s contains a score of %s, not of %s; use another directory", f.out, s.Target, f.target)
 	case s.Limit != f.limit && !f.list:
-		return s, fmt.Errorf(
-			"%s contains a score with runs of %s; use --time-limit %s, or another directory",
-			f.out,
-			s.Limit,
-			s.Limit,
-		)
+		return s, fmt.Errorf("%s contains a score with runs of %s; use --time-limit %s, or another directory", f.out,
+			s.Limit, s.Limit)
 	case s.Build["revision"] != sunder.BuildInfo()["revision"] && !f.list:
 		return s, fmt.Errorf("%s contains a score of revision %.12s; use another directory", f.out, s.Build["revision"])
 	}
@@ -260,7 +251,7 @@ func (f *scoreFlags) begin(parts []string, former *score.Score) (s score.Score, 
 	return s, nil
 }
 
-// conclude says what came of the score.
+// conclude prints the score, and returns an error if it is incomplete, has false alarms, or is worse than the baseline.
 func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.Score) error {
 	w := cmd.OutOrStdout()
 	if f.format == printedJSON {
@@ -269,25 +260,15 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 		}
 		w = cmd.ErrOrStderr()
 	}
-	red := !s.Whole()
+	failed := !s.Whole()
 	for _, p := range s.Profiles {
 		for _, r := range s.Rows(p) {
 			mark := ""
 			if r.HeldOut {
 				mark = "held out"
 			}
-			fmt.Fprintf(
-				w,
-				"%-28s found in %2d of %-2d runs (%s to %s)  median %-7s %-9s %s\n",
-				r.Bug,
-				r.Found,
-				r.Runs,
-				score.Percent(r.Low),
-				score.Percent(r.High),
-				score.Seconds(r.Median),
-				mark,
-				strings.Join(r.First, ", "),
-			)
+			fmt.Fprintf(w, "%-28s found in %2d of %-2d runs (%s to %s)  median %-7s %-9s %s\n", r.Bug, r.Found, r.Runs,
+				score.Percent(r.Low), score.Percent(r.High), score.Seconds(r.Median), mark, strings.Join(r.First, ", "))
 		}
 		for _, held := range []bool{false, true} {
 			if t := s.Totals(p, held); t.Bugs > 0 {
@@ -304,11 +285,11 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 				"%d errors; %.0f operations a second\n",
 				p, right.Runs, right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
 		}
-		red = red || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
+		failed = failed || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
 		if former != nil {
 			for _, bug := range s.Lost(*former, p) {
 				fmt.Fprintf(w, "%s: %s is found significantly less often than in the baseline\n", p, bug)
-				red = true
+				failed = true
 			}
 		}
 	}
@@ -321,7 +302,7 @@ func (f *scoreFlags) conclude(cmd *cobra.Command, s score.Score, former *score.S
 		}
 	}
 	fmt.Fprintln(w, filepath.Join(f.out, score.HTMLFile))
-	if red {
+	if failed {
 		return exitCode(child.Invalid)
 	}
 	return nil

@@ -42,7 +42,7 @@ Routes for programs:
 			token := rand.Text()
 			handler, err := server.Server{
 				Dir: dir, Token: token,
-				Hands: func(run string) server.Hands { return handsOf{byhand.Remote{Dir: filepath.Join(dir, run)}} },
+				Hands: func(run string) server.Hands { return remoteCluster{byhand.Remote{Dir: filepath.Join(dir, run)}} },
 			}.Handler()
 			if err != nil {
 				return usage(cmd, err)
@@ -54,7 +54,7 @@ Routes for programs:
 			}
 			server := &http.Server{
 				Handler: handler, ReadHeaderTimeout: 10 * time.Second,
-				BaseContext: func(net.Listener) context.Context { return cmd.Context() }, // streams end with us
+				BaseContext: func(net.Listener) context.Context { return cmd.Context() }, // end event streams on shutdown
 			}
 			stop := context.AfterFunc(cmd.Context(), func() { _ = server.Close() })
 			defer stop()
@@ -69,11 +69,11 @@ Routes for programs:
 	return cmd
 }
 
-// handsOf is how the server reaches a cluster that 'sunder up' keeps running.
-type handsOf struct{ byhand.Remote }
+// remoteCluster connects the server to a cluster that 'sunder up' keeps running.
+type remoteCluster struct{ byhand.Remote }
 
 // State implements [server.Hands].
-func (h handsOf) State(ctx context.Context) (json.RawMessage, error) {
+func (h remoteCluster) State(ctx context.Context) (json.RawMessage, error) {
 	s, err := h.Remote.State(ctx)
 	if errors.Is(err, byhand.ErrNotUp) {
 		err = fmt.Errorf("%w: %w", server.ErrNobody, err)

@@ -21,7 +21,6 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// shrinkFlags are the flags of sunder shrink.
 type shrinkFlags struct {
 	app
 	tries, need int
@@ -90,19 +89,15 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	if smallest.Made == 0 {
 		fmt.Fprintf(cmd.OutOrStdout(), "nothing smaller failed %d of %d times: this is the original run\n", f.need, f.tries)
 	} else {
-		fmt.Fprintf(
-			cmd.OutOrStdout(),
-			"failed in %s; their reports are in %s\n",
-			smallest,
-			filepath.Join(s.Out, reports.IndexFile),
-		)
+		fmt.Fprintf(cmd.OutOrStdout(), "failed in %s; their reports are in %s\n", smallest,
+			filepath.Join(s.Out, reports.IndexFile))
 	}
 	return err
 }
 
-// changed returns the options of a run that are not the defaults, and those that may be made smaller.
+// changed returns the options of a run that differ from the defaults, and those that shrinking may reduce.
 func (a app) changed(options map[string]string) map[string]string {
-	flags := map[string]string{"profile": spec.ProfileFixed} // what was drawn is in the options
+	flags := map[string]string{"profile": spec.ProfileFixed} // the options include the randomized settings
 	defaults := runFlags{app: a}
 	all := a.newRun(&defaults).Flags()
 	applies := defaults.spec.Parts.Applies
@@ -110,7 +105,7 @@ func (a app) changed(options map[string]string) map[string]string {
 	all.VisitAll(func(f *pflag.Flag) {
 		value, known := options[f.Name]
 		switch {
-		case f.Name == "nemesis" && options["schedule"] != "": // which has the faults
+		case f.Name == "nemesis" && options["schedule"] != "": // the schedule replaces the nemesis
 		case !known, f.Name == "out", f.Name == "profile", f.Name == "quiet", f.Name == "format", f.Name == "expect",
 			strings.HasPrefix(f.Name, "check-"):
 		case value != flagValue(f), slices.Contains(shrinkable, f.Name) && applies(f.Name, options["workload"]):

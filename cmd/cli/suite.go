@@ -30,12 +30,11 @@ import (
 //go:embed suites
 var embeddedSuites embed.FS
 
-// bugSuite is the name of the suite of all bugs that can be planted, which is made up from the list of them.
+// bugSuite names the suite that is generated from the list of planted bugs.
 const bugSuite = "bugs"
 
-// suiteNames lists the suites that come with sunder.
 func (a app) suiteNames() []string {
-	entries, _ := embeddedSuites.ReadDir("suites") // embedded: it is there
+	entries, _ := embeddedSuites.ReadDir("suites") // embedded, so it cannot fail
 	var names []string
 	for _, e := range entries {
 		names = append(names, strings.TrimSuffix(e.Name(), ".yaml"))
@@ -43,7 +42,7 @@ func (a app) suiteNames() []string {
 	return slices.Sorted(slices.Values(append(names, bugSuite)))
 }
 
-// bugSuiteText is a suite in which each planted bug that has a hunt is hunted, and must be found.
+// bugSuiteText generates a suite that runs each bug's reproduction command, and expects a violation.
 func (a app) bugSuiteText() ([]byte, error) {
 	type run struct {
 		Target   string              `json:"target"`
@@ -53,7 +52,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 		Expect   reports.Expectation `json:"expect"`
 	}
 	var runs []run
-	for _, b := range a.hunted() {
+	for _, b := range a.reproducible() {
 		flags := a.newRunCommand().Flags()
 		if err := flags.Parse(strings.Fields(b.Hunt)); err != nil {
 			return nil, fmt.Errorf("bug %s: %w", b.Name, err)
@@ -75,7 +74,6 @@ func (a app) bugSuiteText() ([]byte, error) {
 	})
 }
 
-// suiteFlags are the flags of sunder suite.
 type suiteFlags struct {
 	app
 	out, only, shard string
@@ -121,7 +119,7 @@ unknown or did not run; else 0.`,
 	return cmd
 }
 
-// exitCode is an error that is an exit code, of which everything has been said.
+// exitCode is an error that only sets the exit code. Its message has already been printed.
 type exitCode int
 
 func (c exitCode) Error() string { return fmt.Sprintf("exit code %d", int(c)) }
@@ -160,14 +158,14 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	err = publish(cmd, f.out, result, f.format)
 	if verdict := verdictOf(result); result.Worst() == reports.Failed || err == nil && cmd.Context().Err() == nil {
 		if err != nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err) // a failure stands whatever could not be written
+			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err) // a failed test takes precedence over a write error
 		}
 		return verdict
 	}
 	return errors.Join(err, cmd.Context().Err())
 }
 
-// begin claims the directory of a suite, and says there what is to be run.
+// begin claims the suite's directory, and records all its tests there as not yet run.
 func (f *suiteFlags) begin(s *suite.Suite) (reports.Suite, error) {
 	result := reports.Suite{Name: s.Name, Started: time.Now()}
 	if i, n, err := parseShard(f.shard); err == nil && n > 1 {
@@ -188,7 +186,7 @@ func (f *suiteFlags) begin(s *suite.Suite) (reports.Suite, error) {
 	return result, result.Claim(f.out)
 }
 
-// verdictOf makes the worst of a suite's outcomes an exit code.
+// verdictOf turns the worst outcome of a suite into an exit code.
 func verdictOf(s reports.Suite) error {
 	switch s.Worst() {
 	case reports.Failed:
@@ -202,8 +200,7 @@ func verdictOf(s reports.Suite) error {
 	}
 }
 
-// publish says what became of a suite where people look, and writes all that it leaves. What was found is said whatever
-// cannot be written.
+// publish prints the outcome of a suite, and writes its files. It prints the outcome even if writing fails.
 func publish(cmd *cobra.Command, dir string, s reports.Suite, format outputFormat) error {
 	w := cmd.OutOrStdout()
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
@@ -230,7 +227,7 @@ func publish(cmd *cobra.Command, dir string, s reports.Suite, format outputForma
 	return err
 }
 
-// writeIndexes writes the index of a suite's runs, and renews the one over several suites, if there is one.
+// writeIndexes writes the index of a suite's runs, and updates the parent directory's index if there is one.
 func writeIndexes(dir string) error {
 	err := index.Write(dir)
 	dir = filepath.Clean(dir)
@@ -280,7 +277,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 	return s, nil
 }
 
-// choose leaves the cells that are asked for.
+// choose returns the test cases that the flags select.
 func (f *suiteFlags) choose(cells []suite.Cell) ([]suite.Cell, error) {
 	only, err := regexp.Compile(f.only)
 	if err != nil {

@@ -24,16 +24,13 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// upDefaults are what a cluster that is held up has for flags of a run. Clients call a little all the while, so that
-// what is done by hand can be judged.
-var upDefaults = map[string]string{
-	"nemesis": "none", "profile": spec.ProfileFixed, "rate": "100", "time-limit": "12h",
-}
+// upDefaults override the defaults of run. A light load continues throughout, so that manual faults can be checked.
+var upDefaults = map[string]string{"nemesis": "none", "profile": spec.ProfileFixed, "rate": "100", "time-limit": "12h"}
 
-// detachedEnv tells a process that nobody types anything.
+// detachedEnv marks the background process, which has no prompt.
 const detachedEnv = "SUNDER_UP_DETACHED"
 
-// upLog is where a cluster that is held up in the background says what it has to say, beside the runs.
+// upLog is the log of background processes, in the output directory.
 const upLog = "up.log"
 
 func (a app) newUpCommand() *cobra.Command {
@@ -51,12 +48,11 @@ calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 	for name, value := range upDefaults {
 		flag := cmd.Flags().Lookup(name)
 		if err := flag.Value.Set(value); err != nil {
-			panic(err) // a mistake in the table
+			panic(err) // a bug in the table
 		}
 		flag.DefValue = value
 	}
-	cmd.Flags().BoolVarP(&detach, "detach", "d", false,
-		"keep the cluster running in the background")
+	cmd.Flags().BoolVarP(&detach, "detach", "d", false, "keep the cluster running in the background")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if detach {
 			return f.detach(cmd)
@@ -66,8 +62,8 @@ calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 	return cmd
 }
 
-// terminalInput returns what the user types, for a run inside an enclosure. It is handed on by us: a process that is
-// not in the foreground must not read from a terminal.
+// terminalInput returns standard input for a run in an enclosed fleet. A terminal is copied through a pipe, because a
+// process that is not in the foreground must not read from it.
 func terminalInput() *os.File {
 	if os.Getenv(detachedEnv) != "" {
 		return nil
@@ -86,14 +82,12 @@ func terminalInput() *os.File {
 	return read
 }
 
-// letHandsAct lets hands act on a test that is about to be run. What it returns is to be called when that is over.
-func (f *runFlags) letHandsAct(
+// enableManualFaults enables manual faults for a test that is about to run. Call the returned function after the run.
+func (f *runFlags) enableManualFaults(
 	cmd *cobra.Command, out io.Writer, test *harness.Test, fleet harness.FleetOptions,
-) (letGo func()) {
+) (stop func()) {
 	test.Hands = harness.NewHands()
-	desk := &byhand.Desk{
-		Hands: test.Hands, Families: f.Nemeses, Nodes: harness.NodeNames(test.Nodes), Dir: test.Dir,
-	}
+	desk := &byhand.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: harness.NodeNames(test.Nodes), Dir: test.Dir}
 	test.Progress = desk.See
 	warn := cmd.ErrOrStderr()
 	ctx, cancel := context.WithCancel(cmd.Context())
@@ -108,7 +102,7 @@ func (f *runFlags) letHandsAct(
 			}
 		})
 	}
-	go func() { // which reads until the process ends, if nobody types anything
+	go func() { // not waited for: it may block on standard input until the process exits
 		select {
 		case <-ctx.Done():
 			return
@@ -122,11 +116,11 @@ func (f *runFlags) letHandsAct(
 	return func() { cancel(); serving.Wait() }
 }
 
-// introduceCluster says what is up, and how it is reached.
+// introduceCluster prints the cluster's status and how to reach it.
 func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness.Test, fleet harness.FleetOptions) {
 	s, err := desk.State()
 	if err != nil {
-		return // it goes down already
+		return // already shutting down
 	}
 	if err := desk.Do(context.Background(), "status", w); err != nil {
 		return
@@ -150,10 +144,10 @@ func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness
 	fmt.Fprintf(w, "%s%s; type 'help' for the commands, which 'sunder do' takes too\n", upMark, test.Dir)
 }
 
-// upMark begins the line that says that a cluster is up, and where.
+// upMark starts the line that announces a running cluster and its directory.
 const upMark = "up: "
 
-// prompt carries out what is typed until it ends, and then lets the cluster go down.
+// prompt executes commands until the input ends, and then shuts the cluster down.
 func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer) {
 	file, ok := out.(*os.File)
 	asks := ok && term.IsTerminal(int(file.Fd()))
@@ -173,25 +167,25 @@ func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer)
 			fmt.Fprintln(out, err)
 		}
 	}
-	_ = desk.Do(ctx, "down", out) // it may go down already
+	_ = desk.Do(ctx, "down", out) // it may already be shutting down
 }
 
-// interruptPatience is how long a cluster that was interrupted may take to be healed and judged.
-const interruptPatience = 3 * time.Minute
+// interruptTimeout is the time that an interrupted run gets to heal and check its history.
+const interruptTimeout = 3 * time.Minute
 
-// ofGoRun is where 'go run' builds a program, which it removes when the program ends.
-var ofGoRun = regexp.MustCompile(`/go-build\d+/.*/exe/`)
+// goRunPath matches the path of a program that 'go run' built, and deletes when it exits.
+var goRunPath = regexp.MustCompile(`/go-build\d+/.*/exe/`)
 
-// detach starts the same in the background, and returns once it serves.
+// detach runs the same command in the background, and returns once the cluster serves.
 func (f *runFlags) detach(cmd *cobra.Command) error {
-	if _, err := f.plan(cmd.Flags()); err != nil { // what is wrong is said here
+	if _, err := f.plan(cmd.Flags()); err != nil { // report usage errors in the foreground
 		return usage(cmd, err)
 	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	if ofGoRun.MatchString(filepath.ToSlash(program)) {
+	if goRunPath.MatchString(filepath.ToSlash(program)) {
 		return usage(cmd, errors.New(
 			"--detach: 'go run' deletes the program when it exits; install it first with 'go install'"))
 	}
@@ -199,7 +193,7 @@ func (f *runFlags) detach(cmd *cobra.Command) error {
 		return usage(cmd, fmt.Errorf("--out: %w", err))
 	}
 	path := filepath.Join(f.out, upLog)
-	log, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644) // others of this directory may be up
+	log, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644) // other clusters may share the log
 	if err != nil {
 		return err
 	}
@@ -219,18 +213,18 @@ func (f *runFlags) detach(cmd *cobra.Command) error {
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
 	err = follow(cmd.Context(), path, begin, ended, cmd.OutOrStdout())
-	if cmd.Context().Err() != nil { // nobody would know of it
+	if cmd.Context().Err() != nil { // interrupted: do not leave a cluster that the user does not know of
 		err = errors.Join(err, child.Process.Signal(os.Interrupt))
 		select {
 		case how := <-ended:
 			err = errors.Join(err, how)
-		case <-time.After(interruptPatience):
+		case <-time.After(interruptTimeout):
 		}
 	}
 	return err
 }
 
-// follow shows what a process writes to a file until it says that the cluster is up, or ends.
+// follow copies a process's log to w until the cluster is up or the process exits.
 func follow(ctx context.Context, path string, begin int64, ended <-chan error, w io.Writer) error {
 	file, err := os.Open(path)
 	if err != nil {
@@ -245,7 +239,7 @@ func follow(ctx context.Context, path string, begin int64, ended <-chan error, w
 	defer tick.Stop()
 	show := func() (up bool) {
 		for {
-			line, err := lines.ReadString('\n') // the process writes lines at once
+			line, err := lines.ReadString('\n') // the process writes whole lines
 			fmt.Fprint(w, line)
 			if err != nil || strings.HasPrefix(line, upMark) {
 				return err == nil

@@ -95,6 +95,6 @@ func TestAClusterInTheBackground(t *testing.T) {
 }
 
 func TestWhereGoRunBuilds(t *testing.T) {
-	require.True(t, ofGoRun.MatchString("/tmp/go-build1234/b001/exe/sunder"))
-	require.False(t, ofGoRun.MatchString("/home/me/go/bin/sunder"))
+	require.True(t, goRunPath.MatchString("/tmp/go-build1234/b001/exe/sunder"))
+	require.False(t, goRunPath.MatchString("/home/me/go/bin/sunder"))
 }

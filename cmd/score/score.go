@@ -1,5 +1,7 @@
-// Package score runs what a score is of: each planted bug with each seed under each profile, and right systems as
-// often.
+// Package score executes the runs of a score: each planted bug with each seed under each profile, and control runs
+// without a bug.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package score
 
 import (
@@ -17,16 +19,16 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// Cell is a run that is to be made.
+// Cell is one planned run.
 type Cell struct {
-	Profile string // the name of a profile, and flags after it
-	// Target and Bug say what is run; no bug is a right system.
+	Profile string // a profile's name, optionally followed by flags
+	// Bug is empty for a control run.
 	Target, Bug string
 	HeldOut     bool
 	Seed        uint64
 }
 
-// Args are the arguments of the run.
+// Args returns the arguments of 'sunder run'.
 func (c Cell) Args(limit time.Duration) []string {
 	words := strings.Fields(c.Profile)
 	args := append([]string{
@@ -39,8 +41,8 @@ func (c Cell) Args(limit time.Duration) []string {
 	return args
 }
 
-// Plan returns the runs of a score in the order in which they are made. Runs that are compared with each other are
-// next to each other, so that a score that is ended early covers all bugs and profiles about equally.
+// Plan returns the runs of a score in order, with rights control runs per profile. Runs that are compared are adjacent,
+// so that a score that ends early covers all bugs and profiles about equally.
 func Plan(profiles []string, bugs []Cell, rights int, target string, first uint64, seeds int) (cells []Cell) {
 	right := 0
 	for i := range seeds {
@@ -49,21 +51,21 @@ func Plan(profiles []string, bugs []Cell, rights int, target string, first uint6
 				b.Profile, b.Seed = p, seedsOf(b.Bug)+first+uint64(i)
 				cells = append(cells, b)
 			}
-			// Right systems come in between, evenly, each with a seed of its own.
+			// Spread the control runs evenly, each with its own seed.
 			for due := rights * (i*len(bugs) + j + 1) / (seeds * len(bugs)); right < due; right++ {
-				cells = appendRight(cells, profiles, target, first+uint64(right))
+				cells = appendControl(cells, profiles, target, first+uint64(right))
 			}
 		}
 	}
 	for ; right < rights; right++ {
-		cells = appendRight(cells, profiles, target, first+uint64(right))
+		cells = appendControl(cells, profiles, target, first+uint64(right))
 	}
 	return cells
 }
 
-// Shard returns the i-th of n parts, from 1, of a plan for a number of profiles. Runs that are compared stay together.
-// The parts are dealt in a shuffled order: a plan repeats itself, so taking turns would give one part all runs of the
-// same bugs, and some parts would take much longer than others.
+// Shard returns the i-th of n parts of a plan, counting from 1. Runs that are compared stay together. The assignment is
+// shuffled: a plan is periodic, so round-robin would give one part all runs of the same bugs, and the parts would
+// differ greatly in duration.
 func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
 	for k, place := range rand.New(rand.NewPCG(0, 0)).Perm(len(cells) / profiles) {
 		if place%n == i-1 {
@@ -73,36 +75,35 @@ func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
 	return part
 }
 
-// seedsOf returns the number that the seeds of a bug are counted from. A seed decides the size of the cluster, its
-// timeouts and its load. If all bugs shared their seeds, a score would try only a few settings, and its runs would not
-// be independent, which its intervals and tests assume.
+// seedsOf returns the offset of a bug's seeds. A seed decides the cluster's size, timeouts and load. If all bugs shared
+// their seeds, a score would try few settings, and its runs would not be independent, as its statistics assume.
 func seedsOf(bug string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(bug))%100_000) * 10_000 }
 
-func appendRight(cells []Cell, profiles []string, target string, seed uint64) []Cell {
+func appendControl(cells []Cell, profiles []string, target string, seed uint64) []Cell {
 	for _, p := range profiles {
 		cells = append(cells, Cell{Profile: p, Target: target, Seed: seed})
 	}
 	return cells
 }
 
-// Runner makes the runs of a score, one after the other: two at a time would starve each other.
+// Runner executes the runs of a score one at a time, because concurrent runs would compete for CPU.
 type Runner struct {
-	// Program is the sunder that runs them, and Out the directory of the score.
+	// Program is the path of the sunder binary, and Out the directory of the score.
 	Program, Out string
 	Limit        time.Duration
-	// Budget is after how long no run is begun any more; 0 is no limit.
+	// Budget limits the total time: no run starts that would end later. 0 means no limit.
 	Budget time.Duration
-	// Ended is told of each run.
+	// Ended is called after each run.
 	Ended func(done, of int, r score.Run)
 }
 
-// slack is how much longer than its load a run may take, and usualSlack how much longer it usually does.
+// A run may take slack longer than its load, and usually takes usualSlack longer.
 const (
 	slack      = 4 * time.Minute
 	usualSlack = 20 * time.Second
 )
 
-// Run makes the runs that the score does not have yet, and broken ones once more, and saves it after each.
+// Run executes the runs that the score lacks or that ended in an error, and saves the score after each.
 func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 	began := time.Now()
 	for i, c := range cells {
@@ -158,11 +159,11 @@ func (r Runner) run(ctx context.Context, c Cell) score.Run {
 		run.Status = score.Unsure
 	}
 	if of.Found != nil {
-		// A violation that shows only after the load counts as found at its end: runs that missed it looked no longer.
+		// Cap the time at the limit, because runs that missed the bug were not observed for longer either.
 		run.After, run.Checker = min(of.Found.After, r.Limit), of.Found.Checker
 	}
-	if run.Status == score.Found || run.Status == score.Missed || run.Status == score.Passed { // the others are looked at
-		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // if it stays, it does no harm
+	if run.Status == score.Found || run.Status == score.Missed || run.Status == score.Passed {
+		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // only other runs need inspection; a leftover is harmless
 		run.Dir = ""
 	}
 	return run

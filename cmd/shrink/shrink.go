@@ -1,4 +1,6 @@
-// Package shrink looks for a smaller run that is invalid too, by running smaller ones.
+// Package shrink reduces an invalid run by trying smaller ones.
+//
+// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package shrink
 
 import (
@@ -17,7 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// Command is a run with some flags, as it is typed.
+// Command returns the shell command for a run with these flags.
 func Command(flags map[string]string) string { return child.CommandLine(argsOf(flags)) }
 
 func argsOf(flags map[string]string) (args []string) {
@@ -27,24 +29,24 @@ func argsOf(flags map[string]string) (args []string) {
 	return args
 }
 
-// Shrinker runs smaller and smaller runs.
+// Shrinker searches for the smallest run that is still invalid.
 type Shrinker struct {
-	// Tries is how often a smaller run is tried, and Need in how many of them it must be invalid.
+	// Each smaller run is tried up to Tries times, and must be invalid in Need of them.
 	Tries, Need int
-	// Out is the directory for the runs, and Program the sunder that runs them.
+	// Out is the directory for the runs, and Program the path of the sunder binary.
 	Out, Program string
-	// Say is told what became of each smaller run.
+	// Say receives the result of each smaller run.
 	Say func(format string, args ...any)
 }
 
-// Tried is what became of the tries of a run.
+// Tried is the result of the tries of one run.
 type Tried struct {
 	Flags                   map[string]string
 	Made, invalid, verdicts int
-	trouble                 string // of the last that came to no verdict
+	trouble                 string // error of the last try without a verdict
 }
 
-// String says in how many of the tries it was invalid.
+// String says how many of the tries were invalid.
 func (t Tried) String() string {
 	text := fmt.Sprintf("%d of %d tries", t.invalid, t.Made)
 	if broken := t.Made - t.verdicts; broken > 0 {
@@ -53,12 +55,10 @@ func (t Tried) String() string {
 	return text
 }
 
-// Shrink returns the smallest run that it found, with no tries if nothing smaller failed. Interrupted, it returns the
-// smallest so far. If no run at all comes to a verdict, that is an error: then nothing is known.
+// Shrink returns the smallest invalid run that it found, even if it is interrupted. Made is 0 if no smaller run failed.
+// It is an error if no run reached a verdict.
 func (s Shrinker) Shrink(
-	ctx context.Context,
-	flags map[string]string,
-	within time.Duration,
+	ctx context.Context, flags map[string]string, within time.Duration,
 ) (smallest Tried, err error) {
 	smallest.Flags = flags
 	verdicts, trouble := 0, ""
@@ -84,7 +84,7 @@ func (s Shrinker) Shrink(
 	return smallest, index.Write(s.Out)
 }
 
-// try makes a run up to Tries times. It stops as soon as the run can no longer be invalid often enough.
+// try repeats a run up to Tries times. It stops as soon as Need is out of reach.
 func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, error) {
 	t := Tried{Flags: flags}
 	for t.Made < s.Tries && t.invalid+s.Tries-t.Made >= s.Need {
@@ -96,7 +96,7 @@ func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, erro
 		switch verdict, same := end.Says(); {
 		case err != nil:
 			t.trouble = err.Error()
-		case end.Code == child.Usage: // it is no run at all
+		case end.Code == child.Usage: // invalid flags, so a retry is pointless
 			t.trouble = end.Stderr
 			return t, nil
 		case !same:
@@ -111,8 +111,8 @@ func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, erro
 	return t, nil
 }
 
-// smallerRuns returns runs that are smaller by one change, the greatest changes first. A violation was seen within some
-// time of load, if that is known.
+// smallerRuns returns runs that are smaller by one change, the largest change first. within is the time to the
+// violation, or 0 if that is unknown.
 func smallerRuns(flags map[string]string, within time.Duration) (runs []map[string]string) {
 	with := func(name, value string) {
 		if value != flags[name] {
@@ -121,7 +121,7 @@ func smallerRuns(flags map[string]string, within time.Duration) (runs []map[stri
 			runs = append(runs, smaller)
 		}
 	}
-	if within > 0 { // the evidence itself may be later, and a slower machine later still
+	if within > 0 { // leave a margin, because the next run may be slower
 		if limit, err := time.ParseDuration(flags["time-limit"]); err == nil && within+2*time.Second < limit {
 			with("time-limit", (within + time.Second).Round(time.Second).String())
 		}
@@ -157,8 +157,8 @@ func smallerRuns(flags map[string]string, within time.Duration) (runs []map[stri
 	return runs
 }
 
-// TimeToViolation returns how long the load was on until the evidence of the first violation was complete; 0 if that is
-// not known.
+// TimeToViolation returns the time from the start of the load until the evidence of the first violation was complete,
+// or 0 if that is unknown.
 func TimeToViolation(h *history.History, results []checkers.Result) time.Duration {
 	first := history.Never
 	load, _ := h.Notes().Phase(history.PhaseLoad)

@@ -14,15 +14,20 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Part is a directory that a suite, or a part of one, left.
+// Part is the output directory of a suite or of one shard.
 type Part struct {
 	dir   string
 	suite reports.Suite
-	err   error // it cannot be read
+	err   error // why it cannot be read
 }
 
-// ReadParts reads what suites left. That a directory is not there, or given twice, is an error; that a suite was killed
-// before it could say anything is not, but an outcome.
+// broken returns the outcome that stands for a part with an error.
+func (p Part) broken(why string) reports.Outcome {
+	return reports.Outcome{Name: p.dir, Class: p.dir, Part: true, Status: reports.Broken, Why: why}
+}
+
+// ReadParts reads the output directories of suites. A missing or repeated directory is an error. A directory without
+// results, as a killed suite leaves, is not: [Merge] reports it as an outcome.
 func ReadParts(dirs []string) (parts []Part, err error) {
 	for _, dir := range dirs {
 		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
@@ -36,14 +41,8 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 			case a.Started.Equal(b.Started) || a.Part > 0 && a.Part == b.Part:
 				return nil, fmt.Errorf("%s and %s are the same part of %s", other.dir, dir, a.Name)
 			case a.Parts != b.Parts:
-				return nil, fmt.Errorf(
-					"%s and %s are of %s in %d and in %d parts: their runs overlap",
-					other.dir,
-					dir,
-					a.Name,
-					max(b.Parts, 1),
-					max(a.Parts, 1),
-				)
+				return nil, fmt.Errorf("%s and %s are of %s in %d and in %d parts: their runs overlap", other.dir, dir,
+					a.Name, max(b.Parts, 1), max(a.Parts, 1))
 			}
 		}
 		parts = append(parts, p)
@@ -51,25 +50,16 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 	return parts, nil
 }
 
-// Merge copies run directories, and joins what is said of them.
+// Merge copies the run directories of the parts to out, and combines their outcomes.
 func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return joined, err
 	}
 	var names []string
-	missing := make(map[string][]int) // parts of a suite that were not given
+	missing := make(map[string][]int) // by suite: the shards that were not given
 	for _, p := range parts {
 		if p.err != nil {
-			joined.Outcomes = append(
-				joined.Outcomes,
-				reports.Outcome{
-					Name:   p.dir,
-					Class:  p.dir,
-					Part:   true,
-					Status: reports.Broken,
-					Why:    "the suite left nothing: " + p.err.Error(),
-				},
-			)
+			joined.Outcomes = append(joined.Outcomes, p.broken("the suite left nothing: "+p.err.Error()))
 			continue
 		}
 		if joined.Started.IsZero() || p.suite.Started.Before(joined.Started) {
@@ -96,24 +86,14 @@ func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 	for _, p := range parts {
 		outcomes, err := copyRuns(out, p)
 		joined.Outcomes = append(joined.Outcomes, outcomes...)
-		if err != nil { // what can be said is said all the same
-			joined.Outcomes = append(
-				joined.Outcomes,
-				reports.Outcome{
-					Name:   p.dir,
-					Class:  p.dir,
-					Part:   true,
-					Status: reports.Broken,
-					Why:    "not all of it could be copied: " + err.Error(),
-				},
-			)
+		if err != nil { // keep the outcomes even so
+			joined.Outcomes = append(joined.Outcomes, p.broken("not all of it could be copied: "+err.Error()))
 		}
 	}
 	return joined, nil
 }
 
-// copyRuns copies the runs of a part, also those that it does not speak of, and returns its outcomes with their new
-// directories.
+// copyRuns copies all runs of a part, listed or not, and returns its outcomes with their new directories.
 func copyRuns(out string, p Part) ([]reports.Outcome, error) {
 	outcomes := slices.Clone(p.suite.Outcomes)
 	entries, err := os.ReadDir(p.dir)
@@ -137,8 +117,8 @@ func copyRuns(out string, p Part) ([]reports.Outcome, error) {
 	return outcomes, err
 }
 
-// copyTree copies files, directories and links, and goes on after errors. Pipes and sockets, which a target may have
-// left, are no evidence.
+// copyTree copies files, directories and links, and continues after errors. It skips pipes and sockets, which a target
+// may have left.
 func copyTree(to, from string) (failed error) {
 	_ = filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		rel, relErr := filepath.Rel(from, path)

@@ -12,35 +12,35 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Runner runs the cells of a suite, a few at a time, each in a process of its own.
+// Runner runs the test cases of a suite, each in its own process.
 type Runner struct {
-	// Program is the sunder that runs them, and Out the directory for the runs.
+	// Program is the path of the sunder binary, and Out the directory for the runs.
 	Program, Out string
-	// Jobs is how many runs there are at a time, and Budget after how long none is begun any more that would end later; 0
-	// is no limit.
+	// Jobs is the number of concurrent runs. Budget limits the total time: no run starts that would end later. 0 means
+	// no limit.
 	Jobs   int
 	Budget time.Duration
-	// AtLeast is the time that a run takes if all goes well, and AtMost if nothing does.
+	// AtLeast and AtMost return the expected and the worst-case duration of a run.
 	AtLeast, AtMost func(Cell) time.Duration
-	// Began and Ended, if they are there, are told of each run. Ended is called by one run at a time.
+	// Began and Ended are called for each run, never concurrently. They must not be nil.
 	Began func(i int, o reports.Outcome)
 	Ended func(done int, o reports.Outcome)
-	// Warn is told what could not be written meanwhile.
+	// Warn receives errors from saving intermediate results.
 	Warn func(error)
 }
 
-// Run runs all cells, and writes how each ended into the suite's file as soon as it has.
+// Run runs all test cases, and saves each outcome in the suite's file as soon as it is known.
 func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
 	slots := make(chan struct{}, r.Jobs)
 	var wait sync.WaitGroup
-	var mu sync.Mutex // over the result
+	var mu sync.Mutex // guards result
 	done := 0
 	end := func(i int, o reports.Outcome) {
 		mu.Lock()
 		defer mu.Unlock()
 		result.Outcomes[i], result.Took = o, time.Since(result.Started)
 		if err := result.Save(r.Out); err != nil {
-			r.Warn(err) // the next one may be written, and the last one must be
+			r.Warn(err) // only the final save must succeed
 		}
 		done++
 		r.Ended(done, o)
@@ -69,8 +69,8 @@ func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
 	wait.Wait()
 }
 
-// runCell runs one cell in a process of its own: whatever becomes of it, the suite goes on. How it ended is what
-// its results say, if its exit code says the same.
+// runCell runs one test case in a child process, so that a crash does not end the suite. The results decide the
+// outcome, provided that the exit code agrees with them.
 func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.Outcome {
 	limited, stop := context.WithTimeout(ctx, r.AtMost(c))
 	defer stop()
@@ -81,11 +81,11 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 		o.Why, o.Command = end.Summary.Why, end.Summary.Command
 	}
 	switch verdict, ok := end.Says(); {
-	case verdict == checkers.Invalid && c.Expect.Unmet(*end.Summary) != "": // that stands however the run ended
+	case verdict == checkers.Invalid && c.Expect.Unmet(*end.Summary) != "": // a failure however the run ended
 		o.Status, o.Why = reports.Failed, strings.TrimSpace(c.Expect.Unmet(*end.Summary)+" "+end.Summary.Story.Chain())
 	case err != nil:
 		o.Status, o.Why = reports.Broken, err.Error()
-	case ok && verdict == checkers.Invalid && end.Trouble != "": // it was expected, and the run did not come to its end
+	case ok && verdict == checkers.Invalid && end.Trouble != "": // the expected violation, but the run did not finish
 		o.Status, o.Why = reports.Broken, "the run ended early: "+end.Trouble
 	case ok && end.Summary.Missed && c.Expect.Violation():
 		o.Status = reports.Failed
@@ -98,17 +98,12 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 	case end.Code == child.Interrupted && ctx.Err() != nil:
 		o.Status, o.Why = reports.NotRun, "the suite was interrupted"
 	case limited.Err() != nil:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not end in %s, and was ended", r.AtMost(c))
+		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not end in %s, and was stopped", r.AtMost(c))
 	case end.Summary == nil:
 		o.Status, o.Why = reports.Broken, fmt.Sprintf("exit code %d and no verdict: %s", end.Code, end.Stderr)
 	default:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf(
-			"%s (exit code %d, and its results say %s: %s)",
-			o.Why,
-			end.Code,
-			end.Summary.Verdict,
-			end.Stderr,
-		)
+		o.Status, o.Why = reports.Broken, fmt.Sprintf("%s (exit code %d, and its results say %s: %s)", o.Why, end.Code,
+			end.Summary.Verdict, end.Stderr)
 	}
 	return o
 }

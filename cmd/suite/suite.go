@@ -1,5 +1,7 @@
-// Package suite reads lists of runs: what CI executes at night. A suite is YAML, and strict: what is not
-// known is an error with its line. It knows nothing of clusters; a run is the command line of one.
+// Package suite reads and runs suites, which are YAML files that list runs. Parsing is strict: anything unknown is an
+// error with its line. A run is just a command line here.
+//
+// The package is not meant for users. Its API is frozen, and stays exported for compatibility.
 package suite
 
 import (
@@ -26,19 +28,19 @@ type Suite struct {
 	Cells []Cell
 }
 
-// Cell is one run of a suite: a place in the matrix, and how it is to end.
+// Cell is one test case of a suite: a combination from its matrix, and the expected outcome.
 type Cell struct {
 	Target, Fleet, Workload, Nemesis string
 	Seed                             uint64
 	Flags                            map[string]string // of sunder run, without dashes
-	Own                              map[string]string // those of them that not all runs of the suite have
+	Own                              map[string]string // the flags that are not common to the whole suite
 	Expect                           reports.Expectation
 }
 
-// Name names the cell, with the flags that set it apart from others. No two of a suite have the same.
+// Name returns the test case's name, which is unique in its suite.
 func (c Cell) Name() string { return fmt.Sprintf("%s seed %d", c.Class(), c.Seed) }
 
-// Class is what runs of the cell with other seeds share.
+// Class returns the name without the seed.
 func (c Cell) Class() string {
 	name := fmt.Sprintf("%s/%s/%s/%s", c.Target, c.Fleet, c.Workload, c.Nemesis)
 	for _, flag := range slices.Sorted(maps.Keys(c.Own)) {
@@ -47,7 +49,7 @@ func (c Cell) Class() string {
 	return name
 }
 
-// asRun is the workload or nemesis of a cell that leaves the choice to `sunder run`.
+// asRun stands for the default workload or nemesis of `sunder run`.
 const asRun = "(default)"
 
 // Args returns the arguments of `sunder run`.
@@ -56,7 +58,7 @@ func (c Cell) Args() []string {
 	if c.Workload != asRun {
 		args = append(args, "--workload="+c.Workload)
 	}
-	if c.Nemesis != asRun && c.Flags["schedule"] == "" { // which has the faults
+	if c.Nemesis != asRun && c.Flags["schedule"] == "" { // a schedule replaces the nemesis
 		args = append(args, "--nemesis="+c.Nemesis)
 	}
 	args = append(args, "--seed="+strconv.FormatUint(c.Seed, 10))
@@ -90,16 +92,17 @@ func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 	return nil
 }
 
-// file is a suite as it is written.
+// file is the YAML form of a suite.
 type file struct {
 	About string `yaml:"about"`
-	// Defaults is "run" if entries without a workload or nemesis get those of `sunder run`, and not register and mix.
+	// If Defaults is "run", entries without a workload or nemesis use the defaults of `sunder run` instead of register
+	// and mix.
 	Defaults string            `yaml:"defaults"`
 	Flags    map[string]string `yaml:"flags"`
 	Runs     []entry           `yaml:"runs"`
 }
 
-// entry is a part of the matrix.
+// entry stands for all combinations of its values.
 type entry struct {
 	Target   many                `yaml:"target"`
 	Fleet    many                `yaml:"fleet"`
@@ -110,15 +113,14 @@ type entry struct {
 	Expect   reports.Expectation `yaml:"expect"`
 }
 
-// Rules say what is wrong with a flag of a run, or with a run as a whole; nil if nothing is.
+// Rules validate the parts of a suite: each flag, each test case, and each expectation.
 type Rules struct {
-	Flag func(name, value string) error
-	Cell func(Cell) error
-	// Expect says what is wrong with an expectation.
+	Flag   func(name, value string) error
+	Cell   func(Cell) error
 	Expect func(reports.Expectation) error
 }
 
-// Parse reads a suite. An error says in which line and column what is wrong.
+// Parse reads a suite. Errors include the line and column.
 func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	text, err := yamlfile.Check(name, text)
 	if err != nil {
@@ -129,7 +131,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		return nil, err
 	}
 	s := &Suite{Name: name, About: f.About}
-	// wrong says where in the file something is wrong.
+	// wrong adds the position in the file to an error.
 	wrong := func(path string, err error) error {
 		if line, column := yamlfile.Locate(text, path); line > 0 {
 			return fmt.Errorf("%s:%d:%d: %w", name, line, column, err)
@@ -187,7 +189,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	return s, nil
 }
 
-// decode reads one document, and nothing that refers to another place of it: what is repeated in a suite is a list.
+// decode decodes one YAML document. It rejects anchors and aliases: suites use lists for repetition.
 func decode(name string, text []byte) (f file, err error) {
 	tree, err := parser.ParseBytes(text, 0)
 	if err == nil {
@@ -206,7 +208,7 @@ func decode(name string, text []byte) (f file, err error) {
 	return f, nil
 }
 
-// foreign finds the first node that has no use in suites, but that the YAML library would accept.
+// foreign finds the first node that the YAML library accepts but suites do not.
 type foreign struct {
 	node ast.Node
 	why  string
@@ -261,9 +263,7 @@ func (e entry) cells(
 	for _, reserved := range []string{"target", "fleet", "workload", "nemesis", "seed", "out", "format", "expect"} {
 		if _, ok := flags[reserved]; ok {
 			return nil, ".flags", fmt.Errorf(
-				"%s is no flag of a run in a suite: it is a field beside flags, or the suite's own",
-				reserved,
-			)
+				"%s is not allowed among the flags of a suite: it is a separate field, or the suite sets it", reserved)
 		}
 	}
 	for _, target := range or(e.Target, "raft") {
@@ -284,8 +284,8 @@ func (e entry) cells(
 	return cells, "", nil
 }
 
-// Shard returns the i-th of n parts of the cells, from 1. Neighbours are alike and take about as long, so
-// that they are dealt out like cards.
+// Shard returns the i-th of n parts of the test cases, counting from 1. It assigns them round-robin, because neighbours
+// take about equally long.
 func Shard(cells []Cell, i, n int) []Cell {
 	var part []Cell
 	for at, c := range cells {

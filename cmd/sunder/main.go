@@ -1,8 +1,7 @@
-// Command sunder starts a real cluster, breaks it on purpose, and says whether it kept its
-// promises. One binary has all roles: the controller, a node of the built-in Raft (`sunder raftd`), and the agent in a
-// node's pod.
+// Command sunder starts a cluster, injects faults, and checks the recorded history. The same binary serves as the
+// controller, as a node of the built-in Raft (`sunder raftd`), and as the agent in a node's pod.
 //
-// A program of one's own is the same with other entries: add them to the catalogue before it is handed over.
+// To build a custom binary, copy this program and add entries to the catalogue.
 package main
 
 import "github.com/sunder-dev/sunder/cmd/cli"

@@ -1,4 +1,4 @@
-// Package childtest makes programs that end as a run might.
+// Package childtest creates programs that stand in for sunder in tests. It is not meant for users.
 package childtest
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Shim returns a program that does what a script of sh says, whatever its arguments are.
+// Shim returns the path of a program that runs a shell script.
 func Shim(t *testing.T, script string) string {
 	path := filepath.Join(t.TempDir(), "shim")
 	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o755))

@@ -72,7 +72,7 @@ func (g Gate) Check(file, current string, broken func(released, current string) 
 	return g.checkCurrent(file, current)
 }
 
-// judge accepts the changes that the upgrade page may list, and does list.
+// judge returns an error for each change that is not allowed, or that the upgrade page does not list.
 func (g Gate) judge(release, file string, changes []string) error {
 	documented, err := g.documented(release, file)
 	if err != nil {

@@ -132,7 +132,6 @@ func (s Summary) failover() []Row {
 		t.Median.Round(time.Millisecond), t.Most.Round(time.Millisecond), t.N, Count(faults, "fault"))}}
 }
 
-// coverage reports how much a pass is worth: the coverage goals and API features that the run reached.
 func (s Summary) coverage() (rows []Row) {
 	if c := reports.CoverageOf(s.History); len(c) > 0 {
 		text := fmt.Sprintf("%d of %d goals reached", len(c.Reached()), c.Seen())

@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// runAll runs the cells of a suite, and says how each ended as soon as it has: to people, and in the
-// suite's file.
+// runAll runs the test cases of a suite. It prints each outcome, and saves it in the suite's file, as soon as it is
+// known.
 func (f *suiteFlags) runAll(cmd *cobra.Command, cells []suite.Cell, result *reports.Suite) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -47,17 +47,17 @@ func asExpected(o reports.Outcome) string {
 	return ""
 }
 
-// duration returns one of a cell's flags; what a run takes if it says nothing.
+// duration returns the value of a test case's duration flag, or the flag's default.
 func (a app) duration(c suite.Cell, flag string) time.Duration {
 	flags := a.newRunCommand().Flags()
 	if v, ok := c.Flags[flag]; ok {
-		_ = flags.Set(flag, v) // it was tried when the suite was read
+		_ = flags.Set(flag, v) // validated when the suite was read
 	}
-	d, _ := flags.GetDuration(flag) // there is such a flag
+	d, _ := flags.GetDuration(flag) // the flag exists
 	return d
 }
 
-// atLeast is the time that a run takes if all goes well, and atMost if nothing does.
+// atLeast and atMost return the expected and the worst-case duration of a test case.
 func (a app) atLeast(c suite.Cell) time.Duration { return a.duration(c, "time-limit") + 5*time.Second }
 
 func (a app) atMost(c suite.Cell) time.Duration {
