@@ -96,7 +96,7 @@ func TestBadUsage(t *testing.T) {
 		"one site":         {[]string{"run", "--sites", "3"}, "there must be two or more sites with 3 nodes in total"},
 		"no such sites":    {[]string{"run", "--sites", "2,1", "--nodes", "5"}, "--sites adds up to 3 nodes, but --nodes is 5"},
 		"apart of what":    {[]string{"run", "--sites-apart", "5ms"}, "--sites-apart needs --sites, such as --sites 3,2"},
-		"far apart":        {[]string{"run", "--sites", "2,1", "--sites-apart", "1h"}, "are more than the election timeout"},
+		"far apart":        {[]string{"run", "--sites", "2,1", "--sites-apart", "1h"}, "exceed the election timeout"},
 		"sites of one":     {[]string{"run", "--nemesis", "partition:sites"}, "several sites (--sites), or another nemesis"},
 		"too few":          {[]string{"run", "--nodes", "1", "--nemesis", "kill+partition:halves"}, "partition:halves cannot be applied to 1 node;"},
 		"list":             {[]string{"list", "beetles"}, "unknown part \"beetles\""},

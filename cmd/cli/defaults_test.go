@@ -22,7 +22,7 @@ func TestDefaultsOfADirectory(t *testing.T) {
 	t.Setenv(child.OwnFlagsEnv, "1")
 	code, _, stderr = typed(t, "run", "--nodes", "0")
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, stderr, "0 nodes", "a run that a suite makes has its own flags")
+	require.Contains(t, stderr, "at least one node, got 0", "a run that a suite makes has its own flags")
 	require.NoError(t, os.Unsetenv(child.OwnFlagsEnv))
 
 	write("run: {nemesis: none, hold: 1s}\n")
