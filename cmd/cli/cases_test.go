@@ -22,7 +22,7 @@ func TestCases(t *testing.T) {
 		code int
 		says []string
 	}{
-		"nil-read.edn":                {code: child.Valid, says: []string{"a read of nil says nothing, as in Knossos' register"}},
+		"nil-read.edn":                {code: child.Valid, says: []string{"a read of nil was ignored, as in Knossos's register"}},
 		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "No operation wrote 0: if it is the initial value, say so (--initial 0)."}},
 		"initial-zero.edn given 0":    {args: []string{"--initial", "0"}, code: child.Valid},
 		"initial-zero.edn given 0.0":  {args: []string{"--initial", "0.0"}, code: child.Valid},
@@ -50,7 +50,7 @@ func TestCases(t *testing.T) {
 			{:process 0 :type :invoke :f :read :value nil} {:process 0 :type :ok :f :read :value 3}`, code: child.Valid},
 		"a line that is wrong": {text: "{:process 0 :type :invoke :f :read}\n{:process 0 :type :invoke :f :read}\n", code: child.Usage, says: []string{":2: process 0 calls while"}},
 		"a wrong array":        {text: `[{"process":0,"type":"invoke"}]`, code: child.Usage, says: []string{"operation 0: an operation has no :f"}},
-		"another array":        {text: `[{"id":0}]`, code: child.Usage, says: []string{"it begins as JSON operations", "operation 0 is none: its type is none of"}},
+		"another array":        {text: `[{"id":0}]`, code: child.Usage, says: []string{"expected JSON operations", "operation 0 is invalid: its type is not one of"}},
 		"a read array": {text: `[{"process":"a","type":"invoke","f":"write","value":1},{"process":"a","type":"ok","f":"write","value":1},
 			{"process":"a","type":"invoke","f":"read"},{"process":"a","type":"ok","f":"read","value":1.0}]`, code: child.Valid},
 		"an initial value that is none": {text: "", args: []string{"--initial", "{"}, code: child.Usage, says: []string{"--initial must be a JSON value"}},

@@ -80,7 +80,7 @@ func TestBadUsage(t *testing.T) {
 		"own":              {[]string{"run", "--target", "raft@v1"}, "raft has no versions"},
 		"local etcd":       {[]string{"run", "--target", "etcd", "--fleet", "local"}, "target etcd needs node.address and node.program, which fleet local does not have; use --fleet netns or docker"},
 		"unplug":           {[]string{"run", "--fleet", "local", "--nemesis", "unplug"}, "nemesis unplug needs node.unplug, which fleet local does not have; use --fleet netns or docker"},
-		"slow":             {[]string{"run", "--profile", "fixed", "--latency", "100ms"}, "more than the election timeout of 150ms, so that no leader could stay one; give nodes more time, as with --target-flag election-timeout=500ms"},
+		"slow":             {[]string{"run", "--profile", "fixed", "--latency", "100ms"}, "exceed the election timeout of 150ms, so no leader would last; raise it, for example with --target-flag election-timeout=500ms"},
 		"reads only":       {[]string{"run", "--mix", "read=1"}, "nothing is ever written"},
 		"least rate":       {[]string{"run", "--rate", "10", "--min-rate", "11"}, "--min-rate 11 is more than --rate 10 allows"},
 		"no rate":          {[]string{"run", "--min-rate", "0"}, "--min-rate must be above 0"},

@@ -34,10 +34,10 @@ func TestWrongDescriptions(t *testing.T) {
 		file + ":3:7: read.path: ":                                         {"--target", file},
 		"nowhere.yaml: no such file":                                       {"--target", "nowhere.yaml"},
 		"workload register needs kv.cas, which target store does not have": {"--target", theStore, "--mix", "read=50,cas=50"},
-		"the target's program is installed on this machine": {
+		"no image can be made of the target's program": {
 			"--target", theStore, "--mix", "read=50,write=50", "--fleet", "docker",
 		},
-		"--program is for targets that sunder builds; this one says itself which program of this machine it is": {
+		"--program is for targets that sunder builds; this one names its own program": {
 			"--target", theStore, "--mix", "read=50,write=50", "--fleet", "netns", "--program", "/bin/true",
 		},
 		"no bugs can be planted in store": {"--target", theStore, "--bug", "stale-read"},

@@ -117,8 +117,8 @@ func TestProgramsThatAreNone(t *testing.T) {
 		"--program /nowhere/etcd":     {"--target", "etcd", "--program", "/nowhere/etcd"},
 		"is an option of fleet netns": {"--target", "etcd", "--program", "/nowhere/etcd", "--fleet", "docker"},
 		"nemesis defragment needs store.defragment, which target raft does not have": {"--target", "raft", "--nemesis", "defragment"},
-		`etcd has no version "v3.6"`:     {"--target", "etcd@v3.6", "--fleet", "netns"},
-		"--nodes: at the most 200 nodes": {"--target", "raft", "--fleet", "netns", "--nodes", "201"},
+		`etcd has no version "v3.6"`:                          {"--target", "etcd@v3.6", "--fleet", "netns"},
+		"--nodes: the netns fleet supports at most 200 nodes": {"--target", "raft", "--fleet", "netns", "--nodes", "201"},
 	} {
 		out := t.TempDir()
 		code, _, stderr := typed(t, append([]string{"run", "-o", out}, args...)...)

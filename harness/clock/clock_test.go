@@ -50,11 +50,11 @@ func TestBend(t *testing.T) {
 		rate int64
 		want int64
 	}{
-		{"right", 100, right, 1100},
-		{"twice as fast", 100, 2 * right, 1200},
-		{"a stamp from just before", -5, 2 * right, 1000},
-		{"a century, ten times as fast", 50 * year / 10, 10 * right, 1000 + 50*year},
+		{"right", 100, unitRate, 1100},
+		{"twice as fast", 100, 2 * unitRate, 1200},
+		{"a stamp from just before", -5, 2 * unitRate, 1000},
+		{"a century, ten times as fast", 50 * year / 10, 10 * unitRate, 1000 + 50*year},
 	} {
-		t.Run(c.name, func(t *testing.T) { require.Equal(t, c.want, bend(c.now, 0, 1000, c.rate)) })
+		t.Run(c.name, func(t *testing.T) { require.Equal(t, c.want, skew(c.now, 0, 1000, c.rate)) })
 	}
 }

@@ -12,7 +12,7 @@ func share(f *os.File, size int) ([]byte, error) {
 
 func unshare(memory []byte) error { return unix.Munmap(memory) }
 
-// monotonic is the clock that the runtimes of all processes read, in nanoseconds.
+// monotonic returns the clock that the runtimes of all processes read, in nanoseconds.
 func monotonic() int64 {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &t) // it fails only for clocks that do not exist

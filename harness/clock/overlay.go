@@ -16,11 +16,11 @@ var runtimeSource string
 //go:embed time.go.txt
 var timeSource string
 
-// KnownGo is a version of Go whose clock can be bent.
+// KnownGo is a version of Go that [Overlay] works with.
 const KnownGo = "go1.26.8"
 
-// ErrOtherGo says that Go's standard library is not written as it was when [Overlay] was.
-var ErrOtherGo = errors.New("the clock of this version of Go cannot be bent")
+// ErrOtherGo says that the standard library differs from the one that [Overlay] was written for.
+var ErrOtherGo = errors.New("clock faults are not supported with this version of Go")
 
 // edits are the changes to Go's standard library, in files below src. Each old text must occur exactly once.
 // Otherwise the library has changed since the edits were written, and their effect is unknown.
@@ -33,8 +33,8 @@ var edits = []struct{ file, old, new string }{
 	},
 }
 
-// Overlay writes, to dir, what go build -overlay takes, so that Linux programs which are built with the Go at goroot
-// have a clock that can be bent. Without a page their clock is the machine's.
+// Overlay writes an overlay for "go build -overlay" to dir. Linux programs that are built with it, by the Go at goroot,
+// read their clock from the page that [Env] names. Without that variable they use the machine's clock.
 func Overlay(goroot, dir string) (path string, err error) {
 	replace := make(map[string]string)
 	put := func(file, text string) error {

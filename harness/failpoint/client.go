@@ -1,6 +1,6 @@
-// Package failpoint stops servers at failpoints: places in their code where a process that pauses or ends is most
-// likely to leave a state that others do not expect. Package programs compiles a [Process] into a server, and a
-// [Client] sets traps in it.
+// Package failpoint stops servers at failpoints: places in their code where a pause or a crash is most likely to leave
+// an unexpected state. Package programs compiles a [Process] into a server, and a [Client] sets traps in it. Users need
+// it only to give a fleet failpoints.
 package failpoint
 
 import (
@@ -18,17 +18,17 @@ import (
 //go:embed process.go
 var source string
 
-// Source returns the Go file that servers are built with: package failpoint, without its client.
+// Source returns the file that is compiled into servers: this package without its client.
 func Source() string { return source }
 
-// Client asks one process.
+// Client controls the failpoints of one process.
 type Client struct{ http *http.Client }
 
-// New returns a client that reaches its process by dial, whatever its address.
+// New returns a client that connects to its process with dial.
 func New(dial func(ctx context.Context) (net.Conn, error)) *Client {
 	return &Client{&http.Client{Transport: &http.Transport{
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
-		DisableKeepAlives: true, // the process may end at any time, and the next one is another
+		DisableKeepAlives: true, // the process may be restarted at any time
 	}}}
 }
 
@@ -70,7 +70,7 @@ func (c *Client) Set(ctx context.Context, trap Trap) (wait func() (string, error
 	}, nil
 }
 
-// ask returns the body of an answer once its header has come.
+// ask returns the body of an answer once its header has arrived.
 func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://failpoints/", bytes.NewReader(body))
 	if err != nil {
@@ -87,11 +87,11 @@ func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCl
 	return resp.Body, nil
 }
 
-// mostBytes bounds an answer.
-const mostBytes = 1 << 20
+// maxAnswerBytes limits the size of an answer.
+const maxAnswerBytes = 1 << 20
 
 // read decodes an answer, and closes it.
 func read[T any](answer io.ReadCloser, into *T) error {
 	defer answer.Close()
-	return json.NewDecoder(io.LimitReader(answer, mostBytes)).Decode(into)
+	return json.NewDecoder(io.LimitReader(answer, maxAnswerBytes)).Decode(into)
 }

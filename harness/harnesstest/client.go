@@ -90,7 +90,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	})
 }
 
-// CompareAndSet sets a key that holds old.
+// CompareAndSet sets a key if its value is old.
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	return history.Stamp{}, c.do(ctx, func(f *Fake) error {
 		if n := len(f.values[key]); n == 0 || f.values[key][n-1] != old {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Eventually looks again and again until something is so, for as long as patience. The error says what never came to
-// be.
+// Eventually polls a condition until it holds. If it does not within patience, the error quotes what.
 func Eventually(ctx context.Context, patience time.Duration, what string, is func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -16,7 +15,7 @@ func Eventually(ctx context.Context, patience time.Duration, what string, is fun
 	for !is() {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("it never came to be that %s", what)
+			return fmt.Errorf("timed out waiting until %s", what)
 		case <-tick.C:
 		}
 	}

@@ -1,6 +1,5 @@
-// Package harnesstest is a cluster that exists only in memory: a target and a fleet in one, on
-// which everything that the harness does can be tested without processes, and within a
-// testing/synctest bubble without waiting either. Mistakes can be planted in it.
+// Package harnesstest provides a fake cluster in memory, which is both a target and a fleet. It is meant for tests of
+// workloads, faults and the harness: they need no processes and, in a testing/synctest bubble, no real time.
 package harnesstest
 
 import (
@@ -16,54 +15,54 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Mistakes can be planted in a fake cluster; the zero value has none.
+// Mistakes are bugs that can be planted in a fake cluster. The zero value has none.
 type Mistakes struct {
 	StaleReads  bool // reads return the value before the last one
 	LoseWrites  bool // every tenth write is acknowledged and forgotten
-	StuckWrites bool // from the five hundredth on, writes fail, and reads do not
-	LoseWakeups bool // clients that wait are not told of changes
+	StuckWrites bool // writes fail from the 500th on, but reads do not
+	LoseWakeups bool // blocked clients are not woken by changes
 	TwoLeaders  bool // every node claims every term
 	BlindCuts   bool // cutting a link does nothing
-	LeakyCuts   bool // something passes cut links all the same
-	NoCounters  bool // what passes links cannot be read
-	NewCounters bool // what has passed links is forgotten by the second look at a cut one
-	Inert       bool // nothing that is done to nodes or links has any effect
-	NeverPauses bool // pausing a node does nothing, and says so
-	Meddled     bool // somebody else has interfered with the nodes
-	StuckHeals  bool // mending a link fails
+	LeakyCuts   bool // some traffic passes cut links
+	NoCounters  bool // traffic counters cannot be read
+	NewCounters bool // the counters of a cut link are reset at the second read
+	Inert       bool // no fault has any effect
+	NeverPauses bool // pausing a node fails with [harness.ErrDidNothing]
+	Meddled     bool // the fleet reports outside interference
+	StuckHeals  bool // healing a link fails
 	NoRecovery  bool // a node that was killed never answers again
-	KeepsOut    bool // nobody is ever added to the members
+	KeepsOut    bool // adding a member fails
 	LaunchFails bool
-	Exits       bool // n1 ends by itself after a second
+	Exits       bool // n1 exits after a second
 	NeverServes bool // no node ever leads
-	SilentAgain bool // nodes that are started again do not say that they serve
+	SilentAgain bool // restarted nodes do not log that they serve
 	Diverged    bool // the last node's state has another hash
-	// MissedPauses: pausing a node succeeds, and it serves all the same.
+	// MissedPauses: pausing a node succeeds, but it still serves.
 	MissedPauses bool
 	// NoRestart: a node that was killed exits at every later start.
 	NoRestart bool
-	// TurnedAway is how often nodes that join end at once.
+	// TurnedAway is how many times a joining node exits at once.
 	TurnedAway int
-	// WrongVersion: nodes that are restarted as another version say that they are v1.
+	// WrongVersion: nodes that are restarted with another version report v1.
 	WrongVersion bool
-	// DivergedAt is the revision from which on the last node's state has another hash, until HealedAt, when a snapshot
-	// mends it; 0 is never.
+	// DivergedAt is the first revision at which the last node's state has another hash, or 0. A snapshot repairs it at
+	// revision HealedAt.
 	DivergedAt, HealedAt uint64
-	// Stalls is for how many probes of a link's delay the machine stands still for a second each, from the first on.
+	// Stalls is the number of initial latency probes that measure an extra second, as on a stalled machine.
 	Stalls int
-	// SlowProbes is how long it takes to learn what came of a probe of delays.
+	// SlowProbes is how long a latency probe takes to return.
 	SlowProbes time.Duration
-	// SlowToElect is for how long nobody leads after a link was mended.
+	// SlowToElect is how long there is no leader after a link was healed.
 	SlowToElect time.Duration
 }
 
-// Fake is a cluster in memory. Its nodes share one map, which those can use that are in contact
-// with a majority; the first of them in order leads.
+// Fake is a cluster in memory. Its nodes share one map. A node serves if it can reach a majority, and the first such
+// node leads.
 type Fake struct {
 	Mistakes Mistakes
-	// Claims makes leaders say so in their logs.
+	// Claims makes leaders log their terms.
 	Claims bool
-	// Announcing makes nodes say in their logs that they serve, a second after they were started.
+	// Announcing makes nodes log that they serve, a second after their start.
 	Announcing bool
 
 	mu      sync.Mutex
@@ -73,18 +72,18 @@ type Fake struct {
 	state   map[harness.Link]harness.Impairment
 	dropped map[harness.Link]uint64
 	passed  map[harness.Link]uint64
-	values  map[string][]string // all values of a key, the last one last
+	values  map[string][]string // all values of a key, the oldest first
 	alarms  map[uint64]bool
 	writes  int
 	term    uint64
 	leader  string
-	calm    time.Time // nobody leads before
+	calm    time.Time // there is no leader before this time
 	Closed  bool
 
 	beside   []string
-	outside  map[string]string // how nodes that are no members stand to the cluster
+	outside  map[string]string // removed or learner, for nodes that are not members
 	launched []harness.NodeSpec
-	restored []string // nodes that got their files back
+	restored []string // nodes whose files were restored
 }
 
 // New returns a fake cluster with the given mistakes.
@@ -121,10 +120,10 @@ func (f *Fake) Plan(_ context.Context, nodes, _ []string) error {
 	return nil
 }
 
-// PlanBeside implements [harness.Beside]: companions are no members.
+// PlanBeside implements [harness.Beside].
 func (f *Fake) PlanBeside(companions []string) { f.beside = companions }
 
-// Print lets a node, or a companion, print a line.
+// Print writes a line to the output of a node or a companion.
 func (f *Fake) Print(node, line string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -189,14 +188,14 @@ func (f *Fake) Shape(_ context.Context, links map[harness.Link]harness.Impairmen
 	return nil
 }
 
-// Reopen lets a closed fleet launch nodes again, which no fleet may.
+// Reopen lets a closed fleet launch nodes again, which a real fleet must refuse.
 func (f *Fake) Reopen() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.Closed = false
 }
 
-// Leave takes nodes out of the cluster for good: they are no part of any majority, and answer nobody.
+// Leave removes nodes permanently. They count toward no majority, and do not answer.
 func (f *Fake) Leave(nodes ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -206,7 +205,7 @@ func (f *Fake) Leave(nodes ...string) {
 	}
 }
 
-// Delays implements [harness.Timer]: a message takes no longer than its link is late.
+// Delays implements [harness.Timer]. The latency of a link is exactly its injected delay.
 func (f *Fake) Delays(_ context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
 	defer time.Sleep(f.Mistakes.SlowProbes)
 	f.mu.Lock()
@@ -225,14 +224,14 @@ func (f *Fake) Delays(_ context.Context, links []harness.Link) (map[harness.Link
 	return took, nil
 }
 
-// State returns what is wrong with a link.
+// State returns the impairment of a link.
 func (f *Fake) State(l harness.Link) harness.Impairment {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.state[l]
 }
 
-// Wiped returns the dead nodes without anything on their disks.
+// Wiped returns the killed nodes whose disks are empty.
 func (f *Fake) Wiped() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -241,7 +240,7 @@ func (f *Fake) Wiped() []string {
 	})
 }
 
-// Restored returns the nodes that got back files which were damaged, in their order.
+// Restored returns the nodes whose damaged files were restored, in order.
 func (f *Fake) Restored() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -258,7 +257,7 @@ func (f *Fake) Slow() []string {
 	})
 }
 
-// Bent returns the nodes whose clocks are wrong.
+// Bent returns the nodes whose clocks are skewed.
 func (f *Fake) Bent() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -352,7 +351,7 @@ func (f *Fake) serves(name string) bool {
 		reach > len(f.names)/2
 }
 
-// elect finds out who leads now; the caller holds mu.
+// elect updates the leader; the caller holds mu.
 func (f *Fake) elect() {
 	if f.leader != "" && f.serves(f.leader) {
 		return
@@ -380,39 +379,21 @@ func (f *Fake) lead(name string) {
 // DirectCalls implements [harness.Direct].
 func (*Fake) DirectCalls() bool { return true }
 
-// Can implements [harness.Target] and [harness.Fleet]: it is both in one.
+// Can implements [harness.Target] and [harness.Fleet].
 func (f *Fake) Can() []harness.Capability {
 	return []harness.Capability{
-		harness.KV, harness.CAS, harness.Await,
-		harness.Leader,
-		harness.NodeKill,
-		harness.NodePause,
-		harness.NodeUnplug,
-		harness.LinkCut,
-		harness.LinkLoss,
-		harness.LinkDelay,
-		harness.LinkRate,
-		harness.LinkReorder,
-		harness.LinkDuplicate,
-		harness.LinkCorrupt,
-		harness.ClientCut,
-		harness.NodeWipe,
-		harness.NodeRot,
-		harness.NodeDisk, harness.NodeFileNames,
-		harness.NodeClock, harness.Clock, harness.TimeOfDay,
-		harness.NodeFailpoint, harness.Failpoints,
-		harness.NodeRelaunch,
-		harness.MoveLeader,
-		harness.Defragment,
-		harness.SaveSnapshot,
-		harness.Compact,
-		harness.QuotaAlarm,
-		harness.ReplaceMember,
-		harness.MixVersions,
+		harness.KV, harness.CAS, harness.Await, harness.Leader,
+		harness.NodeKill, harness.NodePause, harness.NodeUnplug,
+		harness.LinkCut, harness.LinkLoss, harness.LinkDelay, harness.LinkRate,
+		harness.LinkReorder, harness.LinkDuplicate, harness.LinkCorrupt, harness.ClientCut,
+		harness.NodeWipe, harness.NodeRot, harness.NodeDisk, harness.NodeFileNames,
+		harness.NodeClock, harness.Clock, harness.TimeOfDay, harness.NodeFailpoint, harness.Failpoints,
+		harness.NodeRelaunch, harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact,
+		harness.QuotaAlarm, harness.ReplaceMember, harness.MixVersions,
 	}
 }
 
-// Operate implements [harness.Operated]: leadership goes to the next node that serves, and all else is done at once.
+// Operate implements [harness.Operated]. Leadership moves to the next node that serves; other requests do nothing.
 func (f *Fake) Operate(ctx context.Context, hn harness.Node, what harness.Capability) error {
 	n := hn.(*node)
 	if f.Mistakes.Inert {
@@ -439,7 +420,7 @@ func (f *Fake) Operate(ctx context.Context, hn harness.Node, what harness.Capabi
 // Ready implements [harness.Target].
 func (f *Fake) Ready(ctx context.Context, n harness.Node) error {
 	if err := ctx.Err(); err != nil {
-		return err // as of any call over a network
+		return err // like any call over a network
 	}
 	return harness.KnowsLeader(ctx, f, n)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Leaderless is a fake cluster as a target whose members tell nothing of leaders: all are alike.
+// Leaderless wraps a fake cluster as a target that reports no leader.
 type Leaderless struct{ Fake *Fake }
 
 // Ports implements [harness.Target].

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// How a node stands to the cluster, beside being a member.
+// The states of a node that is not a voting member.
 const (
 	removed = "removed"
 	learner = "learner"
@@ -51,7 +51,7 @@ func (f *Fake) PromoteMember(ctx context.Context, asked harness.Node, m harness.
 	})
 }
 
-// agree changes something if a node that is in contact with a majority is asked.
+// agree applies a change if the asked node can reach a majority.
 func (f *Fake) agree(ctx context.Context, asked harness.Node, change func() error) error {
 	if err := asked.(*node).wait(ctx); err != nil {
 		return err
@@ -64,14 +64,14 @@ func (f *Fake) agree(ctx context.Context, asked harness.Node, change func() erro
 	return change()
 }
 
-// Launched returns what nodes were to be started as since the launch.
+// Launched returns the specifications that nodes were given after the launch.
 func (f *Fake) Launched() []harness.NodeSpec {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.launched
 }
 
-// VersionOf implements [harness.VersionTeller]: it is empty for the one that was launched.
+// VersionOf implements [harness.VersionTeller]. The launched version is "".
 func (f *Fake) VersionOf(ctx context.Context, n harness.Node) (string, error) {
 	if err := n.(*node).wait(ctx); err != nil {
 		return "", err

@@ -25,12 +25,12 @@ type node struct {
 	broken         bool
 	unplugged      bool
 	wiped          bool // since it was killed
-	damaged, finds bool // its files are, and it ends upon that
-	slow, failing  bool // its disk is
-	erred          bool // its process got an error of storage at a failpoint
-	bent           bool // its clock is
+	damaged, finds bool // its files are damaged; it notices that and exits
+	slow, failing  bool // its disk is slow; its disk fails
+	erred          bool // its process got a storage error at a failpoint
+	bent           bool // its clock is skewed
 	exited         chan struct{}
-	next, version  []string // what tells the version: of the next start, and now
+	next, version  []string // the environments, which name the version, of the next and the current process
 }
 
 // Name implements [harness.Node].
@@ -83,13 +83,13 @@ func (n *node) Start(context.Context) error {
 	return nil
 }
 
-// announce says in a second that the node serves, if it is one that does.
+// announce logs in a second that the node serves, if the fake is set to do so.
 func (n *node) announce() {
 	if n.fake.Announcing {
 		time.AfterFunc(time.Second, func() {
-			n.fake.mu.Lock() // as with all that it logs
+			n.fake.mu.Lock() // it guards the log
 			defer n.fake.mu.Unlock()
-			_, _ = io.WriteString(n.log, "serving\nand then") // a line that the node does not end
+			_, _ = io.WriteString(n.log, "serving\nand then") // the second line is unfinished
 		})
 	}
 }
@@ -132,7 +132,7 @@ func (n *node) Wipe(context.Context) (bytes int64, err error) {
 	return 1, nil
 }
 
-// Damage implements [harness.Rotting]. The node finds flipped bits, and ends when it is started.
+// Damage implements [harness.Rotting]. The node detects flipped bits at its next start, and exits.
 func (n *node) Damage(how harness.Damage, _ *rand.Rand) (what string, err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
@@ -152,7 +152,7 @@ func (n *node) Restore() error {
 	return nil
 }
 
-// Accept implements [harness.Rotting]. What was damaged stays so.
+// Accept implements [harness.Rotting].
 func (n *node) Accept() error {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
@@ -160,7 +160,7 @@ func (n *node) Accept() error {
 	return nil
 }
 
-// LoseUnsynced implements [harness.Disked]: it never waits for its disk.
+// LoseUnsynced implements [harness.Disked]. The node never syncs, so it always loses something.
 func (n *node) LoseUnsynced(*rand.Rand) (harness.DiskLoss, error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
@@ -193,7 +193,7 @@ func (n *node) SlowSyncs(by time.Duration) (felt <-chan struct{}) {
 	return now
 }
 
-// FailDisk implements [harness.Disked]: a node that runs writes all the time, and takes no harm.
+// FailDisk implements [harness.Disked]. A running node notices at once, and is not harmed.
 func (n *node) FailDisk(how harness.DiskError) (felt <-chan struct{}) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
@@ -208,7 +208,7 @@ func (n *node) FailDisk(how harness.DiskError) (felt <-chan struct{}) {
 	return now
 }
 
-// SetClock implements [harness.Clocked]: a node that runs looks at its clock all the time.
+// SetClock implements [harness.Clocked]. A running node sees the setting at once.
 func (n *node) SetClock(s clock.Setting) (seen func() bool, err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
@@ -273,14 +273,14 @@ func (n *node) stranded() bool {
 		n.fake.state[harness.Link{From: n.name, To: history.Clients}].Drop
 }
 
-// wait lets an answer take its time: a killed node refuses, a paused one is silent.
+// wait simulates the latency of a call. A killed node refuses it, and a paused one never answers.
 func (n *node) wait(ctx context.Context) error {
 	n.fake.mu.Lock()
 	killed, silent := n.killed, n.paused || n.broken || n.unplugged || n.stranded()
 	n.fake.mu.Unlock()
 	switch {
 	case killed:
-		return fmt.Errorf("%s refuses: %w", n.name, harness.ErrNotApplied) // it is not there
+		return fmt.Errorf("%s refuses: %w", n.name, harness.ErrNotApplied) // connection refused
 	case silent:
 		<-ctx.Done()
 		return ctx.Err()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Call is one call of a client, as [Op] is, without copies: what is asked of it is looked up in the history. There
-// may be millions.
+// Call is a client's call, like [Op], but it refers to the history instead of copying from it. That matters when there
+// are millions.
 type Call struct {
 	h           *History
 	call, reply *record // reply is nil if the history ends before the call does
@@ -39,16 +39,16 @@ func (c Call) Index() int { return c.index }
 // Process is the client that called.
 func (c Call) Process() int { return int(c.call.process) }
 
-// F names what was called.
+// F is the name of the operation.
 func (c Call) F() string { return c.h.names.text(uint32(c.call.f)) }
 
 // Node is the node that was called.
 func (c Call) Node() string { return c.h.names.text(uint32(c.call.node)) }
 
-// Key is the key that was touched.
+// Key is the key that the call accessed.
 func (c Call) Key() string { return c.h.symbols.text(c.call.key) }
 
-// KeyID is a number of the key, below [History.KeyIDs].
+// KeyID numbers the key, from 0 to below [History.KeyIDs].
 func (c Call) KeyID() int { return int(c.call.key) }
 
 // Asked is the value of the invocation.
@@ -70,7 +70,7 @@ func (c Call) Answer() Value {
 	return c.h.valueOf(c.reply)
 }
 
-// Err says why a call failed or is in doubt.
+// Err says why a call failed or is indeterminate.
 func (c Call) Err() string {
 	if c.reply == nil {
 		return "the history ends before the call does"
@@ -78,7 +78,7 @@ func (c Call) Err() string {
 	return c.h.symbols.text(c.h.extra(c.reply).err)
 }
 
-// Stamp is the place of the answer in the target's own order.
+// Stamp is the position of the answer in the target's own order.
 func (c Call) Stamp() Stamp {
 	if c.reply == nil {
 		return Stamp{}
@@ -86,11 +86,10 @@ func (c Call) Stamp() Stamp {
 	return c.h.extra(c.reply).stamp
 }
 
-// Begin is the time of the invocation, End that of the completion, or [Never] if nobody knows whether the call took
-// effect.
+// Begin is the time of the invocation.
 func (c Call) Begin() time.Duration { return c.call.at }
 
-// End is the time of the completion.
+// End is the time of the completion, or [Never] if the call is indeterminate.
 func (c Call) End() time.Duration {
 	if c.reply == nil || c.reply.kind == Info {
 		return Never

@@ -6,12 +6,12 @@ import (
 	"math"
 )
 
-// The codec is written by hand for this one line format, because it, and not the checker, decides
-// how long a check of a large history takes (see BenchmarkDecode, and ARCHITECTURE.md for what
-// libraries do). Lines as we write them ourselves take a short way; others the long one.
+// The codec is written by hand for this one line format, because decoding, and not checking, dominates the time to
+// check a large history; BenchmarkDecode compares it with libraries. Lines as sunder writes them take the fast path in
+// own.go, and all others the general one here.
 
-// The fields of a line, as bits: a field that comes twice or is missing is an error, since a
-// history that is read wrongly gives a wrong verdict.
+// The fields of a line, as bits. A duplicate or missing field is an error, because a misread history gives a wrong
+// verdict.
 const (
 	fieldIndex = 1 << iota
 	fieldAt
@@ -53,7 +53,7 @@ type raw struct {
 	kind               Kind
 	f, node, key, err  []byte
 	value              []byte
-	number             uint64 // the value, if it is one; see pack
+	number             uint64 // the packed value; see pack
 	form               form
 	stamp              Stamp
 	has                int
@@ -84,7 +84,7 @@ func decodeAny(line []byte, r *raw) error {
 		case bit == 0:
 			return fmt.Errorf("%w: unknown field %s", errLine, quote(name))
 		case r.has&bit != 0:
-			return fmt.Errorf("%w: field %q comes twice", errLine, name)
+			return fmt.Errorf("%w: field %q appears twice", errLine, name)
 		case !d.eat(':'):
 			return fmt.Errorf("%w: expected ':' after %q at column %d, found %s", errLine, name, d.pos+1, d.here())
 		}
@@ -119,7 +119,7 @@ func (d *decoder) field(bit int, r *raw) (err error) {
 		if name, err = d.str(); err == nil {
 			var ok bool
 			if r.kind, ok = kindOf(name); !ok {
-				err = fmt.Errorf("%s is none of invoke, ok, fail, info, note", quote(name))
+				err = fmt.Errorf("%s is not one of invoke, ok, fail, info, note", quote(name))
 			}
 		}
 	case fieldF:

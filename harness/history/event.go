@@ -1,14 +1,14 @@
-// Package history holds what a run recorded: every operation of every client, every fault of the
-// nemesis, and every observation of the cluster, in the order in which the controller saw them.
+// Package history reads and writes the record of a run: every operation of every client, every fault, and every
+// observation of the cluster, in the order in which the controller saw them. It is meant for users who write checkers
+// or analyse runs.
 //
-// A history is one file of JSON lines (docs/history.md describes it) and it is all that a checker
-// needs. The package imports only the limits on input, so that histories of any age and origin can be
-// checked and rendered with no cluster in sight.
+// A history is one file of JSON lines (see docs/history.md), and is the only input of a checker. The package does not
+// depend on the harness, so histories of any age and origin can be checked without a cluster.
 //
-// The words are Jepsen's. A process is one logical client and never has two calls open at once.
-// A call is an [Invoke] event, followed by [OK] (it happened), [Fail] (it is proven not to have
-// happened) or [Info] (nobody knows). A process ends with its first info: the call may still
-// take effect at any later time, so whoever goes on must go on under a new number.
+// The terms are Jepsen's. A process is one logical client and never has two calls open at once. A call is an [Invoke]
+// event, followed by [OK] (it took effect), [Fail] (it certainly did not) or [Info] (it is indeterminate). A process
+// ends with its first info, because the call may still take effect at any later time. The client continues under a new
+// process number.
 package history
 
 import (
@@ -18,8 +18,7 @@ import (
 	"time"
 )
 
-// Never is the return time of a call whose end nobody knows: it may take effect at any time after
-// its invocation.
+// Never is the completion time of an indeterminate call, which may take effect at any time after its invocation.
 const Never = time.Duration(math.MaxInt64)
 
 // Processes below zero are not clients.
@@ -29,11 +28,10 @@ const (
 	Controller = -3 // the run itself: its description and its phases
 )
 
-// Kind says what an event is. The zero Kind is no kind at all and is refused by readers.
+// Kind is the type of an event. The zero Kind is invalid.
 type Kind uint8
 
-// The kinds of events. Invoke, OK, Fail and Info are Jepsen's; Note is an observation that nobody
-// asked for and nobody answers.
+// The kinds of events. Invoke, OK, Fail and Info are Jepsen's. A Note is an observation, not part of a call.
 const (
 	Invoke Kind = iota + 1
 	OK
@@ -63,7 +61,7 @@ func kindOf(name []byte) (Kind, bool) {
 
 // Event is one line of a history.
 type Event struct {
-	// Index is the event's place in the history, from 0 and without gaps.
+	// Index is the event's position in the history, from 0 and without gaps.
 	Index int
 	// At is the time since the start of the run on the controller's monotonic clock. It never
 	// decreases from one event to the next.
@@ -71,30 +69,29 @@ type Event struct {
 	// Process is the client that acts, or one of [Nemesis], [Observer] and [Controller].
 	Process int
 	Kind    Kind
-	// F names what is done: "read", "write", "cas", "isolate", "claim".
+	// F names the operation, fault or note: "read", "cas", "kill", "claim".
 	F string
-	// Node is the node that is talked to or talked about; empty if there is none.
+	// Node is the node that is called or observed, if any.
 	Node string
-	// Key is the part of the data that the call touches; empty if it touches no single key.
+	// Key is the key that the call accesses, if it is a single one.
 	Key string
-	// Value is what is asked for (Invoke), or what is known of the answer. It is valid JSON or empty.
+	// Value is the argument of an invocation, or the result of a completion. It is valid JSON or empty.
 	Value json.RawMessage
-	// Err says in words why a call failed or is in doubt.
+	// Err says why a call failed or is indeterminate.
 	Err string
-	// Stamp is the place of an answer in the target's own order, as far as the answer tells.
+	// Stamp is the position of an answer in the target's own order, as far as the answer reports it.
 	Stamp Stamp
 	// ProcessName is the name that an imported history gives the process, if it is not a number. A history file does
 	// not store it.
 	ProcessName string
 }
 
-// Stamp is what an answer says of its place in the target's own order of things. Zero is what it
-// does not say.
+// Stamp is the position of an answer in the target's own order. A field that the answer does not report is 0.
 type Stamp struct {
-	// Version is that of the key which was read or written: etcd's mod_revision, Consul's
-	// ModifyIndex. No two writes of a key have the same.
+	// Version is the version of the key that was read or written: etcd's mod_revision, Consul's ModifyIndex. It is
+	// unique among the writes of a key.
 	Version uint64
-	// Revision is that of the whole store when it answered: etcd's revision, Consul's index.
+	// Revision is the version of the whole store when it answered: etcd's revision, Consul's index.
 	Revision uint64
 	// Term is the term that the answering node was in.
 	Term uint64
@@ -108,6 +105,6 @@ type Op struct {
 	Return Event
 }
 
-// Mismatch is the Err of a failed compare-and-set of which the target said outright that the
-// compared value was another one. It is the one kind of failure that is also an observation.
+// Mismatch is the Err of a compare-and-set that the target refused because it found another value. Unlike other
+// failures, it is also an observation of the key.
 const Mismatch = "mismatch"

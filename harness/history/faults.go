@@ -7,25 +7,25 @@ import (
 	"time"
 )
 
-// Fault is one fault of a run with its beginning and its end.
+// Fault is a recorded fault, with the times of its injection and its heal.
 type Fault struct {
 	FaultEvent
 	F     string
 	Index int // of the event with which it began
-	// Began is when the nemesis set out; InForce when the fault was in place; Healing and
-	// Healed when its undoing began and ended. A time that never came is [Never].
+	// Began and InForce are when the injection started and ended, and Healing and Healed the same for the heal. The
+	// time of a step that did not happen is [Never].
 	Began, InForce, Healing, Healed time.Duration
-	// Confirmed says that the fault was seen to act, for a while.
+	// Confirmed says that the fault's effect was observed, and lasted for some time.
 	Confirmed bool
-	// Err says why it was not confirmed, or what went wrong while it was undone.
+	// Err says why the fault is unconfirmed, or why its heal failed.
 	Err string
-	// Took is what it took from the cluster while it was in force.
+	// Took is the fault's impact.
 	Took Takes
 }
 
-// Since returns the time from which the fault had an effect, as closely as it is known, or [Never]. Faults on links
-// have an effect as soon as the nemesis begins them. They are confirmed only when the links have lost or delayed
-// something, and the cluster may have noticed them before that.
+// Since returns the best estimate of when the fault took effect, or [Never]. A network fault takes effect as soon as
+// its injection starts. It is confirmed only after it has dropped or delayed some traffic, and the cluster may notice
+// it before that.
 func (f Fault) Since() time.Duration {
 	if t := f.Took; f.InForce != Never && len(t.Cut)+len(t.Lossy)+len(t.Slow)+len(t.Garbled) > 0 {
 		return f.Began
@@ -33,11 +33,11 @@ func (f Fault) Since() time.Duration {
 	return f.InForce
 }
 
-// leastHeld is for how long, at the least, a fault must be in force to be one.
-const leastHeld = time.Millisecond
+// minHeld is the least time that a fault must be in effect to count.
+const minHeld = time.Millisecond
 
-// fault takes an event of the nemesis. Those of a fault come in one order: it is about to be done, it is in force or
-// not, it is about to be undone, it is undone or not.
+// fault reads an event of the nemesis. Each fault has four, in this order: the start and the outcome of its injection,
+// and the start and the outcome of its heal.
 func (r *noteReader) fault(e Event) error {
 	v, err := Strictly[FaultEvent](e.Value, "id")
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *noteReader) fault(e Event) error {
 			Healed:     Never,
 			Err:        e.Err,
 		}
-		if err := f.take(r.either); err != nil {
+		if err := f.readImpact(r.either); err != nil {
 			return fmt.Errorf("fault %d: %w", v.ID, err)
 		}
 		r.faults[v.ID] = len(r.Faults)
@@ -92,25 +92,25 @@ func (r *noteReader) fault(e Event) error {
 		f.InForce, f.Evidence, f.Nothing, f.Lesser = e.At, v.Evidence, v.Nothing, v.Lesser
 		f.Confirmed = e.Kind == OK
 		if f.Confirmed && !isEvidence(v.Evidence) {
-			f.Confirmed, f.Err = false, "it is said to be in force, without evidence"
+			f.Confirmed, f.Err = false, "it was recorded as confirmed, but has no evidence"
 		}
 	default:
-		return fmt.Errorf("%s (%s) of fault %d is not what can follow", quote(e.F), e.Kind, v.ID)
+		return fmt.Errorf("%s (%s) of fault %d is out of order", quote(e.F), e.Kind, v.ID)
 	}
 	return nil
 }
 
-// take reads what a fault takes from the cluster.
-func (f *Fault) take(member func(node string) error) (err error) {
+// readImpact sets Took, and checks its nodes with member.
+func (f *Fault) readImpact(member func(node string) error) (err error) {
 	if len(f.FaultEvent.Fault) == 0 {
-		return errors.New("it does not say what is to be done")
+		return errors.New("it does not describe the fault")
 	}
 	if f.FaultEvent.Fault[0] != '{' {
-		return errors.New("what is to be done is no object")
+		return errors.New("its description is not an object")
 	}
 	if f.Takes != nil {
 		f.Took = *f.Takes
-	} else if f.Took, err = formerly(f.FaultEvent.Fault); err != nil {
+	} else if f.Took, err = legacyImpact(f.FaultEvent.Fault); err != nil {
 		return err
 	}
 	for _, node := range f.Took.members() {
@@ -121,9 +121,9 @@ func (f *Fault) take(member func(node string) error) (err error) {
 	return nil
 }
 
-// formerly reads the effect of a fault from a history of an older sunder, which did not record it: the nodes or links
-// of the fault, and a share if the links lose only some packets.
-func formerly(fault json.RawMessage) (Takes, error) {
+// legacyImpact infers the impact of a fault in a history of an earlier sunder, which did not record it. Such a fault
+// has nodes or links, and a share if the links lose only some packets.
+func legacyImpact(fault json.RawMessage) (Takes, error) {
 	var what struct {
 		Nodes []string `json:"nodes"`
 		Share float64  `json:"share"`
@@ -141,7 +141,7 @@ func formerly(fault json.RawMessage) (Takes, error) {
 	return Takes{Down: what.Nodes}, nil
 }
 
-// ends returns the nodes that links lead from and to.
+// ends returns the endpoints of links.
 func ends(links []Link) (nodes []string) {
 	for _, l := range links {
 		nodes = append(nodes, l.From, l.To)
@@ -149,7 +149,7 @@ func ends(links []Link) (nodes []string) {
 	return nodes
 }
 
-// isEvidence says whether there is anything in what is to be evidence.
+// isEvidence reports whether a JSON object has at least one observation.
 func isEvidence(text json.RawMessage) bool {
 	var seen map[string]json.RawMessage
 	if json.Unmarshal(text, &seen) != nil {

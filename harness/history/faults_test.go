@@ -15,7 +15,7 @@ func TestEvidenceOfFaults(t *testing.T) {
 		n := told(t, append(begin[:3:3], "-1 ok kill - "+evidence, `-1 invoke heal - {"id":0}`, `-1 ok heal - {"id":0}`)...).Notes()
 		require.NoError(t, n.Err())
 		require.False(t, n.Faults[0].Confirmed)
-		require.Equal(t, "it is said to be in force, without evidence", n.Faults[0].Err)
+		require.Equal(t, "it was recorded as confirmed, but has no evidence", n.Faults[0].Err)
 	}
 	h := told(t, append(begin[:3:3], `-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)...)
 	require.True(t, h.Notes().Faults[0].Confirmed)
@@ -28,7 +28,7 @@ func TestEvidenceOfFaults(t *testing.T) {
 func TestFaultsMustLast(t *testing.T) {
 	h := told(t, "-3 note test - "+aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"node":"n1"}}`,
 		`-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)
-	require.NoError(t, h.Append(Event{At: h.End() + leastHeld - 1, Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
+	require.NoError(t, h.Append(Event{At: h.End() + minHeld - 1, Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
 	require.False(t, h.Notes().Faults[0].Confirmed)
 	require.Contains(t, h.Notes().Faults[0].Err, "it was in force for 999.999µs only")
 }

@@ -7,16 +7,16 @@ import (
 	"regexp"
 )
 
-// The names of what is in a run directory, beside what judging it leaves.
+// The names of the files and directories that a run writes, apart from results and reports.
 const (
 	File         = "history.jsonl" // compressed, with .zst, once the run has ended
 	TestFile     = "test.json"
 	ScheduleFile = "schedule.json"
-	LogDir       = "logs" // one file a node
-	DataDir      = "data" // nodes' own, where a fleet keeps it there
+	LogDir       = "logs" // one file for each node
+	DataDir      = "data" // the nodes' data, if the fleet keeps it here
 )
 
-// Files are the names that the history of a run may have, the compressed one first: where both are there, it is whole.
+// Files returns the names that a run's history may have. The compressed one comes first: if both exist, it is complete.
 func Files() []string { return []string{File + ".zst", File} }
 
 // ReadDir reads the history of the run in a directory.
@@ -29,6 +29,6 @@ func ReadDir(dir string) (h *History, warning string, err error) {
 	return h, warning, err
 }
 
-// Timestamp is how the time of a line in a node's log is written: RFC 3339, with a space or a comma as many loggers
-// have it. etcd, Consul and the built-in Raft write it themselves; other lines get it when they come.
+// Timestamp matches the time in a line of a node's log: RFC 3339, or with a space or a comma as many loggers write it.
+// etcd, Consul and the built-in Raft write one themselves; the harness adds one to other lines.
 var Timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)`)

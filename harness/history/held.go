@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// Lost is what the client of a lock says who was told, or found out by its own clock, that it may hold the lock no
-// more.
+// Lost records that the holder of a lock learned, from the cluster or from its own clock, that the lock may have
+// expired.
 type Lost struct {
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
 	Token   uint64 `json:"token"`
-	// At is when it learned of it, by its own machine's clock.
+	// At is when the holder learned it, by the machine's clock.
 	At time.Duration `json:"at_ns"`
 }
 
 func (l Lost) validate(now time.Duration) error {
 	switch {
 	case l.Lock == "":
-		return errors.New("it does not say which lock")
+		return errors.New("it names no lock")
 	case l.Process < 0:
-		return fmt.Errorf("process %d is no client", l.Process)
+		return fmt.Errorf("process %d is not a client", l.Process)
 	case l.At < 0 || l.At > now:
-		return fmt.Errorf("it was at %v, and told of at %v", l.At, now)
+		return fmt.Errorf("its time %v is negative or later than its event at %v", l.At, now)
 	}
 	return nil
 }
@@ -33,45 +33,45 @@ func (l Lost) validate(now time.Duration) error {
 // the TTL, and because a newly elected leader starts the time of all leases anew.
 func LeaseOver(ttl time.Duration) time.Duration { return 2*ttl + 5*time.Second }
 
-// Taken is the Err of a grant that failed since another one holds the key, and Gone that of what failed since the lease
-// is over.
+// Taken is the Err of a grant that failed because another client holds the key. Gone is the Err of a call that failed
+// because the lease has ended.
 const (
 	Taken = "taken"
 	Gone  = "gone"
 )
 
-// Why a store that counts revisions refuses an operation, as the Err of what failed.
+// The reasons for which a store with revisions refuses an operation. They are recorded as the call's Err.
 const (
-	NoLease        = "no lease"          // there is none of that number
-	NoKey          = "no key"            // what it has was to be kept
-	Compacted      = "compacted"         // that revision is forgotten
-	FutureRevision = "a future revision" // it has not been reached
-	Conflict       = "conflict"          // what a transaction had read was changed before it could write
+	NoLease        = "no lease"          // the lease does not exist
+	NoKey          = "no key"            // a put should keep the value or lease of a missing key
+	Compacted      = "compacted"         // the revision was compacted
+	FutureRevision = "a future revision" // the revision does not exist yet
+	Conflict       = "conflict"          // a key that the transaction had read changed before it could write
 )
 
-// Stale is the Err of a guarded write that failed since the resource refused it for its token.
+// Stale is the Err of a write that a guarded resource refused because of its fencing token.
 const Stale = "stale token"
 
-// Guarded is what a resource did with a write of somebody who held the lock that guards it, or believed so.
+// Guarded records how a resource handled a write from a client that held its lock, or believed so.
 type Guarded struct {
 	// Seq numbers the writes to the resource, from 1.
 	Seq     uint64 `json:"seq"`
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
-	// Token came with the write, and Highest is the highest that came with one before; 0 if none did.
+	// Token is the write's fencing token. Highest is the highest token of the earlier writes, or 0.
 	Token   uint64 `json:"token"`
 	Highest uint64 `json:"highest"`
 	Value   uint64 `json:"value"`
-	// Accepted says that it was made; otherwise it was refused for its token.
+	// Accepted says that the write was applied, and not refused because of its token.
 	Accepted bool `json:"accepted"`
 }
 
 func (g Guarded) validate(last uint64) error {
 	switch {
 	case g.Lock == "":
-		return errors.New("it does not say of which lock")
+		return errors.New("it names no lock")
 	case g.Process < 0:
-		return fmt.Errorf("process %d is no client", g.Process)
+		return fmt.Errorf("process %d is not a client", g.Process)
 	case g.Seq != last+1:
 		return fmt.Errorf("write %d comes after write %d", g.Seq, last)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// History is a whole history in memory, in compact form: 40 bytes an event, so that a million operations fit in little
-// more than 80 MB. Events are made from it on demand.
+// History is a whole history in memory. It takes 40 bytes for each event, so a million operations fit in little more
+// than 80 MB. [Event] values are built on demand.
 //
 // The zero History is empty and ready to use. It is safe for concurrent reading once complete.
 type History struct {
@@ -22,35 +22,35 @@ type History struct {
 	blocks  [][]record
 	n       int
 	clients clients
-	others  []uint32 // indices of events that are no clients'
-	first   int      // client event, one more than its index; 0 if there is none
-	last    int      // likewise
-	calls   []uint32 // by key: how often it was called
+	others  []uint32 // the indices of events that are not from clients
+	first   int      // the index of the first client event plus 1, or 0
+	last    int      // the same for the last one
+	calls   []uint32 // the number of calls, by key
 
 	remarks      []string
 	processNames map[int32]string
 
-	workload string // that it is a view of; see [History.ByWorkload]
+	workload string // set in a view; see [History.ByWorkload]
 
 	reading sync.Mutex
 	notes   *Notes
-	notesOf int // how many events they are of
+	notesOf int // the number of events when notes was read
 }
 
-// record is an event with its strings replaced by symbols and its value by a number, or a place in the arena.
+// record is an event whose strings are replaced by symbols, and whose value is a number or a position in the arena.
 type record struct {
 	at      time.Duration
 	value   uint64
 	process int32
 	key     uint32
-	pair    uint32 // of a client's call: the other end, or 0
-	more    uint32 // what few events have
+	pair    uint32 // the index of the other event of a client's call, or 0
+	more    uint32 // an index into extras
 	f, node uint16
 	kind    Kind
 	form    form
 }
 
-// extra is what few events have, or only completions.
+// extra has the fields that most events lack.
 type extra struct {
 	stamp Stamp
 	err   uint32
@@ -61,19 +61,19 @@ type builder struct {
 	symbols symbols // keys and errors: there may be many
 	names   symbols // operations and nodes: there are few
 	texts   arena
-	extras  []extra // that of nothing first
+	extras  []extra // the first is the zero value
 }
 
 // build makes a record of a decoded line.
 func (b *builder) build(r *raw) (rec record, err error) {
 	if r.process < Controller || r.process > math.MaxInt32 {
-		return rec, fmt.Errorf("a process has a number from %d to %d, not %d", Controller, math.MaxInt32, r.process)
+		return rec, fmt.Errorf("a process number must be from %d to %d, got %d", Controller, math.MaxInt32, r.process)
 	}
 	if r.at < 0 || time.Duration(r.at) >= Never {
-		return rec, fmt.Errorf("%d is no time of a run", r.at)
+		return rec, fmt.Errorf("the time %d is out of range", r.at)
 	}
 	if len(r.value) > limits.EventBytes {
-		return rec, fmt.Errorf("a value of %d bytes: at most %d", len(r.value), limits.EventBytes)
+		return rec, fmt.Errorf("a value of %d bytes exceeds the limit of %d", len(r.value), limits.EventBytes)
 	}
 	f, node := b.names.id(r.f), b.names.id(r.node)
 	if f > math.MaxUint16 || node > math.MaxUint16 {
@@ -129,7 +129,7 @@ type client struct {
 	retired bool
 }
 
-// clients are numbered from 0 without large gaps; whoever numbers them in another way pays for it.
+// clients has the state of each process: in a slice for low numbers, and in a slower map for sparse high ones.
 type clients struct {
 	low  []client
 	high map[int32]*client
@@ -162,9 +162,9 @@ func (c *clients) of(process int32, n int) *client {
 // Len returns the number of events.
 func (h *History) Len() int { return h.n }
 
-// Append adds e at the end; e.Index is set by its place. It refuses an event that breaks the
-// rules of a history: time that runs backwards, a completion without a call, a second call of a
-// process that has one open, a call of a retired process.
+// Append adds e at the end, and ignores e.Index. It refuses an event that breaks the rules of a history: time that runs
+// backwards, a completion without an invocation, or an invocation by a process that has an open or an indeterminate
+// call.
 func (h *History) Append(e Event) error {
 	r := raw{
 		at: int64(e.At), process: int64(e.Process), kind: e.Kind,
@@ -189,7 +189,7 @@ func (h *History) process(rec *record) string {
 	return fmt.Sprintf("%.*s", maxQuoted, cmp.Or(h.processNames[rec.process], strconv.Itoa(int(rec.process))))
 }
 
-// admit adds a record at the end, if it follows from those before.
+// admit adds a record at the end, if it is consistent with those before.
 func (h *History) admit(rec *record) error {
 	if h.n >= math.MaxInt32 {
 		return errors.New("a history holds at most 2^31-1 events")
@@ -222,9 +222,9 @@ func (h *History) pair(rec *record) error {
 	c := h.clients.of(rec.process, h.n)
 	switch {
 	case rec.kind == Note:
-		return fmt.Errorf("process %s is a client, and a note is no client's", h.process(rec))
+		return fmt.Errorf("process %s is a client, and cannot have a note", h.process(rec))
 	case rec.kind == Invoke && c.retired:
-		return fmt.Errorf("process %s calls again after an info: it must go on under a new number", h.process(rec))
+		return fmt.Errorf("process %s calls again after an info: it must continue under a new number", h.process(rec))
 	case rec.kind == Invoke && c.isOpen:
 		return fmt.Errorf("process %s calls while its call at index %d is open", h.process(rec), c.open)
 	case rec.kind == Invoke:
@@ -274,8 +274,7 @@ func (h *History) Events() iter.Seq[Event] {
 	}
 }
 
-// Ops returns the clients' operations in the order of their invocations. Where there may be millions, [History.Calls]
-// is quicker.
+// Ops returns the clients' operations in the order of their invocations. [History.Calls] is faster.
 func (h *History) Ops() iter.Seq[Op] {
 	return func(yield func(Op) bool) {
 		for i := range h.n {
@@ -302,7 +301,7 @@ func (h *History) Op(i int) Op {
 	return op
 }
 
-// Invocation returns the index at which the call was invoked that a client's event is of.
+// Invocation returns the index of the invocation that belongs to the client event at index i.
 func (h *History) Invocation(i int) int {
 	if r := h.record(i); r.kind != Invoke {
 		return int(r.pair)
@@ -310,16 +309,16 @@ func (h *History) Invocation(i int) int {
 	return i
 }
 
-// Remark notes something that was read in another way than it may have been meant. It is said beside what is found.
+// Remark notes that an imported history was ambiguous, and how it was read. Remarks are shown with the verdict.
 func (h *History) Remark(text string) { h.remarks = append(h.remarks, text) }
 
-// Remarks returns what was noted.
+// Remarks returns the remarks.
 func (h *History) Remarks() []string { return h.remarks }
 
-// KeyIDs is how many numbers keys have; see [Call.KeyID].
+// KeyIDs returns an upper bound for [Call.KeyID].
 func (h *History) KeyIDs() int { return len(h.calls) }
 
-// CallsOf returns how often a key was called, by its number. A view counts the calls of all workloads.
+// CallsOf returns the number of calls on a key. A view counts the calls of all workloads.
 func (h *History) CallsOf(keyID int) int { return int(h.calls[keyID]) }
 
 // End returns the time of the last event.

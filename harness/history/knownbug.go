@@ -6,7 +6,7 @@ type KnownBug struct {
 	Ref string `json:"ref,omitempty"`
 	// About describes the bug in a few words, or is the user's reason for accepting it.
 	About string `json:"about"`
-	// Signatures are those of the findings that it causes.
+	// Signatures are the signatures of the findings that it causes.
 	Signatures []string `json:"signatures"`
 	// FixedIn is the first release of the same series that has a fix; empty if there is none.
 	FixedIn string `json:"fixed_in,omitempty"`

@@ -50,7 +50,7 @@ func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
 		"a deep last line":   {text(begin + strings.Repeat("[", 300)), "nested more than 200 deep"},
 		"a long non-value":   {text(begin + long + "}\n"), "is not JSON"},
 		"a long field name":  {text(`{"` + long + `":1}`), "unknown field"},
-		"a long kind":        {text(`{"kind":"` + long + `"}`), "is none of"},
+		"a long kind":        {text(`{"kind":"` + long + `"}`), "is not one of"},
 		"long zeros":         {text(`{"at":` + long + `}`), "leading zero"},
 		"a long fraction":    {text(`{"at":1.` + long + `}`), "expected an integer"},
 		"a gzip bomb":        {bytes.NewReader(bytes.Repeat(gzipped(calls), 100)), "expands more than 200 times"},

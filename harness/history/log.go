@@ -10,8 +10,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Log is a history that is being written. Every event is stamped and handed to the operating
-// system as one line, at once: what was recorded survives the death of the controller.
+// Log is a history that is being written. Every event is timestamped and handed to the operating system at once, so it
+// survives a crash of the controller.
 //
 // It is safe for concurrent use.
 type Log struct {
@@ -25,23 +25,20 @@ type Log struct {
 	tell  []func(Event)
 }
 
-// NewLog returns a log that writes to w and stamps by clock, which tells the time since the
-// start of the run.
+// NewLog returns a log that writes to w. The function clock returns the time since the start of the run.
 func NewLog(w io.Writer, clock func() time.Duration) *Log {
 	return &Log{w: w, clock: clock}
 }
 
-// Tell has f told of every event from now on, in their order, before Append returns. It must not wait for anything, nor
-// append.
+// Tell registers f to be called with every later event, in order, before Append returns. It must not block or append.
 func (l *Log) Tell(f func(Event)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.tell = append(l.tell, f)
 }
 
-// Append stamps e, writes it and returns it with its index and time. The stamp is taken within
-// the call: append an invocation before sending and a completion after receiving, and the
-// recorded interval contains the real one.
+// Append writes e, and returns it with its index and time. The time is taken during the call. Append an invocation
+// before sending and a completion after receiving, so that the recorded interval contains the real one.
 func (l *Log) Append(e Event) Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,15 +58,15 @@ func (l *Log) Append(e Event) Event {
 	return e
 }
 
-// Err returns the first error of writing. After it nothing more was written, and the run is void.
+// Err returns the first write error. Nothing was written after it, so the history is incomplete.
 func (l *Log) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.err
 }
 
-// Compress writes the history file at path anew as path+".zst" and removes the plain one. The
-// plain file is there until the compressed one is complete.
+// Compress replaces the history file at path with path+".zst". The plain file stays until the compressed one is
+// complete.
 func Compress(path string) (compressed string, err error) {
 	in, err := os.Open(path)
 	if err != nil {
@@ -84,7 +81,7 @@ func Compress(path string) (compressed string, err error) {
 	defer func() {
 		out.Close()
 		if err != nil {
-			_ = os.Remove(out.Name()) // half of it is of no use, and the plain file is there
+			_ = os.Remove(out.Name()) // the plain file is still there
 		}
 	}()
 	z, err := zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2))

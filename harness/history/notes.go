@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// Notes are what a history tells beside its clients' calls. They are read once, here and nowhere else, and strictly:
-// a note that cannot be read is a [Problem], since what is passed over may be the very thing that matters.
+// Notes are the events of a history other than client calls, in decoded form. They are decoded once, and strictly: a
+// note that cannot be read becomes a [Problem], because it may be the one that matters.
 type Notes struct {
 	// Test describes the run; nil if the history does not.
 	Test     *Test
@@ -24,13 +24,13 @@ type Notes struct {
 	Told     []Said[Told]
 	Alarms   []Said[Alarm]
 	Aliases  []Said[Alias]
-	// Lost are the losses of locks that their holders were told of, and Guarded all writes to guarded resources.
+	// Lost has the lock losses that holders noticed, and Guarded all writes to guarded resources.
 	Lost    []Said[Lost]
 	Guarded []Said[Guarded]
-	// Memberships are the changes of who is a member; see [Notes.MembersAt].
+	// Memberships are the membership changes; see [Notes.MembersAt].
 	Memberships []Said[Members]
-	// Machine, Recovery and Last are nil if the run did not tell. In a run with several workloads, only
-	// the views of [History.ByWorkload] have Last.
+	// Machine, Recovery and Last are nil if the run did not record them. In a run with several workloads, only the
+	// views of [History.ByWorkload] have Last.
 	Machine  *Machine
 	Recovery *Recovery
 	Last     *Last
@@ -41,7 +41,7 @@ type Notes struct {
 	lasts map[string]*Last // by workload, if the run has several
 }
 
-// Said is a note and who it is about.
+// Said is a note about a node.
 type Said[T any] struct {
 	Index int // of the event
 	At    time.Duration
@@ -49,7 +49,7 @@ type Said[T any] struct {
 	What  T
 }
 
-// Span is the part of a run that a phase took.
+// Span is the time interval of a phase.
 type Span struct {
 	Phase    Phase
 	From, To time.Duration
@@ -75,7 +75,7 @@ func (n *Notes) Err() error {
 	}
 }
 
-// Phase returns a part of the run, or false if it was not come to.
+// Phase returns the interval of a phase, or false if the run did not reach it.
 func (n *Notes) Phase(p Phase) (Span, bool) {
 	i := slices.IndexFunc(n.Phases, func(s Span) bool { return s.Phase == p })
 	if i < 0 {
@@ -84,7 +84,7 @@ func (n *Notes) Phase(p Phase) (Span, bool) {
 	return n.Phases[i], true
 }
 
-// MembersAt returns the nodes that were members of the cluster at a moment: at first all nodes of the run.
+// MembersAt returns the members of the cluster at time t. Initially, all nodes are members.
 func (n *Notes) MembersAt(t time.Duration) []string {
 	for _, m := range slices.Backward(n.Memberships) {
 		if m.At <= t {
@@ -97,8 +97,7 @@ func (n *Notes) MembersAt(t time.Duration) []string {
 	return n.Test.Nodes
 }
 
-// ReadOnly reports whether the operations of a name change nothing: as the run says, or, if it does not, those that are
-// called "read".
+// ReadOnly reports whether an operation changes nothing. If the run does not say, only "read" is read-only.
 func (n *Notes) ReadOnly(f string) bool {
 	if n.Test == nil || len(n.Test.Operations) == 0 {
 		return f == "read"
@@ -106,8 +105,8 @@ func (n *Notes) ReadOnly(f string) bool {
 	return slices.Contains(n.Test.Reads, f) || len(n.Test.Reads) == 0 && f == "read"
 }
 
-// Lasts reports whether the operations of a name go on until their client ends them: one that succeeds says nothing of
-// whether the cluster serves, nor how soon.
+// Lasts reports whether an operation continues until its client ends it, like a watch. Its success and duration say
+// nothing about whether the cluster serves.
 func (n *Notes) Lasts(f string) bool { return n.Test != nil && slices.Contains(n.Test.Lasting, f) }
 
 // ByCanary reports whether a call was made by the process of a canary. Such reads are checked like all others, but
@@ -116,7 +115,7 @@ func (n *Notes) ByCanary(c Call) bool {
 	return n.Test != nil && slices.Contains(n.Test.Canaries, int(c.call.process))
 }
 
-// Notes reads what the history tells beside its clients' calls.
+// Notes returns the events other than client calls, decoded.
 func (h *History) Notes() *Notes {
 	h.reading.Lock()
 	defer h.reading.Unlock()
@@ -140,8 +139,8 @@ type noteReader struct {
 	h        *History
 	faults   map[int]int   // by id: index in Faults
 	began    map[Phase]int // by phase: the event with which it began
-	claims   known[Claim]
-	statuses known[Status]
+	claims   decodeCache[Claim]
+	statuses decodeCache[Status]
 }
 
 // phases are all phases in their order.
@@ -163,7 +162,7 @@ func readNotes(h *History) *Notes {
 	for i := range r.Faults {
 		f := &r.Faults[i]
 		f.migrate()
-		if held := f.Healing - f.InForce; f.Confirmed && held < leastHeld {
+		if held := f.Healing - f.InForce; f.Confirmed && held < minHeld {
 			f.Confirmed, f.Err = false, fmt.Sprintf("it was in force for %v only", held)
 		}
 	}
@@ -177,7 +176,7 @@ func readNotes(h *History) *Notes {
 	if len(h.others) > 0 && r.Test == nil && len(r.Problems) == 0 {
 		r.Problems = append(
 			r.Problems,
-			Problem{0, "the history has notes of a run, and does not begin with a description of it"},
+			Problem{0, "the history has notes, but does not begin with a description of the run"},
 		)
 	}
 	return r.Notes
@@ -191,23 +190,23 @@ func (r *noteReader) in() Phase {
 	return ""
 }
 
-// member says what is wrong with a name that is to be that of a member of the cluster, if the run says which those are.
+// member returns an error if the run lists its nodes, and node is not one of them.
 func (r *noteReader) member(node string) error {
 	if r.Test != nil && len(r.Test.Nodes) > 0 && !slices.Contains(r.Test.Nodes, node) {
-		return fmt.Errorf("%s is no node of the run", quote(node))
+		return fmt.Errorf("%s is not a node of the run", quote(node))
 	}
 	return nil
 }
 
-// companion says what is wrong with a name that is to be that of a companion.
+// companion returns an error if node is not a companion of the run.
 func (r *noteReader) companion(node string) error {
 	if r.Test != nil && !slices.Contains(r.Test.Companions, node) {
-		return fmt.Errorf("%s is no companion of the cluster", quote(node))
+		return fmt.Errorf("%s is not a companion of the cluster", quote(node))
 	}
 	return nil
 }
 
-// either says what is wrong with a name that is to be that of a member or of a companion.
+// either returns an error if node is neither a member nor a companion.
 func (r *noteReader) either(node string) error {
 	if r.companion(node) == nil {
 		return nil
@@ -215,14 +214,14 @@ func (r *noteReader) either(node string) error {
 	return r.member(node)
 }
 
-// read reads one event that is no client's.
+// read reads one event that is not from a client.
 func (r *noteReader) read(i int, rec *record) error {
 	f := r.h.names.text(uint32(rec.f))
 	if rec.process == Nemesis {
 		return r.fault(r.h.Event(i))
 	}
 	if rec.kind != Note {
-		return fmt.Errorf("%s of process %d is a %s, and must be a note", quote(f), rec.process, rec.kind)
+		return fmt.Errorf("%s of process %d is a %s, but must be a note", quote(f), rec.process, rec.kind)
 	}
 	if rec.process == Observer {
 		return r.observed(i, rec, f)
@@ -240,7 +239,7 @@ func (r *noteReader) read(i int, rec *record) error {
 		return r.Machine.validate()
 	case FRecovery:
 		if r.in() != PhaseRecover {
-			return fmt.Errorf("the recovery is told outside of phase %s", PhaseRecover)
+			return fmt.Errorf("the recovery is recorded outside of phase %s", PhaseRecover)
 		}
 		return once(&r.Recovery, f, value, "served")
 	case FMembers:
@@ -254,18 +253,18 @@ func (r *noteReader) read(i int, rec *record) error {
 		return nil
 	case FLast:
 		if r.in() != PhaseFinal {
-			return fmt.Errorf("the last calls are told outside of phase %s", PhaseFinal)
+			return fmt.Errorf("the final calls are recorded outside of phase %s", PhaseFinal)
 		}
 		return r.last(value)
 	}
-	return fmt.Errorf("the controller notes nothing by the name of %s", quote(f))
+	return fmt.Errorf("unknown note %s of the controller", quote(f))
 }
 
 func (r *noteReader) observed(i int, rec *record, f string) error {
 	node := r.h.names.text(uint32(rec.node))
 	value := r.h.valueOf(rec)
 	if node == "" {
-		return fmt.Errorf("the %s does not say of which node it is", quote(f))
+		return fmt.Errorf("the %s names no node", quote(f))
 	}
 	known := r.member
 	switch f {
@@ -284,9 +283,9 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		case err != nil:
 			return fmt.Errorf("the claim of %s: %w", quote(node), err)
 		case c.Term == 0:
-			return fmt.Errorf("the claim of %s is to term 0, and no election has a term below 1", quote(node))
+			return fmt.Errorf("the claim of %s is for term 0, but terms start at 1", quote(node))
 		case c.Source != "log" && c.Source != "status":
-			return fmt.Errorf("the claim of %s is from %s, and must be from a log or a status", quote(node), quote(c.Source))
+			return fmt.Errorf("the claim of %s has the source %s, which is neither log nor status", quote(node), quote(c.Source))
 		}
 		r.Claims = append(r.Claims, Said[Claim]{i, rec.at, node, c})
 	case FStatus:
@@ -319,7 +318,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 	case FTold:
 		t, err := Strictly[Told](value.Text(), "what")
 		if err != nil {
-			return fmt.Errorf("what %s tells: %w", quote(node), err)
+			return fmt.Errorf("the logged step of %s: %w", quote(node), err)
 		}
 		r.Told = append(r.Told, Said[Told]{i, rec.at, node, t})
 	case FLost:
@@ -354,12 +353,12 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		}
 		r.Exits = append(r.Exits, Said[Exit]{i, rec.at, node, e})
 	default:
-		return fmt.Errorf("the observer notes nothing by the name of %s", quote(f))
+		return fmt.Errorf("unknown note %s of the observer", quote(f))
 	}
 	return nil
 }
 
-// formatVersion is that of histories as they are described here.
+// formatVersion is the version of the history format.
 const formatVersion = 1
 
 func (r *noteReader) test(i int, value json.RawMessage) error {
@@ -370,10 +369,10 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case err != nil:
 		return fmt.Errorf("the description of the run: %w", err)
 	}
-	r.Test = &t // it says what is to be shown, whatever it is worth
+	r.Test = &t // even an invalid description helps a report
 	switch {
 	case t.Version != formatVersion:
-		return fmt.Errorf("the history is of version %d, and only version %d is known: it was written by another sunder",
+		return fmt.Errorf("the history has format version %d, but this sunder reads only version %d",
 			t.Version, formatVersion)
 	case len(t.Nodes) > limits.Nodes || len(t.Companions) > limits.Clients+1: // one for each client, and the resource
 		r.Test = nil
@@ -382,7 +381,7 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case len(t.Checkers) == 0:
 		return errors.New("the description of the run names no checkers")
 	case t.MinRate < 0 || t.RecoverWithin < 0:
-		return errors.New("the description of the run has a least rate, or a time to recover, below 0")
+		return errors.New("the description of the run has a negative minimum rate or recovery time")
 	}
 	if err := validateWorkloads(t.Workloads); err != nil {
 		t.Workloads = nil
@@ -398,7 +397,7 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	return nil
 }
 
-// members takes a change of who is a member.
+// members reads a membership change.
 func (r *noteReader) members(i int, at time.Duration, value json.RawMessage) error {
 	m, err := Strictly[Members](value, "nodes")
 	switch {
@@ -419,7 +418,7 @@ func (r *noteReader) members(i int, at time.Duration, value json.RawMessage) err
 	return nil
 }
 
-// last takes the calls that are to be made at the end.
+// last reads the plan of the final calls.
 func (r *noteReader) last(value json.RawMessage) error {
 	var raw struct {
 		Calls []json.RawMessage `json:"calls"`
@@ -431,9 +430,9 @@ func (r *noteReader) last(value json.RawMessage) error {
 		return fmt.Errorf("%s: %w", FLast, err)
 	case several && !slices.ContainsFunc(r.Test.Workloads, func(w Workload) bool { return w.Name == last.Workload }),
 		!several && last.Workload != "":
-		return fmt.Errorf("%s is of workload %s, which the run does not have", FLast, quote(last.Workload))
+		return fmt.Errorf("%s names workload %s, which the run does not have", FLast, quote(last.Workload))
 	case r.Last != nil || r.lasts[last.Workload] != nil:
-		return fmt.Errorf("%s comes twice", FLast)
+		return fmt.Errorf("%s appears twice", FLast)
 	case !several:
 		r.Last = &last
 	case r.lasts == nil:
@@ -446,21 +445,21 @@ func (r *noteReader) last(value json.RawMessage) error {
 	}
 	for _, c := range raw.Calls {
 		if _, err := Strictly[LastCall](c, "f", "key"); err != nil {
-			return fmt.Errorf("a last call: %w", err)
+			return fmt.Errorf("a final call: %w", err)
 		}
 	}
 	return nil
 }
 
-// validate says what a machine cannot be.
+// validate checks that the figures are possible.
 func (m *Machine) validate() error {
 	for _, share := range []float64{m.Idle, m.Ours, m.Others} {
 		if share < 0 || share > 1 {
-			return fmt.Errorf("a machine cannot spend %v of its time", share)
+			return fmt.Errorf("a share of CPU time must be from 0 to 1, got %v", share)
 		}
 	}
 	if m.LateP99 < 0 || m.LateMax < m.LateP99 {
-		return fmt.Errorf("a controller cannot be %v and %v late", m.LateP99, m.LateMax)
+		return fmt.Errorf("timer lateness cannot have a 99th percentile of %v and a maximum of %v", m.LateP99, m.LateMax)
 	}
 	return nil
 }

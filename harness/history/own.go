@@ -6,11 +6,11 @@ import (
 	"math/bits"
 )
 
-// decodeOwn parses a line as appendEvent writes it, with or without its index. It reports false for any other line;
-// decodeAny then finds out whether that is an event at all.
+// decodeOwn is the fast path: it parses a line exactly as appendEvent writes it, with or without its index. It reports
+// false for any other line, which then goes to decodeAny.
 //
-// The helpers take a position and return the next one, which keeps it in a register. After the first surprise the
-// position is the end of the line, where nothing matches.
+// The helpers take a position and return the next one, which keeps it in a register. After a mismatch the position is
+// the end of the line, where nothing matches.
 func decodeOwn(b []byte, r *raw) bool {
 	*r = raw{has: fieldsRequired}
 	var index, at, process uint64
@@ -115,7 +115,7 @@ func ownText(b []byte, start int) (text []byte, i int) {
 	return b[start:i], i + 1
 }
 
-// ownValue parses a number, or takes the long way for anything else.
+// ownValue parses a number, or uses the general decoder for any other value.
 func ownValue(b []byte, start int, r *raw) int {
 	if start < len(b) && b[start]-'0' <= 9 {
 		if n, i := ownNumber(b, start); i < len(b) && (b[i] == '}' || b[i] == ',') {

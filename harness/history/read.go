@@ -27,7 +27,7 @@ func ReadFile(path string) (h *History, warning string, err error) {
 
 // Read is [ReadFile] for any reader; name stands for the file in errors.
 //
-// Lines are decoded side by side, a chunk at a time, and put in order by one goroutine.
+// Chunks of lines are decoded concurrently, and put in order by one goroutine.
 func Read(r io.Reader, name string) (h *History, warning string, err error) {
 	if r, err = Unpack(r); err != nil {
 		return nil, "", fmt.Errorf("%s: %w", name, err)
@@ -41,7 +41,7 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 	for c := range chunks {
 		<-c.done
 		if c.broken != nil {
-			return nil, "", fmt.Errorf("%s: it cannot be read to its end: %w", name, c.broken)
+			return nil, "", fmt.Errorf("%s: the file cannot be read to its end: %w", name, c.broken)
 		}
 		if blank && (len(c.records) > 0 || c.err != nil) {
 			return nil, "", fmt.Errorf("%s:%d: %w", name, line, errEmptyLine)
@@ -50,7 +50,7 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 		if ids[c.worker] == nil {
 			ids[c.worker] = &translation{symbols: []uint32{0}, names: []uint32{0}}
 		}
-		at, err := h.take(c, ids[c.worker])
+		at, err := h.addChunk(c, ids[c.worker])
 		if err == nil {
 			err = c.err
 		}
@@ -66,11 +66,11 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 	return h, "", nil
 }
 
-// translation says which numbers of a history the strings of one worker have.
+// translation maps the symbol numbers of one worker to those of the history.
 type translation struct{ symbols, names []uint32 }
 
-// take adds what was decoded of a chunk. It returns at which of its lines it stopped.
-func (h *History) take(c *chunk, ids *translation) (line int, err error) {
+// addChunk adds the decoded events of a chunk. It returns the line of the chunk at which it stopped.
+func (h *History) addChunk(c *chunk, ids *translation) (line int, err error) {
 	for _, name := range c.symbols {
 		ids.symbols = append(ids.symbols, h.symbols.id([]byte(name)))
 	}
@@ -83,7 +83,7 @@ func (h *History) take(c *chunk, ids *translation) (line int, err error) {
 			if i == c.indexed[1].at {
 				which = 1
 			}
-			return i, fmt.Errorf("%w: index %d where %d is due: lines are missing or out of order",
+			return i, fmt.Errorf("%w: got index %d instead of %d: lines are missing or out of order",
 				errLine, c.indexed[which].index, h.n)
 		}
 		rec := &c.records[i]
@@ -110,7 +110,7 @@ func (h *History) take(c *chunk, ids *translation) (line int, err error) {
 // chunkBytes is how much text is decoded at a time. It stays in the processor's cache from reading to decoding.
 const chunkBytes = 1 << 18
 
-// chunk is some whole lines of a file, and what was decoded of them up to the first that is no event.
+// chunk has some whole lines of a file, and their events up to the first invalid line.
 type chunk struct {
 	text []byte
 	done chan struct{} // closed once it is decoded
@@ -118,25 +118,25 @@ type chunk struct {
 
 	worker         *worker
 	records        []record
-	symbols, names []string // that the worker had not met before
+	symbols, names []string // those that are new to the worker
 	texts          arena
 	extras         []extra
-	lines          int // that are events
+	lines          int // the number of decoded lines
 	err            error
-	cutAt          int   // the line within which the file ends; -1 if there is none
+	cutAt          int   // the line in which the file is truncated, or -1
 	blank          bool  // it ends with blank lines
-	broken         error // what kept the file from being read
-	// indexed are the first record that says which index it has, and the first that contradicts it.
+	broken         error // the read error, if any
+	// indexed has the first record with an explicit index, and the first whose index contradicts it.
 	indexed [2]struct{ at, index int }
 }
 
 func (c *chunk) release() { c.free <- c }
 
-// worker decodes chunks. Its symbols are its own, and stay from one chunk to the next.
+// worker decodes chunks. It has its own symbols, which it keeps from one chunk to the next.
 type worker struct{ builder }
 
-// decodeChunks reads a text and decodes it. The chunks come in order, before they are done. Nothing of it goes on once
-// stop has returned.
+// decodeChunks reads and decodes a text in the background. It delivers the chunks in order, possibly before they are
+// decoded. The function stop waits for all goroutines.
 func decodeChunks(r io.Reader) (chunks <-chan *chunk, stop func()) {
 	workers := runtime.GOMAXPROCS(0)
 	ordered := make(chan *chunk, workers)
@@ -192,7 +192,7 @@ func decodeChunks(r io.Reader) (chunks <-chan *chunk, stop func()) {
 	return ordered, func() { close(quit); wait.Wait() }
 }
 
-// fill reads whole lines behind what the chunk holds, and returns what was read of the next one.
+// fill appends whole lines to the chunk, and returns the part of the next line that it has read.
 func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 	searched := 0
 	for size := max(chunkBytes, 2*len(c.text)); ; size = min(2*size, limits.EventBytes+1) {
@@ -203,7 +203,7 @@ func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 			n, err := r.Read(c.text[len(c.text):size])
 			c.text = c.text[:len(c.text)+n]
 			if err != nil {
-				if err != io.EOF { //nolint:errorlint // an end that is not expected is another one, and wraps nothing
+				if err != io.EOF { //nolint:errorlint // only io.EOF itself is a clean end
 					c.broken = err
 				}
 				return nil, true
@@ -221,7 +221,7 @@ func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 	}
 }
 
-// decode decodes the lines of a chunk up to the first that is no event.
+// decode decodes the lines of a chunk up to the first invalid one.
 func (w *worker) decode(c *chunk) {
 	symbols, names := max(1, len(w.symbols.texts)), max(1, len(w.names.texts))
 	w.texts, w.extras = c.texts, c.extras
@@ -276,7 +276,7 @@ func isCut(line []byte) bool {
 	return line[0] == '{' && errors.Is(json.NewDecoder(bytes.NewReader(line)).Decode(&object), io.ErrUnexpectedEOF)
 }
 
-// note takes a look at the index that a line says it has.
+// note tracks the explicit index of a line, if it has one.
 func (c *chunk) note(r *raw, at int) {
 	if r.has&fieldIndex == 0 {
 		return

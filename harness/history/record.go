@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The values of events that are not clients' operations. Their F names which one it is.
+// The values of F in events that are not client calls. Each comment names the process and the type of the value.
 const (
 	FTest     = "test"     // Controller, once and first: a [Test]
 	FPhase    = "phase"    // Controller: the run enters a [Phase]
@@ -15,18 +15,18 @@ const (
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
 	FStatus   = "status"   // Observer: a [Status] of the event's node
 	FHash     = "hash"     // Observer: a [Hash] of the event's node
-	FTold     = "told"     // Observer: what the event's node tells in its log, a [Told]
-	FLost     = "lost"     // Observer: a client at the event's node holds something no more, a [Lost]
-	FGuarded  = "guarded"  // Observer: what the resource at the event's node did with a write, a [Guarded]
+	FTold     = "told"     // Observer: a protocol step that the event's node logged, a [Told]
+	FLost     = "lost"     // Observer: a client at the event's node lost its lock, a [Lost]
+	FGuarded  = "guarded"  // Observer: a write to the resource at the event's node, a [Guarded]
 	FAlias    = "alias"    // Observer: the event's node is known to others by an [Alias]
-	FAlarm    = "alarm"    // Observer: the event's node logs that something is badly wrong with it, an [Alarm]
-	FExit     = "exit"     // Observer: the event's node ended by itself, an [Exit]; Err says how
-	FMembers  = "members"  // Controller: who is a member of the cluster from now on
-	FFinding  = "finding"  // Controller: a violation was found while the run is under way, a [Finding]
-	FHeal     = "heal"     // Nemesis: a fault is undone
+	FAlarm    = "alarm"    // Observer: the event's node logged a serious error, an [Alarm]
+	FExit     = "exit"     // Observer: the event's node exited unexpectedly, an [Exit]
+	FMembers  = "members"  // Controller: the new [Members] of the cluster
+	FFinding  = "finding"  // Controller: a [Finding] during the run
+	FHeal     = "heal"     // Nemesis: a fault is healed
 )
 
-// Test describes the run that a history is of: enough to check it again with nothing else.
+// Test describes a run, with everything that is needed to check its history again.
 type Test struct {
 	Version  int       `json:"version"` // of the format: 1
 	Started  time.Time `json:"started"` // wall clock at time 0
@@ -36,38 +36,37 @@ type Test struct {
 	Nemesis  string    `json:"nemesis"`
 	Seed     uint64    `json:"seed"`
 	Nodes    []string  `json:"nodes"`
-	// Companions are the nodes beside the cluster: clients in processes of their own, the resource that a lock guards.
+	// Companions are the nodes that are not members: client processes, and the resource that a lock guards.
 	Companions []string `json:"companions,omitempty"`
-	// Sites are the nodes that are near each other, if there are several, and SitesApart how long what goes from one to
-	// another takes, one way.
+	// Sites has the nodes of each site, if there are several. SitesApart is the one-way latency between them.
 	Sites      [][]string    `json:"sites,omitempty"`
 	SitesApart time.Duration `json:"sites_apart_ns,omitempty"`
 
 	Clients  int      `json:"clients"`
 	Checkers []string `json:"checkers"`
 	Command  string   `json:"command"` // the command line that runs it again
-	// Workloads are those of a run that has several side by side, and is empty otherwise. Workload is then their names,
-	// joined by commas, and Checkers, Operations, Reads and Lasting are those of all.
+	// Workloads is set if the run has several workloads. Workload then has their names, joined by commas, and Checkers,
+	// Operations, Reads and Lasting cover all of them.
 	Workloads []Workload `json:"workloads,omitempty"`
 	// ConsistencyModel is the model that transactions must satisfy; empty is strict serializability.
 	ConsistencyModel string `json:"consistency_model,omitempty"`
-	// Canaries are the processes that only read during the load, whatever becomes of other calls; see [Notes.ByCanary].
+	// Canaries are the processes that keep reading while other calls hang; see [Notes.ByCanary].
 	Canaries []int `json:"canaries,omitempty"`
-	// Operations are those that clients are to call; each must have succeeded, or it was not tested.
+	// Operations lists the operations of the workload. One that never succeeded counts as untested.
 	Operations []string `json:"operations,omitempty"`
-	// Reads are those of them that change nothing; see [Notes.ReadOnly].
+	// Reads lists the read-only operations; see [Notes.ReadOnly].
 	Reads []string `json:"reads,omitempty"`
-	// Lasting are those of them that go on until their client ends them: how long they took says nothing.
+	// Lasting lists the operations that continue until their client ends them; see [Notes.Lasts].
 	Lasting []string `json:"lasting,omitempty"`
 	// DirectCalls says that a call succeeds only if the node of its events answers it.
 	DirectCalls bool `json:"direct_calls,omitempty"`
-	// MinRate is how many calls a second must succeed, while a quorum can be reached, for a pass to mean something.
+	// MinRate is how many calls per second must succeed, while a quorum is reachable, for the run to be valid.
 	MinRate float64 `json:"min_rate,omitempty"`
-	// FailFast says that the first finding was to end the load.
+	// FailFast says that the first finding ends the load.
 	FailFast bool `json:"fail_fast,omitempty"`
 	// RecoverWithin is how soon the cluster must serve once every fault is healed.
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
-	// Bug names what was planted, which the run is to find, and Hunt is the command of a run that is made to find it.
+	// Bug names the planted bug, if any, and Hunt is its reproduction command.
 	Bug  string `json:"bug,omitempty"`
 	Hunt string `json:"hunt,omitempty"`
 	// Lesson is what the run demonstrates, if it is a demo.
@@ -76,14 +75,14 @@ type Test struct {
 	Unrelated []string `json:"unrelated,omitempty"`
 	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.
 	KnownBugs []KnownBug `json:"known_bugs,omitempty"`
-	// Tells are what nodes tell in their logs beside claims; see [Told].
+	// Tells lists the kinds of protocol steps that nodes log; see [Told].
 	Tells []string `json:"tells,omitempty"`
-	// Timing is how the target's members are set, if it tells.
+	// Timing is nil if the target does not report it.
 	Timing *Timing `json:"timing,omitempty"`
-	// Caveat is what the target's documentation says that the run must expect; empty if nothing.
+	// Caveat says which guarantee the target, by its documentation, does not give. It may be empty.
 	Caveat  string            `json:"caveat,omitempty"`
 	Options map[string]string `json:"options,omitempty"`
-	// Drawn are the options that nobody chose, and that the seed decided.
+	// Drawn names the options that were chosen at random from the seed.
 	Drawn []string          `json:"drawn,omitempty"`
 	Build map[string]string `json:"build,omitempty"` // versions of sunder, Go, the kernel
 }
@@ -101,28 +100,27 @@ type Phase string
 
 // The phases, in their order.
 const (
-	PhaseLaunch  Phase = "launch"  // nodes start; nothing is expected of the cluster
-	PhaseLoad    Phase = "load"    // clients call and the nemesis acts
-	PhaseHeal    Phase = "heal"    // every fault is undone
-	PhaseRecover Phase = "recover" // the cluster is given time to serve again
-	PhaseFinal   Phase = "final"   // it serves: last reads at every node
+	PhaseLaunch  Phase = "launch"  // nodes start
+	PhaseLoad    Phase = "load"    // clients call, and faults are injected
+	PhaseHeal    Phase = "heal"    // all faults are healed
+	PhaseRecover Phase = "recover" // the run waits for the cluster to serve
+	PhaseFinal   Phase = "final"   // the final reads at every node
 	PhaseEnd     Phase = "end"     // the last call has ended
 )
 
 // Claim says that a node leads a term.
 type Claim struct {
 	Term uint64 `json:"term"`
-	// Source is "log" (the node's own words) or "status" (its answer to a poll).
+	// Source is "log" if the node logged it, or "status" if it answered a poll.
 	Source string `json:"source"`
 }
 
-// Status is what a node answers about itself.
+// Status is a node's report about itself.
 type Status struct {
 	Role   string `json:"role"` // leader, follower, candidate, ...
 	Term   uint64 `json:"term"`
 	Leader string `json:"leader,omitempty"`
-	// Vague says that the target cannot tell role and term of one and the same moment: a
-	// leader's answer is no claim to the term.
+	// Vague says that Role and Term may be from different moments, so that they are not a [Claim].
 	Vague   bool   `json:"vague,omitempty"`
 	Commit  uint64 `json:"commit,omitempty"`
 	Applied uint64 `json:"applied,omitempty"`
@@ -131,42 +129,41 @@ type Status struct {
 	Hash string `json:"hash,omitempty"`
 }
 
-// Hash is what a node says of its state at a revision of the store. Two nodes must have the same
-// hash at the same revision.
+// Hash is the hash of a node's state at a revision of the store. All nodes must have the same hash at the same
+// revision.
 type Hash struct {
 	Revision uint64 `json:"revision"`
-	// Since is how far the state's past was forgotten, if that is part of what is hashed: such
-	// hashes are compared only if it is the same.
+	// Since is the compaction revision, if the hash covers past revisions. Hashes are compared only if it is equal.
 	Since int64  `json:"since,omitempty"`
 	Sum   string `json:"sum"`
 	// Part names what is hashed, if not the keys: "sessions". Revision is then an index of the log.
 	Part string `json:"part,omitempty"`
 }
 
-// FaultEvent is the value of the nemesis' events. The id pairs the events of one fault.
+// FaultEvent is the value of an event of the nemesis. All events of one fault have the same ID.
 type FaultEvent struct {
 	ID int `json:"id"`
-	// Lane names the part of the nemesis that the fault belongs to, Fault is what is about to be done, and Takes is
-	// the effect that this has on the cluster. Only the invoke event that begins the fault has these three fields.
+	// Lane names the fault stream, Fault describes the fault, and Takes is its impact. Only the event that starts the
+	// injection has these three fields.
 	Lane     string          `json:"lane,omitempty"`
 	Fault    json.RawMessage `json:"fault,omitempty"`
 	Takes    *Takes          `json:"takes,omitempty"`
-	Evidence json.RawMessage `json:"evidence,omitempty"` // ok, info: what was seen of it
+	Evidence json.RawMessage `json:"evidence,omitempty"` // in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`
-	// Nothing says of an info that the fault did nothing at all: it may be left out of the count.
+	// Nothing says that an unconfirmed fault certainly had no effect, so that it need not be counted.
 	Nothing bool `json:"nothing,omitempty"`
-	// Lesser says what the fault came to, if that is less than its name promises; empty if it is not.
+	// Lesser names the simpler fault that this one degraded to, if it did.
 	Lesser string `json:"lesser,omitempty"`
 }
 
-// Exit is the end of a node that nobody asked for.
+// Exit is the unexpected exit of a node.
 type Exit struct {
-	// Log are the last lines that the node wrote.
+	// Log has the last lines of the node's output.
 	Log []string `json:"log,omitempty"`
 }
 
-// Recovery says whether the healed cluster served again: every member answered, and they agreed on who leads.
+// Recovery says whether the healed cluster served again: every member answered, and all agreed on the leader.
 type Recovery struct {
 	Served bool `json:"served"`
 	// Why says what was still wrong at the end, if it did not serve.
@@ -176,24 +173,24 @@ type Recovery struct {
 	CPUWait *float64 `json:"cpu_wait,omitempty"`
 }
 
-// Last are the calls that are to be made at every member at the end.
+// Last is the plan of the final calls, which are made at every member.
 type Last struct {
 	Calls []LastCall `json:"calls"`
-	// By are the companions that make them instead, if there are any that clients call.
+	// By lists the client companions that make the calls instead, if there are any.
 	By []string `json:"by,omitempty"`
-	// Nothing says that clients leave nothing that could be read at the end.
+	// Nothing says that the workload leaves no data to read at the end.
 	Nothing bool `json:"nothing,omitempty"`
 	// Workload names the workload that makes the calls, in a run that has several.
 	Workload string `json:"workload,omitempty"`
 }
 
-// LastCall is a call that is to be made at the end.
+// LastCall is a planned final call.
 type LastCall struct {
 	F   string `json:"f"`
 	Key string `json:"key"`
 }
 
-// Told is what a node tells in its log, beside claims: situations are known by it, and no verdict rests on it.
+// Told is a protocol step that a node logged. Coverage goals and explanations use it, but no verdict depends on it.
 type Told struct {
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"`
@@ -205,28 +202,28 @@ type Told struct {
 	LastTerm  uint64 `json:"last_term,omitempty"`
 }
 
-// What nodes tell.
+// The values of [Told].What.
 const (
 	ToldCandidate         = "candidate"          // it stands for election in a term
 	ToldVote              = "vote"               // it votes for another node in a term
 	ToldSendsSnapshot     = "sends-snapshot"     // it sends a snapshot to a follower
-	ToldFollower          = "follower"           // it follows in a term, or nobody yet
+	ToldFollower          = "follower"           // it becomes a follower in a term
 	ToldInstalledSnapshot = "installed-snapshot" // it has replaced its state by a snapshot
 )
 
-// AllTold returns all that nodes can tell.
+// AllTold returns all values of [Told].What.
 func AllTold() []string {
 	return []string{ToldCandidate, ToldVote, ToldFollower, ToldSendsSnapshot, ToldInstalledSnapshot}
 }
 
-// Alias is a name by which a node is known in logs, such as the number that its Raft gives it.
+// Alias is the name under which a node appears in logs, such as its Raft ID.
 type Alias struct {
 	Alias string `json:"alias"`
 }
 
-// Alarm is a line of a node's log that says that something is badly wrong with the node.
+// Alarm is a log line in which a node reports a serious error.
 type Alarm struct {
-	// What it says: "panic", "data race", "corruption".
+	// What is the kind of error: "panic", "data race", "corruption".
 	What string `json:"what"`
 	Line string `json:"line"`
 }
@@ -239,32 +236,32 @@ type Finding struct {
 	At time.Duration `json:"at_ns"`
 }
 
-// Members are the nodes that are members of the cluster from now on.
+// Members lists the members of the cluster from this event on.
 type Members struct {
 	Nodes []string `json:"nodes"`
 }
 
-// Machine is how much of the machine the run had, while clients called.
+// Machine describes the load on the machine while clients called.
 type Machine struct {
 	// LateP99 and LateMax say how late timers of the controller fired: the 99th percentile and the maximum.
 	LateP99 time.Duration `json:"late_p99_ns"`
 	LateMax time.Duration `json:"late_max_ns"`
-	// Idle, Ours and Others are the shares of the processors' time that nobody used, that the controller and the nodes
-	// used, and that was used by anybody else, or taken by a hypervisor. They are all 0 where that is not known.
+	// Idle, Ours and Others are the shares of CPU time that were idle, that the controller and the nodes used, and that
+	// other programs or a hypervisor used. All are 0 if that is unknown.
 	Idle   float64 `json:"idle,omitempty"`
 	Ours   float64 `json:"ours,omitempty"`
 	Others float64 `json:"others,omitempty"`
 }
 
-// Awaited is what a client waits for, as the value of the operation await: a change of its key.
+// Awaited is the argument of the operation await, which blocks until its key changes.
 type Awaited struct {
-	// Version is that of the key when it was last read.
+	// Version is the key's version when it was last read.
 	Version uint64 `json:"version"`
-	// Patience is after how long the client gives up, in milliseconds.
+	// Patience is how long the client waits, in milliseconds.
 	Patience int64 `json:"patience_ms"`
 }
 
-// Woken is the answer to await: whether the store told of a change before the client gave up.
+// Woken is the result of await: whether the store reported a change before the client gave up.
 type Woken struct {
 	Woken bool `json:"woken"`
 	// Value and Version are what the store returned with its answer, if it does. Value is the JSON text that a read

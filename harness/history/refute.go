@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// refuteFaults withdraws the confirmation of each fault during which a node that it was to silence answered a call,
-// from start to end. That happens if a signal misses the process that serves, or if clients have another way to it.
+// refuteFaults marks a fault as unconfirmed if a node that it should have silenced answered a call, from start to end,
+// during it. That happens if a signal misses the serving process, or if clients have another route to it.
 func (r *noteReader) refuteFaults() {
 	if r.Test == nil || !r.Test.DirectCalls {
 		return
@@ -40,7 +40,7 @@ func (r *noteReader) refuteFaults() {
 			}
 			if f.Confirmed && f.InForce < c.Begin() && c.End() < f.Healing && !r.restarting(c, f) {
 				f.Confirmed = false
-				f.Err = fmt.Sprintf("%s answered a call that was made at %v, while the fault was to be in force",
+				f.Err = fmt.Sprintf("%s answered a call that was made at %v, while the fault should have been in effect",
 					quote(c.Node()), c.Begin().Round(time.Millisecond))
 			}
 		}

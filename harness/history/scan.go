@@ -38,7 +38,7 @@ func (d *decoder) eat(c byte) bool {
 	return false
 }
 
-// here says what stands at the current position, for error messages.
+// here quotes the text at the current position, for error messages.
 func (d *decoder) here() string {
 	d.space()
 	if d.pos >= len(d.buf) {
@@ -48,7 +48,7 @@ func (d *decoder) here() string {
 	return strconv.QuoteToASCII(string(rest[:min(len(rest), 12)]))
 }
 
-// natural returns a number as stamps have them: targets may say any of 64 bits.
+// natural parses an unsigned number. Stamps use all 64 bits.
 func (d *decoder) natural() (uint64, error) {
 	d.space()
 	return d.digits()
@@ -94,7 +94,7 @@ func (d *decoder) integer(low, high int64) (int64, error) {
 		n = -n
 	}
 	if n < low || n > high {
-		return 0, fmt.Errorf("%d is not within %d and %d", n, low, high)
+		return 0, fmt.Errorf("%d is not between %d and %d", n, low, high)
 	}
 	return n, nil
 }
@@ -137,7 +137,8 @@ func (d *decoder) str() ([]byte, error) {
 	return nil, errors.New("the string does not end")
 }
 
-// name returns a string that is a name. Half of a surrogate pair is refused: different names would become equal.
+// name parses a string that is used as a name. It refuses half of a surrogate pair, which would make different names
+// equal.
 func (d *decoder) name() ([]byte, error) {
 	start := d.pos
 	s, err := d.str()
@@ -148,7 +149,7 @@ func (d *decoder) name() ([]byte, error) {
 	return s, err
 }
 
-// any returns the JSON value at the current position as it stands.
+// any returns the JSON value at the current position, verbatim.
 func (d *decoder) any() ([]byte, error) {
 	d.space()
 	start := d.pos
@@ -194,7 +195,7 @@ scan:
 	return v, nil
 }
 
-// Pair returns the two elements of a JSON array of two, as they stand; a compare-and-set has such a value.
+// Pair returns the elements of a JSON array of two, verbatim. A compare-and-set has such a value.
 func Pair(value json.RawMessage) (first, second json.RawMessage, ok bool) {
 	d := decoder{buf: value}
 	var err error

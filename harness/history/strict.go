@@ -13,30 +13,30 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
-// once reads a note that comes once.
+// once decodes a note that may appear only once.
 func once[T any](into **T, f string, value json.RawMessage, required ...string) error {
 	v, err := Strictly[T](value, required...)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", f, err)
 	case *into != nil:
-		return fmt.Errorf("%s comes twice", f)
+		return fmt.Errorf("%s appears twice", f)
 	}
 	*into = &v
 	return nil
 }
 
-// known remembers what texts were read as: nodes say the same things again and again.
-type known[T any] struct {
+// decodeCache remembers decoded values, because nodes report the same status many times.
+type decodeCache[T any] struct {
 	last  json.RawMessage
 	value T
 	all   map[string]T
 }
 
-// maxKnown bounds how many values are remembered.
-const maxKnown = 1 << 12
+// maxCached limits the size of a decodeCache.
+const maxCached = 1 << 12
 
-func (k *known[T]) read(v Value, required ...string) (T, error) {
+func (k *decodeCache[T]) read(v Value, required ...string) (T, error) {
 	text := v.Text()
 	if len(text) > 0 && bytes.Equal(text, k.last) {
 		return k.value, nil
@@ -50,7 +50,7 @@ func (k *known[T]) read(v Value, required ...string) (T, error) {
 		if k.all == nil {
 			k.all = make(map[string]T)
 		}
-		if len(k.all) < maxKnown {
+		if len(k.all) < maxCached {
 			k.all[string(text)] = value
 		}
 	}
@@ -58,8 +58,8 @@ func (k *known[T]) read(v Value, required ...string) (T, error) {
 	return value, nil
 }
 
-// Strictly decodes a JSON object and takes nothing that it does not know: neither an unknown field, nor a known one
-// in other letters, nor one that comes twice. The required ones must be there.
+// Strictly decodes a JSON value. It refuses an object with an unknown or duplicate field, with a field in the wrong
+// case, or without one of the required fields.
 func Strictly[T any](text json.RawMessage, required ...string) (v T, err error) {
 	if len(text) == 0 {
 		return v, errors.New("there is no value")
@@ -74,15 +74,15 @@ func Strictly[T any](text json.RawMessage, required ...string) (v T, err error) 
 	}
 	if t := reflect.TypeFor[T](); t.Kind() == reflect.Struct {
 		if string(bytes.TrimSpace(text)) == "null" {
-			return v, errors.New("null is no value of it")
+			return v, errors.New("null is not allowed")
 		}
 		return v, fieldsOnce(text, t, required)
 	}
 	return v, nil
 }
 
-// fieldsOnce says whether the fields of an object are those of a type, each once and letter by letter, and the
-// required ones are among them.
+// fieldsOnce checks that an object has only fields of type t, each spelled exactly and at most once, and all required
+// ones.
 func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 	known := make(map[string]bool)
 	for i := range t.NumField() {
@@ -100,7 +100,7 @@ func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 		}
 		name, _ := token.(string)
 		if !known[name] {
-			return fmt.Errorf("%s: field %s is unknown, or comes twice", quote(text), quote(name))
+			return fmt.Errorf("%s: field %s is unknown, or appears twice", quote(text), quote(name))
 		}
 		known[name] = false
 		var skipped json.RawMessage
@@ -120,4 +120,6 @@ func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 const maxQuoted = 80
 
 // quote shortens and quotes text from a file, for an error message.
-func quote[T ~string | ~[]byte](text T) string { return strconv.Quote(foreign.Clip(string(text), maxQuoted)) }
+func quote[T ~string | ~[]byte](text T) string {
+	return strconv.Quote(foreign.Clip(string(text), maxQuoted))
+}

@@ -7,19 +7,18 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// symbols numbers strings: the same few node names, operations and keys come a million times.
+// symbols interns strings, because the same node names, operations and keys occur millions of times.
 type symbols struct {
 	texts []string
 	ids   map[string]uint32
-	// recent are strings that came lately, by a rough hash.
+	// recent is a direct-mapped cache in front of ids.
 	recent [1 << recentBits]recentSymbol
 }
 
-// recentBits makes recent a table of 128 KiB: thousands of keys have room in it, and it fits a processor's second
-// cache.
+// recentBits makes the cache 128 KiB, which holds thousands of keys and fits in a CPU's L2 cache.
 const recentBits = 13
 
-// recentSymbol is a string's end and its length, which are all of it if it is short, and its number.
+// recentSymbol has a string's last eight bytes and its length, which identify a short string, and its number.
 type recentSymbol struct {
 	tail       uint64
 	length, id uint32
@@ -38,7 +37,7 @@ func (s *symbols) id(name []byte) uint32 {
 	if recent.tail == tail && int(recent.length) == len(name) && (len(name) <= 8 || s.texts[recent.id] == string(name)) {
 		return recent.id
 	}
-	id, ok := s.ids[string(name)] // no allocation: the compiler sees a look-up only
+	id, ok := s.ids[string(name)] // the compiler does not allocate for a look-up
 	if !ok {
 		id = uint32(len(s.texts))
 		s.texts = append(s.texts, string(name))
@@ -81,7 +80,7 @@ type arena struct{ chunks [][]byte }
 
 const (
 	arenaChunk = 1 << 20
-	// A place in an arena: chunk, offset and length. No line, and so no text, is longer than limits.EventBytes.
+	// A position in an arena packs chunk, offset and length. No text is longer than limits.EventBytes.
 	lengthBits = 24
 	offsetBits = 24
 )
@@ -104,7 +103,7 @@ func (a *arena) get(place uint64) json.RawMessage {
 	return a.chunks[place>>(offsetBits+lengthBits)][from : from+n : from+n]
 }
 
-// clear forgets all texts and keeps the room for them.
+// clear removes all texts, and keeps the first chunk for reuse.
 func (a *arena) clear() {
 	if len(a.chunks) > 0 {
 		a.chunks = a.chunks[:1]

@@ -2,7 +2,7 @@ package history
 
 import "slices"
 
-// Link is the way from one node to another. The way back is another link.
+// Link is the network path from one node to another, in one direction.
 type Link struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -11,16 +11,16 @@ type Link struct {
 // String returns "n1>n2".
 func (l Link) String() string { return l.From + ">" + l.To }
 
-// Both returns a link and the way back.
+// Both returns the link and its reverse.
 func (l Link) Both() []Link { return []Link{l, {From: l.To, To: l.From}} }
 
-// Clients is one end of the links between nodes and all clients, the harness's own questions included.
+// Clients stands for all clients, including the harness's own, as one end of a [Link].
 const Clients = "clients"
 
-// Takes describes the effect of a fault while it is in force: which nodes and links do not work, or not as they
-// should. Code that asks whether a quorum is left needs only this, and not the kind of the fault.
+// Takes is the impact of a fault while it is in effect: which nodes and links are down or impaired. Code that asks
+// whether a quorum is left needs only this, and not the kind of the fault.
 type Takes struct {
-	// Down are nodes that do not run, or that nobody reaches.
+	// Down are the nodes that do not run, or have no network.
 	Down []string `json:"down,omitempty"`
 	// Killed, Paused and Unplugged say how nodes are down: their processes ended, their processes are stopped, or they
 	// have no network. Unsynced are killed nodes that lose the data which they had not synced. By default, all four
@@ -29,15 +29,15 @@ type Takes struct {
 	Paused    []string `json:"paused,omitempty"`
 	Unplugged []string `json:"unplugged,omitempty"`
 	Unsynced  []string `json:"unsynced,omitempty"`
-	// Cut are links that lose everything; Lossy lose some, and Slow are late.
+	// Cut links drop everything, Lossy links drop some packets, and Slow links delay them.
 	Cut   []Link `json:"cut,omitempty"`
 	Lossy []Link `json:"lossy,omitempty"`
 	Slow  []Link `json:"slow,omitempty"`
-	// Garbled are links over which packets come in another order than they were sent, or twice.
+	// Garbled links reorder or duplicate packets.
 	Garbled []Link `json:"garbled,omitempty"`
 	// Stranded are nodes that clients cannot talk to, although they run and reach each other.
 	Stranded []string `json:"stranded,omitempty"`
-	// Disk and Clock are nodes whose disk or clock is not as it should be.
+	// Disk and Clock are the nodes with a disk fault or a clock fault.
 	Disk  []string `json:"disk,omitempty"`
 	Clock []string `json:"clock,omitempty"`
 	// Erased are nodes that lose data which they had synced. By default, these are the nodes that are down under an
@@ -45,13 +45,13 @@ type Takes struct {
 	Erased []string `json:"erased,omitempty"`
 	// Version are nodes that run another version of the server.
 	Version []string `json:"version,omitempty"`
-	// Past says that the store may have forgotten all but the newest version of each key.
+	// Past says that the store may have compacted all but the newest version of each key.
 	Past bool `json:"past,omitempty"`
 	// ReadOnly says that the whole cluster refuses writes.
 	ReadOnly bool `json:"read_only,omitempty"`
 }
 
-// And returns what two takes come to.
+// And combines two impacts.
 func (t Takes) And(other Takes) Takes {
 	return Takes{
 		Down: slices.Concat(t.Down, other.Down), Cut: slices.Concat(t.Cut, other.Cut),
@@ -67,8 +67,8 @@ func (t Takes) And(other Takes) Takes {
 	}
 }
 
-// Quorate reports whether some node that runs can talk, both ways, with enough others of the given ones for a majority.
-// It is true of no nodes: it is not known who there is.
+// Quorate reports whether some running node can talk, both ways, with a majority of the given nodes. It is true for an
+// empty list, which means that the members are unknown.
 func (t Takes) Quorate(nodes []string) bool {
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n string) bool {
 		return !slices.Contains(t.Down, n) && t.majority(n, nodes)
@@ -102,8 +102,8 @@ func (t Takes) majority(node string, nodes []string) bool {
 	return reach > len(nodes)/2
 }
 
-// Spares reports whether a node runs as it should and reaches clients, whatever is taken from its links to others. An
-// operation that takes nothing, such as a defragmentation, spares nobody, because it is not known whom it holds up.
+// Spares reports whether a node is healthy and reaches clients, even if its links to other nodes are impaired. An empty
+// impact, as of a defragmentation, spares no node, because it is unknown which nodes the operation delays.
 func (t Takes) Spares(node string) bool {
 	toClients := slices.DeleteFunc(slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled), func(l Link) bool {
 		return l.From != Clients && l.To != Clients
@@ -112,7 +112,7 @@ func (t Takes) Spares(node string) bool {
 	return len(t.members()) > 0 && !slices.Contains(held, node)
 }
 
-// members returns all nodes that are named.
+// members returns all nodes that the impact names.
 func (t Takes) members() []string {
 	links := slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled)
 	return slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Version, ends(links))

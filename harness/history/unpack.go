@@ -20,7 +20,7 @@ var (
 	byteOrderMark = []byte("\ufeff")
 )
 
-// Compressed reports whether a file that begins in this way is a compressed history.
+// Compressed reports whether a file that starts with these bytes is compressed with zstd.
 func Compressed(start []byte) bool { return bytes.HasPrefix(start, zstdMagic) }
 
 // Unpack returns the text of a history in any format: decompressed if it is gzip or zstd, and without a byte order
@@ -69,7 +69,7 @@ func Unpack(r io.Reader) (io.Reader, error) {
 func peekText(r *bufio.Reader) ([]byte, error) {
 	start, err := r.Peek(len(byteOrderMark) + len(zstdMagic))
 	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("it cannot be read to its end: %w", err)
+		return nil, fmt.Errorf("the file cannot be read to its end: %w", err)
 	}
 	start, marked := bytes.CutPrefix(start, byteOrderMark)
 	switch {

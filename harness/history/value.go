@@ -8,12 +8,12 @@ import (
 // Value is a JSON value as a history stores it. The numbers that workloads write, and pairs of them, are stored as
 // numbers; everything else is stored as text. This way a million values need no memory of their own and no parsing.
 type Value struct {
-	n     uint64 // of a literal: its place
+	n     uint64 // for a literal, its position in texts
 	texts *arena
 	form  form
 }
 
-// form says how a value is held.
+// form says how a value is stored.
 type form uint8
 
 const (
@@ -23,7 +23,7 @@ const (
 	literal      // anything else
 )
 
-// Empty reports whether there is no value at all; null is one.
+// Empty reports whether there is no value at all. It is false for null.
 func (v Value) Empty() bool { return v.form == nothing }
 
 // Numeral returns a value that is a natural number, written without a sign, a dot or an exponent.
@@ -44,7 +44,7 @@ func (v Value) Text() json.RawMessage {
 	}
 }
 
-// Literal reports whether the value is neither a natural number nor a pair of such: it must be parsed.
+// Literal reports whether the value is stored as text: it is neither a natural number nor a pair of them.
 func (v Value) Literal() bool { return v.form == literal }
 
 // Pair returns the elements of an array of two; a compare-and-set has such a value.
@@ -71,7 +71,7 @@ func ValueOf(text json.RawMessage) Value {
 	return v
 }
 
-// pack returns a text as a number or two, if it is that.
+// pack packs a natural number, or a pair of them, into 64 bits.
 func pack(b []byte) (uint64, form) {
 	switch {
 	case len(b) == 0:

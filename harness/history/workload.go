@@ -39,13 +39,13 @@ func (t *Test) WorkloadOf(process int) string {
 
 // validateWorkloads checks the workloads that a run describes.
 func validateWorkloads(all []Workload) error {
-	const mostSlots = math.MaxInt32 // as there are no higher processes
+	const mostSlots = math.MaxInt32 // the highest process number
 	for i, w := range all {
 		switch {
 		case w.Name == "" || slices.ContainsFunc(all[:i], func(other Workload) bool { return other.Name == w.Name }):
 			return errors.New("the description of the run has a workload without a name, or two with one name")
 		case w.Slots < 1 || w.Slots > mostSlots:
-			return fmt.Errorf("workload %s has %d slots, and must have from 1 to %d", quote(w.Name), w.Slots, mostSlots)
+			return fmt.Errorf("workload %s has %d slots, but must have from 1 to %d", quote(w.Name), w.Slots, mostSlots)
 		}
 	}
 	return nil

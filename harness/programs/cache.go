@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// edition must change with what sunder adds to programs, so that older programs in the cache are not used.
+// edition must change whenever the code that sunder adds to programs does, so that cached programs are rebuilt.
 const edition = "1"
 
-// Cached returns where the program of a recipe is, or would be, in the cache of this user, and whether it is there.
+// Cached returns the path of a recipe's program in the user's cache, and whether it exists.
 func Cached(r Recipe, arch string) (path string, there bool, err error) {
 	if err := r.Check(); err != nil { // its version becomes part of a path
 		return "", false, err
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", false, fmt.Errorf("where programs are kept: %w; set XDG_CACHE_HOME", err)
+		return "", false, fmt.Errorf("find the cache for programs: %w; set XDG_CACHE_HOME", err)
 	}
 	name := fmt.Sprintf("%s@%s-%s-%s", r.Name, r.Called(), arch, r.how())
 	path = filepath.Join(cache, "sunder", "programs", name, r.Name)
@@ -34,8 +34,8 @@ func Cached(r Recipe, arch string) (path string, there bool, err error) {
 	return path, info.Mode().IsRegular(), nil
 }
 
-// Program returns the program of a recipe. If it is not in the cache, or is to be made anew, it is built (see [Build]),
-// and say is told how that goes. Whoever comes while another process builds it waits for that one.
+// Program returns the path of a recipe's program. If it is not cached, or anew is set, Program builds it and writes
+// progress messages to say; see [Build]. If another process is building it, Program waits for that one.
 func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Writer) (path string, err error) {
 	path, there, err := Cached(r, arch)
 	if err != nil || there && !anew {
@@ -52,7 +52,7 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Write
 	if _, there, err = Cached(r, arch); err != nil || there && !anew {
 		return path, err
 	}
-	dir, err := os.MkdirTemp(filepath.Dir(path), "building-*") // on the same file system, so that it can be moved
+	dir, err := os.MkdirTemp(filepath.Dir(path), "building-*") // on the same file system, so that the rename is atomic
 	if err != nil {
 		return "", err
 	}

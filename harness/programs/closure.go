@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Closure returns all that paths of this machine need to work where nothing else is: files, what is in directories,
-// what links lead to, and the libraries that programs name (ELF, DT_NEEDED), with what loads them. The paths are
-// absolute and sorted, so that directories come before what is in them; links are among them as links.
+// Closure returns everything that the given paths need in an empty image: the files themselves, the contents of
+// directories, the targets of symbolic links, and the shared libraries and loaders of ELF programs. The result is
+// absolute and sorted, so directories come before their contents. It includes the links themselves.
 func Closure(paths []string) ([]string, error) {
 	c := closure{seen: make(map[string]bool)}
 	for _, p := range paths {
@@ -37,8 +37,8 @@ type closure struct{ seen map[string]bool }
 // maxLinks is how many links one path may lead through.
 const maxLinks = 40
 
-// add adds a path and everything that it needs. Files that are only found on the way, such as a library in a
-// directory, may lack something, because it is not known whether they are used.
+// add adds a path and everything that it needs. For a file that is merely in an added directory, a missing library is
+// not an error, because the file may never be used.
 func (c *closure) add(p string, needed bool) error {
 	resolved, err := c.resolve(p)
 	if err != nil || c.seen[resolved] {
@@ -56,7 +56,7 @@ func (c *closure) add(p string, needed bool) error {
 		}
 		for _, e := range entries {
 			if err := c.add(filepath.Join(resolved, e.Name()), false); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err // a link that leads nowhere is left as it is
+				return err // a dangling link is not an error
 			}
 		}
 		return nil
@@ -64,7 +64,7 @@ func (c *closure) add(p string, needed bool) error {
 	return c.libraries(resolved, needed)
 }
 
-// resolve adds the links that a path leads through, and returns where it ends.
+// resolve adds the symbolic links in a path, and returns the resolved path.
 func (c *closure) resolve(p string) (string, error) {
 	for range maxLinks {
 		at, rest := "/", strings.Split(strings.Trim(filepath.Clean(p), "/"), "/")
@@ -76,7 +76,7 @@ func (c *closure) resolve(p string) (string, error) {
 				if _, statErr := os.Lstat(at); statErr != nil {
 					return "", statErr
 				}
-				continue // it is no link
+				continue // not a link
 			}
 			c.seen[at] = true
 			if !filepath.IsAbs(target) {
@@ -92,26 +92,26 @@ func (c *closure) resolve(p string) (string, error) {
 	return "", errors.New("too many links")
 }
 
-// libraryDirs are where libraries are looked for, as the loaders of Debian, Fedora and Alpine do.
+// libraryDirs returns the library search path of Debian, Fedora and Alpine.
 func libraryDirs() []string {
 	dirs := []string{"/lib64", "/usr/lib64", "/lib", "/usr/lib", "/usr/local/lib"}
 	for _, pattern := range []string{"/lib/*-linux-gnu*", "/usr/lib/*-linux-gnu*", "/usr/local/lib/*-linux-gnu*"} {
-		more, _ := filepath.Glob(pattern) // the pattern is right
+		more, _ := filepath.Glob(pattern) // the pattern is well-formed
 		dirs = append(more, dirs...)
 	}
 	return dirs
 }
 
-// libraries adds what a program or library is loaded with.
+// libraries adds the loader and the shared libraries of an ELF file.
 func (c *closure) libraries(p string, needed bool) error {
 	f, err := elf.Open(p)
 	if err != nil {
-		return nil //nolint:nilerr // it is no program
+		return nil //nolint:nilerr // not an ELF file
 	}
 	defer f.Close()
 	var dirs []string
 	for _, tag := range []elf.DynTag{elf.DT_RPATH, elf.DT_RUNPATH} {
-		list, _ := f.DynString(tag) // without one there is none
+		list, _ := f.DynString(tag) // the tag is optional
 		for _, d := range list {
 			for dir := range strings.SplitSeq(d, ":") {
 				dirs = append(dirs, strings.ReplaceAll(dir, "$ORIGIN", filepath.Dir(p)))
@@ -149,7 +149,7 @@ func (c *closure) library(name string, dirs []string, class elf.Class) error {
 		if err != nil {
 			continue
 		}
-		_ = f.Close() // it was read
+		_ = f.Close() // it was only read
 		if f.Class == class {
 			return c.add(filepath.Join(dir, name), true)
 		}

@@ -4,5 +4,5 @@ package programs
 
 import "context"
 
-// lock does nothing: servers are built for Linux, and on systems that are like it.
+// lock does nothing: servers are built only on Unix.
 func lock(context.Context, string) (unlock func(), err error) { return func() {}, nil }

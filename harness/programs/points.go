@@ -21,7 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
-// pointsModule is the module that serves failpoints in the process which has them.
+// pointsModule is the module that serves the failpoints of a server.
 const pointsModule = "sunder.invalid/failpoint"
 
 // addPointsModule writes that module below dir, and lets mod use it.
@@ -41,9 +41,9 @@ func addPointsModule(dir string, mod *modfile.File) error {
 	return errors.Join(mod.AddRequire(pointsModule, "v0.0.0"), mod.AddReplace(pointsModule, "", "./"+name, ""))
 }
 
-// addPoints gives the packages of a module, whose source is in dir, failpoints: those that the module's authors have
-// put there as comments for gofail, and one before each statement that waits for a lock or a disk. There, a process
-// that stands still, or ends, leaves the most behind that others are not ready for.
+// addPoints adds failpoints to the module in dir: those that its authors marked with gofail comments, and one before
+// each statement that waits for a lock or a disk. A pause or a crash at these places is most likely to leave an
+// unexpected state.
 func addPoints(dir, module string) error {
 	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
@@ -64,13 +64,13 @@ func addPoints(dir, module string) error {
 	})
 }
 
-// packagePoints gives the package in dir, if there is one, failpoints whose names begin with its.
+// packagePoints adds failpoints to the package in dir, if there is one. Their names begin with name.
 func packagePoints(dir, name string) error {
 	linux := build.Default
 	linux.GOOS, linux.CgoEnabled = "linux", false
 	pkg, err := linux.ImportDir(dir, 0)
 	if err != nil {
-		return nil //nolint:nilerr // no package is here, or none for Linux
+		return nil //nolint:nilerr // the directory has no package for Linux
 	}
 	p := points{name: name, counts: map[string]int{}}
 	for _, file := range pkg.GoFiles {
@@ -89,7 +89,7 @@ func packagePoints(dir, name string) error {
 // points are the failpoints of a package.
 type points struct {
 	name     string
-	counts   map[string]int // of a function's
+	counts   map[string]int // by function
 	declared bytes.Buffer   // their declarations
 	total    int
 }
@@ -171,7 +171,7 @@ func (p *points) markWaits(text []byte) ([]byte, error) {
 		})
 	}
 	slices.SortFunc(places, func(a, b place) int { return cmp.Compare(b.offset, a.offset) })
-	for _, at := range places { // from the end, so that offsets stay
+	for _, at := range places { // from the end, so that the offsets stay valid
 		text = slices.Insert(slices.Clone(text), at.offset, []byte(at.mark)...)
 	}
 	return text, nil

@@ -90,6 +90,6 @@ func TestBuildNeedsGo(t *testing.T) {
 
 func TestOriginNamesWhatWasAdded(t *testing.T) {
 	require.Equal(t, "built by sunder from m", Recipe{Module: "m"}.Origin())
-	require.Equal(t, "built by sunder from m, with a clock that faults can bend, with failpoints",
+	require.Equal(t, "built by sunder from m, with support for clock faults, with failpoints",
 		Recipe{Module: "m", Clock: true, Points: []string{"m"}}.Origin())
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// pulseInterval is how often a build says that it goes on.
+// pulseInterval is the time between progress messages of a build.
 const pulseInterval = 10 * time.Second
 
-// pulse shows that a build goes on: how many packages are compiled, and what the go command said last, now and then.
+// pulse periodically reports how many packages a build has compiled, and the go command's last line.
 type pulse struct {
 	w     io.Writer
 	name  string
@@ -22,7 +22,7 @@ type pulse struct {
 	mu       sync.Mutex
 	last     string
 	packages int
-	part     []byte // of a line
+	part     []byte // an unfinished line
 	quit     chan struct{}
 	wait     sync.WaitGroup
 }
@@ -47,10 +47,9 @@ func newPulse(w io.Writer, name string) *pulse {
 	return p
 }
 
-// stop ends it.
 func (p *pulse) stop() { close(p.quit); p.wait.Wait() }
 
-// Write implements [io.Writer]. A line of the go command that is no message is the name of a package that it compiles.
+// Write implements [io.Writer]. A line of the go command that is a single word names a compiled package.
 func (p *pulse) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package programs builds what nodes run, where no registry can be reached:
-// servers from the Go module proxy, and sunder itself. It knows no container engine.
+// Package programs builds the programs that nodes run, without a container registry: servers from the Go module proxy,
+// and sunder itself. Users need it only to add a target that is built from source.
 package programs
 
 import (
@@ -27,25 +27,25 @@ type Recipe struct {
 	Version string // "v3.6.16"
 	Module  string // "go.etcd.io/etcd/server/v3"
 	Package string // of its main function
-	// Replace are replacements that the module makes for itself, which do not count for those who
-	// depend on it: module -> version of the same module.
+	// Replace repeats the replace directives of the server's own go.mod, which the go command ignores in a dependency.
+	// It maps a module to a version of the same module.
 	Replace map[string]string
-	// Path is where the image has the program.
+	// Path is the program's path in an image.
 	Path string
-	// Clock gives the program a clock that can be bent; see package clock.
+	// Clock makes the program support clock faults; see package clock.
 	Clock bool
 	// Points lists the modules of the program that get failpoints: places in the code at which a run can stop the
 	// program; see package failpoint.
 	Points []string
-	// Edits are changes of its source, and Edition is what sets the result apart from others of the version: "bugs".
+	// Edits are changes of the source. Edition names the result, such as "bugs".
 	Edits   []Edit
 	Edition string
-	// Licence says what one must know before giving the result to others; empty if nothing.
+	// Licence is a notice for users who want to distribute the program. It may be empty.
 	Licence string
 }
 
-// Ref is the name of the image that is built by the recipe. That of an edition changes with its edits: an image that
-// was built before a bug was added does not have it.
+// Ref returns the name of the recipe's image. For an edition it includes a hash of the edits, so that an image is
+// rebuilt when a bug is added.
 func (r Recipe) Ref() string {
 	ref := "sunder/" + r.Name + ":" + r.edition("-")
 	if r.Edition != "" {
@@ -54,7 +54,7 @@ func (r Recipe) Ref() string {
 	return ref
 }
 
-// how is short for everything that the recipe does to the source of the version.
+// how returns a short hash of all changes that the recipe makes to the source.
 func (r Recipe) how() string {
 	all := fmt.Append(nil, edition, r.Clock, r.Points, r.Edits)
 	if len(r.Points) > 0 {
@@ -68,7 +68,7 @@ func (r Recipe) how() string {
 func (r Recipe) Origin() string {
 	text := "built by sunder from " + r.Module
 	if r.Clock {
-		text += ", with a clock that faults can bend"
+		text += ", with support for clock faults"
 	}
 	if len(r.Points) > 0 {
 		text += ", with failpoints"
@@ -86,9 +86,9 @@ func (r Recipe) edition(separator string) string {
 	return r.Version + separator + r.Edition
 }
 
-// Build builds the program, static, for Linux on the given architecture, and returns its path. It
-// needs Go and, for what is not in the module cache, the module proxy. What the go command says
-// goes to progress. The module is a temporary one: it never touches ours.
+// Build builds a static Linux program for the given architecture, and returns its path. It needs Go and, for modules
+// that are not cached, the module proxy. The go command's output goes to progress. The build uses a temporary module in
+// dir.
 func Build(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) (program string, err error) {
 	mod, err := r.goMod()
 	if err != nil {
@@ -111,7 +111,7 @@ func Build(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) 
 	}
 	program = filepath.Join(dir, r.Name)
 	err = r.compile(ctx, dir, arch, program, progress, "")
-	if errors.Is(err, clock.ErrOtherGo) { // the go command fetches the one that will do
+	if errors.Is(err, clock.ErrOtherGo) { // the go command downloads a version that works
 		err = r.compile(ctx, dir, arch, program, progress, clock.KnownGo)
 	}
 	if err != nil {
@@ -148,13 +148,13 @@ func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress
 		return err
 	}
 	text, err := os.ReadFile(program)
-	if err == nil && !bytes.Contains(text, []byte(clock.Env)) { // an overlay of paths that are not used is no error to go
+	if err == nil && !bytes.Contains(text, []byte(clock.Env)) { // the go command ignores an overlay of unused paths
 		err = fmt.Errorf("%w: %s %s was built without the overlay", clock.ErrOtherGo, r.Name, r.Called())
 	}
 	return err
 }
 
-// Check says whether the version can be one of the module.
+// Check returns an error if the version is not valid for the module.
 func (r Recipe) Check() error {
 	err := module.Check(r.Module, r.Version)
 	if err == nil && semver.Canonical(r.Version) != r.Version {
@@ -166,7 +166,7 @@ func (r Recipe) Check() error {
 	return nil
 }
 
-// goMod writes a module that has nothing but the server as its tool.
+// goMod returns a go.mod that requires only the server.
 func (r Recipe) goMod() (*modfile.File, error) {
 	if err := r.Check(); err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func (r Recipe) goMod() (*modfile.File, error) {
 	f := &modfile.File{Syntax: &modfile.FileSyntax{}}
 	err := errors.Join(
 		f.AddModuleStmt("sunder.invalid/"+r.Name),
-		f.AddGoStmt("1.24"), // the server's own may raise it
+		f.AddGoStmt("1.24"), // the server's go.mod may raise it
 		f.AddRequire(r.Module, r.Version),
 	)
 	for path, version := range r.Replace {

@@ -14,9 +14,9 @@ import (
 	"strings"
 )
 
-// Self returns a static Linux program of sunder: the one that runs, if it is static, and otherwise
-// one that is built from the source in the current directory, whatever its state, or from the module
-// proxy if it was installed from there. Digest names its content.
+// Self returns a static Linux build of sunder, and a digest of its content. That is the running program if it is
+// static. Otherwise Self builds one from the source tree in the current directory, or from the module proxy if sunder
+// was installed from there.
 func Self(ctx context.Context, arch, dir string, progress io.Writer) (program, digest string, err error) {
 	program, err = os.Executable()
 	if err != nil {
@@ -39,8 +39,7 @@ func Self(ctx context.Context, arch, dir string, progress io.Writer) (program, d
 	return program, hex.EncodeToString(h.Sum(nil))[:12], nil
 }
 
-// runsInScratch reports whether a program runs in an image that has nothing else: a Linux program
-// that asks for no interpreter, which is how a dynamic one finds its libraries.
+// runsInScratch reports whether a program runs in an empty image: it is a Linux program without a dynamic loader.
 func runsInScratch(program, arch string) bool {
 	f, err := elf.Open(program)
 	if err != nil || runtime.GOOS != "linux" || runtime.GOARCH != arch {

@@ -22,12 +22,12 @@ import (
 // Edit is a change of the source that a server is built from.
 type Edit struct {
 	Module, File string // File is a path in the module, with slashes
-	// Old is replaced by New, and must be there exactly once: in another version of the server it may not be.
+	// Old is replaced by New. It must occur exactly once, which may not hold in another version of the server.
 	Old, New string
 }
 
-// SwitchEnv is the environment variable that has the names of the switches that are on, joined by commas. What an
-// [Edit] adds asks for one by sunderSwitch("name"), which every package that has edits gets.
+// SwitchEnv is the environment variable that lists the active switches, joined by commas. The code of an [Edit] tests
+// one with sunderSwitch("name"), which is added to every edited package.
 const SwitchEnv = "SUNDER_SWITCHES"
 
 // switches is compiled into a package that has edits.
@@ -48,8 +48,7 @@ func sunderSwitch(name string) bool { return strings.Contains(sunderSwitches, ",
 // changed reports whether the server is built from changed source.
 func (r Recipe) changed() bool { return len(r.Edits) > 0 || len(r.Points) > 0 }
 
-// change copies the modules whose source is changed to dir, changes them, and lets mod use the copies. The go command
-// has to find out which versions of them the server is built with.
+// change copies the modules to change into dir, changes them, and makes mod use the copies.
 func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error {
 	modules := slices.Clone(r.Points)
 	for _, e := range r.Edits {
@@ -84,7 +83,7 @@ func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error
 	return addPointsModule(dir, mod)
 }
 
-// moduleDir downloads the version of a module that the server in dir is built with, and returns where it is.
+// moduleDir downloads the version of a module that the server in dir requires, and returns its directory.
 func moduleDir(ctx context.Context, dir, module string) (string, error) {
 	t, err := findToolchain(ctx, dir, "")
 	if err != nil {
@@ -110,13 +109,13 @@ func (r Recipe) edit(module, dir string) error {
 		file := filepath.Join(dir, filepath.FromSlash(e.File))
 		text, err := os.ReadFile(file)
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s %s has no %s, which is to be changed", r.Name, r.Version, e.File)
+			return fmt.Errorf("%s %s has no file %s to edit", r.Name, r.Version, e.File)
 		}
 		if err != nil {
 			return err
 		}
 		if n := bytes.Count(text, []byte(e.Old)); n != 1 {
-			return fmt.Errorf("%s %s has this %d times in %s, where it is to be changed:\n%s",
+			return fmt.Errorf("%s %s has the text to replace %d times in %s, instead of once:\n%s",
 				r.Name, r.Version, n, e.File, e.Old)
 		}
 		if err := os.WriteFile(file, bytes.Replace(text, []byte(e.Old), []byte(e.New), 1), 0o644); err != nil {

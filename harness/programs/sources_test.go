@@ -42,9 +42,9 @@ func TestChangedSource(t *testing.T) {
 		edit Edit
 		say  string
 	}{
-		{Edit{File: "main.go", Old: "nowhere"}, "build tool v1.2.0+bugs: example.com/tool: tool v1.2.0 has this 0 times in main.go"},
-		{Edit{File: "main.go", Old: "e"}, "times in main.go, where it is to be changed"},
-		{Edit{File: "other.go", Old: "e"}, "tool v1.2.0 has no other.go, which is to be changed"},
+		{Edit{File: "main.go", Old: "nowhere"}, "build tool v1.2.0+bugs: example.com/tool: tool v1.2.0 has the text to replace 0 times in main.go"},
+		{Edit{File: "main.go", Old: "e"}, "times in main.go, instead of once"},
+		{Edit{File: "other.go", Old: "e"}, "tool v1.2.0 has no file other.go to edit"},
 	} {
 		c.edit.Module = r.Module
 		r.Edits = []Edit{c.edit}

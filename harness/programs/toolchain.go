@@ -15,8 +15,7 @@ import (
 	"strings"
 )
 
-// errNoGo says what to do where there is no Go.
-var errNoGo = errors.New("the go command is needed to build it, and is not there: install Go from https://go.dev/dl")
+var errNoGo = errors.New("the build needs the go command; install Go from https://go.dev/dl")
 
 // toolchain is a go command and the environment in which it builds one module.
 type toolchain struct {
@@ -129,22 +128,22 @@ func (t toolchain) run(ctx context.Context, progress io.Writer, args ...string) 
 	return out, fmt.Errorf("go %s: %w\n%s%s", args[0], err, tail(stderr.String()), advice(stderr.String()))
 }
 
-// advice says what helps against what goes wrong most often; docs/fleets.md says more.
+// advice returns the remedy for a common build error, or "".
 func advice(said string) string {
 	for what, helps := range map[string]string{
 		"no space left on device": "the module cache and the build cache need some gigabytes: make room where 'go env " +
-			"GOMODCACHE GOCACHE TMPDIR' says, or set them to where there is some",
-		"signal: killed": "the compiler was killed, most likely for want of memory: Consul needs about 4 GB; " +
+			"GOMODCACHE GOCACHE TMPDIR' says, or set them to a larger disk",
+		"signal: killed": "the compiler was killed, most likely for lack of memory: Consul needs about 4 GB; " +
 			"GOFLAGS=-p=1 takes less",
-		"toolchain not available": "the server wants another Go than the one that is here: install that one, or let Go " +
+		"toolchain not available": "the server needs another version of Go: install it, or let Go " +
 			"fetch it (GOTOOLCHAIN=auto)",
-		"unknown revision": "the module proxy does not have this version: see the server's releases for those " +
-			"that there are",
-		"404 Not Found": "the module proxy does not have this version: see the server's releases for those " +
-			"that there are",
+		"unknown revision": "the module proxy does not have this version: see the server's list of " +
+			"releases",
+		"404 Not Found": "the module proxy does not have this version: see the server's list of " +
+			"releases",
 		"GOPROXY=off": "a module is not in the module cache, and GOPROXY=off forbids downloading it: allow a proxy " +
 			"for the first build",
-		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' says which is asked",
+		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' shows its address",
 	} {
 		if strings.Contains(said, what) {
 			return "\n" + helps
@@ -153,7 +152,7 @@ func advice(said string) string {
 	return ""
 }
 
-// tail returns the last lines of what a command said, but for the names of packages that it had compiled.
+// tail returns the last lines of the go command's output, without the names of compiled packages.
 func tail(said string) string {
 	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
 		return !strings.ContainsAny(line, " :#")

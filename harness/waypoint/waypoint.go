@@ -1,8 +1,9 @@
-// Package waypoint defines situations that a run should have reached before a passing verdict means much, such as a
-// leader that is killed while writes are in flight. It detects them in a history, and needs no access to the cluster.
+// Package waypoint defines coverage goals: situations that a run should reach before a valid verdict means much, such
+// as a leader that is killed with writes in flight. It detects them in a history. It is not meant for users; reports
+// show its results.
 //
-// These are situations in which field studies and papers on consensus have found bugs: competing elections, deposed
-// leaders, nodes that come back. Each situation is a name and a predicate in one table.
+// The goals are situations in which field studies and papers on consensus have found bugs: competing elections, deposed
+// leaders, nodes that come back. Each is a name and a predicate in one table.
 package waypoint
 
 import (
@@ -13,24 +14,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Waypoint is a situation.
+// Waypoint is a coverage goal.
 type Waypoint struct {
 	Name string
-	// Needs is what the target must tell for it to be seen at all; empty if a history has it anyway.
+	// Needs names the kind of log line or status without which the goal cannot be detected. It may be empty.
 	Needs string
 	met   func(s *state, now moment) bool
 }
 
-// Reach says how often a run came to a situation, and when first.
+// Reach says how often a run reached a goal, and when it first did.
 type Reach struct {
 	Name  string        `json:"name"`
 	Times int           `json:"times"`
 	First time.Duration `json:"first_ns"`
-	// Unseen says that the target did not tell what the situation is known by.
+	// Unseen says that the goal cannot be detected with this target.
 	Unseen bool `json:"unseen,omitempty"`
 }
 
-// Names returns the names of all situations.
+// Names returns the names of all goals.
 func Names() (names []string) {
 	for _, w := range all {
 		names = append(names, w.Name)
@@ -38,13 +39,12 @@ func Names() (names []string) {
 	return names
 }
 
-// tracker sees a history grow.
+// tracker counts the goals that a sequence of events reaches.
 type tracker struct {
 	state state
 	reach []Reach
 }
 
-// newTracker returns a tracker that has seen nothing.
 func newTracker() *tracker {
 	t := &tracker{state: newState(), reach: make([]Reach, len(all))}
 	for i, w := range all {
@@ -53,10 +53,10 @@ func newTracker() *tracker {
 	return t
 }
 
-// see takes the next event in.
+// see processes the next event.
 func (t *tracker) see(e history.Event) {
-	now, telling := t.state.take(e)
-	if !telling {
+	now, relevant := t.state.apply(e)
+	if !relevant {
 		return
 	}
 	for i := range all {
@@ -70,14 +70,14 @@ func (t *tracker) see(e history.Event) {
 	t.state.after(now)
 }
 
-// TellsLeaders reports whether it was known in a run who led, so that situations of leaders could be come to.
+// TellsLeaders reports whether the run knew its leaders, so that the goals about leaders could be detected.
 func TellsLeaders(of []Reach) bool {
 	return slices.ContainsFunc(of, func(r Reach) bool {
 		return !r.Unseen && slices.ContainsFunc(all, func(w Waypoint) bool { return w.Name == r.Name && w.Needs == leaders })
 	})
 }
 
-// result returns all situations, and how often each was come to.
+// result returns all goals with their counts.
 func (t *tracker) result() []Reach {
 	result := slices.Clone(t.reach)
 	for i, w := range all {
@@ -86,7 +86,7 @@ func (t *tracker) result() []Reach {
 	return result
 }
 
-// Of returns the situations that a recorded run has come to; nil if it is none that faults were made in.
+// Of returns how often a recorded run reached each goal, or nil if it had no faults.
 func Of(h *history.History) []Reach {
 	if len(h.Notes().Faults) == 0 {
 		return nil
@@ -98,46 +98,46 @@ func Of(h *history.History) []Reach {
 	return t.result()
 }
 
-// moment is what an event is to the situations.
+// moment is an event, decoded for the predicates of the goals.
 type moment struct {
 	at   time.Duration
 	kind momentKind
-	// node is who claims, tells, or is asked; term what it claims or tells of.
+	// node is the node that claims, logs, or is called. term is the term of its claim or log line.
 	node string
 	term uint64
-	what string // told
-	// fault is the one that begins, is in force, or was healed.
+	what string // the logged step
+	// fault is set for the events of the nemesis.
 	fault *fault
 }
 
 type momentKind uint8
 
 const (
-	claims momentKind = iota + 1
-	says              // ... that it leads, of no term
-	tells
+	claims        momentKind = iota + 1
+	reportsLeader            // a node reports being leader, without a term
+	logs
 	called // a client calls node
-	inDoubt
-	strikes // a fault is about to be done
-	struck  // ... is in force
-	heals   // ... is about to be undone
+	indeterminate
+	injecting // the injection of a fault starts
+	injected  // a fault has taken effect
+	healing   // the heal of a fault starts
 	healed
 )
 
-// fault is one that was begun.
+// fault is an active fault.
 type fault struct {
-	takes  history.Takes
-	deeds  []string
-	began  time.Duration
-	acts   bool
-	led    map[string]uint64 // who led which term as it struck
-	apart  []string          // deposed leaders that it kept from a majority, as it is about to be undone
-	writes int               // that were in flight
+	takes   history.Takes
+	actions []string
+	began   time.Duration
+	acts    bool
+	led     map[string]uint64 // the leaders and their terms when it was injected
+	apart   []string          // the deposed leaders that it cut off from a majority, when its heal starts
+	writes  int               // the number of writes in flight when it was injected
 }
 
-func (f *fault) does(deed string) bool { return slices.Contains(f.deeds, deed) }
+func (f *fault) does(action string) bool { return slices.Contains(f.actions, action) }
 
-// kills reports whether processes end by it and are started again with what is on their disks.
+// kills reports whether the fault ends processes, which later restart with their data.
 func (f *fault) kills() bool {
 	ends := []string{
 		"kill", "lose-power", "lose-names", "crash-at", "fail-at", "lose-power-at", "fail-disk", "damage-files",
@@ -147,35 +147,35 @@ func (f *fault) kills() bool {
 
 // state is what is known of a cluster at a moment.
 type state struct {
-	nodes    []string
-	election time.Duration // the least time without a leader before an election
-	leads    map[string]uint64
-	claimed  map[uint64]string // by term: who claimed it first
-	terms    []time.Duration   // when each new term was first claimed
-	top      uint64
-	stood    map[uint64][]string // by term: who stood for election
-	votes    map[string]uint64   // by node: the term of its last vote
-	reads    []string            // the operations that change nothing
-	writes   map[int]bool        // processes whose write is in flight
-	faults   map[int]*fault
-	healedAt time.Duration            // the last heal
-	lostAt   time.Duration            // since when there is no quorum; -1 if there is one
-	sending  map[string]time.Duration // since when a node sends a snapshot
-	told     map[string]bool          // what nodes tell at all
+	nodes      []string
+	election   time.Duration // the election timeout
+	leads      map[string]uint64
+	claimed    map[uint64]string // the first claimant of each term
+	terms      []time.Duration   // when each new term was first claimed
+	top        uint64
+	candidates map[uint64][]string // the candidates of each term
+	votes      map[string]uint64   // the term of each node's last vote
+	reads      []string            // the operations that change nothing
+	writes     map[int]bool        // processes whose write is in flight
+	faults     map[int]*fault
+	healedAt   time.Duration            // the last heal
+	lostAt     time.Duration            // when the quorum was lost, or -1
+	sending    map[string]time.Duration // when each node began to send a snapshot
+	told       map[string]bool          // the values of Needs that the target provides
 }
 
 func newState() state {
 	return state{
 		election: 150 * time.Millisecond, leads: map[string]uint64{}, claimed: map[uint64]string{},
-		stood: map[uint64][]string{}, votes: map[string]uint64{}, writes: map[int]bool{},
+		candidates: map[uint64][]string{}, votes: map[string]uint64{}, writes: map[int]bool{},
 		faults: map[int]*fault{}, sending: map[string]time.Duration{}, told: map[string]bool{},
 		reads: []string{"read"}, healedAt: -1, lostAt: -1,
 	}
 }
 
-// take takes an event in, and reports whether it may be the last step to a situation. What cannot be read says nothing:
-// it is the checkers' to object to it.
-func (s *state) take(e history.Event) (m moment, telling bool) {
+// apply updates the state with an event, and reports whether the event may complete a goal. It ignores malformed
+// events, which the checkers report.
+func (s *state) apply(e history.Event) (m moment, relevant bool) {
 	m = moment{at: e.At, node: e.Node}
 	switch {
 	case e.Process >= 0:
@@ -210,10 +210,10 @@ func (s *state) take(e history.Event) (m moment, telling bool) {
 		case json.Unmarshal(e.Value, &st) != nil:
 		case st.Role != "leader":
 			delete(s.leads, e.Node)
-		case len(s.claimed) == 0: // of one that claims no terms, this is all that is known
+		case len(s.claimed) == 0: // the target has no terms
 			s.leads[e.Node] = max(1, st.Term)
 			s.told[leaders] = true
-			m.kind = says
+			m.kind = reportsLeader
 			return m, true
 		}
 	case e.F == history.FExit:
@@ -223,11 +223,11 @@ func (s *state) take(e history.Event) (m moment, telling bool) {
 		if json.Unmarshal(e.Value, &t) != nil {
 			return m, false
 		}
-		m.kind, m.term, m.what = tells, t.Term, t.What
+		m.kind, m.term, m.what = logs, t.Term, t.What
 		switch t.What {
 		case history.ToldCandidate:
-			if !slices.Contains(s.stood[t.Term], e.Node) {
-				s.stood[t.Term] = append(s.stood[t.Term], e.Node)
+			if !slices.Contains(s.candidates[t.Term], e.Node) {
+				s.candidates[t.Term] = append(s.candidates[t.Term], e.Node)
 			}
 			delete(s.leads, e.Node)
 		case history.ToldFollower:
@@ -251,7 +251,7 @@ func (s *state) call(e history.Event, m moment) (moment, bool) {
 		m.kind = called
 		return m, len(s.leads) > 1
 	case history.Info:
-		m.kind = inDoubt
+		m.kind = indeterminate
 		delete(s.writes, e.Process)
 		return m, true
 	}
@@ -272,23 +272,23 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 				Kind string `json:"deed"`
 			} `json:"deeds"`
 		}
-		_ = json.Unmarshal(v.Fault, &what) // then it is none of those that are known
+		_ = json.Unmarshal(v.Fault, &what) // a fault without known actions matches no goal
 		f = &fault{takes: *v.Takes, began: e.At, led: make(map[string]uint64), writes: len(s.writes)}
 		for _, d := range what.Deeds {
-			f.deeds = append(f.deeds, d.Kind)
+			f.actions = append(f.actions, d.Kind)
 		}
 		for n, term := range s.leads {
 			f.led[n] = term
 		}
 		s.faults[v.ID] = f
-		m.kind = strikes
+		m.kind = injecting
 	case f == nil:
 		return m, false
 	case e.F != history.FHeal && e.Kind == history.OK:
 		f.acts = true
-		m.kind = struck
+		m.kind = injected
 	case e.F == history.FHeal && e.Kind == history.Invoke:
-		m.kind = heals
+		m.kind = healing
 		for n, term := range f.led {
 			if len(f.takes.Cut) > 0 && term < s.top && s.cutOff(n) {
 				f.apart = append(f.apart, n)
@@ -304,7 +304,7 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 	return m, true
 }
 
-// after is what a moment leaves behind once the situations were looked at.
+// after updates the state once the goals have been evaluated for a moment.
 func (s *state) after(m moment) {
 	switch m.kind {
 	case claims:
@@ -313,18 +313,18 @@ func (s *state) after(m moment) {
 			s.terms = append(s.terms, m.at)
 		}
 		s.top = max(s.top, m.term)
-	case tells:
+	case logs:
 		if m.what == history.ToldInstalledSnapshot {
 			clear(s.sending)
 		}
-	case struck, healed:
-		if m.kind == struck && (m.fault.kills() || m.fault.does("replace") || m.fault.does("amnesia")) {
+	case injected, healed:
+		if m.kind == injected && (m.fault.kills() || m.fault.does("replace") || m.fault.does("amnesia")) {
 			for _, n := range m.fault.takes.Down {
 				delete(s.leads, n)
 				delete(s.sending, n)
 			}
 		}
-		if m.fault.does("run-version") { // it is restarted, when it begins and when it is healed
+		if m.fault.does("run-version") { // the node restarts at the injection and at the heal
 			for _, n := range m.fault.takes.Version {
 				delete(s.leads, n)
 			}
@@ -332,7 +332,7 @@ func (s *state) after(m moment) {
 		if m.kind == healed {
 			s.healedAt = m.at
 		}
-		switch quorate := s.taken().Quorate(s.nodes); {
+		switch quorate := s.impact().Quorate(s.nodes); {
 		case !quorate && s.lostAt < 0:
 			s.lostAt = m.at
 		case quorate:
@@ -341,7 +341,7 @@ func (s *state) after(m moment) {
 	}
 }
 
-// acting returns the faults that are in force, except for one.
+// acting returns the faults that are in effect, except for one.
 func (s *state) acting(but *fault) (list []*fault) {
 	for _, f := range s.faults {
 		if f.acts && f != but {
@@ -351,10 +351,10 @@ func (s *state) acting(but *fault) (list []*fault) {
 	return list
 }
 
-// taken is what the faults in force take together, and takenBut what those but one do.
-func (s *state) taken() history.Takes { return s.takenBut(nil) }
+// impact returns the combined impact of the faults in effect, and impactWithout leaves one of them out.
+func (s *state) impact() history.Takes { return s.impactWithout(nil) }
 
-func (s *state) takenBut(but *fault) (sum history.Takes) {
+func (s *state) impactWithout(but *fault) (sum history.Takes) {
 	for _, f := range s.acting(but) {
 		sum = sum.And(f.takes)
 	}

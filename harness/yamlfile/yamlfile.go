@@ -1,5 +1,6 @@
 // Package yamlfile reads the YAML files that users write: suites, target files, schedules and sunder.yaml. It accepts
-// them as editors save them, and refuses those that would exhaust the memory of a YAML decoder.
+// them as editors save them, and refuses those that would exhaust the memory of a YAML decoder. It is not meant to be
+// imported by users.
 package yamlfile
 
 import (

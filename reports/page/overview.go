@@ -171,14 +171,8 @@ func faultLanes(d *drawing, a axis, y float64, faults []history.Fault) float64 {
 			continue
 		}
 		drawn[laneName(f.F)] = end
-		title := fmt.Sprintf(
-			"%s, %s to %s, %s\n%s",
-			f.F,
-			view.At(f.Began),
-			view.At(f.Healed),
-			state,
-			view.Clip(detail(f), 400*100/max(len(faults), 100)),
-		)
+		title := fmt.Sprintf("%s, %s to %s, %s\n%s",
+			f.F, view.At(f.Began), view.At(f.Healed), state, view.Clip(detail(f), 400*100/max(len(faults), 100)))
 		d.box(x, lanes[laneName(f.F)]+2, end-x, laneHeight-4, class, title)
 		if !f.Confirmed {
 			d.text(x+2, lanes[laneName(f.F)]+13, "mark", "start", "?")

@@ -85,12 +85,8 @@ func (v observed) timing() (answer, bool) {
 	set := *v.test.Timing
 	beats := float64(set.Election) / float64(set.Heartbeat)
 	a := answer{Question: "Is the election timeout long enough?", Look: beats < 3}
-	a.Answer = fmt.Sprintf(
-		"Heartbeats are sent every %s. The election timeout is %s, or %.1f heartbeats.",
-		set.Heartbeat,
-		set.Election,
-		beats,
-	)
+	a.Answer = fmt.Sprintf("Heartbeats are sent every %s. The election timeout is %s, or %.1f heartbeats.",
+		set.Heartbeat, set.Election, beats)
 	var took []time.Duration
 	for op := range v.h.Calls() {
 		if op.Kind() == history.OK && !v.reads(op.F()) {
@@ -99,11 +95,8 @@ func (v observed) timing() (answer, bool) {
 	}
 	if len(took) > 0 {
 		change := median(took)
-		a.Answer += fmt.Sprintf(
-			" The median write took %s, which fits %.0f times into the election timeout.",
-			change.Round(10*time.Microsecond),
-			float64(set.Election)/float64(max(change, 1)),
-		)
+		a.Answer += fmt.Sprintf(" The median write took %s, which fits %.0f times into the election timeout.",
+			change.Round(10*time.Microsecond), float64(set.Election)/float64(max(change, 1)))
 		a.Look = a.Look || set.Election < 10*change
 	}
 	return a, true
@@ -316,11 +309,7 @@ func (v observed) minority() (answer, bool) {
 		return a, true
 	}
 	a.Look = true
-	a.Answer += fmt.Sprintf(
-		"%s to them succeeded in that time: %s.",
-		view.Count(total, "call"),
-		listed(answered),
-	)
+	a.Answer += fmt.Sprintf("%s to them succeeded in that time: %s.", view.Count(total, "call"), listed(answered))
 	return a, true
 }
 
@@ -392,12 +381,8 @@ func (v observed) survival(r checkers.Result) answer {
 		a.Answer += "There were no final reads, so the last writes were not checked."
 		return a
 	}
-	a.Answer += fmt.Sprintf(
-		"%s at the end, from %d of %s. ",
-		view.Count(reads, "read"),
-		len(at),
-		view.Count(len(v.test.Nodes), "node"),
-	)
+	a.Answer += fmt.Sprintf("%s at the end, from %d of %s. ",
+		view.Count(reads, "read"), len(at), view.Count(len(v.test.Nodes), "node"))
 	switch r.Verdict {
 	case checkers.Valid:
 		a.Look = false

@@ -130,11 +130,7 @@ func AViolation(t testing.TB, key, value, node string) *history.History {
 
 // RunIn writes a finished run with the given verdict into a directory.
 func RunIn(
-	t testing.TB,
-	dir, name string,
-	started time.Time,
-	verdict checkers.Verdict,
-	options map[string]string,
+	t testing.TB, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string,
 ) reports.Run {
 	b := NewBuilder(t)
 	b.Note(history.Controller, history.FTest, "", history.Test{

@@ -1,15 +1,15 @@
-// Package agent runs beside a node, in the node's network namespace. It sets the state of the links that lead to the
-// node, counts what they lose, and can send probes over the links that lead away from the node.
+// Package agent runs beside a node of the docker fleet, in the node's network namespace. It sets the impairments of the
+// node's incoming links, counts their traffic, and sends probes over its outgoing links. It is not meant for users.
 //
 // Its API is HTTP, and each request carries the token of the run. A request that changes links names the senders by
-// their addresses and always describes all links to the node, so that repeating it does no harm. These requests are
-// numbered, so that one that was given up and arrives late is refused.
+// their addresses and always describes all links to the node, so it is idempotent. These requests are numbered, so that
+// one that timed out and arrives late is refused.
 //
 //	PUT  /links    {"number": 3, "links": {"10.7.0.3": {"drop": true}}}      links that are not named are healthy
 //	GET  /links    {"10.7.0.3": {"passed": 1, "dropped": 2}, ...}            in bytes
 //	POST /probe    {"10.7.0.3": 17, ...}     sends a datagram with the number to each; returns the times of sending
 //	POST /arrived  [17, ...]                 returns when each of these probes arrived, if it did
-//	GET  /lacks    ["link.delay", ...]       what the kernel cannot do to packets
+//	GET  /lacks    ["link.delay", ...]       the capabilities that the kernel lacks
 //
 // The times of /probe and /arrived are those of the kernel's monotonic clock, in nanoseconds.
 package agent
@@ -38,21 +38,21 @@ const Port = 7077
 // TokenEnv is the environment variable with the token that every request must carry.
 const TokenEnv = "SUNDER_AGENT_TOKEN"
 
-// Firewall is what keeps packets from passing.
+// Firewall applies impairments to a node's incoming links.
 type Firewall interface {
-	// Set brings all incoming links to their states at once; a link that is not named is healthy.
+	// Set sets the impairments of all incoming links atomically. A link that is not named is healthy.
 	Set(links map[netip.Addr]harness.Impairment) error
-	// Traffic returns what came over each link and what was lost there, in bytes.
+	// Traffic returns the counters of each link, by sender.
 	Traffic() (map[netip.Addr]harness.Traffic, error)
 }
 
-// Config says what an agent serves.
+// Config configures an agent.
 type Config struct {
 	Listen netip.AddrPort
-	// Peers are the addresses of the other nodes of the run. No other address is ever touched.
+	// Peers are the addresses of the other nodes of the run. The agent never uses any other address.
 	Peers []netip.Addr
 	Token string
-	// Lacks is what the kernel cannot do to packets.
+	// Lacks are the link capabilities that the kernel does not support.
 	Lacks []harness.Capability
 }
 
@@ -79,7 +79,7 @@ func Run(ctx context.Context, c Config, fw Firewall) error {
 		return err
 	}
 	var listen net.ListenConfig
-	// So that no probe is answered with "port unreachable".
+	// Listening also keeps the kernel from answering probes with "port unreachable".
 	probes, err := listen.ListenPacket(ctx, "udp", c.Listen.String())
 	if err != nil {
 		return err
@@ -99,30 +99,29 @@ func Run(ctx context.Context, c Config, fw Firewall) error {
 	return nil
 }
 
-// order is what is told about all links.
-type order struct {
+// linksRequest is the body of PUT /links.
+type linksRequest struct {
 	Number uint64                            `json:"number"`
 	Links  map[netip.Addr]harness.Impairment `json:"links"`
 }
 
-// Shaped is the answer to a new state of the links: the wall clock when it was in force, in
-// nanoseconds since 1970.
+// Shaped is the answer to PUT /links. InForce is when the change took effect, in nanoseconds since 1970.
 type Shaped struct {
 	InForce int64 `json:"in_force"`
 }
 
 func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) http.Handler {
 	var mu sync.Mutex
-	var last uint64 // the number of the last order that was followed
+	var last uint64 // the number of the last request that was applied
 	mux := http.NewServeMux()
 	mux.HandleFunc("PUT /links", func(w http.ResponseWriter, r *http.Request) {
-		var told order
-		if !read(w, r, &told) {
+		var request linksRequest
+		if !read(w, r, &request) {
 			return
 		}
-		for from, i := range told.Links {
+		for from, i := range request.Links {
 			if !slices.Contains(c.Peers, from) {
-				refuse(w, fmt.Errorf("%s is no peer", from))
+				refuse(w, fmt.Errorf("%s is not a peer", from))
 				return
 			}
 			if err := i.Validate(); err != nil {
@@ -132,12 +131,12 @@ func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) h
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if told.Number <= last {
-			refuse(w, fmt.Errorf("order %d comes after order %d", told.Number, last))
+		if request.Number <= last {
+			refuse(w, fmt.Errorf("request %d arrived after request %d", request.Number, last))
 			return
 		}
-		last = told.Number
-		if err := fw.Set(told.Links); err != nil {
+		last = request.Number
+		if err := fw.Set(request.Links); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
@@ -158,14 +157,14 @@ func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) h
 		}
 		for to := range numbers {
 			if !slices.Contains(c.Peers, to) {
-				refuse(w, fmt.Errorf("%s is no peer", to))
+				refuse(w, fmt.Errorf("%s is not a peer", to))
 				return
 			}
 		}
 		sent := make(map[netip.Addr]int64, len(numbers))
 		for to, number := range numbers {
 			sent[to] = monotonic()
-			for range copies { // that one could not be sent shows in nobody having received it
+			for range copies { // a probe that cannot be sent counts as lost
 				_, _ = probes.WriteTo(binary.BigEndian.AppendUint64(nil, number),
 					net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, c.Listen.Port())))
 			}
@@ -182,7 +181,7 @@ func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) h
 	return guard(c.Token, mux)
 }
 
-// guard lets only those pass who know the token.
+// guard refuses requests without the token.
 func guard(token string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		said, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
@@ -194,7 +193,7 @@ func guard(token string, next http.Handler) http.Handler {
 	})
 }
 
-// copies are sent of each probe, as a link may lose some. The first to arrive counts.
+// copies is how many times each probe is sent, because a link may lose some. The first to arrive counts.
 const copies = 4
 
 const maxBody = 64 << 10
@@ -213,5 +212,5 @@ func refuse(w http.ResponseWriter, err error) { http.Error(w, err.Error(), http.
 
 func answer(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(v) // a reader that is gone needs no answer
+	_ = json.NewEncoder(w).Encode(v) // it fails only if the client is gone
 }

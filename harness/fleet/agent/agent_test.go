@@ -76,12 +76,12 @@ func TestTheAgent(t *testing.T) {
 // Whoever sends more than can be remembered does not make the agent grow, and cannot move an arrival.
 func TestArrivalsAreBounded(t *testing.T) {
 	var a arrivals
-	for n := range uint64(2 * mostArrivals) {
+	for n := range uint64(2 * maxArrivals) {
 		a.note(n, int64(n))
 		a.note(n, 7)
 	}
-	require.Len(t, a.at, mostArrivals)
-	require.Equal(t, map[uint64]int64{mostArrivals + 1: mostArrivals + 1}, a.of([]uint64{1, mostArrivals + 1}))
+	require.Len(t, a.at, maxArrivals)
+	require.Equal(t, map[uint64]int64{maxArrivals + 1: maxArrivals + 1}, a.of([]uint64{1, maxArrivals + 1}))
 }
 
 // A message that was given up, and arrives late, undoes nothing.
@@ -91,24 +91,24 @@ func TestLateOrdersAreRefused(t *testing.T) {
 	require.NoError(t, err)
 	_, err = c.Set(t.Context(), nil)
 	require.NoError(t, err)
-	c.orders.Store(0)
+	c.requests.Store(0)
 	_, err = c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Drop: true}})
-	require.ErrorContains(t, err, "order 1 comes after order 2")
+	require.ErrorContains(t, err, "request 1 arrived after request 2")
 	require.Empty(t, fw.links)
 }
 
 func TestTheAgentRefuses(t *testing.T) {
 	fw, c := anAgent(t)
 	for want, links := range map[string]map[netip.Addr]harness.Impairment{
-		"127.0.0.2 is no peer": {stranger: {Drop: true}},
-		"from 0 to 1":          {peer: {Loss: 1.5}},
-		"not below 0":          {peer: {Delay: -1}},
+		"127.0.0.2 is not a peer": {stranger: {Drop: true}},
+		"from 0 to 1":             {peer: {Loss: 1.5}},
+		"must not be negative":    {peer: {Delay: -1}},
 	} {
 		_, err := c.Set(t.Context(), links)
 		require.ErrorContains(t, err, want)
 	}
 	_, err := c.Probe(t.Context(), map[netip.Addr]uint64{stranger: 1})
-	require.ErrorContains(t, err, "is no peer")
+	require.ErrorContains(t, err, "is not a peer")
 	require.Nil(t, fw.links)
 	fw.err = errors.New("the kernel is cross")
 	_, err = c.Set(t.Context(), nil)

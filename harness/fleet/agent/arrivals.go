@@ -6,17 +6,17 @@ import (
 	"sync"
 )
 
-// arrivals are the probes that have arrived of late.
+// arrivals has the arrival times of recent probes.
 type arrivals struct {
 	mu    sync.Mutex
 	at    map[uint64]int64 // by number; see monotonic
 	order []uint64
 }
 
-// mostArrivals is how many are remembered: anybody who can reach the node can send some.
-const mostArrivals = 4096
+// maxArrivals limits the memory for probes, because any host that reaches the node can send some.
+const maxArrivals = 4096
 
-// read takes in probes until the connection is closed.
+// read receives probes until the connection is closed.
 func (a *arrivals) read(probes net.PacketConn) {
 	var number [8]byte
 	for {
@@ -30,7 +30,7 @@ func (a *arrivals) read(probes net.PacketConn) {
 	}
 }
 
-// note remembers an arrival; of several with one number, the first.
+// note records the first arrival of each probe.
 func (a *arrivals) note(number uint64, at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -41,13 +41,13 @@ func (a *arrivals) note(number uint64, at int64) {
 		a.at = make(map[uint64]int64)
 	}
 	a.at[number] = at
-	if a.order = append(a.order, number); len(a.order) > mostArrivals {
+	if a.order = append(a.order, number); len(a.order) > maxArrivals {
 		delete(a.at, a.order[0])
 		a.order = a.order[1:]
 	}
 }
 
-// of returns when those of some probes arrived that did.
+// of returns the arrival times of those probes that have arrived.
 func (a *arrivals) of(numbers []uint64) map[uint64]int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()

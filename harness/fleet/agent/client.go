@@ -18,11 +18,10 @@ import (
 type Client struct {
 	base, token string
 	http        http.Client
-	orders      atomic.Uint64
+	requests    atomic.Uint64
 }
 
-// NewClient returns a client of the agent at addr, a host and port. It connects when it has
-// something to say, and keeps the connection.
+// NewClient returns a client of the agent at addr, a host and port. It connects on first use, and keeps the connection.
 func NewClient(addr, token string) *Client {
 	return &Client{
 		base:  "http://" + addr,
@@ -34,35 +33,36 @@ func NewClient(addr, token string) *Client {
 // Close closes the connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Set brings all links to the agent's node to their states, and returns when they are in force. Calls
-// must not overlap, or the agent may refuse one.
+// Set sets the impairments of all links to the agent's node, and returns when they are in effect. Calls must not
+// overlap, or the agent may refuse one.
 func (c *Client) Set(ctx context.Context, links map[netip.Addr]harness.Impairment) (Shaped, error) {
 	var s Shaped
-	err := c.do(ctx, http.MethodPut, "/links", order{c.orders.Add(1), links}, &s)
+	err := c.do(ctx, http.MethodPut, "/links", linksRequest{c.requests.Add(1), links}, &s)
 	return s, err
 }
 
-// Traffic returns what came over each link to the agent's node and what was lost there.
+// Traffic returns the counters of each link to the agent's node.
 func (c *Client) Traffic(ctx context.Context) (map[netip.Addr]harness.Traffic, error) {
 	var t map[netip.Addr]harness.Traffic
 	err := c.do(ctx, http.MethodGet, "/links", nil, &t)
 	return t, err
 }
 
-// Probe lets the agent send a number to each of some peers, and returns when it did, by the clock of [Client.Arrived].
+// Probe makes the agent send a numbered probe to each given peer. It returns the times of sending, on the same clock as
+// [Client.Arrived].
 func (c *Client) Probe(ctx context.Context, numbers map[netip.Addr]uint64) (sent map[netip.Addr]int64, err error) {
 	err = c.do(ctx, http.MethodPost, "/probe", numbers, &sent)
 	return sent, err
 }
 
-// Arrived returns when those of some probes arrived at the agent that did, in nanoseconds of the machine's monotonic
-// clock.
+// Arrived returns the arrival times of those probes that have reached the agent, in nanoseconds of the machine's
+// monotonic clock.
 func (c *Client) Arrived(ctx context.Context, numbers []uint64) (at map[uint64]int64, err error) {
 	err = c.do(ctx, http.MethodPost, "/arrived", numbers, &at)
 	return at, err
 }
 
-// Lacks returns what the agent's kernel cannot do to packets; see package packets.
+// Lacks returns the link capabilities that the agent's kernel does not support.
 func (c *Client) Lacks(ctx context.Context) (lacks []harness.Capability, err error) {
 	err = c.do(ctx, http.MethodGet, "/lacks", nil, &lacks)
 	return lacks, err

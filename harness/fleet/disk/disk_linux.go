@@ -1,10 +1,10 @@
-// Package disk gives a node a disk that can fail. It is a file system that is mounted on a directory and passes all
-// calls on to that directory. It remembers the old content of whatever is overwritten until the change is synced, or
-// until Linux would have written it to the disk anyway. By restoring the old content, it simulates a power failure,
-// which shows whether a server waits for its disk.
+// Package disk gives a node a disk that can fail. It is a FUSE file system that is mounted on a directory and passes
+// all calls on to that directory. It keeps the old content of whatever is overwritten until the change is synced, or
+// until Linux would have written it back anyway. Restoring the old content simulates a power failure, which shows
+// whether a server syncs its data. The package is not meant for users.
 //
-// A sync does not write to the machine's real disk at once, because only simulated power failures matter here.
-// Creating, renaming and removing files is undone only if that is asked for; see [Disk.KeepNames].
+// A sync is not passed on to the machine's real disk, because only simulated power failures matter here. Changes of
+// directories are undone only on request; see [Disk.KeepNames].
 package disk
 
 import (
@@ -26,10 +26,10 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Disk is a file system that is mounted on a directory, and keeps its files there.
+// Disk is a file system that is mounted over the directory that stores its files.
 type Disk struct {
 	dir      string
-	below    *os.File // the directory, under the mount
+	below    *os.File // the underlying directory
 	server   *fuse.Server
 	pace     pace
 	refusal  refusal
@@ -40,8 +40,7 @@ type Disk struct {
 	files map[identity]*file
 }
 
-// Mount mounts a disk on a directory, whose files it has from then on. It is a process with the right to mount that may
-// do so, as inside a user namespace.
+// Mount mounts a disk over a directory. The process needs the right to mount, as it has inside a user namespace.
 func Mount(dir string) (*Disk, error) {
 	var err error
 	d := &Disk{dir: dir, files: map[identity]*file{}, pace: newPace()}
@@ -61,7 +60,7 @@ func (d *Disk) mount() error {
 	}
 	if err := unix.Mount("sunder", d.dir, "fuse.sunder", unix.MS_NODEV|unix.MS_NOSUID, fmt.Sprintf(
 		"fd=%d,rootmode=40000,user_id=%d,group_id=%d", device, os.Geteuid(), os.Getegid())); err != nil {
-		return errors.Join(fmt.Errorf("mount a file system of our own: %w", err), unix.Close(device))
+		return errors.Join(fmt.Errorf("mount a FUSE file system: %w", err), unix.Close(device))
 	}
 	root, err := fs.NewLoopbackRoot(fmt.Sprintf("/proc/self/fd/%d", d.below.Fd()))
 	if err != nil {
@@ -71,7 +70,7 @@ func (d *Disk) mount() error {
 	options := &fs.Options{MountOptions: fuse.MountOptions{
 		DisableXAttrs: true, ExplicitDataCacheControl: true, // see keepCache
 	}}
-	// The mount is made by ourselves: no server may inherit the device, and go-fuse would have to call a program.
+	// We mount it ourselves, because go-fuse would run fusermount, and no server may inherit the device.
 	d.server, err = fuse.NewServer(fs.NewNodeFS(top, options), fmt.Sprintf("/dev/fd/%d", device), &options.MountOptions)
 	if err != nil {
 		return errors.Join(err, unix.Unmount(d.dir, unix.MNT_DETACH))
@@ -83,7 +82,7 @@ func (d *Disk) mount() error {
 	return nil
 }
 
-// Try says why disks cannot be mounted here, by mounting one.
+// Try mounts a temporary disk, to find out whether that works on this machine.
 func Try() error {
 	dir, err := os.MkdirTemp("", "sunder-disk-")
 	if err != nil {
@@ -109,8 +108,8 @@ func (d *Disk) refusePolls() error {
 	return errors.Join(err, unix.Close(fd), unix.Unlink(name))
 }
 
-// LoseUnsynced does to the files what a power failure does: what was written and not synced is gone. With randomness,
-// some pages of it had got to the disk already, whichever were written first. No process may have files open.
+// LoseUnsynced simulates a power failure, which discards unsynced writes. If torn is not nil, a random subset of their
+// pages survives. No process may have files open.
 func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost harness.DiskLoss, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -133,18 +132,18 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost harness.DiskLoss, err error) 
 		if err = errors.Join(err, failed); changed {
 			lost.Files++
 			lost.Pages += pages
-			if errno := f.cached.NotifyContent(0, 0); errno != 0 && errno != unix.ENOENT { // which it no longer knows
-				err = errors.Join(err, fmt.Errorf("let the kernel forget what is lost: %w", errno))
+			if errno := f.cached.NotifyContent(0, 0); errno != 0 && errno != unix.ENOENT { // ENOENT: the file is not cached
+				err = errors.Join(err, fmt.Errorf("invalidate the page cache: %w", errno))
 			}
 		}
 	}
 	return lost, err
 }
 
-// SlowSyncs makes every sync take so much longer, from now on. The channel is closed once one does.
+// SlowSyncs delays every sync from now on. The channel is closed when the first sync is delayed.
 func (d *Disk) SlowSyncs(by time.Duration) (felt <-chan struct{}) { return d.pace.set(by) }
 
-// Fail makes calls fail from now on; "" ends that. The channel is closed once one has.
+// Fail makes file operations fail, until it is called with "". The channel is closed at the first failure.
 func (d *Disk) Fail(how harness.DiskError) (felt <-chan struct{}) {
 	felt = d.refusal.set(how)
 	if how != harness.ReadsFail {
@@ -156,13 +155,13 @@ func (d *Disk) Fail(how harness.DiskError) (felt <-chan struct{}) {
 		cached = append(cached, f.cached)
 	}
 	d.mu.Unlock()
-	for _, c := range cached { // otherwise the kernel would answer most reads
-		_ = c.NotifyContent(0, 0) // it may have forgotten them
+	for _, c := range cached { // otherwise the page cache would serve most reads
+		_ = c.NotifyContent(0, 0) // the file may not be cached
 	}
 	return felt
 }
 
-// Close takes the disk from the directory, which has its files. No process may have files open.
+// Close unmounts the disk, and leaves its files in the directory. No process may have files open.
 func (d *Disk) Close() error {
 	d.pace.set(0)
 	return errors.Join(d.unmount(), d.names.Load().close(), d.below.Close())

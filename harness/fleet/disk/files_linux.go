@@ -20,7 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// entry is a file or directory that has a name.
+// entry is a file or directory of the disk.
 type entry struct {
 	*fs.LoopbackNode
 	disk *Disk
@@ -62,7 +62,7 @@ func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out
 	}
 	h, err := e.disk.open(filepath.Join(e.path(), name), flags, child)
 	if err == nil {
-		e.disk.reserved.truncate(h.id, 0) // its inode may have been another file's
+		e.disk.reserved.truncate(h.id, 0) // the inode may have been reused
 	}
 	if released := made.(*fs.LoopbackFile).Release(ctx); err == nil && released != 0 {
 		err = released
@@ -70,7 +70,7 @@ func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out
 	return child, h, keepCache, fs.ToErrno(err)
 }
 
-// Setattr implements [fs.NodeSetattrer]: a file may be made shorter that nobody has open.
+// Setattr implements [fs.NodeSetattrer]. It also handles truncation by path, without an open handle.
 func (e *entry) Setattr(ctx context.Context, h fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if _, resized := in.GetSize(); resized && h == nil {
 		opened, err := e.disk.open(e.path(), unix.O_RDWR, e.EmbeddedInode())
@@ -83,7 +83,7 @@ func (e *entry) Setattr(ctx context.Context, h fs.FileHandle, in *fuse.SetAttrIn
 	return e.LoopbackNode.Setattr(ctx, h, in, out)
 }
 
-// CopyFileRange implements [fs.NodeCopyFileRanger]: who asks for it is to copy by reads and writes.
+// CopyFileRange implements [fs.NodeCopyFileRanger]. It makes the caller fall back to reads and writes.
 func (e *entry) CopyFileRange(
 	context.Context, fs.FileHandle, uint64, *fs.Inode, fs.FileHandle, uint64, uint64, uint64,
 ) (uint32, syscall.Errno) {
@@ -100,7 +100,7 @@ type file struct {
 
 	// Guarded by the disk's lock.
 	handles int
-	cached  *fs.Inode // by which the kernel knows it
+	cached  *fs.Inode // the kernel's inode
 
 	mu       sync.Mutex
 	unsynced unsynced
@@ -109,7 +109,7 @@ type file struct {
 // handle is an open file.
 type handle struct {
 	*file
-	synced bool // each write is, by O_SYNC or O_DSYNC
+	synced bool // opened with O_SYNC or O_DSYNC
 	// writers are the threads whose last call was such a write. The kernel follows it with a sync that does not say
 	// which range it is for, and that must not make other writes durable. Guarded by the file's lock.
 	writers map[uint32]bool
@@ -149,7 +149,7 @@ func (d *Disk) open(path string, flags uint32, cached *fs.Inode) (*handle, error
 	return h, err
 }
 
-// forget closes what nobody has open, and has nothing to lose. The caller holds the lock.
+// forget closes the files that have neither handles nor unsynced changes. The caller holds the lock.
 func (d *Disk) forget() {
 	for id, f := range d.files {
 		f.mu.Lock()
@@ -157,13 +157,13 @@ func (d *Disk) forget() {
 		idle := f.handles == 0 && f.unsynced.idle()
 		f.mu.Unlock()
 		if idle {
-			_ = f.below.Close() // nothing waits in it
+			_ = f.below.Close() // nothing is buffered
 			delete(d.files, id)
 		}
 	}
 }
 
-// PassthroughFd implements [fs.FilePassthroughFder]: no write may get past us.
+// PassthroughFd implements [fs.FilePassthroughFder]. It refuses, because the disk must see every write.
 func (h *handle) PassthroughFd() (int, bool) { return 0, false }
 
 // Flush implements [fs.FileFlusher].
@@ -241,7 +241,7 @@ func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
 	return 0
 }
 
-// syncFails returns the error of a sync that is to fail, and 0 otherwise. The caller holds the file's lock.
+// syncFails returns the injected error of a sync, or 0. The caller holds the file's lock.
 func (f *file) syncFails() syscall.Errno {
 	errno := f.disk.refusal.strikes(harness.SyncFails)
 	if errno == 0 {
@@ -254,15 +254,15 @@ func (f *file) syncFails() syscall.Errno {
 	return cmp.Or(fs.ToErrno(err), errno)
 }
 
-// own reports whether a thread belongs to this process. This process works on the files of nodes that have ended, and
-// a slow disk of theirs must not delay it.
+// own reports whether a thread belongs to this process. The controller works on the files of nodes that are down, and
+// their slow disk must not delay it.
 func own(thread uint32) bool {
 	_, err := os.Stat(fmt.Sprintf("/proc/self/task/%d", thread))
 	return err == nil
 }
 
-// dying reports whether a thread has been sent SIGKILL. The kernel tells the file system only of a thread's first
-// signal. This is seldom SIGKILL: Go's runtime sends its threads other signals all the time, which disks ignore.
+// dying reports whether a thread has been sent SIGKILL. FUSE reports only a thread's first signal, which is seldom
+// SIGKILL: Go's runtime sends its threads other signals all the time.
 func dying(thread uint32) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", thread))
 	if err != nil {
@@ -291,7 +291,7 @@ func (h *handle) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.Attr
 // Allocate implements [fs.FileAllocater].
 func (h *handle) Allocate(ctx context.Context, at, length uint64, mode uint32) syscall.Errno {
 	if mode&^unix.FALLOC_FL_KEEP_SIZE != 0 {
-		return syscall.EOPNOTSUPP // holes and moves: programs do without
+		return syscall.EOPNOTSUPP // programs fall back if punching holes is not supported
 	}
 	if errno := h.disk.refusal.strikes(harness.DiskFull); errno != 0 {
 		return errno
@@ -303,13 +303,13 @@ func (h *handle) Allocate(ctx context.Context, at, length uint64, mode uint32) s
 		h.disk.reserved.add(h.id, extent{int64(at), int64(at + length)})
 		return nil
 	}
-	if size, err := h.size(); err != nil || mode != 0 || int64(at+length) <= size { // it gets no longer
+	if size, err := h.size(); err != nil || mode != 0 || int64(at+length) <= size { // the size does not change
 		return fs.ToErrno(errors.Join(err, allocate()))
 	}
 	return fs.ToErrno(h.resize(int64(at+length), allocate))
 }
 
-// resize changes the size of a file, after what is cut off has been remembered.
+// resize changes the size of a file, after saving the part that is cut off.
 func (f *file) resize(to int64, do func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -5,15 +5,14 @@ import (
 	"io"
 )
 
-// image is the content that the disk has of a file after a sync of it has failed. Processes that read the file still
-// see what was written, in memory, but Linux regards that as clean, so that no later sync writes it (since 4.13;
-// lwn.net/Articles/752063).
+// image is a file's content on the disk after a failed sync. Reads still see the written data in the page cache, but
+// Linux regards those pages as clean, so no later sync writes them (since 4.13; lwn.net/Articles/752063).
 type image struct {
 	file io.ReaderAt
-	// pages are those in which the two differ, by number; nil is one of zeros.
+	// pages has the pages in which the disk differs from the file, by number. nil is a page of zeros.
 	pages map[int64][]byte
 	size  int64
-	// lost is how many pages the sync was to write.
+	// lost is the number of pages that the failed sync did not write.
 	lost int
 }
 
@@ -32,7 +31,7 @@ func (i *image) page(n int64) ([]byte, error) {
 	return p, nil
 }
 
-// ReadAt implements [io.ReaderAt], of what was written to the image.
+// ReadAt implements [io.ReaderAt]. It reads the file, not the image.
 func (i *image) ReadAt(to []byte, at int64) (int, error) { return i.file.ReadAt(to, at) }
 
 // WriteAt implements [io.WriterAt].
@@ -52,7 +51,7 @@ func (i *image) WriteAt(from []byte, at int64) (n int, err error) {
 	return n, nil
 }
 
-// Truncate makes the file another length.
+// Truncate changes the size of the image.
 func (i *image) Truncate(to int64) error {
 	if to < i.size && to%pageSize > 0 {
 		if _, err := i.page(to / pageSize); err != nil {
@@ -79,7 +78,7 @@ func (i *image) resize(to int64) {
 	i.size = to
 }
 
-// grow makes the file longer, by zeros.
+// grow extends the image with zeros.
 func (i *image) grow(to int64) {
 	for n := (i.size + pageSize - 1) / pageSize; n*pageSize < to; n++ {
 		i.pages[n] = nil
@@ -95,13 +94,13 @@ func (i *image) settle(c change) {
 		return
 	}
 	end := c.at + c.length
-	i.grow(max(end, min(c.size, (end+pageSize-1)/pageSize*pageSize))) // the rest of the last page, as far as there was any
+	i.grow(max(end, min(c.size, (end+pageSize-1)/pageSize*pageSize))) // up to the end of the last page
 	for n := c.at / pageSize; n*pageSize < end; n++ {
 		delete(i.pages, n)
 	}
 }
 
-// restore makes a file what the disk has.
+// restore overwrites a file with the image.
 func (i *image) restore(f storage) error {
 	for n, p := range i.pages {
 		if p == nil {

@@ -19,18 +19,17 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// names remembers how directories changed that were not synced since. POSIX promises no more: a file that was created,
-// renamed or removed since may have its former name after a power failure, or none, even if the file itself was synced.
+// names tracks the unsynced changes of directories. POSIX allows a power failure to undo them: a file that was created,
+// renamed or removed may get its former name back, or none, even if the file itself was synced.
 //
-// Changes older than [committed] are on the disk, and so are some others at once, because file systems with a journal
-// keep them whole: renames from one directory to another with all that was done in both before, and the removal of
-// directories.
+// Changes older than [committed] are durable. So are, at once, those that journaling file systems keep atomic: the
+// removal of a directory, and a rename between two directories, with all earlier changes of both.
 type names struct {
-	keep *os.File // the directory of files that have lost their names; on the same file system, and not on the disk
+	keep *os.File // a directory for displaced files; on the same file system, but outside the disk
 
 	mu      sync.Mutex
-	from    time.Time // before it, nothing is remembered
-	next    int       // number of the next file that is kept
+	from    time.Time // earlier changes are durable
+	next    int       // the number of the next displaced file
 	folders map[identity]*folder
 	changes []renaming // the oldest first
 }
@@ -41,17 +40,17 @@ type folder struct {
 	below *os.File
 }
 
-// renaming is a change of what a name stands for.
+// renaming is a change of one directory entry.
 type renaming struct {
 	in   *folder
 	name string
-	was  identity // zero if there was nothing by that name
-	kept string   // what the file is called among those that are kept; empty for directories, which have one name only
+	was  identity // zero if the entry did not exist
+	kept string   // the old file's hard link in keep; empty for a directory
 	when time.Time
 }
 
-// KeepNames lets the disk forget names, too, when its power fails: see [Disk.LoseNames]. What changes before a certain
-// time is on the disk at once. It is called before the disk is used, and again whenever a node is to begin anew.
+// KeepNames makes the disk track changes of directories, for [Disk.LoseNames]. Changes before the given time are
+// durable at once. Call it before the disk is used, and again after it was wiped.
 func (d *Disk) KeepNames(from time.Time) error {
 	if n := d.names.Load(); n != nil {
 		n.mu.Lock()
@@ -71,23 +70,23 @@ func (d *Disk) KeepNames(from time.Time) error {
 	return nil
 }
 
-// LoseNames undoes what changed in directories that were not synced since: files that are new lose their names, and
-// others get theirs back. It returns how many names are affected. No process may have files open. What files hold is on
-// the disk afterwards: [Disk.LoseUnsynced] comes first.
+// LoseNames undoes the unsynced changes of directories: new files lose their names, and others get theirs back. It
+// returns the number of affected entries. No process may have files open. It makes the content of files durable, so
+// call [Disk.LoseUnsynced] first.
 func (d *Disk) LoseNames() (lost int, err error) {
 	n := d.names.Load()
 	if n == nil {
-		return 0, errors.New("the disk does not know what was called what")
+		return 0, errors.New("the disk does not track changes of directories")
 	}
-	if err := d.unmount(); err != nil { // the kernel remembers names, too
+	if err := d.unmount(); err != nil { // the kernel caches directory entries
 		return 0, err
 	}
 	lost, err = n.lose()
 	return lost, errors.Join(err, d.mount())
 }
 
-// change calls do, which is about to change what some names in a directory stand for. What this process does to the
-// files of a node is on the disk at once.
+// change saves some entries of a directory, and then calls do, which changes them. The controller's own changes are
+// durable at once.
 func (n *names) change(ctx context.Context, dir string, changed []string, do func() syscall.Errno) syscall.Errno {
 	if caller, ok := fuse.FromContext(ctx); n == nil || ok && own(caller.Pid) {
 		return do()
@@ -110,7 +109,7 @@ func (n *names) change(ctx context.Context, dir string, changed []string, do fun
 	return do()
 }
 
-// folder returns a directory.
+// folder opens a directory, unless it is open already.
 func (n *names) folder(dir string) (*folder, error) {
 	below, err := os.Open(dir)
 	if err != nil {
@@ -128,7 +127,7 @@ func (n *names) folder(dir string) (*folder, error) {
 	return n.folders[id], nil
 }
 
-// remember keeps what a name stands for now.
+// remember saves the current state of a directory entry.
 func (n *names) remember(f *folder, name string) error {
 	is, directory, err := f.lookup(name)
 	if err != nil {
@@ -143,7 +142,7 @@ func (n *names) remember(f *folder, name string) error {
 	return err
 }
 
-// lookup returns what a name stands for now, and whether that is a directory; zero if there is nothing by that name.
+// lookup returns the file that an entry refers to, or zero, and whether it is a directory.
 func (f *folder) lookup(name string) (id identity, directory bool, err error) {
 	var is unix.Stat_t
 	err = unix.Fstatat(int(f.below.Fd()), name, &is, unix.AT_SYMLINK_NOFOLLOW)
@@ -158,7 +157,7 @@ func (n *names) another() string {
 	return strconv.Itoa(n.next)
 }
 
-// sync is told that directories are on the disk as they are.
+// sync makes the changes of directories durable.
 func (n *names) sync(dirs ...string) (err error) {
 	if n == nil {
 		return nil
@@ -176,12 +175,12 @@ func (n *names) sync(dirs ...string) (err error) {
 	return err
 }
 
-// age forgets what is on the disk by now, although nobody synced it.
+// age makes the changes durable that the journal would have committed by now.
 func (n *names) age() error {
 	return n.settle(func(c renaming) bool { return time.Since(c.when) > committed })
 }
 
-// settle forgets changes that are on the disk.
+// settle makes the matching changes durable.
 func (n *names) settle(there func(renaming) bool) (err error) {
 	n.changes = slices.DeleteFunc(n.changes, func(c renaming) bool {
 		if !there(c) {
@@ -205,7 +204,7 @@ func (n *names) lose() (lost int, err error) {
 		name string
 	}
 	before := make(map[place]identity)
-	directories := make(map[identity]string) // those that are kept for now
+	directories := make(map[identity]string) // their names in keep
 	for _, c := range slices.Backward(n.changes) {
 		is, directory, failed := c.in.lookup(c.name)
 		if _, seen := before[place{c.in, c.name}]; !seen {
@@ -244,7 +243,7 @@ func (n *names) forget() (err error) {
 	return err
 }
 
-// empty removes all that is kept.
+// empty removes all displaced files.
 func (n *names) empty() error {
 	rest, err := os.ReadDir(n.keep.Name())
 	for _, e := range rest {
@@ -291,7 +290,7 @@ func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, s
 	})
 	if !ok {
 		stream.Close()
-		return nil, 0, fs.ToErrno(fmt.Errorf("a %T is no open directory", stream))
+		return nil, 0, fs.ToErrno(fmt.Errorf("a %T is not an open directory", stream))
 	}
 	return &listing{opened, opened, opened, e}, 0, 0
 }
@@ -344,7 +343,7 @@ func (e *entry) Unlink(ctx context.Context, name string) syscall.Errno {
 
 // Rmdir implements [fs.NodeRmdirer].
 func (e *entry) Rmdir(ctx context.Context, name string) syscall.Errno {
-	if err := e.disk.names.Load().sync(filepath.Join(e.path(), name)); err != nil { // what was in it goes with it
+	if err := e.disk.names.Load().sync(filepath.Join(e.path(), name)); err != nil { // its entries go with it
 		return fs.ToErrno(err)
 	}
 	return e.LoopbackNode.Rmdir(ctx, name)

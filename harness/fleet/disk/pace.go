@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// pace is how long syncs take.
+// pace delays syncs.
 type pace struct {
 	mu      sync.Mutex
 	by      time.Duration
@@ -16,7 +16,7 @@ type pace struct {
 
 func newPace() pace { return pace{changed: make(chan struct{}), felt: make(chan struct{})} }
 
-// set makes syncs take longer by the given time. Those that wait already end once they have waited that long.
+// set changes the delay. It also applies to syncs that are already waiting.
 func (p *pace) set(by time.Duration) (felt <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -25,13 +25,13 @@ func (p *pace) set(by time.Duration) (felt <-chan struct{}) {
 	return p.felt
 }
 
-// errDying is why a sync ends early: its process can only end once the sync does.
+// errDying ends a sync early, because a killed process cannot exit before its sync returns.
 var errDying = errors.New("the process is ending")
 
-// glance is how often it is looked whether a process that waits is ending.
-const glance = 10 * time.Millisecond
+// killCheckInterval is how often a delayed sync checks whether its process was killed.
+const killCheckInterval = 10 * time.Millisecond
 
-// wait returns when a sync that begins now may end, or its process is ending.
+// wait delays a sync, unless its process is killed.
 func (p *pace) wait(dying func() bool) error {
 	began := time.Now()
 	for {
@@ -51,7 +51,7 @@ func (p *pace) wait(dying func() bool) error {
 		if dying() {
 			return errDying
 		}
-		timer := time.NewTimer(min(left, glance))
+		timer := time.NewTimer(min(left, killCheckInterval))
 		select {
 		case <-timer.C:
 		case <-changed:

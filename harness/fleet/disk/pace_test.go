@@ -34,6 +34,6 @@ func TestPace(t *testing.T) {
 		synctest.Wait()
 		dying.Store(true)
 		require.ErrorIs(t, <-done, errDying)
-		require.Equal(t, time.Second+glance, time.Since(began))
+		require.Equal(t, time.Second+killCheckInterval, time.Since(began))
 	})
 }

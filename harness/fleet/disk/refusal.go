@@ -7,14 +7,14 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// refusal is which calls fail.
+// refusal injects errors into file operations.
 type refusal struct {
 	mu   sync.Mutex
 	of   harness.DiskError
 	felt chan struct{} // closed when a call has failed
 }
 
-// set makes calls fail from now on, or no more.
+// set chooses the kind of error. "" is none.
 func (r *refusal) set(of harness.DiskError) (felt <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -22,13 +22,13 @@ func (r *refusal) set(of harness.DiskError) (felt <-chan struct{}) {
 	return r.felt
 }
 
-// answers are what calls are told that fail.
-var answers = map[harness.DiskError]syscall.Errno{
+// errnos has the error number of each kind.
+var errnos = map[harness.DiskError]syscall.Errno{
 	harness.SyncFails: syscall.EIO, harness.ReadsFail: syscall.EIO, harness.WritesFail: syscall.EIO,
 	harness.DiskFull: syscall.ENOSPC,
 }
 
-// strikes returns the error of a call that can fail in the given ways; 0 if the call does not fail.
+// strikes returns the error for an operation that can fail in the given ways, or 0.
 func (r *refusal) strikes(kinds ...harness.DiskError) syscall.Errno {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -39,12 +39,12 @@ func (r *refusal) strikes(kinds ...harness.DiskError) syscall.Errno {
 		select {
 		case <-r.felt:
 			if kind == harness.SyncFails {
-				return 0 // Linux tells of what it could not write once
+				return 0 // Linux reports a failed writeback only once
 			}
 		default:
 			close(r.felt)
 		}
-		return answers[kind]
+		return errnos[kind]
 	}
 	return 0
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// identity is that of a file below, whatever it is called.
+// identity identifies an underlying file, whatever its name.
 type identity struct{ device, inode uint64 }
 
 // extent is the part of a file from one offset up to another.

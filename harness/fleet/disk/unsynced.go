@@ -11,40 +11,39 @@ import (
 )
 
 const (
-	// pageSize is how much of a file a disk has, or does not have, after a power failure.
+	// pageSize is the unit in which a power failure loses data.
 	pageSize = 4096
 	// writtenBack is the age at which unsynced data counts as written by the kernel: Linux's default for
 	// vm.dirty_expire_centisecs.
 	writtenBack = 30 * time.Second
 	// committed is the age at which unsynced changes of directories count as written: ext4 commits its journal every 5 s.
 	committed = 5 * time.Second
-	// mostKept is how many bytes of overwritten content are kept for one file. Beyond that, the oldest changes count as
-	// written to the disk, because the kernel, too, writes earlier if much data is waiting.
-	mostKept = 64 << 20
+	// maxKept limits the overwritten content that is kept for one file. Beyond that, the oldest changes become durable,
+	// because the kernel also writes back earlier if much data is dirty.
+	maxKept = 64 << 20
 )
 
-// storage is what a file is kept in.
+// storage is the content of a file.
 type storage interface {
 	io.ReaderAt
 	io.WriterAt
 	Truncate(size int64) error
 }
 
-// unsynced are the changes of a file that are not on the disk for sure, as nobody has synced them: what they
-// overwrote, the oldest first.
+// unsynced is the undo log of a file: its changes that are not durable yet, the oldest first.
 type unsynced struct {
 	changes []change
 	kept    int // bytes
-	// failed is what the disk has since a sync has failed; nil if none did.
+	// failed is the content on the disk if a sync has failed, or nil.
 	failed *image
 }
 
-// change is a write, or another length of the file.
+// change is a write, or a change of the file's size.
 type change struct {
-	at, length int64     // what was written
-	old        []byte    // what was there, up to the end of the file; zeros that were cut off at its end are left out
+	at, length int64     // the range of a write; for a resize, at is the new size and length is 0
+	old        []byte    // the overwritten content, without trailing zeros in a resize
 	size       int64     // of the file before
-	due        time.Time // when the kernel has written it back
+	due        time.Time // when the kernel will have written it back
 	// durable says that the change is on the disk although earlier ones are not. data is then what was written.
 	durable bool
 	data    []byte
@@ -59,7 +58,7 @@ func (c change) redo(f storage) error {
 	return err
 }
 
-// write remembers what a write is about to overwrite in a file of a given size.
+// write logs a write to a file of the given size. Call it before the write.
 func (u *unsynced) write(f io.ReaderAt, size, at, length int64, now time.Time) error {
 	if length == 0 {
 		return nil
@@ -67,16 +66,16 @@ func (u *unsynced) write(f io.ReaderAt, size, at, length int64, now time.Time) e
 	return u.add(f, change{at: at, length: length, size: size}, at+length, now)
 }
 
-// resize remembers what is about to be cut off a file of a given size, or that it is to be longer.
+// resize logs a change of a file's size. Call it before the change.
 func (u *unsynced) resize(f io.ReaderAt, size, to int64, now time.Time) error {
 	return u.add(f, change{at: to, size: size}, size, now)
 }
 
-// add remembers a change that overwrites all up to an offset.
+// add logs a change that overwrites the content up to an offset.
 func (u *unsynced) add(f io.ReaderAt, c change, until int64, now time.Time) error {
 	c.due = now.Add(writtenBack)
 	length := max(0, min(until, c.size)-c.at)
-	if length > mostKept {
+	if length > maxKept {
 		u.sync()
 		u.settle(c)
 		return nil
@@ -90,7 +89,7 @@ func (u *unsynced) add(f io.ReaderAt, c change, until int64, now time.Time) erro
 		c.old, err = withoutLastZeros(io.NewSectionReader(f, c.at, length))
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read what is to be overwritten: %w", err)
+		return fmt.Errorf("read the old content: %w", err)
 	}
 	u.changes, u.kept = append(u.changes, c), u.kept+len(c.old)
 	u.age(now)
@@ -117,11 +116,11 @@ func withoutLastZeros(r io.Reader) (content []byte, err error) {
 	}
 }
 
-// age forgets what is on the disk by now, although nobody synced it.
+// age makes the changes durable that the kernel would have written back by now.
 func (u *unsynced) age(now time.Time) {
 	for len(u.changes) > 0 {
 		c := u.changes[0]
-		if !c.durable && !now.After(c.due) && u.kept <= mostKept {
+		if !c.durable && !now.After(c.due) && u.kept <= maxKept {
 			return
 		}
 		u.kept -= len(c.old) + len(c.data)
@@ -130,14 +129,14 @@ func (u *unsynced) age(now time.Time) {
 	}
 }
 
-// hasten has the kernel write all changes back by a given time.
+// hasten moves the writeback of all changes forward to the given time.
 func (u *unsynced) hasten(due time.Time) {
 	for i := len(u.changes) - 1; i >= 0 && u.changes[i].due.After(due); i-- {
 		u.changes[i].due = due
 	}
 }
 
-// syncLast makes the last change durable, which wrote data, as O_SYNC does. Changes of the file's length become
+// syncLast makes the last change, a write of data, durable as O_SYNC does. Earlier changes of the file's size become
 // durable with it; earlier writes do not.
 func (u *unsynced) syncLast(data []byte, now time.Time) {
 	if len(u.changes) == 0 || len(data) == 0 {
@@ -146,20 +145,20 @@ func (u *unsynced) syncLast(data []byte, now time.Time) {
 	last := &u.changes[len(u.changes)-1]
 	last.durable, last.data = true, bytes.Clone(data)
 	u.kept += len(data)
-	for i := len(u.changes) - 2; i >= 0 && !u.changes[i].durable; i-- { // an earlier call has done those before
+	for i := len(u.changes) - 2; i >= 0 && !u.changes[i].durable; i-- { // an earlier call has handled those before
 		u.changes[i].durable = u.changes[i].length == 0
 	}
 	u.age(now)
 }
 
-// settle is told of a change that is on the disk.
+// settle notes that a change has become durable.
 func (u *unsynced) settle(c change) {
 	if u.failed != nil {
 		u.failed.settle(c)
 	}
 }
 
-// sync forgets all: it is on the disk.
+// sync makes all changes durable.
 func (u *unsynced) sync() {
 	for _, c := range u.changes {
 		u.settle(c)

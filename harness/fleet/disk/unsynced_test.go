@@ -141,8 +141,8 @@ func TestWhatIsOldIsOnTheDisk(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "old", string(m.data))
 
-	big := &memory{data: make([]byte, mostKept+1)}
-	require.NoError(t, u.resize(big, mostKept+1, 0, began))
+	big := &memory{data: make([]byte, maxKept+1)}
+	require.NoError(t, u.resize(big, maxKept+1, 0, began))
 	require.Empty(t, u.changes, "too much to be remembered counts as written")
 }
 

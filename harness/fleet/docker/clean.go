@@ -16,22 +16,22 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Labels of everything that a run makes.
+// The labels of every container, network and volume of a run.
 const (
 	labelRun   = "sunder.run"   // the run's name
 	labelLease = "sunder.lease" // the name of its lease
-	labelPlace = "sunder.place" // where the lease is
+	labelPlace = "sunder.place" // the ID of the lease's directory
 )
 
-// Cleaned says what was removed of one run, or why nothing was.
+// Cleaned reports the clean-up of one run.
 type Cleaned struct {
 	Run                           string
 	Containers, Networks, Volumes int
-	// Kept says why nothing was removed: the run lives, or one cannot tell.
+	// Kept says why nothing was removed: the run is alive, or may be.
 	Kept string
 }
 
-// Clean removes what runs that are dead have left, and nothing of one that lives.
+// Clean removes the leftovers of dead runs. It leaves live runs alone.
 func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
 	done, err := oneCleaner(ctx)
 	if err != nil {
@@ -51,7 +51,7 @@ func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
 			removed, err := e.removeIn(ctx, cleanTimeout, lease)
 			if err != nil {
 				errs = append(errs, fmt.Errorf("run %s: %w", run.name, err))
-				continue // the others are to go all the same
+				continue // still clean up the others
 			}
 			c.Containers, c.Networks, c.Volumes = removed.Containers, removed.Networks, removed.Volumes
 			forgetLease(lease)
@@ -61,58 +61,58 @@ func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
 	return all, errors.Join(errs...)
 }
 
-// cleanTimeout bounds the removing of what one dead run left: a run that begins waits for it.
+// cleanTimeout limits the clean-up of one dead run, because a new run waits for it.
 const cleanTimeout = 10 * time.Second
 
-// found is a run as the labels tell of it.
+// found is a run as its labels describe it.
 type found struct{ name, place string }
 
-// alive says why a run must be left alone, if it must.
+// alive returns the reason to leave a run alone, or "".
 func (r found) alive(lease string) string {
 	here, err := leasePlace()
 	switch {
 	case err != nil:
-		return fmt.Sprintf("whether it lives cannot be told: %v", err)
+		return fmt.Sprintf("it may be alive: %v", err)
 	case r.place != here:
-		return fmt.Sprintf("it is a run of %s, so whether it lives cannot be told here, on %s", r.place, here)
+		return fmt.Sprintf("it may be alive: it was started from %s, and this is %s", r.place, here)
 	}
 	switch ended, err := leaseEnded(lease); {
 	case err != nil:
-		return fmt.Sprintf("whether it lives cannot be told: %v", err)
+		return fmt.Sprintf("it may be alive: %v", err)
 	case !ended:
-		return "it lives"
+		return "it is alive"
 	}
 	return ""
 }
 
-// runs finds all runs of which anything is there, by their leases.
+// runs returns the runs that have containers, networks or volumes, by lease.
 func (e *Engine) runs(ctx context.Context) (map[string]found, error) {
 	runs := map[string]found{}
 	note := func(labels map[string]string) { runs[labels[labelLease]] = found{labels[labelRun], labels[labelPlace]} }
-	things, err := e.things(ctx, filters.Arg("label", labelLease))
+	resources, err := e.resources(ctx, filters.Arg("label", labelLease))
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range things.containers {
+	for _, c := range resources.containers {
 		note(c.Labels)
 	}
-	for _, n := range things.networks {
+	for _, n := range resources.networks {
 		note(n.Labels)
 	}
-	for _, v := range things.volumes {
+	for _, v := range resources.volumes {
 		note(v.Labels)
 	}
 	return runs, nil
 }
 
-// things are what runs make.
-type things struct {
+// resources are the engine's objects that belong to runs.
+type resources struct {
 	containers []container.Summary
 	networks   []network.Summary
 	volumes    []*volume.Volume
 }
 
-func (e *Engine) things(ctx context.Context, label filters.KeyValuePair) (t things, err error) {
+func (e *Engine) resources(ctx context.Context, label filters.KeyValuePair) (t resources, err error) {
 	by := filters.NewArgs(label)
 	if t.containers, err = e.client.ContainerList(ctx, container.ListOptions{All: true, Filters: by}); err != nil {
 		return t, err
@@ -125,21 +125,21 @@ func (e *Engine) things(ctx context.Context, label filters.KeyValuePair) (t thin
 	return t, err
 }
 
-// removeIn is remove with a bound of its own.
+// removeIn is remove with a timeout.
 func (e *Engine) removeIn(ctx context.Context, d time.Duration, lease string) (Cleaned, error) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	return e.remove(ctx, lease)
 }
 
-// remove removes everything of the run with the given lease, until nothing of it is there: what was
-// asked for before a controller was interrupted may come about later.
+// remove removes all resources of the run with the given lease. It repeats until none is left, because the engine may
+// still create something that an interrupted controller had asked for.
 func (e *Engine) remove(ctx context.Context, lease string) (c Cleaned, err error) {
 	if lease == "" {
 		return c, errors.New("a run without a lease")
 	}
 	for clean := 0; clean < 2; {
-		t, err := e.things(ctx, filters.Arg("label", labelLease+"="+lease))
+		t, err := e.resources(ctx, filters.Arg("label", labelLease+"="+lease))
 		if err != nil {
 			return c, err
 		}
@@ -147,7 +147,7 @@ func (e *Engine) remove(ctx context.Context, lease string) (c Cleaned, err error
 			clean++
 		} else {
 			clean = 0
-			err = e.removeThings(ctx, t, &c)
+			err = e.removeResources(ctx, t, &c)
 		}
 		select {
 		case <-ctx.Done():
@@ -158,12 +158,12 @@ func (e *Engine) remove(ctx context.Context, lease string) (c Cleaned, err error
 	return c, nil
 }
 
-// removeAgain is how long to wait before looking whether more has come about.
+// removeAgain is the wait before remove looks for more resources.
 const removeAgain = 50 * time.Millisecond
 
-// removeThings tries to remove things and counts those that it did. Networks and volumes can be removed
-// only once no container uses them, and what somebody else is removing only by him.
-func (e *Engine) removeThings(ctx context.Context, t things, c *Cleaned) error {
+// removeResources tries to remove resources, and counts those that it did. It fails for a network or volume that a
+// container still uses, and for anything that another process is removing.
+func (e *Engine) removeResources(ctx context.Context, t resources, c *Cleaned) error {
 	var mu sync.Mutex
 	did := func(count *int, err error) error {
 		mu.Lock()

@@ -47,7 +47,7 @@ func (f *Fleet) joinNetwork(ctx context.Context, addr netip.Addr) error {
 	if c.id == "" || c.hostNetwork {
 		return nil
 	}
-	ctx, cancel := sure(ctx)
+	ctx, cancel := uncancelled(ctx)
 	defer cancel()
 	err := f.engine.client.NetworkConnect(ctx, f.network, c.id, &network.EndpointSettings{
 		IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: addr.String()},

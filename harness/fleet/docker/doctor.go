@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
 )
 
-// costs are what cannot be done without a capability of the kernel.
+// costs names the faults that need each capability of the kernel.
 var costs = map[harness.Capability]string{
 	harness.LinkCut:     "no partitions in containers; the local fleet has them",
 	harness.LinkLoss:    "no nemesis loss",
@@ -64,12 +64,12 @@ func failure(ctx context.Context, what string, err error, cost string) harness.F
 	return harness.Finding{What: what, Lack: err.Error(), Cost: cost}
 }
 
-// disk says how much room the engine has.
+// disk checks the engine's free disk space.
 func disk(root string) harness.Finding {
 	const need = 2 << 30
 	var s unix.Statfs_t
 	if runtime.GOOS != "linux" || unix.Statfs(root, &s) != nil {
-		return harness.Finding{What: "disk", Has: "not looked at: the engine keeps its data elsewhere"}
+		return harness.Finding{What: "disk", Has: "not checked: the engine keeps its data elsewhere"}
 	}
 	free := s.Bavail * uint64(s.Bsize)
 	if free < need {
@@ -119,7 +119,7 @@ func kernel(ctx context.Context, engine *Engine) []harness.Finding {
 	return all
 }
 
-// servers says which images of targets are there.
+// servers checks which images of targets exist.
 func servers(ctx context.Context, engine *Engine, targets map[string]harness.TargetEntry) (all []harness.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
 		t := targets[name]

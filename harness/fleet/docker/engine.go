@@ -17,17 +17,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Engine is the container engine of this machine. Only the files of the docker fleet know which
-// libraries talk to it.
+// Engine is the container engine of this machine. Only this package knows which libraries talk to it.
 type Engine struct {
 	client      client.APIClient
 	info        system.Info
 	api         string
 	controller  controller
-	newProvider func() (*testcontainers.DockerProvider, error) // makes it once
+	newProvider func() (*testcontainers.DockerProvider, error) // memoized
 }
 
-// connectTimeout is how long an engine may take to answer at all.
+// connectTimeout limits the wait for an engine's first answer.
 const connectTimeout = 5 * time.Second
 
 // Connect finds the engine: by DOCKER_HOST, the Docker context, or the usual sockets. If an engine does not answer in
@@ -76,7 +75,7 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 	return e, nil
 }
 
-// look learns what the engine is.
+// look reads the engine's version and system information.
 func (e *Engine) look(ctx context.Context) error {
 	ping, err := e.client.Ping(ctx)
 	if err != nil {

@@ -30,7 +30,7 @@ func Entry() harness.FleetEntry {
 	}
 }
 
-// clean removes what dead runs left, and images of other builds of sunder.
+// clean removes the leftovers of dead runs, and the images of other builds of sunder.
 func clean(ctx context.Context) (removed []string, err error) {
 	engine, err := Connect(ctx)
 	if err != nil {
@@ -58,11 +58,11 @@ type options struct{ image string }
 // Check implements [harness.FleetOptions].
 func (o *options) Check(c harness.FleetConfig) error {
 	if c.Target.Installed && c.Target.Files == nil {
-		return errors.New("the target's program is installed on this machine, and which other files it needs is not known: " +
-			"no image can be made of it")
+		return errors.New("no image can be made of the target's program, " +
+			"because the files that it needs are unknown")
 	}
 	if !c.Target.Self && !c.Target.Installed && c.Target.Image == nil && c.Target.Recipe == nil && o.image == "" {
-		return errors.New("the target has no image; name one by --image")
+		return errors.New("the target has no image; name one with --image")
 	}
 	return nil
 }
@@ -103,10 +103,10 @@ func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
 	return nil
 }
 
-// registryTimeout is how long a registry may take to say that it has an image.
+// registryTimeout limits the check whether a registry has an image.
 const registryTimeout = 5 * time.Second
 
-// Open implements [harness.FleetOptions]: it connects to the engine and sees that the images are there.
+// Open implements [harness.FleetOptions]. It connects to the engine, and pulls or makes the images.
 func (o *options) Open(ctx context.Context, c harness.FleetConfig) (_ harness.Fleet, _ map[string]string, err error) {
 	engine, err := Connect(ctx)
 	if err != nil {
@@ -124,7 +124,7 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (_ harness.Fl
 	}
 	config := Config{Name: filepath.Base(c.Dir), Agent: own, Image: own}
 	switch {
-	case c.Target.Installed: // what sunder launches there is in the image beside it
+	case c.Target.Installed: // ownImage has both sunder and the server
 	case o.image != "":
 		config.Image, err = o.image, needImage(ctx, engine, o.image, c.Say)
 	case !c.Target.Self:
@@ -147,8 +147,8 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (_ harness.Fl
 	}, nil
 }
 
-// ownImage returns the image with sunder for agents and companions, and, if it is to launch the target's program, for
-// nodes: with that program, of this machine or of the image that was named.
+// ownImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the image
+// also has that server, from this machine or from --image.
 func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetConfig) (string, error) {
 	if !c.Target.Installed {
 		return engine.OwnImage(ctx, c.Sunder, c.Say)
@@ -161,7 +161,7 @@ func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetC
 	} else {
 		files, err := c.Target.Files()
 		if err != nil {
-			return "", fmt.Errorf("%w; or name an image that has it by --image", err)
+			return "", fmt.Errorf("%w; or name an image that has it with --image", err)
 		}
 		if base, err = engine.filesImage(ctx, files, c.Say); err != nil {
 			return "", err
@@ -170,8 +170,8 @@ func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetC
 	return engine.withSelf(ctx, base, c.Say)
 }
 
-// Images returns the names that the image of a version of a server may have: the official one, and the one that is
-// built here. Versions with planted bugs have no official one.
+// Images returns the possible image names of a server's version: the official one, and the one that sunder builds.
+// Versions with planted bugs have no official image.
 func Images(t harness.TargetEntry, version string) (official, built string) {
 	if t.Recipe != nil {
 		recipe := t.Source(version)
@@ -185,14 +185,9 @@ func Images(t harness.TargetEntry, version string) (official, built string) {
 	return official, built
 }
 
-// serverImage finds an image of a server: the official one or ours, whichever is there, or the
-// official one from its registry.
+// serverImage returns a local image of a server, official or built by sunder, or else pulls the official one.
 func serverImage(
-	ctx context.Context,
-	engine *Engine,
-	t harness.TargetEntry,
-	version string,
-	say io.Writer,
+	ctx context.Context, engine *Engine, t harness.TargetEntry, version string, say io.Writer,
 ) (string, error) {
 	official, built := Images(t, version)
 	for _, ref := range []string{official, built} {
@@ -212,13 +207,13 @@ func serverImage(
 			return "", fmt.Errorf("no image of %s is here: %w", version, err)
 		}
 		r := t.Source(version)
-		return "", fmt.Errorf("no image of %s %s is here, and the official one cannot be had (%w).\n"+
+		return "", fmt.Errorf("no image of %s %s is here, and the official one cannot be pulled (%w).\n"+
 			"Build one from source, once: sunder images build %s@%s", r.Name, r.Called(), err, r.Name, r.Called())
 	}
 	return official, nil
 }
 
-// needImage sees that an image is there, or gets it.
+// needImage pulls an image unless it exists.
 func needImage(ctx context.Context, engine *Engine, ref string, say io.Writer) error {
 	if _, ok, err := engine.HasImage(ctx, ref); ok || err != nil {
 		return err
@@ -226,8 +221,8 @@ func needImage(ctx context.Context, engine *Engine, ref string, say io.Writer) e
 	return pull(ctx, engine, ref, say)
 }
 
-// pull gets an image from its registry, and says so. An engine that reaches no registry can take long
-// to notice, so it is given a limited time to make any progress.
+// pull pulls an image. It gives up if there is no progress for a while, because an engine can take long to notice that
+// it reaches no registry.
 func pull(ctx context.Context, engine *Engine, ref string, say io.Writer) error {
 	fmt.Fprintf(say, "pulling %s\n", ref)
 	ctx, stalled := newStall(ctx, pullPatience)

@@ -11,8 +11,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 )
 
-// give writes files to a container's data directory, which keeps them: nothing else of it can be written to.
-func (f *Fleet) give(ctx context.Context, id string, files map[string]string) error {
+// copyFiles writes files to a container's data directory, its only persistent and writable place.
+func (f *Fleet) copyFiles(ctx context.Context, id string, files map[string]string) error {
 	if len(files) == 0 {
 		return nil
 	}

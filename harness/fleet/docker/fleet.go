@@ -1,4 +1,5 @@
-// Package docker runs nodes in containers, with packet rules for every link.
+// Package docker is the fleet that runs nodes in containers, with packet rules for every link. It is meant for users:
+// see [Connect] and [New], or [Entry] for a catalogue.
 package docker
 
 import (
@@ -32,23 +33,23 @@ import (
 const (
 	// containerData is where a node finds its data.
 	containerData = "/data"
-	// agentProgram is where the agent's image has sunder.
+	// agentProgram is the path of sunder in the agent's image.
 	agentProgram = "/sunder"
 	// firstPort is the first of a node's ports; every node has an address of its own.
 	firstPort = 7001
 )
 
-// Fleet runs every node in two containers. The pod runs our agent and owns the network namespace,
-// the address and the packet rules; the node's own container, with an image that is not touched,
-// joins it. So a node that is killed and started again has its address and its cut links still.
+// Fleet runs every node in two containers. The pod runs sunder's agent and owns the network namespace, the address and
+// the packet rules. The node's own container, with an unmodified image, joins that namespace. A restarted node
+// therefore keeps its address and its impaired links.
 type Fleet struct {
 	Config
 	engine *Engine
 	token  string
 
 	lease *lease
-	place string // where the lease is
-	id    string // short, in the names of what we make
+	place string // the ID of the lease's directory
+	id    string // a short random part of all resource names
 
 	mu      sync.Mutex
 	order   []string
@@ -57,16 +58,16 @@ type Fleet struct {
 	pods    map[string]*pod
 	nodes   map[string]*dockerNode
 	closed  bool
-	lacks   []harness.Capability                // what the engine's kernel cannot do to packets
-	links   map[harness.Link]harness.Impairment // as they are to be
+	lacks   []harness.Capability                // link capabilities that the engine's kernel lacks
+	links   map[harness.Link]harness.Impairment // the desired state
 }
 
-// Config says what a docker fleet is made of.
+// Config configures a docker fleet.
 type Config struct {
-	Name  string // of the run, for what 'sunder clean' says
+	Name  string // of the run; 'sunder clean' shows it
 	Agent string // image with sunder at [agentProgram], for the pods
 	Image string // image of the nodes
-	// Program is the nodes' program in their image; empty if it is where the target says.
+	// Program is the path of the nodes' program in their image. If it is empty, the target chooses.
 	Program string
 }
 
@@ -76,13 +77,13 @@ type pod struct {
 	addr  netip.Addr
 	reach map[string]string // where the controller reaches a port
 	agent *agent.Client
-	began string // when the engine started it, as it says
+	began string // the start time, as the engine reports it
 
-	// talk is held while the agent is talked to, and while the network is pulled out or put back: what
-	// is told about links arrives in the order in which it was decided.
+	// talk is held while the agent is called, and while the pod is unplugged or plugged in, so that changes of links
+	// arrive in order.
 	talk      sync.Mutex
 	unplugged bool
-	lastSeen  map[netip.Addr]harness.Traffic // by the time that it was unplugged
+	lastSeen  map[netip.Addr]harness.Traffic // the counters when it was unplugged
 }
 
 // New returns a fleet on an engine, which it closes.
@@ -93,15 +94,15 @@ func New(engine *Engine, c Config) *Fleet {
 	}
 }
 
-// Can is what docker fleets can do, where the engine's kernel has all that it takes.
+// Can returns the capabilities of the fleet, if the engine's kernel has all features.
 func Can() []harness.Capability {
 	can := slices.DeleteFunc(packets.Can(), func(c harness.Capability) bool { return c == harness.LinkDuplicate })
-	return append(can, // a packet is sent again by a raw socket, which pods may not open (CAP_NET_RAW)
+	return append(can, // duplicating packets needs a raw socket, and pods lack CAP_NET_RAW
 		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodePause, harness.NodeUnplug)
 }
 
-// Can implements [harness.Fleet]: once pods run, what their kernel can do. Behind forwarded ports a node cannot be
-// unplugged, because it would come back at other ports.
+// Can implements [harness.Fleet]. After Plan, it leaves out what the pods' kernel lacks. With forwarded ports a node
+// cannot be unplugged, because it would come back at other ports.
 func (f *Fleet) Can() []harness.Capability {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -110,14 +111,13 @@ func (f *Fleet) Can() []harness.Capability {
 	})
 }
 
-// Plan implements [harness.Fleet]: it makes the network and starts all pods, side by side. What
-// runs that are dead have left is removed first.
+// Plan implements [harness.Fleet]. It cleans up after dead runs, creates the network, and starts all pods concurrently.
 func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if len(ports) == 0 {
 		return errors.New("a node without ports cannot be reached")
 	}
 	if _, err := f.engine.Clean(ctx); err != nil {
-		slog.Warn("what dead runs left could not all be removed; 'sunder clean' may help", "err", err) // it is not in our way
+		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // this run can go on
 	}
 	if f.lease, err = takeLease(f.id); err != nil {
 		return fmt.Errorf("lease: %w", err)
@@ -130,7 +130,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if err != nil {
 		return err
 	}
-	addr := subnet.Addr().Next() // the engine's own
+	addr := subnet.Addr().Next() // the gateway
 	for _, name := range nodes {
 		addr = addr.Next()
 		f.pods[name] = &pod{addr: addr}
@@ -157,13 +157,13 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	return err
 }
 
-// labels mark everything that a run makes.
+// labels returns the labels for the run's resources.
 func (f *Fleet) labels() map[string]string {
 	return map[string]string{labelRun: f.Name, labelLease: f.lease.run, labelPlace: f.place}
 }
 
-// makeNetwork makes a network with a subnet of its own, out of a part of 10/8 that few use. The
-// addresses of nodes can be chosen only in a subnet that was chosen.
+// makeNetwork creates a network with a random subnet in a rarely used part of 10/8. The engine accepts fixed addresses
+// only in a network with an explicit subnet.
 func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 	provider, err := f.engine.provider(ctx)
 	if err != nil {
@@ -175,7 +175,7 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 		if inUse(subnet) {
 			continue
 		}
-		making, cancel := sure(ctx)
+		making, cancel := uncancelled(ctx)
 		ipam := network.IPAMConfig{Subnet: subnet.String(), Gateway: subnet.Addr().Next().String()}
 		request := testcontainers.NetworkRequest{ //nolint:staticcheck // the successor cannot name a network
 			Name: "sunder-" + f.id, Driver: "bridge", Labels: f.labels(),
@@ -206,7 +206,7 @@ func inUse(subnet netip.Prefix) bool {
 	return false
 }
 
-// logLimits bound what the engine keeps of a container's output; its follower has read it by then.
+// logLimits limits the output that the engine keeps of a container. The follower has copied it long before.
 var logLimits = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "32m", "max-file": "2"}}
 
 // startPod starts the pod of a node and waits until its agent answers.
@@ -262,10 +262,9 @@ func (f *Fleet) startPod(ctx context.Context, name string) error {
 	return f.awaitAgent(ctx, p)
 }
 
-// sure returns a context for making something: it does not end when ctx does. An engine that was asked
-// to make something makes it, whether anybody waits for the answer or not, and what nobody knows of
-// nobody removes.
-func sure(ctx context.Context) (context.Context, context.CancelFunc) {
+// uncancelled returns a context for creating a resource, which does not end with ctx. The engine finishes a request
+// even if the caller gives up, and a resource that appears after the clean-up would leak.
+func uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), makeTimeout)
 }
 
@@ -281,7 +280,7 @@ func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (
 		return "", err
 	}
 	publishOnlyRequested(&r)
-	ctx, cancel := sure(ctx)
+	ctx, cancel := uncancelled(ctx)
 	defer cancel()
 	c, err := provider.CreateContainer(ctx, r)
 	if err != nil {
@@ -312,7 +311,7 @@ func publishOnlyRequested(r *testcontainers.ContainerRequest) {
 	})
 }
 
-// harden takes everything from a container that it does not need.
+// harden drops all privileges that a container does not need.
 func harden(h *container.HostConfig) {
 	h.CapDrop = []string{"ALL"}
 	h.SecurityOpt = []string{"no-new-privileges"}
@@ -335,9 +334,8 @@ func (f *Fleet) numbers() map[string]int {
 	return numbers
 }
 
-// published are the ports that the engine must forward to from loopback: none where containers can
-// be reached directly. The engine's proxy accepts connections for a node that is down, so it is in
-// the way only where there is no other.
+// published returns the ports that the engine must forward from loopback. There are none if containers can be reached
+// directly, which is better: the engine's proxy accepts connections even for a node that is down.
 func (f *Fleet) published() nat.PortMap {
 	if f.engine.direct() {
 		return nil
@@ -392,7 +390,7 @@ func (f *Fleet) awaitAgent(ctx context.Context, p *pod) error {
 	}
 }
 
-// lastWords returns the end of what a container said, for error messages.
+// lastWords returns the end of a container's output, for error messages.
 func (f *Fleet) lastWords(id string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
 	defer cancel()
@@ -406,11 +404,11 @@ func (f *Fleet) lastWords(id string) string {
 	}
 	defer logs.Close()
 	var words strings.Builder
-	_ = demultiplex(logs, func(m []byte) { words.Write(m) }) // whatever there is
+	_ = demultiplex(logs, func(m []byte) { words.Write(m) }) // partial output still helps
 	if words.Len() == 0 {
 		return ""
 	}
-	return "; it said: " + strings.TrimSpace(words.String())
+	return "; its last output was: " + strings.TrimSpace(words.String())
 }
 
 // Placement implements [harness.Fleet]: all nodes see each other at the same addresses.
@@ -430,7 +428,7 @@ func (f *Fleet) Placement(name string) harness.Placement {
 func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
 	p := f.pods[s.Name]
 	name := f.containerName(s.Name)
-	making, cancel := sure(ctx)
+	making, cancel := uncancelled(ctx)
 	defer cancel()
 	if _, err := f.engine.client.VolumeCreate(making, volume.CreateOptions{Name: name, Labels: f.labels()}); err != nil {
 		return nil, fmt.Errorf("volume: %w", err)
@@ -452,7 +450,7 @@ func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (
 	id, err := f.create(ctx, testcontainers.ContainerRequest{
 		Name: name, Image: image, Labels: f.labels(), Entrypoint: command, Env: env,
 		Mounts:         testcontainers.ContainerMounts{{Source: data, Target: containerData}},
-		ConfigModifier: func(c *container.Config) { c.User = "0:0" }, // of its own volume, and with no capabilities
+		ConfigModifier: func(c *container.Config) { c.User = "0:0" }, // root owns the volume, and has no capabilities
 		HostConfigModifier: func(h *container.HostConfig) {
 			harden(h)
 			h.NetworkMode = container.NetworkMode("container:" + p.id)
@@ -473,8 +471,8 @@ func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (
 	return n, n.Start(ctx)
 }
 
-// endTimeout bounds the ending of nodes and the reading of their last words, closeTimeout the removing
-// of everything, which is done whatever came of the former.
+// endTimeout limits stopping the nodes and reading their last output. closeTimeout limits the removal of all resources,
+// which follows even if that failed.
 const (
 	endTimeout   = 10 * time.Second
 	closeTimeout = time.Minute

@@ -300,9 +300,9 @@ func TestAnAgentNeedsItsToken(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 	stranger := netip.MustParseAddr("10.1.2.3")
 	_, err := p.pods["n1"].agent.Set(t.Context(), map[netip.Addr]harness.Impairment{stranger: {Drop: true}})
-	require.ErrorContains(t, err, "10.1.2.3 is no peer")
+	require.ErrorContains(t, err, "10.1.2.3 is not a peer")
 	_, err = p.pods["n1"].agent.Probe(t.Context(), map[netip.Addr]uint64{stranger: 1})
-	require.ErrorContains(t, err, "10.1.2.3 is no peer")
+	require.ErrorContains(t, err, "10.1.2.3 is not a peer")
 }
 
 // Least capabilities: the pod may change its network, the node may do nothing at all.
@@ -337,7 +337,7 @@ func TestPublishedPorts(t *testing.T) {
 
 // left returns what there is of a run.
 func (p *pods) left(e *Engine, lease string) int {
-	t, err := e.things(context.Background(), filters.Arg("label", labelLease+"="+lease))
+	t, err := e.resources(context.Background(), filters.Arg("label", labelLease+"="+lease))
 	require.NoError(p.t, err)
 	return len(t.containers) + len(t.networks) + len(t.volumes)
 }
@@ -375,7 +375,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 			require.Equal(t, Cleaned{Run: t.Name(), Containers: 2, Networks: 1, Volumes: 1}, c)
 			removed++
 		} else if c.Run == t.Name() {
-			require.Equal(t, "it lives", c.Kept)
+			require.Equal(t, "it is alive", c.Kept)
 			kept++
 		}
 	}
@@ -389,7 +389,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 
 func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, found{name: "r", place: "elsewhere"}.alive("abcdefgh"), "cannot be told here")
+	require.Contains(t, found{name: "r", place: "elsewhere"}.alive("abcdefgh"), "it may be alive: it was started from")
 	here, err := leasePlace()
 	require.NoError(t, err)
 	require.Empty(t, found{name: "r", place: here}.alive("abcdefgh"))

@@ -26,7 +26,7 @@ type Image struct {
 	Ref     string
 	Made    time.Time
 	Bytes   int64
-	Version string // what is in it, in words
+	Version string // a description of its content
 }
 
 // labelImage marks images that sunder built; its value says what is in them.
@@ -57,7 +57,7 @@ func (e *Engine) HasImage(ctx context.Context, ref string) (id string, ok bool, 
 	return i.ID, err == nil, err
 }
 
-// Pull gets an image from its registry. The function progress is told, now and then, what goes on.
+// Pull pulls an image from its registry, and calls progress with each status line.
 func (e *Engine) Pull(ctx context.Context, ref string, progress func(string)) error {
 	stream, err := e.client.ImagePull(ctx, ref, image.PullOptions{})
 	if err != nil {
@@ -70,7 +70,7 @@ func (e *Engine) Pull(ctx context.Context, ref string, progress func(string)) er
 	return nil
 }
 
-// readProgress reads what an engine says while it works; errors are part of it.
+// readProgress reads an engine's stream of status messages, which also carries errors.
 func readProgress(stream io.Reader, progress func(string)) error {
 	for d := json.NewDecoder(stream); ; {
 		var m struct{ Status, ID, Progress, Error string }
@@ -86,7 +86,7 @@ func readProgress(stream io.Reader, progress func(string)) error {
 	}
 }
 
-// Import makes an image of nothing but one static program.
+// Import makes an image that contains only one static program.
 func (e *Engine) Import(ctx context.Context, ref, program, at, version string) error {
 	return e.importLayer(ctx, ref, version, []string{fmt.Sprintf("ENTRYPOINT [%q]", at)},
 		func(w io.Writer) error { return writeLayer(w, program, at) })
@@ -112,20 +112,20 @@ func (e *Engine) importLayer(
 		return fmt.Errorf("make image %s: %w", ref, err)
 	}
 	if _, ok, err := e.HasImage(ctx, ref); err != nil || !ok {
-		return errors.Join(fmt.Errorf("the engine took image %s and does not have it", ref), err)
+		return errors.Join(fmt.Errorf("the engine imported image %s, but does not list it", ref), err)
 	}
 	return nil
 }
 
-// ownImages is the name of images of sunder itself, without the tag, which says what is in them.
+// ownImages is the repository of images of sunder itself. The tag is a digest of the content.
 const ownImages = "sunder/sunder:"
 
-// cleanImages removes images of sunder itself that neither this program nor a container uses any more, as each build of
-// sunder has one of its own, and those of programs of this machine that no other is made from. It returns their names.
+// cleanImages removes the unused images of other builds of sunder, and the unused images of installed programs. It
+// returns their names.
 func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) {
 	_, digest, done, err := e.self(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("which of the images of sunder is of this program cannot be told, so that all stay: %w", err)
+		return nil, fmt.Errorf("all images of sunder were kept, because this program's image is unknown: %w", err)
 	}
 	done()
 	list, err := e.Images(ctx)
@@ -133,7 +133,7 @@ func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) 
 		return nil, err
 	}
 	var errs []error
-	slices.SortStableFunc(list, func(a, b Image) int { // what others are made from comes last
+	slices.SortStableFunc(list, func(a, b Image) int { // base images come last
 		return cmp.Compare(rank(a.Ref), rank(b.Ref))
 	})
 	for _, i := range list {
@@ -143,7 +143,7 @@ func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) 
 		case kind == ofFiles && time.Since(i.Made) < fresh: // another one may be about to be made from it
 			continue
 		}
-		// Without force, one that a container uses stays.
+		// Without force, the engine keeps an image that a container uses.
 		switch _, err := e.client.ImageRemove(ctx, i.Ref, image.RemoveOptions{}); {
 		case err == nil:
 			removed = append(removed, i.Ref)
@@ -154,21 +154,21 @@ func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) 
 	return removed, errors.Join(errs...)
 }
 
-// self returns this very sunder as a program for the engine's containers, and a name of its content, until done.
+// self returns this build of sunder as a program for the engine's containers, and its digest. The program exists until
+// done is called.
 func (e *Engine) self(ctx context.Context) (program, digest string, done func(), err error) {
 	dir, err := os.MkdirTemp("", "sunder-*")
 	if err != nil {
 		return "", "", nil, err
 	}
-	done = func() { _ = os.RemoveAll(dir) } // what stays, the system removes
+	done = func() { _ = os.RemoveAll(dir) } // best effort: it is a temporary directory
 	if program, digest, err = programs.Self(ctx, e.Arch(), dir, io.Discard); err != nil {
 		done()
 	}
 	return program, digest, done, err
 }
 
-// The kinds of images that sunder makes of itself and of programs of this machine, in the order in which they can be
-// removed.
+// The kinds of images, in the order in which they can be removed.
 const (
 	ofSelf = iota
 	ofFiles
@@ -188,8 +188,8 @@ func rank(ref string) int {
 	return notOwn
 }
 
-// OwnImage returns the image of this very sunder, for agents and for nodes of the built-in Raft. If it is not
-// there it is made, and say is told.
+// OwnImage returns the image of this build of sunder, for agents and for built-in targets. If it has to make the image,
+// it says so on say.
 func (e *Engine) OwnImage(ctx context.Context, version string, say io.Writer) (ref string, err error) {
 	program, digest, done, err := e.self(ctx)
 	if err != nil {

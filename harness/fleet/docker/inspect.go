@@ -9,9 +9,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 )
 
-// Inspect implements [harness.Inspector]: somebody who cleans up an engine, or tries out a chaos tool on it, may hit
-// a run's containers too. Without this it would be the cluster that does not recover, or an agent that does not
-// answer.
+// Inspect implements [harness.Inspector]. A clean-up script or a chaos tool may hit a run's containers. Without this
+// check, that would look like a cluster that does not recover.
 func (f *Fleet) Inspect(ctx context.Context) error {
 	var errs []error
 	for _, name := range f.order {
@@ -34,7 +33,7 @@ func (f *Fleet) Inspect(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// inspectPod says what is not as we left it of a pod, whose lock the caller holds.
+// inspectPod returns an error if a pod is not in the expected state. The caller holds its lock.
 func (f *Fleet) inspectPod(ctx context.Context, name string, p *pod) error {
 	c, err := f.engine.client.ContainerInspect(ctx, p.id)
 	switch {
@@ -69,12 +68,12 @@ func (f *Fleet) plugged(c container.InspectResponse, p *pod) bool {
 	return false
 }
 
-// inspect says what is not as we left it of a node.
+// inspect returns an error if a node's container is not in the expected state.
 func (n *dockerNode) inspect(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.running() {
-		return nil // who ended it, the cluster knows
+		return nil // the harness reports unexpected exits
 	}
 	c, err := n.fleet.engine.client.ContainerInspect(ctx, n.id)
 	switch {

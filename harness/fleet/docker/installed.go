@@ -18,11 +18,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// filesImages is the name of images of programs of this machine, without the tag, which says what is in them.
+// filesImages is the repository of images of installed programs. The tag is a digest of the content.
 const filesImages = "sunder/files:"
 
-// filesImage returns the image of nothing but files of this machine, and of what they need. If it is not there it is
-// made, and say is told.
+// filesImage returns an image that contains only the given files of this machine and their dependencies. If it has to
+// make the image, it says so on say.
 func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) (ref string, err error) {
 	if err := runsHere(e); err != nil {
 		return "", err
@@ -46,7 +46,7 @@ func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) 
 	}
 	fmt.Fprintf(say, "making image %s of %s, with what they need\n", ref, strings.Join(files, ", "))
 	write := func(w io.Writer) error { return writeFiles(w, all) }
-	// What is on PATH here is at the same place there.
+	// The files have the same paths in the image, so PATH applies there too.
 	return ref, e.importLayer(
 		ctx,
 		ref,
@@ -56,20 +56,16 @@ func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) 
 	)
 }
 
-// runsHere says why programs of this machine do not run in containers of the engine.
+// runsHere returns an error if this machine's programs cannot run in the engine's containers.
 func runsHere(e *Engine) error {
 	if runtime.GOOS != "linux" || runtime.GOARCH != e.Arch() {
-		return fmt.Errorf(
-			"the engine runs programs of linux/%s, and those of this machine are of %s/%s",
-			e.Arch(),
-			runtime.GOOS,
-			runtime.GOARCH,
-		)
+		return fmt.Errorf("the engine runs programs for linux/%s, but this machine's are for %s/%s",
+			e.Arch(), runtime.GOOS, runtime.GOARCH)
 	}
 	return nil
 }
 
-// writeFiles writes a layer of files, links and directories, at the places where they are here.
+// writeFiles writes a layer with the given files, links and directories, at their paths on this machine.
 func writeFiles(w io.Writer, all []string) error {
 	t := tar.NewWriter(w)
 	made := map[string]bool{"/": true}
@@ -134,8 +130,8 @@ func writeFile(t *tar.Writer, p string, directory func(string) error) error {
 	return err
 }
 
-// withSelf returns an image with this very sunder at [agentProgram] in it, beside all that is in another image. If it
-// is not there it is made, and say is told.
+// withSelf returns an image that adds this build of sunder, at [agentProgram], to a base image. If it has to make the
+// image, it says so on say.
 func (e *Engine) withSelf(ctx context.Context, base string, say io.Writer) (ref string, err error) {
 	program, digest, done, err := e.self(ctx)
 	if err != nil {
@@ -147,7 +143,7 @@ func (e *Engine) withSelf(ctx context.Context, base string, say io.Writer) (ref 
 	case err != nil:
 		return "", err
 	case !ok:
-		return "", fmt.Errorf("image %s is not there", base)
+		return "", fmt.Errorf("image %s does not exist", base)
 	}
 	of := sha256.Sum256([]byte(id))
 	ref = ownImages + digest + "-" + hex.EncodeToString(of[:])[:12]

@@ -16,14 +16,14 @@ import (
 	"time"
 )
 
-// lease is a locked file that says that a run is alive. The lock ends with the process that holds it,
-// however it dies, so it tells a live run's containers from a dead one's.
+// lease is a locked file that shows that a run is alive. The lock ends with its process, however that dies, so it tells
+// a live run's containers from a dead one's.
 type lease struct {
 	run  string
 	file *os.File
 }
 
-// leaseDir is where this user's leases on this machine are.
+// leaseDir returns the directory of this user's leases.
 func leaseDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -33,9 +33,8 @@ func leaseDir() (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// leasePlace names the directory of leases in such a way that no other one, on this machine, in another
-// container, or of another user, has the same name: a lease that is missing here says something only of
-// runs that had theirs here.
+// leasePlace returns a globally unique ID of the lease directory. Several users, machines or containers may share an
+// engine, and a missing lease proves a run dead only if the run used this directory.
 func leasePlace() (string, error) {
 	dir, err := leaseDir()
 	if err != nil {
@@ -44,7 +43,7 @@ func leasePlace() (string, error) {
 	path := filepath.Join(dir, "place")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err == nil {
-		host, _ := os.Hostname() // for people; the rest is what tells places apart
+		host, _ := os.Hostname() // only for messages; the random part makes it unique
 		_, err = f.WriteString(host + "-" + rand.Text())
 		err = errors.Join(err, f.Close())
 	}
@@ -55,7 +54,7 @@ func leasePlace() (string, error) {
 	return strings.TrimSpace(string(place)), err
 }
 
-// takeLease makes the file of a run and locks it.
+// takeLease creates and locks the lease file of a run.
 func takeLease(run string) (*lease, error) {
 	dir, err := leaseDir()
 	if err != nil {
@@ -79,18 +78,17 @@ func lock(f *os.File) error {
 	return nil
 }
 
-// release ends the lease and forgets it.
+// release removes the lease.
 func (l *lease) release() error { return errors.Join(os.Remove(l.file.Name()), l.file.Close()) }
 
-// runForm is how runs are named in leases. A name comes back from the engine, where anybody could have
-// put it, and becomes part of a path.
+// runForm matches the name of a lease. The name is read from a label, which anyone could have set, and becomes part of
+// a path.
 var runForm = regexp.MustCompile(`^[a-z0-9]{8}$`)
 
-// leaseEnded reports whether nobody holds the lease of a run any more. An error means that one cannot
-// tell.
+// leaseEnded reports whether no process holds a run's lease. After an error, that is unknown.
 func leaseEnded(run string) (bool, error) {
 	if !runForm.MatchString(run) {
-		return false, fmt.Errorf("%q is no name of a run", run)
+		return false, fmt.Errorf("%q is not the name of a run", run)
 	}
 	dir, err := leaseDir()
 	if err != nil {
@@ -114,11 +112,11 @@ func leaseEnded(run string) (bool, error) {
 // forgetLease removes the file of a run that was killed.
 func forgetLease(run string) {
 	if dir, err := leaseDir(); err == nil && runForm.MatchString(run) {
-		_ = os.Remove(filepath.Join(dir, run)) // the next one who cleans finds nothing of the run
+		_ = os.Remove(filepath.Join(dir, run)) // a stale file is harmless
 	}
 }
 
-// oneCleaner lets one process at a time clean up, and returns what lets the next one.
+// oneCleaner takes the lock that serializes clean-ups. The function done releases it.
 func oneCleaner(ctx context.Context) (done func(), err error) {
 	dir, err := leaseDir()
 	if err != nil {

@@ -14,13 +14,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/agent"
 )
 
-// Shape implements [harness.Shaper]: every node that something changes for is told side by side.
+// Shape implements [harness.Shaper]. It calls the agents of all affected nodes concurrently.
 func (f *Fleet) Shape(ctx context.Context, links map[harness.Link]harness.Impairment) error {
 	_, err := f.shape(ctx, links)
 	return err
 }
 
-// shape returns what the agents said: when the new states were in force.
+// shape is Shape, and also returns when each agent applied the change.
 func (f *Fleet) shape(ctx context.Context, links map[harness.Link]harness.Impairment) ([]agent.Shaped, error) {
 	for l, i := range links {
 		if err := harness.Fit("link "+l.String(), i.Needs(), "the docker fleet", f.Can()); err != nil {
@@ -38,7 +38,7 @@ func (f *Fleet) shape(ctx context.Context, links map[harness.Link]harness.Impair
 	var said []agent.Shaped
 	err := f.each(receivers, func(to string, p *pod) error {
 		if p.unplugged {
-			return nil // it receives nothing, and learns of its links when it is plugged in again
+			return nil // Plug applies the links later
 		}
 		s, err := p.agent.Set(ctx, f.incoming(to))
 		if err != nil {
@@ -52,7 +52,7 @@ func (f *Fleet) shape(ctx context.Context, links map[harness.Link]harness.Impair
 	return said, err
 }
 
-// each talks to pods side by side.
+// each calls talk for the named pods concurrently, with each pod's lock held.
 func (f *Fleet) each(names map[string]bool, talk func(name string, p *pod) error) error {
 	var group errgroup.Group
 	for name := range names {
@@ -66,7 +66,7 @@ func (f *Fleet) each(names map[string]bool, talk func(name string, p *pod) error
 	return group.Wait()
 }
 
-// incoming returns what is to be wrong with the links to a node by now, by the sender's address.
+// incoming returns the desired impairments of the links to a node, by the sender's address.
 func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -79,7 +79,7 @@ func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
 	return state
 }
 
-// Patience implements [harness.Prober]: there is no way around the rules.
+// Patience implements [harness.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
 func (f *Fleet) Patience() time.Duration { return 0 }
 
 // Probe implements [harness.Prober]: the agents send, whether the nodes run or not.
@@ -88,7 +88,7 @@ func (f *Fleet) Probe(ctx context.Context, links []harness.Link) error {
 	return err
 }
 
-// send sends a probe over each link, and returns its number and when it was sent, as far as it was.
+// send sends a probe over each link. It returns their numbers, and the times of those that were sent.
 func (f *Fleet) send(
 	ctx context.Context, links []harness.Link,
 ) (numbers map[harness.Link]uint64, sent map[harness.Link]int64, err error) {
@@ -98,7 +98,7 @@ func (f *Fleet) send(
 		if probes[l.From] == nil {
 			probes[l.From] = map[netip.Addr]uint64{}
 		}
-		numbers[l] = rand.Uint64() // a node that sends some of its own cannot know it
+		numbers[l] = rand.Uint64() // random, so that a node's own datagrams cannot pass for it
 		senders[l.From], probes[l.From][f.pods[l.To].addr] = true, numbers[l]
 	}
 	var mu sync.Mutex
@@ -119,8 +119,7 @@ func (f *Fleet) send(
 	return numbers, sent, err
 }
 
-// probePatience is for how long a probe is waited for, beside the time that its link is to take, and probeAgain how
-// often it is looked for.
+// probePatience is how long a probe may take beyond its link's delay. probeAgain is the interval between checks.
 const (
 	probePatience = 200 * time.Millisecond
 	probeAgain    = 2 * time.Millisecond
@@ -179,7 +178,7 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 	}
 }
 
-// Traffic implements [harness.Shaper]: what the receivers' packet rules have counted.
+// Traffic implements [harness.Shaper] with the counters of the receivers' packet rules.
 func (f *Fleet) Traffic(ctx context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
 	receivers := map[string]bool{}
 	for _, l := range links {

@@ -16,27 +16,26 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 )
 
-// follower copies what a container says to a writer, as it is said, over all its starts. An engine's
-// stream of logs ends when the container does, when its file is rotated (moby issue 37646), and
-// when the engine feels like it; the follower then goes on where it was, without losing or
-// repeating a message.
+// follower streams a container's output to a writer, across restarts. An engine's log stream ends when the container
+// does, when its file is rotated (moby issue 37646), and sometimes for no reason. The follower then resumes without
+// losing or repeating a message.
 type follower struct {
 	client client.APIClient
 	id     string
 	out    io.Writer
-	wake   chan struct{} // has an element if there was a start, or the end, since it was last looked at
+	wake   chan struct{} // has a value after a start of the container, or after end
 	done   chan struct{}
 	cancel context.CancelFunc
 
 	mu    sync.Mutex
 	ended bool
-	idle  bool // all that was said is copied
+	idle  bool // all output so far is copied
 
 	since time.Time // of the last message
 	seen  recent
 }
 
-// follow begins to follow a container that need not run yet.
+// follow starts to follow a container, which need not run yet.
 func follow(c client.APIClient, id string, out io.Writer) *follower {
 	f := &follower{client: c, id: id, out: out, wake: make(chan struct{}, 1), done: make(chan struct{}), seen: newRecent()}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -48,7 +47,7 @@ func follow(c client.APIClient, id string, out io.Writer) *follower {
 	return f
 }
 
-// started tells of a start of the container.
+// started notifies the follower that the container has started.
 func (f *follower) started() {
 	f.mu.Lock()
 	f.idle = false
@@ -59,7 +58,7 @@ func (f *follower) started() {
 	}
 }
 
-// end is called when the container will say no more. It returns once everything is copied, or ctx ends.
+// end is called after the container's last exit. It returns once all output is copied, or ctx ends.
 func (f *follower) end(ctx context.Context) {
 	f.mu.Lock()
 	f.ended = true
@@ -73,7 +72,7 @@ func (f *follower) end(ctx context.Context) {
 	<-f.done
 }
 
-// drain returns once all that an ended container has said is copied, or ctx ends.
+// drain returns once all output of an exited container is copied, or ctx ends.
 func (f *follower) drain(ctx context.Context) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -94,8 +93,8 @@ func (f *follower) drain(ctx context.Context) {
 	}
 }
 
-// again is how long the follower waits before it opens a stream that broke anew.
-const again = 50 * time.Millisecond
+// reopenDelay is the wait before a broken stream is opened again.
+const reopenDelay = 50 * time.Millisecond
 
 func (f *follower) run(ctx context.Context) {
 	for {
@@ -110,13 +109,13 @@ func (f *follower) run(ctx context.Context) {
 		for ctx.Err() == nil {
 			err := f.copy(ctx)
 			if err == nil && !f.running(ctx) {
-				// What was said between the end of the stream and the end of the container.
+				// Copy the output between the end of the stream and the exit of the container.
 				err = f.copy(ctx)
 			} else if err == nil {
 				err = errors.New("the stream ended and the container did not")
 			}
 			if cerrdefs.IsNotFound(err) {
-				return // somebody has removed it
+				return // the container was removed
 			}
 			if err == nil {
 				f.mu.Lock()
@@ -126,7 +125,7 @@ func (f *follower) run(ctx context.Context) {
 			}
 			select {
 			case <-ctx.Done():
-			case <-time.After(again):
+			case <-time.After(reopenDelay):
 			}
 		}
 		if last {
@@ -140,11 +139,11 @@ func (f *follower) running(ctx context.Context) bool {
 	return err == nil && c.State.Running
 }
 
-// overlap is how much of what was copied already is asked for once more: messages of the two output
-// streams of a container may be out of order by a little.
+// overlap is how far back a resumed stream starts, because messages of standard output and standard error may be
+// slightly out of order.
 const overlap = time.Second
 
-// copy copies what was said since the last message, until the engine says no more.
+// copy copies the output since the last message, until the stream ends.
 func (f *follower) copy(ctx context.Context) error {
 	options := container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true}
 	if !f.since.IsZero() {
@@ -159,12 +158,12 @@ func (f *follower) copy(ctx context.Context) error {
 	return demultiplex(stream, f.message)
 }
 
-// message takes one message: its time, a space, and what was said.
+// message handles one message, which has a timestamp, a space, and the output.
 func (f *follower) message(m []byte) {
 	stamp, said, ok := bytes.Cut(m, []byte(" "))
 	at, err := time.Parse(time.RFC3339Nano, string(stamp))
 	if !ok || err != nil {
-		said = m // no time: better twice than not at all
+		said = m // without a timestamp, prefer a duplicate to a loss
 	} else if f.seen.add(at, m) {
 		return
 	}
@@ -174,11 +173,11 @@ func (f *follower) message(m []byte) {
 	_, _ = f.out.Write(said) // a full disk shows elsewhere
 }
 
-// recent knows the messages of the last while, of at least overlap's length.
+// recent remembers the hashes of messages for at least the duration of overlap.
 type recent struct {
 	seed     maphash.Seed
 	old, new map[uint64]struct{}
-	began    time.Time // the new ones
+	began    time.Time // of new
 }
 
 func newRecent() recent {
@@ -204,7 +203,7 @@ func demultiplex(stream io.Reader, message func([]byte)) error {
 	return err
 }
 
-// messageWriter is written to once a message.
+// messageWriter calls itself with each write, which is one message.
 type messageWriter func([]byte)
 
 // Write implements [io.Writer].

@@ -16,22 +16,22 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// dockerNode is a node in a container that lives in the network of its pod.
+// dockerNode is a node in a container that shares the network of its pod.
 type dockerNode struct {
 	fleet *Fleet
 	name  string
 	id    string // of the container
 	pod   *pod
 	logs  *follower
-	files map[string]string // that it is given before each start
+	files map[string]string // copied in before each start
 
-	waiting context.CancelFunc // ends all waits for the container's end
+	waiting context.CancelFunc // cancels ctx, which ends the waits for the container's exit
 	ctx     context.Context
 
 	mu     sync.Mutex
 	exited chan struct{} // nil before the first start
 	pid    int           // of the container's first process, on this machine; 0 if it is not known
-	dying  bool          // it was killed and has not been seen to end
+	dying  bool          // it was killed, but has not exited yet
 	paused bool          // by us
 }
 
@@ -78,8 +78,8 @@ func (n *dockerNode) Start(ctx context.Context) error {
 	if n.running() {
 		return nil
 	}
-	if err := n.fleet.give(ctx, n.id, n.files); err != nil {
-		return fmt.Errorf("give the node its files: %w", err)
+	if err := n.fleet.copyFiles(ctx, n.id, n.files); err != nil {
+		return fmt.Errorf("copy the node's files: %w", err)
 	}
 	if err := n.fleet.engine.client.ContainerStart(ctx, n.id, container.StartOptions{}); err != nil {
 		return fmt.Errorf("start: %w", err)
@@ -97,7 +97,7 @@ func (n *dockerNode) Start(ctx context.Context) error {
 	return nil
 }
 
-// awaitEnd returns when the container does not run any more, or nobody wants to know.
+// awaitEnd returns when the container has exited, or the node is closed.
 func (n *dockerNode) awaitEnd() {
 	for n.ctx.Err() == nil {
 		ended, failed := n.fleet.engine.client.ContainerWait(n.ctx, n.id, container.WaitConditionNotRunning)
@@ -141,7 +141,7 @@ func (n *dockerNode) Kill(ctx context.Context) error {
 		return fmt.Errorf("kill: %w", err)
 	}
 	n.dying = true
-	select { // a conflict says that it ends by itself at this moment
+	select { // a conflict means that it is exiting anyway
 	case <-n.exited:
 		return nil
 	case <-ctx.Done():
@@ -166,7 +166,7 @@ func (n *dockerNode) Pause(ctx context.Context) error {
 			n.paused = true
 			return n.confirm(ctx, "paused", isPaused)
 		}
-		if n.confirm(ctx, "paused", isPaused) == nil { // it has done it all the same
+		if n.confirm(ctx, "paused", isPaused) == nil { // the pause worked despite the error
 			n.paused = true
 			return nil
 		}
@@ -200,7 +200,7 @@ func (n *dockerNode) Resume(ctx context.Context) error {
 	}
 	n.paused = false
 	if n.confirm(ctx, "running", isRunning) == nil {
-		return nil // it was never paused, although somebody tried
+		return nil // the pause had failed
 	}
 	if err := n.fleet.engine.client.ContainerUnpause(ctx, n.id); err != nil {
 		return fmt.Errorf("resume: %w", err)
@@ -222,13 +222,12 @@ func (n *dockerNode) confirm(ctx context.Context, what string, is func(*containe
 	return nil
 }
 
-// Unplug implements [harness.Unplugger]. The agent cannot be told anything meanwhile, so it is told
-// beforehand to let nothing in: whatever links are cut by the time that the network is back, none is
-// whole for a moment.
+// Unplug implements [harness.Unplugger]. The agent is unreachable meanwhile, so it first drops all incoming traffic.
+// Otherwise a link that is cut while the node is unplugged would be open for a moment when it is plugged in again.
 func (n *dockerNode) Unplug(ctx context.Context) error {
 	f, p := n.fleet, n.pod
 	if !f.engine.direct() {
-		return fmt.Errorf("where ports are forwarded, a node that is plugged in again has others: %w", harness.ErrUnsupported)
+		return fmt.Errorf("with forwarded ports, a node would come back at other ports: %w", harness.ErrUnsupported)
 	}
 	closed := map[netip.Addr]harness.Impairment{}
 	for _, other := range f.pods {
@@ -246,7 +245,7 @@ func (n *dockerNode) Unplug(ctx context.Context) error {
 		return err
 	}
 	p.unplugged, p.lastSeen = true, seen
-	p.agent.Close() // its connections would only die slowly
+	p.agent.Close() // otherwise its connections would have to time out
 	if err := f.engine.client.NetworkDisconnect(ctx, f.network, p.id, true); err != nil {
 		return fmt.Errorf("disconnect: %w", err)
 	}
@@ -258,7 +257,7 @@ func (n *dockerNode) Plug(ctx context.Context) error {
 	f, p := n.fleet, n.pod
 	p.talk.Lock()
 	defer p.talk.Unlock()
-	if n.confirmPlugged(ctx, true) != nil { // it may never have been pulled out
+	if n.confirmPlugged(ctx, true) != nil { // Unplug may have failed
 		err := f.engine.client.NetworkConnect(ctx, f.network, p.id, &network.EndpointSettings{
 			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: p.addr.String()},
 		})
@@ -287,7 +286,7 @@ func (n *dockerNode) confirmPlugged(ctx context.Context, want bool) error {
 	}
 	is := n.fleet.plugged(c, n.pod)
 	if is != want {
-		return fmt.Errorf("the node is in its network with its address: %t, and should be: %t", is, want)
+		return fmt.Errorf("the node's connection to its network did not change: connected is %t", is)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// Facts are what the engine says of the machine that it runs on.
+// Facts describes the engine and its machine.
 type Facts struct {
 	Version, API, Kernel, OS, Cgroup, Storage, Root string
 	CPUs                                            int
@@ -18,7 +18,7 @@ type Facts struct {
 	Direct                                          bool // containers' addresses can be reached from here
 }
 
-// Facts returns what the engine says of its machine.
+// Facts returns the facts that the engine reported.
 func (e *Engine) Facts() Facts {
 	return Facts{
 		Version: e.info.ServerVersion, API: e.api, Kernel: e.info.KernelVersion, OS: e.info.OperatingSystem,

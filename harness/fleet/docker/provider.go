@@ -12,8 +12,8 @@ import (
 )
 
 // disableReaper must be called before testcontainers reads its settings, which it does once. Its reaper kills
-// everything ten seconds after a controller is gone, and must itself be pulled and given the engine's socket. We label
-// what we make instead; see [Engine.Clean].
+// everything ten seconds after a controller is gone, and must itself be pulled and given the engine's socket. sunder
+// labels its resources instead; see [Engine.Clean].
 func disableReaper() error { return os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true") }
 
 // configuredEndpoints returns the endpoints in ~/.testcontainers.properties: those that take precedence over the
@@ -75,12 +75,12 @@ func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("testcontainers: %w", err)
 	}
-	err = provider.Close() // its own client, of the first engine that this process used
+	err = provider.Close() // closes the library's own client, which may be for another engine
 	provider.SetClient(e.client)
 	return provider, err
 }
 
-// caught makes an error of a panic: testcontainers panics if it cannot reach an engine.
+// caught turns a panic into an error: testcontainers panics if it cannot reach an engine.
 func caught[T any](do func() (T, error)) (made T, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -9,7 +9,7 @@ import (
 // pullPatience is how long a registry may be silent.
 const pullPatience = 20 * time.Second
 
-// stall ends a context when nothing has moved for a while.
+// stall cancels a context if there is no progress for a while.
 type stall struct {
 	timer    *time.Timer
 	patience time.Duration

@@ -1,5 +1,6 @@
-// Package fleettest proves fleets, in the manner of testing/fstest: what a fleet says that it can, it does, what it
-// cannot it refuses, and it leaves nothing behind. A new fleet proves itself with one call of [Test].
+// Package fleettest is the conformance suite for fleets, in the manner of testing/fstest. It checks that a fleet
+// implements the capabilities that it declares, refuses all others, and leaves nothing behind. It is meant for users
+// who write a fleet: call [Test].
 package fleettest
 
 import (
@@ -19,24 +20,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// Config is what is proved.
+// Config describes the fleet under test.
 type Config struct {
-	// New returns a fleet on which nothing is planned yet, and a target to launch on it: one that can run there, and whose
-	// members talk to each other all the time. The suite closes the fleet.
+	// New returns a fresh fleet, and a target that can run on it and whose members talk to each other continuously. The
+	// suite closes the fleet.
 	New func() (harness.Fleet, harness.Target, error)
 }
 
-// patience is how long anything may take that is waited for.
+// patience limits each wait.
 const patience = 30 * time.Second
 
-// Test runs all checks, each on a fleet of its own, and fails t for what they find.
+// Test runs each check as a subtest, on its own fleet.
 func Test(t *testing.T, c Config) {
 	for _, check := range checks {
 		t.Run(check.name, func(t *testing.T) { require.NoError(t, c.check(t.Context(), check)) })
 	}
 }
 
-// Check runs all checks and returns what the first of them finds.
+// Check runs the checks in order, and returns the first failure.
 func Check(ctx context.Context, c Config) error {
 	for _, one := range checks {
 		if err := c.check(ctx, one); err != nil {
@@ -46,7 +47,6 @@ func Check(ctx context.Context, c Config) error {
 	return nil
 }
 
-// check is one of the suite.
 type check struct {
 	name string
 	run  func(ctx context.Context, u *underTest) error
@@ -70,7 +70,7 @@ var checks = []check{
 	{"close", closing},
 }
 
-// underTest is a fleet with a cluster of three nodes on it, which serves.
+// underTest is a fleet with a serving cluster of three nodes.
 type underTest struct {
 	fleet   harness.Fleet
 	target  harness.Target
@@ -113,8 +113,8 @@ func (u *underTest) answers(ctx context.Context, n harness.Node) bool {
 	return u.target.Ready(ctx, n) == nil
 }
 
-// places looks at the plan: every node knows all members, and where it listens itself; with [harness.NodeAddress], all
-// see a node at the same address.
+// places checks the plan: every node knows all members and its own addresses. With [harness.NodeAddress], all reach a
+// node at the same address.
 func places(_ context.Context, u *underTest) error {
 	first := u.fleet.Placement("n1")
 	for _, name := range u.cluster.Nodes() {
@@ -143,7 +143,7 @@ func places(_ context.Context, u *underTest) error {
 	return nil
 }
 
-// kill ends a node and starts it again, where it was, with what it had.
+// kill kills a node and restarts it at the same addresses.
 func kill(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeKill) {
 		return nil
@@ -160,13 +160,13 @@ func kill(ctx context.Context, u *underTest) error {
 	select {
 	case <-exited:
 	default:
-		return errors.New("the node is said to be killed, and has not exited")
+		return errors.New("a killed node has not exited")
 	}
 	if u.answers(ctx, n) {
 		return errors.New("a killed node answers")
 	}
 	if err := n.Kill(ctx); err != nil {
-		return fmt.Errorf("killing what is dead: %w", err)
+		return fmt.Errorf("kill a node that is down: %w", err)
 	}
 	if err := n.Start(ctx); err != nil {
 		return err
@@ -184,7 +184,7 @@ func kill(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// pause stops a node, which then says nothing, and lets it go on.
+// pause checks that a paused node does not answer, and serves after it is resumed.
 func pause(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodePause) {
 		return nil
@@ -202,14 +202,14 @@ func pause(ctx context.Context, u *underTest) error {
 	if err := u.serves(ctx); err != nil {
 		return err
 	}
-	// A paused node can be killed, and comes back as one that is not paused.
+	// A paused node can be killed, and is not paused after its restart.
 	if err := errors.Join(n.Pause(ctx), n.Kill(ctx), n.Start(ctx)); err != nil {
 		return err
 	}
 	return u.serves(ctx)
 }
 
-// wipe takes a dead node's disk from it: it comes back as one that knows nothing, and only if it was dead.
+// wipe checks that a disk can be wiped, but only while its node is down.
 func wipe(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeWipe) {
 		return nil
@@ -217,7 +217,7 @@ func wipe(ctx context.Context, u *underTest) error {
 	n := u.cluster.Node("n2")
 	w, ok := n.(harness.Wiper)
 	if !ok {
-		return errors.New("the fleet says so, and the disks of its nodes cannot be wiped")
+		return errors.New("the fleet declares node.wipe, but its nodes do not implement Wiper")
 	}
 	if _, err := w.Wipe(ctx); err == nil {
 		return errors.New("the disk of a node that runs was wiped")
@@ -227,10 +227,10 @@ func wipe(ctx context.Context, u *underTest) error {
 	}
 	first, err := w.Wipe(ctx)
 	if err != nil || first == 0 {
-		return fmt.Errorf("%d bytes were wiped: %w", first, err)
+		return errors.Join(fmt.Errorf("%d bytes were wiped", first), err)
 	}
 	if again, err := w.Wipe(ctx); err != nil || again != 0 {
-		return fmt.Errorf("%d bytes were left: %w", again, err)
+		return errors.Join(fmt.Errorf("%d bytes were left", again), err)
 	}
 	if err := n.Start(ctx); err != nil {
 		return err
@@ -238,7 +238,7 @@ func wipe(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// rot damages a file of a dead node, which serves again once it is restored.
+// rot damages a file of a killed node, which serves again once the file is restored.
 func rot(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeRot) {
 		return nil
@@ -246,7 +246,7 @@ func rot(ctx context.Context, u *underTest) error {
 	n := u.cluster.Node("n2")
 	files, ok := n.(harness.Rotting)
 	if !ok {
-		return errors.New("the fleet says so, and the files of its nodes cannot be damaged")
+		return errors.New("the fleet declares node.rot, but its nodes do not implement Rotting")
 	}
 	if _, err := files.Damage(harness.BitFlipped, rand.New(rand.NewPCG(1, 1))); err == nil {
 		return errors.New("a file of a node that runs was damaged")
@@ -256,7 +256,7 @@ func rot(ctx context.Context, u *underTest) error {
 	}
 	what, err := files.Damage(harness.Truncated, rand.New(rand.NewPCG(1, 1)))
 	if err != nil || what == "" {
-		return fmt.Errorf("what was damaged is %q: %w", what, err)
+		return errors.Join(fmt.Errorf("the damage is described as %q", what), err)
 	}
 	if err := errors.Join(files.Restore(), n.Start(ctx)); err != nil {
 		return err
@@ -264,7 +264,7 @@ func rot(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// power takes from a dead node what it did not sync: it comes back, and only if it was dead.
+// power checks that a node loses unsynced data only while it is down, and then restarts.
 func power(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeDisk) {
 		return nil
@@ -272,7 +272,7 @@ func power(ctx context.Context, u *underTest) error {
 	n := u.cluster.Node("n2")
 	d, ok := n.(harness.Disked)
 	if !ok {
-		return errors.New("the fleet says so, and the disks of its nodes cannot fail")
+		return errors.New("the fleet declares node.disk, but its nodes do not implement Disked")
 	}
 	if _, err := d.LoseUnsynced(nil); err == nil {
 		return errors.New("a node that runs lost its power")
@@ -291,8 +291,7 @@ func power(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// clocks lets a node's clock run otherwise: its process, which goes by it, sees that, and sees it again when it was
-// started anew.
+// clocks checks that a node's process notices a change of its clock, also after a restart.
 func clocks(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeClock) {
 		return nil
@@ -300,7 +299,7 @@ func clocks(ctx context.Context, u *underTest) error {
 	n := u.cluster.Node("n2")
 	c, ok := n.(harness.Clocked)
 	if !ok {
-		return errors.New("the fleet says so, and its nodes have no clocks of their own")
+		return errors.New("the fleet declares node.clock, but its nodes do not implement Clocked")
 	}
 	for range 2 {
 		for _, s := range []clock.Setting{{Rate: 2}, {}} {
@@ -308,7 +307,7 @@ func clocks(ctx context.Context, u *underTest) error {
 			if err != nil {
 				return err
 			}
-			if err := harnesstest.Eventually(ctx, patience, "a node goes by its clock", seen); err != nil {
+			if err := harnesstest.Eventually(ctx, patience, "a node uses its clock", seen); err != nil {
 				return err
 			}
 		}
@@ -319,18 +318,18 @@ func clocks(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// unplug pulls out a node's network, or is refused.
+// unplug checks that an unplugged node does not answer, and that only a fleet with the capability implements it.
 func unplug(ctx context.Context, u *underTest) error {
 	n := u.cluster.Node("n2")
 	p, ok := n.(harness.Unplugger)
 	if !u.can(harness.NodeUnplug) {
 		if ok {
-			return errors.New("the fleet does not say so, and its nodes can be unplugged")
+			return errors.New("the fleet does not declare node.unplug, but its nodes implement Unplugger")
 		}
 		return nil
 	}
 	if !ok {
-		return errors.New("the fleet says so, and its nodes cannot be unplugged")
+		return errors.New("the fleet declares node.unplug, but its nodes do not implement Unplugger")
 	}
 	if err := p.Unplug(ctx); err != nil {
 		return err
@@ -344,7 +343,7 @@ func unplug(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// refusals asks for what the fleet does not say that it can: it must refuse, and do nothing of it.
+// refusals checks that the fleet refuses impairments that it does not declare, and that the links stay healthy.
 func refusals(ctx context.Context, u *underTest) error {
 	s, ok := u.fleet.(harness.Shaper)
 	if !ok {
@@ -358,13 +357,13 @@ func refusals(ctx context.Context, u *underTest) error {
 			continue
 		}
 		if err := shape(ctx, s, i, around()); !errors.Is(err, harness.ErrUnsupported) {
-			return fmt.Errorf("the fleet does not have %v, and when asked for it says %w", i.Needs(), err)
+			return errors.Join(fmt.Errorf("the fleet does not declare %v, but Shape did not refuse it", i.Needs()), err)
 		}
 	}
-	return u.grows(ctx, s, "something passes all links after what was refused", around(), passed)
+	return u.grows(ctx, s, "traffic passes all links after the refusals", around(), passed)
 }
 
-// closing ends all nodes, and nothing can be launched any more.
+// closing checks that Close stops all nodes, and that none can be launched afterwards.
 func closing(ctx context.Context, u *underTest) error {
 	var exits []<-chan struct{}
 	for _, name := range u.cluster.Nodes() {

@@ -149,33 +149,33 @@ func inner(n harness.Node) harness.Node { return n.(*wrongNode).Node }
 func TestTheSuite(t *testing.T) {
 	only := func(c ...harness.Capability) *wrong { return &wrong{can: c} }
 	for want, w := range map[string]*wrong{
-		"": {},
-		"kill: the node is said to be killed, and has": {zombie: true},
-		"kill: port \"peer\" was at":                   {moves: true},
+		"":                                   {},
+		"kill: a killed node has not exited": {zombie: true},
+		"kill: port \"peer\" was at":         {moves: true},
 		"wipe: the disk of a node that runs was wiped": {keeps: true},
 		"rot: a file of a node that runs was damaged":  {sound: true},
 		"power: a node that runs lost its power":       {powered: true},
-		"clocks: it never came to be that a node goes": {timeless: true},
+		"clocks: timed out waiting until a node uses":  {timeless: true},
 		"clients: a node answers although clients>n2": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
 			return nil
 		}, can: []harness.Capability{harness.ClientCut, harness.NodeKill, harness.NodeUnplug}},
-		"unplug: the fleet does not say so":             only(harness.NodeKill),
-		"refusals: the fleet does not have [link.loss]": only(harness.NodeKill, harness.NodeUnplug, harness.LinkCut, harness.LinkDelay),
-		"close: a node was launched after":              {launch: true},
-		"cut: it never came to be that cut links lose": {shape: func(map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
+		"unplug: the fleet does not declare node.unplug":   only(harness.NodeKill),
+		"refusals: the fleet does not declare [link.loss]": only(harness.NodeKill, harness.NodeUnplug, harness.LinkCut, harness.LinkDelay),
+		"close: a node was launched after":                 {launch: true},
+		"cut: timed out waiting until cut links lose": {shape: func(map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
 			return nil
 		}},
-		"packets: it never came to be that link.corrupt is counted no more": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
+		"packets: timed out waiting until link.corrupt is no longer counted": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
 			for l, i := range links { // what is mended corrupts packets still
 				i.Corrupt = 0.1
 				links[l] = i
 			}
 			return links
 		}, can: []harness.Capability{harness.LinkCorrupt, harness.NodeUnplug}},
-		"packets: it never came to be that link.rate is counted": {shape: func(map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
+		"packets: timed out waiting until link.rate is counted": {shape: func(map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
 			return nil
 		}, can: []harness.Capability{harness.LinkRate, harness.NodeUnplug}},
-		"delay: n3>n1 is to take 40ms, and took 20ms": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
+		"delay: n3>n1 should take 40ms, but took 20ms": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
 			for l, i := range links {
 				i.Delay /= 2
 				links[l] = i

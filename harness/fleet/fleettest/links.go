@@ -17,7 +17,7 @@ func around() []harness.Link {
 	return slices.Concat(harness.Link{From: "n3", To: "n1"}.Both(), harness.Link{From: "n3", To: "n2"}.Both())
 }
 
-// shape brings links to a state.
+// shape sets the impairment of links.
 func shape(ctx context.Context, s harness.Shaper, i harness.Impairment, links []harness.Link) error {
 	states := make(map[harness.Link]harness.Impairment)
 	for _, l := range links {
@@ -26,13 +26,9 @@ func shape(ctx context.Context, s harness.Shaper, i harness.Impairment, links []
 	return s.Shape(ctx, states)
 }
 
-// grows waits until each of some links counts more than before.
+// grows waits until a counter has risen on each of the links.
 func (u *underTest) grows(
-	ctx context.Context,
-	s harness.Shaper,
-	what string,
-	links []harness.Link,
-	of func(harness.Traffic) uint64,
+	ctx context.Context, s harness.Shaper, what string, links []harness.Link, of func(harness.Traffic) uint64,
 ) error {
 	before, err := s.Traffic(ctx, links)
 	if err != nil {
@@ -40,7 +36,7 @@ func (u *underTest) grows(
 	}
 	return harnesstest.Eventually(ctx, patience, what, func() bool {
 		if p, ok := u.fleet.(harness.Prober); ok {
-			_ = p.Probe(ctx, links) // what cannot be probed does not grow
+			_ = p.Probe(ctx, links) // a failed probe shows in the counters
 		}
 		now, err := s.Traffic(ctx, links)
 		return err == nil && !slices.ContainsFunc(links, func(l harness.Link) bool { return of(now[l]) <= of(before[l]) })
@@ -50,14 +46,14 @@ func (u *underTest) grows(
 func passed(t harness.Traffic) uint64  { return t.Passed }
 func dropped(t harness.Traffic) uint64 { return t.Dropped }
 
-// cut cuts one node off: what is sent there is lost and nothing passes, nobody else notices, and mending takes it back.
+// cut isolates one node. Its links must drop everything, the others must be unaffected, and the heal must restore them.
 func cut(ctx context.Context, u *underTest) error {
 	if !u.can(harness.LinkCut) {
 		return nil
 	}
 	s, ok := u.fleet.(harness.Shaper)
 	if !ok {
-		return errors.New("the fleet says that it cuts links, and does not shape them")
+		return errors.New("the fleet declares link.cut, but does not implement Shaper")
 	}
 	others := harness.Link{From: "n1", To: "n2"}.Both()
 	if err := shape(ctx, s, harness.Impairment{Drop: true}, around()); err != nil {
@@ -85,13 +81,13 @@ func cut(ctx context.Context, u *underTest) error {
 	if err := shape(ctx, s, harness.Impairment{}, around()); err != nil {
 		return err
 	}
-	if err := u.grows(ctx, s, "something passes the links that are mended", around(), passed); err != nil {
+	if err := u.grows(ctx, s, "something passes the links that are healed", around(), passed); err != nil {
 		return err
 	}
 	return u.serves(ctx)
 }
 
-// clients cuts clients off from a node that others still reach, and takes that back.
+// clients cuts clients off from a node that the other nodes still reach, and heals that.
 func clients(ctx context.Context, u *underTest) error {
 	if !u.can(harness.ClientCut) {
 		return nil
@@ -109,7 +105,7 @@ func clients(ctx context.Context, u *underTest) error {
 			return fmt.Errorf("a node that clients reach does not answer, since %v is cut", way)
 		}
 		err := errors.Join(
-			u.grows(ctx, s, "what clients and node say is lost", lost, dropped),
+			u.grows(ctx, s, "traffic between clients and the node is dropped", lost, dropped),
 			u.grows(ctx, s, "nodes reach each other", harness.Link{From: "n1", To: "n2"}.Both(), passed),
 			shape(ctx, s, harness.Impairment{}, lost),
 			u.serves(ctx),
@@ -121,7 +117,7 @@ func clients(ctx context.Context, u *underTest) error {
 	return nil
 }
 
-// loss lets links lose a part of what is sent there.
+// loss checks that lossy links drop some traffic and pass some.
 func loss(ctx context.Context, u *underTest) error {
 	if !u.can(harness.LinkLoss) {
 		return nil
@@ -138,7 +134,7 @@ func loss(ctx context.Context, u *underTest) error {
 	return errors.Join(err, u.serves(ctx))
 }
 
-// delay lets links be late by as much as is asked for, and no longer once they are mended.
+// delay checks that links have the requested latency, and lose it when they are healed.
 func delay(ctx context.Context, u *underTest) error {
 	if !u.can(harness.LinkDelay) {
 		return nil
@@ -147,7 +143,7 @@ func delay(ctx context.Context, u *underTest) error {
 	s := u.fleet.(harness.Shaper)
 	timer, ok := u.fleet.(harness.Timer)
 	if !ok {
-		return errors.New("the fleet delays links, and cannot tell how long they take")
+		return errors.New("the fleet declares link.delay, but does not implement Timer")
 	}
 	within := func(low, high time.Duration) error {
 		return harnesstest.Eventually(ctx, patience, fmt.Sprintf("links take from %v to %v", low, high), func() bool {
@@ -169,7 +165,7 @@ func delay(ctx context.Context, u *underTest) error {
 	}
 	for _, l := range around() {
 		if took[l] < by || took[l] > most {
-			return fmt.Errorf("%v is to take %v, and took %v", l, by, took[l])
+			return fmt.Errorf("%v should take %v, but took %v", l, by, took[l])
 		}
 	}
 	if err := shape(ctx, s, harness.Impairment{}, around()); err != nil {
@@ -178,8 +174,8 @@ func delay(ctx context.Context, u *underTest) error {
 	return within(0, by-1)
 }
 
-// packets lets things happen to packets that are not lost: each is counted, the links carry on, and none of it happens
-// any more once it is taken back.
+// packets checks rate limits, reordering, duplication and corruption: each is counted, traffic still passes, and the
+// counter stops after the heal.
 func packets(ctx context.Context, u *underTest) error {
 	s, ok := u.fleet.(harness.Shaper)
 	if !ok {
@@ -207,8 +203,8 @@ func packets(ctx context.Context, u *underTest) error {
 		if err != nil {
 			return err
 		}
-		err = harnesstest.Eventually(ctx, patience, fmt.Sprintf("%s is counted no more", p.can), func() bool {
-			return u.quiet(ctx, s, p.of) // packets may be on their way when a link is mended
+		err = harnesstest.Eventually(ctx, patience, fmt.Sprintf("%s is no longer counted", p.can), func() bool {
+			return u.quiet(ctx, s, p.of) // packets may be in flight during the heal
 		})
 		if err != nil {
 			return err
@@ -217,7 +213,7 @@ func packets(ctx context.Context, u *underTest) error {
 	return u.serves(ctx)
 }
 
-// quiet reports whether many packets pass the links around n3 of which none is counted.
+// quiet reports whether a counter stays unchanged while many packets pass the links of n3.
 func (u *underTest) quiet(ctx context.Context, s harness.Shaper, of func(harness.Traffic) uint64) bool {
 	before, err := s.Traffic(ctx, around())
 	if err != nil {

@@ -29,21 +29,21 @@ func Entry() harness.FleetEntry {
 
 type options struct{ latency time.Duration }
 
-// Check implements [harness.FleetOptions]. It refuses latencies with which no leader can be heard in time: a heartbeat,
-// or a vote and the answer to it, would take longer than an election timeout.
+// Check implements [harness.FleetOptions]. It refuses a latency at which a heartbeat, or the round trip of a vote,
+// would take longer than an election timeout.
 func (o *options) Check(c harness.FleetConfig) error {
 	switch {
 	case o.latency < 0:
-		return fmt.Errorf("--latency %s: not below 0s", o.latency)
+		return fmt.Errorf("--latency must not be negative, got %s", o.latency)
 	case !c.Target.Self && !c.Target.Installed:
-		return errors.New("the local fleet runs sunder itself and programs that a description names, and no other")
+		return errors.New("the local fleet runs only built-in targets and programs that are installed on this machine")
 	case o.latency == 0 || c.Nodes == 1 || c.Timing == nil:
 		return nil
 	}
 	if needed := c.Timing.Heartbeat + 2*o.latency; needed > c.Timing.Election {
 		return fmt.Errorf(
-			"--latency %s: a heartbeat every %s and %s there and back are more than the election timeout of %s, "+
-				"so that no leader could stay one; give nodes more time, as with --target-flag election-timeout=%s",
+			"--latency %s: a heartbeat interval of %s and a round trip of %s exceed the election timeout of %s, "+
+				"so no leader would last; raise it, for example with --target-flag election-timeout=%s",
 			o.latency,
 			c.Timing.Heartbeat,
 			2*o.latency,

@@ -8,18 +8,18 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// links is the state of all directed links and what went over them.
+// links has the impairments and the counters of all links.
 type links struct {
 	mu     sync.Mutex
 	chance *rand.Rand
 	state  map[harness.Link]*linkState
-	// changed is closed, and made anew, when a link becomes another one.
+	// changed is closed and replaced whenever an impairment changes.
 	changed chan struct{}
 }
 
 type linkState struct {
 	harness.Impairment
-	free time.Time // when a narrow link is through with what it was sent so far
+	free time.Time // when a rate-limited link has sent its backlog
 	harness.Traffic
 }
 
@@ -37,7 +37,7 @@ func (s *links) of(l harness.Link) *linkState {
 	return state
 }
 
-// shape brings a link to a state, and reports whether it was cut or mended.
+// shape sets the impairment of a link, and reports whether that cut or healed it.
 func (s *links) shape(l harness.Link, i harness.Impairment) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,14 +73,14 @@ func (s *links) cut(l harness.Link) bool {
 	return s.of(l).Drop
 }
 
-// now returns how bad a link is, and what is closed when that changes.
+// now returns the impairment of a link, and a channel that is closed at the next change of any link.
 func (s *links) now(l harness.Link) (harness.Impairment, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.of(l).Impairment, s.changed
 }
 
-// queue lets n bytes queue for a link, and returns when it is through with them: at once, unless it is narrow.
+// queue adds n bytes to a link's backlog, and returns when they will have been sent. Without a rate limit, that is now.
 func (s *links) queue(l harness.Link, n int) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,17 +92,17 @@ func (s *links) queue(l harness.Link, n int) time.Time {
 		state.free = now
 	}
 	state.free = state.free.Add(time.Duration(float64(n) / float64(state.Rate) * float64(time.Second)))
-	if state.free.Sub(now) >= heldUp {
+	if state.free.Sub(now) >= minQueued {
 		state.Queued++
 	}
 	return state.free
 }
 
-// heldUp is how long a piece waits that a narrow link holds up.
-const heldUp = time.Millisecond
+// minQueued is the least wait that counts as queued.
+const minQueued = time.Millisecond
 
-// draw draws from 0 to 1.
-func (s *links) draw() float64 {
+// random returns a random number from 0 to 1.
+func (s *links) random() float64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.chance.Float64()

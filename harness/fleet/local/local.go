@@ -1,4 +1,5 @@
-// Package local runs nodes as child processes of the controller, on loopback, with a proxy for every link.
+// Package local is the fleet that runs nodes as child processes of the controller, on loopback, with a proxy for every
+// link. It is meant for users: see [New], or [Entry] for a catalogue.
 package local
 
 import (
@@ -25,7 +26,7 @@ import (
 // an address per peer. It needs no root, no Docker and no kernel module.
 type Fleet struct {
 	dir     string
-	program string // that runs: nodes of sunder itself are processes of it
+	program string // this program, for nodes with [harness.NodeSpec].Self
 	latency time.Duration
 
 	mu      sync.Mutex
@@ -41,14 +42,14 @@ type Fleet struct {
 	closed  bool
 }
 
-// New returns a fleet whose nodes keep their data in directories under dir, and whose links
-// take the given time one way.
+// New returns a fleet whose nodes keep their data in directories under dir, and whose links have the given one-way
+// latency.
 func New(dir string, latency time.Duration) *Fleet {
-	program, _ := os.Executable() // where it is not known, targets must say what they run
+	program, _ := os.Executable() // if it is unknown, targets must name their program
 	return &Fleet{dir: dir, program: program, latency: latency, plan: map[string]map[string]string{}, links: newLinks()}
 }
 
-// Can is what local fleets can do.
+// Can returns the capabilities of the fleet.
 func Can() []harness.Capability {
 	return []harness.Capability{
 		harness.NodeKill, harness.NodePause, harness.NodeWipe, harness.NodeRot, harness.NodeRelaunch,
@@ -59,13 +60,13 @@ func Can() []harness.Capability {
 // Can implements [harness.Fleet].
 func (f *Fleet) Can() []harness.Capability { return Can() }
 
-// clientPort is where clients connect to members; companions are clients, or are called by them at their first port.
+// clientPort is the port of a member that clients and companions call. Companions are called at their first port.
 const clientPort = "client"
 
 // PlanBeside implements [harness.Beside].
 func (f *Fleet) PlanBeside(companions []string) { f.beside = companions }
 
-// port returns the port of a node that another one calls.
+// port returns the port that a link leads to.
 func (f *Fleet) port(l harness.Link) string {
 	if slices.Contains(f.beside, l.From) && !slices.Contains(f.beside, l.To) {
 		return clientPort
@@ -81,7 +82,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) error {
 		return errors.New("a node without ports cannot be reached")
 	}
 	f.order, f.peer = nodes, ports[0]
-	f.thread, f.planned = process.NewThread(), true // which Close ends
+	f.thread, f.planned = process.NewThread(), true // Close ends the thread
 	addrs, err := freeAddrs(ctx, loopback(ctx), len(nodes)*len(ports))
 	if err != nil {
 		return err
@@ -109,15 +110,14 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) error {
 	return nil
 }
 
-// Nodes listen on ports below those that systems give to outgoing connections. A port from that
-// range could be taken by one while its node is down, and dialling it could connect to itself.
+// Nodes listen below the range of ephemeral ports. An outgoing connection could take an ephemeral port while its node
+// is down, and a dial to it could connect to itself.
 const (
 	lowestPort  = 15_000
 	highestPort = 30_000
 )
 
-// freeAddrs returns addresses of a host that nobody listens on. All are held until all are
-// chosen, so that no two are the same.
+// freeAddrs returns n unused addresses of a host. It holds each until all are chosen, so that they are distinct.
 func freeAddrs(ctx context.Context, host string, n int) ([]string, error) {
 	var addrs []string
 	var listen net.ListenConfig
@@ -135,8 +135,8 @@ func freeAddrs(ctx context.Context, host string, n int) ([]string, error) {
 	return nil, fmt.Errorf("no %d free ports between %d and %d on %s", n, lowestPort, highestPort, host)
 }
 
-// loopback returns a loopback address for one fleet alone, so that runs side by side cannot take a
-// port that another's dead node has left. Where only 127.0.0.1 is there, as on macOS, it is that.
+// loopback returns a random loopback address for one fleet, so that a concurrent run cannot take the port of a node
+// that is down. It falls back to 127.0.0.1 where no other address works, as on macOS.
 func loopback(ctx context.Context) string {
 	host := fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
 	var listen net.ListenConfig
@@ -148,7 +148,7 @@ func loopback(ctx context.Context) string {
 	return host
 }
 
-// Placement implements [harness.Fleet]: a node sees its peers at its own proxies to them.
+// Placement implements [harness.Fleet]. A node reaches each peer through its own proxy.
 func (f *Fleet) Placement(node string) harness.Placement {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -203,7 +203,7 @@ func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairme
 			continue
 		}
 		for _, p := range f.proxies {
-			p.mend(l)
+			p.heal(l)
 		}
 	}
 	return nil
@@ -235,8 +235,8 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 	return took, err
 }
 
-// each does something with the proxies of links, side by side. What a member sends to a companion are answers: they
-// come back through the companion's proxy to it.
+// each calls do for the proxies of links, concurrently. A member sends only answers to a companion, and they travel
+// through the companion's proxy.
 func (f *Fleet) each(links []harness.Link, do func(*proxy, harness.Link) error) error {
 	var group errgroup.Group
 	for _, p := range f.proxies {

@@ -15,13 +15,11 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// proxy carries the connections that one node dials to another. What the dialler sends belongs
-// to its link, what comes back to the link the other way; each direction asks its own link.
+// proxy carries the connections that one node dials to another. Each direction is subject to its own link.
 //
-// A cut link swallows: bytes vanish, and neither an end nor a reset of the other side gets
-// through, as if the cable were cut. A connection that lost bytes is useless once the link is
-// mended, since what follows would not fit what came before; mending closes it, and the nodes
-// dial again. A connection that lost nothing lives on.
+// A cut link discards bytes silently, and does not pass on a close or a reset, like a cut cable. A connection that lost
+// bytes is useless afterwards, so the heal closes it, and the nodes dial again. A connection that lost nothing
+// survives.
 type proxy struct {
 	link     harness.Link
 	target   string
@@ -39,8 +37,8 @@ type proxy struct {
 // pipe is one connection through a proxy.
 type pipe struct {
 	down, up net.Conn              // to the dialler and to the target; up is nil while not dialled
-	lost     map[harness.Link]bool // the links that swallowed a part of it, or its end
-	ended    bool                  // one direction has
+	lost     map[harness.Link]bool // the links that discarded some of its bytes, or its close
+	ended    bool                  // one direction was closed
 }
 
 func newProxy(ctx context.Context, l harness.Link, target string, links *links) (*proxy, error) {
@@ -86,14 +84,13 @@ func (p *proxy) dial() (net.Conn, error) { return p.dialer.Dial("tcp", p.target)
 func (p *proxy) carry(c *pipe, dial func() (net.Conn, error)) {
 	defer p.end(c)
 	if p.lose(c, p.link) {
-		// The handshake could not have got through. The dialler sends into the void until
-		// the link is mended.
+		// The handshake would have been lost. Discard the dialler's bytes until the link is healed.
 		p.pump(c, c.down, nil, p.link)
 		return
 	}
 	up, err := dial()
 	if err != nil {
-		return // refused: the node is down, and the dialler learns of it as it would without us
+		return // the node is down, and the dialler sees its connection end
 	}
 	p.mu.Lock()
 	c.up = up
@@ -108,19 +105,19 @@ func (p *proxy) carry(c *pipe, dial func() (net.Conn, error)) {
 	wait.Wait()
 }
 
-// lose notes that a cut link swallowed something of a connection, so that mending closes it. It
-// reports false if the link is not cut, or no longer.
+// lose notes that a cut link discarded a part of a connection, so that the heal closes it. It reports false if the link
+// is not cut.
 func (p *proxy) lose(c *pipe, l harness.Link) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.links.cut(l) { // asked under mu, which mend takes after the link has changed
+	if !p.links.cut(l) { // checked under mu, which heal takes after the link has changed
 		return false
 	}
 	c.lost[l] = true
 	return true
 }
 
-// pump moves bytes one way until either side ends and the link lets the end through.
+// pump copies one direction of a connection until it ends.
 func (p *proxy) pump(c *pipe, from, to net.Conn, l harness.Link) {
 	gap := false
 	deliver := func(b []byte) {
@@ -128,35 +125,35 @@ func (p *proxy) pump(c *pipe, from, to net.Conn, l harness.Link) {
 		case !p.links.pass(l, len(b)):
 			gap = true
 			if !p.lose(c, l) {
-				c.close() // mended in this very moment
+				c.close() // the link was healed just now
 			}
-		case gap: // mended, and [proxy.mend] comes in a moment: nobody may see what follows a gap
+		case gap: // the link was healed, but [proxy.heal] has not run yet: the bytes after a gap must not arrive
 			c.close()
 		case to != nil:
 			back := harness.Link{From: l.To, To: l.From}
-			if _, err := to.Write(b); err != nil && !p.lose(c, back) { // the target is gone, and nothing hides it
+			if _, err := to.Write(b); err != nil && !p.lose(c, back) { // the receiver is gone, and no cut hides that
 				c.close()
 			}
 		}
 	}
-	way := &way{deliver: deliver, links: p.links, link: l, quit: p.quit}
+	line := &delayLine{deliver: deliver, links: p.links, link: l, quit: p.quit}
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
 		if n > 0 {
-			way.send(buffer[:n])
+			line.send(buffer[:n])
 		}
 		if err != nil {
-			way.drain() // what was sent before the end arrives before it
+			line.drain() // deliver the remaining bytes before the close
 			p.pumped(c, to, l, err)
 			return
 		}
 	}
 }
 
-// probe sends a byte over the link, or over the way back, the way that nodes' bytes go: through everything but their
-// sockets. It returns once the byte is on its way or, if somebody is to be told how long that took, once it has arrived
-// or is taken for lost.
+// probe sends a byte through the proxy in the direction of l, by the same path as the nodes' traffic. If arrived is
+// nil, it returns once the byte is sent. Otherwise it waits, and calls arrived with the latency unless the byte is
+// lost.
 func (p *proxy) probe(ctx context.Context, l harness.Link, arrived func(time.Duration)) error {
 	ours, in := net.Pipe()
 	out, sink := net.Pipe()
@@ -184,12 +181,12 @@ func (p *proxy) probe(ctx context.Context, l harness.Link, arrived func(time.Dur
 	_ = ours.SetDeadline(deadline) // pipes have deadlines
 	_ = sink.SetDeadline(deadline)
 	sent := time.Now()
-	// On a narrow link it is as much as takes ten milliseconds, so that this is seen to be so.
+	// On a rate-limited link, send ten milliseconds' worth, so that the queueing shows.
 	switch _, err := ours.Write(make([]byte, max(1, link.Rate/100))); {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil // a busy machine has not come to it: it is as if it was lost
+		return nil // the machine is too busy; count it as lost
 	case errors.Is(err, io.ErrClosedPipe):
-		return nil // somebody mended the link meanwhile, which ends what has lost something: likewise
+		return nil // a heal has closed the connection; count it as lost
 	case err != nil:
 		return fmt.Errorf("%v: %w", l, err)
 	}
@@ -202,52 +199,52 @@ func (p *proxy) probe(ctx context.Context, l harness.Link, arrived func(time.Dur
 	return ctx.Err()
 }
 
-// probeSlack is how much longer than the link is late a probe may be on its way before it is taken for lost.
+// probeSlack is how long a probe may take beyond its link's delay before it counts as lost.
 const probeSlack = 200 * time.Millisecond
 
-// way delivers the pieces of a stream in order, each with the delay of the link. If the link is healed, the pieces
-// that are on their way are delivered at once.
-type way struct {
-	deliver func([]byte)
-	links   *links
-	link    harness.Link
-	quit    <-chan struct{} // nothing is delivered any more
-	pieces  chan piece      // nil until the first is late
-	under   atomic.Int64
-	wait    sync.WaitGroup
+// delayLine delivers the pieces of a stream in order, each with the delay of the link. If the link is healed, the
+// pieces in flight are delivered at once.
+type delayLine struct {
+	deliver  func([]byte)
+	links    *links
+	link     harness.Link
+	quit     <-chan struct{} // closed when the proxy is
+	pieces   chan piece      // nil until the first piece is delayed
+	inFlight atomic.Int64
+	wait     sync.WaitGroup
 }
 
 type piece struct {
-	sent, through time.Time // the latter by when a narrow link is through with it
-	jitter        float64   // what part of the jitter it gets
+	sent, through time.Time // through is when a rate-limited link has sent it
+	jitter        float64   // its share of the link's jitter
 	data          []byte
 }
 
-// send delivers a piece, now if its link is in order and nothing is on its way before it.
-func (w *way) send(b []byte) {
+// send delivers a piece: at once if its link is healthy and no earlier piece is in flight.
+func (w *delayLine) send(b []byte) {
 	link, _ := w.links.now(w.link)
-	if link.Delay == 0 && link.Jitter == 0 && link.Rate == 0 && w.under.Load() == 0 {
+	if link.Delay == 0 && link.Jitter == 0 && link.Rate == 0 && w.inFlight.Load() == 0 {
 		w.deliver(b)
 		return
 	}
 	if w.pieces == nil {
-		w.pieces = make(chan piece, 1024) // beyond which the sender is held up, as by a full pipe
+		w.pieces = make(chan piece, 1024) // beyond that, the sender blocks as on a full pipe
 		w.wait.Go(func() {
 			for p := range w.pieces {
 				if w.due(p) {
 					w.deliver(p.data)
 				}
-				w.under.Add(-1)
+				w.inFlight.Add(-1)
 			}
 		})
 	}
-	w.under.Add(1)
-	w.pieces <- piece{sent: time.Now(), through: w.links.queue(w.link, len(b)), jitter: w.links.draw(),
+	w.inFlight.Add(1)
+	w.pieces <- piece{sent: time.Now(), through: w.links.queue(w.link, len(b)), jitter: w.links.random(),
 		data: bytes.Clone(b)}
 }
 
-// due waits until a piece is to be delivered, and reports false if it is not to be any more.
-func (w *way) due(p piece) bool {
+// due waits until a piece is due, and reports false if the proxy was closed first.
+func (w *delayLine) due(p piece) bool {
 	for {
 		link, changed := w.links.now(w.link)
 		at := p.sent
@@ -270,16 +267,16 @@ func (w *way) due(p piece) bool {
 	}
 }
 
-// drain waits until all is delivered. Nothing is sent after it.
-func (w *way) drain() {
+// drain waits until all pieces are delivered. send must not be called afterwards.
+func (w *delayLine) drain() {
 	if w.pieces != nil {
 		close(w.pieces)
 		w.wait.Wait()
 	}
 }
 
-// pumped passes the end of one direction on, now or when the link is mended. Whoever has nothing more to say may still
-// listen, so that both sides are closed only once both directions have ended, or if one broke.
+// pumped passes on the end of one direction, now or when the link is healed. It supports half-closed connections: both
+// sides are closed only when both directions have ended, or one has failed.
 func (p *proxy) pumped(c *pipe, to net.Conn, l harness.Link, err error) {
 	if p.lose(c, l) {
 		return
@@ -301,8 +298,8 @@ func (c *pipe) close() {
 	}
 }
 
-// mend closes the connections that link l left useless, and lets ends through that it swallowed.
-func (p *proxy) mend(l harness.Link) {
+// heal closes the connections that lost bytes or a close on link l.
+func (p *proxy) heal(l harness.Link) {
 	if l != p.link && l != p.back() {
 		return
 	}
@@ -322,7 +319,7 @@ func (p *proxy) end(c *pipe) {
 	delete(p.conns, c)
 }
 
-// close ends the proxy and everything that goes through it.
+// close stops the proxy and closes all its connections.
 func (p *proxy) close() {
 	p.listener.Close()
 	p.mu.Lock()

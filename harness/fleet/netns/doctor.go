@@ -24,15 +24,15 @@ func examine(ctx context.Context, e harness.Examination) []harness.Finding {
 	case err != nil:
 		tried.Lack = err.Error()
 	default:
-		tried.Has = "made, with interfaces and packet rules; a packet came through, and was lost where " +
-			"it was to be" + of(role)
+		tried.Has = "created with interfaces and packet rules; a packet passed, and a cut " +
+			"dropped one" + limitation(role)
 	}
 	disks := harness.Finding{What: "disks", Cost: "no faults of disks (--nemesis power, slow-disk, disk-error)"}
 	if device, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0); err != nil {
 		disks.Lack = err.Error()
 	} else {
 		disks.Has = "/dev/fuse can be opened: nodes of the netns fleet have disks that can fail"
-		_ = device.Close() // nothing was done with it
+		_ = device.Close() // it was not used
 	}
 	all := []harness.Finding{tried, disks}
 	for _, name := range slices.Sorted(maps.Keys(e.Targets)) {

@@ -15,27 +15,27 @@ import (
 	"time"
 )
 
-// roleEnv tells a process that it is inside, and what it is there for.
+// roleEnv tells a process that it is inside the namespaces, and for which purpose.
 const roleEnv = "SUNDER_NETNS"
 
-// outsideEnv tells a process inside which process has made the namespaces, by its number outside.
+// outsideEnv has the host's process ID of the process that created the namespaces.
 const outsideEnv = "SUNDER_NETNS_OUTSIDE"
 
-// What a process inside is there for.
+// The values of roleEnv.
 const (
-	roleRun      = "run"        // a run, in a process namespace of its own too
-	roleRunNoPID = "run-no-pid" // ... where /proc cannot be mounted
-	roleTry      = "try"        // to find out whether it works
+	roleRun      = "run"        // a run, with its own PID namespace
+	roleRunNoPID = "run-no-pid" // a run without one, where /proc cannot be mounted
+	roleTry      = "try"        // a check whether the namespaces work
 	roleTryNoPID = "try-no-pid"
 )
 
-// interruptedFor is how long a run that was interrupted may take to heal and to judge.
-const interruptedFor = 3 * time.Minute
+// interruptGrace is how long an interrupted run may take to heal its faults and check its history.
+const interruptGrace = 3 * time.Minute
 
 // Inside reports whether this process is in namespaces that [Enter] made.
 func Inside() bool { return strings.HasPrefix(os.Getenv(roleEnv), roleRun) }
 
-// Door returns the words before a command that let it reach the nodes, for another terminal.
+// Door returns a command prefix with which another terminal can reach the nodes.
 func Door() string {
 	return fmt.Sprintf("nsenter --preserve-credentials -U -n -t $(pgrep -P %s)", os.Getenv(outsideEnv))
 }
@@ -44,8 +44,8 @@ func Door() string {
 // again without end.
 var arrived atomic.Bool
 
-// Arrive is to be called first of all by a program that calls [Enter]: inside, it makes ready what the process needs
-// there. Elsewhere it does nothing.
+// Arrive must be the first call of a program that calls [Enter]. Inside the namespaces it sets up the process. Outside
+// it does nothing.
 func Arrive() {
 	arrived.Store(true)
 	role := os.Getenv(roleEnv)
@@ -76,8 +76,8 @@ func Arrive() {
 	os.Exit(0)
 }
 
-// enclosed returns an error unless this process is in a user namespace like one that enter makes: of one user. Whoever
-// sets the variable by hand must not have the host's network and mounts changed.
+// enclosed returns an error unless this process is in a user namespace that maps a single user, as enter creates. If a
+// user sets the variable by hand, sunder must not change the host's network and mounts.
 func enclosed() error {
 	mapped, err := os.ReadFile("/proc/self/uid_map")
 	if err != nil {
@@ -86,15 +86,15 @@ func enclosed() error {
 	return mappedAlone(string(mapped))
 }
 
-// mappedAlone looks for one user in what a user namespace maps.
+// mappedAlone checks that a uid_map has exactly one user.
 func mappedAlone(mapped string) error {
 	if fields := strings.Fields(mapped); len(fields) != 3 || fields[0] != "0" || fields[2] != "1" {
-		return fmt.Errorf("%s is set, and this process is in no user namespace of sunder's: unset it", roleEnv)
+		return fmt.Errorf("%s is set, but this process is not in a user namespace of sunder; unset it", roleEnv)
 	}
 	return nil
 }
 
-// settle makes ready what a process inside needs: a /proc that shows its own processes, and a loopback interface.
+// settle sets up a /proc that shows the processes inside, and the loopback interface.
 func settle(ownPID bool) *trial {
 	if ownPID {
 		if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
@@ -112,9 +112,9 @@ func settle(ownPID bool) *trial {
 	return nil
 }
 
-// Enter runs this program again, with other arguments, in user, network, mount, process and IPC namespaces of its own,
-// where it is root and reaches nothing but what it makes itself, and returns its exit code. Whatever ends this process
-// ends that one, and what it started: the kernel sees to it.
+// Enter runs this program again with the given arguments, in new user, network, mount, PID and IPC namespaces, and
+// returns its exit code. There it is root, and reaches only the network that it creates. If this process dies, the
+// kernel kills that one and all its descendants.
 func Enter(ctx context.Context, args []string, stdin *os.File, stdout, stderr io.Writer) (code int, err error) {
 	role, err := works(ctx)
 	if err != nil {
@@ -136,21 +136,21 @@ func enter(
 		cmd.Stdin = stdin
 	}
 	cmd.Env = append(os.Environ(), roleEnv+"="+role, fmt.Sprintf("%s=%d", outsideEnv, os.Getpid()))
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it heals, judges and reports
-	cmd.WaitDelay = interruptedFor
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it still heals, checks and reports
+	cmd.WaitDelay = interruptGrace
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWIPC,
 		UidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}},
 		GidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}},
 		Pdeathsig:   syscall.SIGKILL,
-		Setpgid:     true, // Ctrl-C at a terminal comes here alone, and is passed on
+		Setpgid:     true, // so that Ctrl-C reaches only this process, which passes it on
 	}
 	if role == roleRun || role == roleTry {
 		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWPID
 	}
 	ended := make(chan error)
 	go func() {
-		runtime.LockOSThread() // Pdeathsig is about the thread that starts it (golang/go#27505)
+		runtime.LockOSThread() // Pdeathsig is tied to the starting thread (golang/go#27505)
 		ended <- cmd.Run()
 	}()
 	err = <-ended
@@ -158,7 +158,7 @@ func enter(
 	switch {
 	case errors.As(err, &exit) && exit.ExitCode() >= 0:
 		return exit.ExitCode(), nil
-	case err != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() >= 0: // ctx ended, and it ended well
+	case err != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() >= 0: // ctx ended, and the process exited in time
 		return cmd.ProcessState.ExitCode(), nil
 	}
 	return 0, err

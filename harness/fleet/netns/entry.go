@@ -1,5 +1,6 @@
-// Package netns runs nodes as processes in network namespaces of their own: real servers under the kernel's packet
-// rules, with no root, no container engine and no images. The whole run is inside namespaces, which end with it.
+// Package netns is the fleet that runs each node as a process in its own network namespace. It tests real servers under
+// the kernel's packet rules, without root, a container engine or images. The whole run is inside namespaces, which end
+// with it. It is meant for users: see [Arrive], [Enter] and [New], or [Entry] for a catalogue.
 package netns
 
 import (
@@ -36,7 +37,7 @@ func Entry() harness.FleetEntry {
 	}
 }
 
-// Can is what netns fleets can do, where the kernel has all that it takes.
+// Can returns the capabilities of the fleet, if the kernel has all features.
 func Can() []harness.Capability {
 	return append(packets.Can(),
 		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodePause, harness.NodeUnplug,
@@ -51,25 +52,23 @@ type options struct{ program string }
 func (o *options) Check(c harness.FleetConfig) error {
 	switch {
 	case runtime.GOOS != "linux":
-		return errors.New("network namespaces are Linux's")
+		return errors.New("network namespaces need Linux")
 	case o.program == "" && !c.Target.Self && !c.Target.Installed && c.Target.Recipe == nil:
-		return errors.New("it is not known how the target is built; name its program by --program")
+		return errors.New("sunder cannot build this target; name its program with --program")
 	case o.program != "" && c.Target.Installed:
-		return errors.New(
-			"--program is for targets that sunder builds; this one says itself which program of this machine it is",
-		)
+		return errors.New("--program is for targets that sunder builds; this one names its own program")
 	case o.program != "" && strings.HasSuffix(c.Version, "+"+harness.BugsEdition):
 		return errors.New("--bug needs a server that sunder builds, and --program names another one")
 	case o.program != "" && len(c.OtherVersions) > 0:
-		return errors.New("--program is one program, and several versions are asked for")
-	case c.Nodes > mostNodes:
-		return fmt.Errorf("--nodes: at the most %d nodes have addresses", mostNodes)
+		return errors.New("--program names one program, but the run needs several versions")
+	case c.Nodes > maxNodes:
+		return fmt.Errorf("--nodes: the netns fleet supports at most %d nodes", maxNodes)
 	}
 	return nil
 }
 
-// mostNodes is how many nodes have an address.
-const mostNodes = 200
+// maxNodes is limited by the size of the subnet.
+const maxNodes = 200
 
 // Available implements [harness.FleetOptions].
 func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
@@ -79,7 +78,7 @@ func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
 	return installed(c)
 }
 
-// installed says what the target needs that is not on this machine.
+// installed returns an error if the target's program is not installed.
 func installed(c harness.FleetConfig) error {
 	if !c.Target.Installed || c.Target.Files == nil {
 		return nil
@@ -91,7 +90,7 @@ func installed(c harness.FleetConfig) error {
 // Inside implements [harness.Enclosed].
 func (o *options) Inside() bool { return Inside() }
 
-// Enter implements [harness.Enclosed]. The program is built here: inside, no module proxy can be reached.
+// Enter implements [harness.Enclosed]. It builds the program first, because no module proxy can be reached inside.
 func (o *options) Enter(
 	ctx context.Context, c harness.FleetConfig, args []string, stdout, stderr io.Writer,
 ) (code int, err error) {
@@ -130,14 +129,14 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 	return newStocked(dir, program, others, wanted(c, facts)), facts, nil
 }
 
-// Where programs come from that somebody else has built.
+// The origins of programs that sunder did not build.
 const (
 	fromFlag = "--program"
 	fromPath = "PATH"
 )
 
-// wanted returns what the faults of a run may need that programs can give, by where these are from. One that somebody
-// else has built goes by the machine's clock, and has no failpoints that are known.
+// wanted returns the capabilities that the run's faults may need and its programs support. A program that sunder did
+// not build has neither clock faults nor failpoints.
 func wanted(c harness.FleetConfig, facts map[string]string) []harness.Capability {
 	for _, from := range facts {
 		if from == fromFlag || from == fromPath {
@@ -147,15 +146,15 @@ func wanted(c harness.FleetConfig, facts map[string]string) []harness.Capability
 	return c.Faults
 }
 
-// find finds the program of the nodes: the one that was named, sunder itself, one of the cache, which is built if that
-// is wanted, or one on PATH where there is no Go to build it with.
+// find returns the nodes' program and its origin: --program, sunder itself, or the cache. If build is set, it builds a
+// program that is not cached. Without Go, it falls back to PATH.
 func (o *options) find(
 	ctx context.Context, c harness.FleetConfig, version string, build bool,
 ) (program, from string, err error) {
 	if o.program != "" {
 		program, err = filepath.Abs(o.program)
 		if info, statErr := os.Stat(program); err == nil && (statErr != nil || info.IsDir() || info.Mode()&0o111 == 0) {
-			err = fmt.Errorf("--program %s: it is no program: %w", o.program, errors.Join(statErr, os.ErrInvalid))
+			err = fmt.Errorf("--program %s: it is not an executable file: %w", o.program, errors.Join(statErr, os.ErrInvalid))
 		}
 		return program, fromFlag, err
 	}

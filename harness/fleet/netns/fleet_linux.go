@@ -29,13 +29,12 @@ import (
 // firstPort is the first of a node's ports; every node has an address of its own.
 const firstPort = 7001
 
-// Fleet runs every node as a process in a network namespace of its own, on one bridge. It works only inside: see
-// [Enter]. A namespace outlives its node's process, so that a node that is killed and started again has its address,
-// its cut links, and their counters.
+// Fleet runs every node as a process in its own network namespace, on one bridge. It works only after [Enter]. A
+// namespace outlives its node's process, so a restarted node keeps its address, its impaired links and their counters.
 type Fleet struct {
 	dir, program string
 	others       map[string]string    // programs of other versions
-	offered      []harness.Capability // of what nodes have only if a run wants it
+	offered      []harness.Capability // see [Fleet.Offer]
 	can          func() []harness.Capability
 
 	mu     sync.Mutex
@@ -44,27 +43,27 @@ type Fleet struct {
 	bridge *bridge
 	places map[string]*place
 	nodes  []*process.Node
-	links  map[harness.Link]harness.Impairment // as they are to be
+	links  map[harness.Link]harness.Impairment // the desired state
 	probes probes
 	closed bool
 }
 
-// place is where a node runs.
+// place has the resources of one node, which outlive its processes.
 type place struct {
 	addr      netip.Addr
 	thread    process.Thread // in the namespace
 	namespace *os.File
 	rules     *packets.Rules
-	disk      *disk.Disk   // nil if the machine's is used as it is
+	disk      *disk.Disk   // nil if the node uses the machine's disk directly
 	named     bool         // the disk can lose names
 	clock     *clock.Clock // nil if it is the machine's
-	env       []string     // by which the node's process learns of what it has
-	probe     *net.UDPConn // what is sent over links to see whether it arrives
-	setting   sync.Mutex   // held while rules are decided upon and set: they are set in the order of decisions
+	env       []string     // tells the process about its clock and failpoints
+	probe     *net.UDPConn // sends and receives probes
+	setting   sync.Mutex   // held while the rules are computed and set, so that changes apply in order
 }
 
-// New returns a fleet of nodes that keep their data in directories below dir. The program is the nodes'; empty if it is
-// where the target says.
+// New returns a fleet whose nodes keep their data in directories below dir. program is the path of the nodes' program;
+// if it is empty, the target chooses.
 func New(dir, program string) *Fleet {
 	f := &Fleet{
 		dir: dir, program: program, places: map[string]*place{}, links: map[harness.Link]harness.Impairment{},
@@ -80,11 +79,11 @@ func New(dir, program string) *Fleet {
 	return f
 }
 
-// costly lists what nodes have only if a run wants it, because it costs something even while it is not used.
+// costly lists the capabilities that must be requested, because they have an overhead even while they are not used.
 var costly = []harness.Capability{harness.NodeDisk, harness.NodeFileNames, harness.NodeClock, harness.NodeFailpoint}
 
-// settled is how long after its first start a node's files have their names for good. Otherwise, a node that loses
-// power early would not know that it was ever launched.
+// settled is how long after a node's first start its changes of directories are durable at once. Otherwise, a node that
+// loses power early would not know that it was ever launched.
 const settled = 5 * time.Second
 
 // newStocked is [New] followed by [Fleet.Stock] and [Fleet.Offer], for code that is also compiled where [Fleet] is not.
@@ -95,8 +94,8 @@ func newStocked(dir, program string, others map[string]string, wanted []harness.
 	return f
 }
 
-// Offer gives nodes what they have only if a run wants it, as far as this machine allows it: disks that can fail,
-// clocks of their own, failpoints. Of other things it takes no notice. It is called before all else.
+// Offer enables the capabilities that have an overhead, as far as this machine supports them: disk faults, clock faults
+// and failpoints. It ignores others. Call it before any other method.
 func (f *Fleet) Offer(wanted ...harness.Capability) { f.offered = wanted }
 
 // Stock gives the fleet the programs of other versions.
@@ -108,11 +107,11 @@ func (f *Fleet) ProgramOf(version string) string { return f.others[version] }
 // Can implements [harness.Fleet].
 func (f *Fleet) Can() []harness.Capability { return f.can() }
 
-// can is what [Can] says, but for what this kernel cannot do.
+// can returns the capabilities of [Can] that this kernel supports.
 func can() []harness.Capability {
 	thread := process.NewThread()
 	defer thread.Close()
-	lacks := packets.Can() // what cannot even be tried cannot be done
+	lacks := packets.Can() // assume none if the probe cannot run
 	_ = thread.Do(func() error {
 		err := unix.Unshare(unix.CLONE_NEWNET)
 		if err == nil {
@@ -136,7 +135,7 @@ func (f *Fleet) Plan(_ context.Context, nodes, ports []string) (err error) {
 	}
 	for i, name := range nodes {
 		p := &place{addr: f.bridge.node(i), thread: process.NewThread()}
-		f.places[name] = p // which Close ends
+		f.places[name] = p // Close releases it
 		if p.namespace, err = f.bridge.join(p.thread, p.addr); err != nil {
 			return fmt.Errorf("network of %s: %w", name, err)
 		}
@@ -144,14 +143,14 @@ func (f *Fleet) Plan(_ context.Context, nodes, ports []string) (err error) {
 			return fmt.Errorf("network of %s: %w", name, err)
 		}
 	}
-	// Clients are here, in the namespace of the controller: a place as others.
+	// Clients run in the controller's namespace, which gets a place like a node.
 	clients := &place{addr: f.bridge.controller(), thread: process.NewThread()}
 	f.places[history.Clients] = clients
 	if err := f.probes.listen(clients); err != nil {
 		return fmt.Errorf("network of clients: %w", err)
 	}
 	for name, p := range f.places {
-		var peers []netip.Addr // in the same order in every run: what befalls packets is drawn by it
+		var peers []netip.Addr // in a fixed order, because it seeds each link's random numbers
 		for _, other := range append(slices.Clone(nodes), history.Clients) {
 			if other != name {
 				peers = append(peers, f.places[other].addr)
@@ -231,8 +230,8 @@ func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (
 	return n, n.Start(ctx)
 }
 
-// asNode returns what a node is started as. It may be of this very program, and is no run; and there is no proxy
-// inside, whatever is set outside.
+// asNode adds to a node's environment. A node may be this same program, which must not take itself for a run. It must
+// also ignore the host's HTTP proxy, which is unreachable inside.
 func (p *place) asNode(s harness.NodeSpec) harness.NodeSpec {
 	s.Env = slices.Concat(s.Env, p.env, []string{roleEnv + "=", "NO_PROXY=*", "no_proxy=*"})
 	return s
@@ -251,7 +250,7 @@ func (f *Fleet) Close() error {
 		killing.Go(func() error { return n.Kill(context.Background()) })
 	}
 	errs := []error{killing.Wait()}
-	if f.bridge != nil { // before the namespaces end, as the cables would with them
+	if f.bridge != nil { // first, because the veth pairs vanish with their namespaces
 		errs = append(errs, f.bridge.remove())
 	}
 	for _, p := range f.places {
@@ -275,7 +274,7 @@ func (f *Fleet) Close() error {
 	return errors.Join(errs...)
 }
 
-// node is a process in its place.
+// node is a process and its place.
 type node struct {
 	*process.Node
 	place *place
@@ -301,7 +300,7 @@ func (n *node) LoseUnsynced(torn *rand.Rand) (lost harness.DiskLoss, err error) 
 // Wipe implements [harness.Wiper].
 func (n *node) Wipe(ctx context.Context) (bytes int64, err error) {
 	if n.place.disk != nil && n.place.named {
-		err = n.place.disk.KeepNames(time.Now().Add(settled)) // it begins anew
+		err = n.place.disk.KeepNames(time.Now().Add(settled)) // it starts afresh
 	}
 	bytes, failed := n.Node.Wipe(ctx)
 	return bytes, errors.Join(err, failed)
@@ -315,13 +314,13 @@ func (n *node) LoseNames() (lost int, err error) {
 	return lost, err
 }
 
-// powerless says why the power of a node cannot fail, or has not.
+// powerless returns an error unless the node is down and has a disk that can fail.
 func (n *node) powerless() error {
 	switch {
 	case n.place.disk == nil:
 		return fmt.Errorf("its disk cannot fail: %w", harness.ErrUnsupported)
 	case n.Pid() != 0:
-		return errors.New("a node that runs has power")
+		return errors.New("a power failure needs the node to be down")
 	}
 	return nil
 }
@@ -350,14 +349,14 @@ func (n *node) SetClock(s clock.Setting) (seen func() bool, err error) {
 	return n.place.clock.Seen, n.place.clock.Set(s)
 }
 
-// failpointAddr is where a node's process serves its failpoints: nobody else reaches it there, and no fault of the
-// network is in the way.
+// failpointAddr is where a node serves its failpoints. It is on the loopback of the node's namespace, so it is private
+// and no network fault affects it.
 const failpointAddr = "127.0.0.1:1381"
 
-// failpoints asks the node's process.
+// failpoints returns a client of the node's process.
 func (n *node) failpoints() *failpoint.Client {
 	return failpoint.New(func(ctx context.Context) (conn net.Conn, err error) {
-		err = n.place.thread.Do(func() error { // in whose namespace the socket is made
+		err = n.place.thread.Do(func() error { // so that the socket is created in the node's namespace
 			conn, err = new(net.Dialer).DialContext(ctx, "tcp4", failpointAddr)
 			return err
 		})

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Shape implements [harness.Shaper]: the rules of all receivers are set side by side.
+// Shape implements [harness.Shaper]. It sets the rules of all receivers concurrently.
 func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairment) error {
 	for l, i := range links {
 		if err := harness.Fit("link "+l.String(), i.Needs(), "the netns fleet", f.Can()); err != nil {
@@ -39,7 +39,7 @@ func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairme
 	return all.Wait()
 }
 
-// incoming returns what is to be wrong with the links to a node by now, by the sender's address.
+// incoming returns the desired impairments of the links to a node, by the sender's address.
 func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -52,7 +52,7 @@ func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
 	return state
 }
 
-// Traffic implements [harness.Shaper]: what the receivers' packet rules have counted.
+// Traffic implements [harness.Shaper] with the counters of the receivers' packet rules.
 func (f *Fleet) Traffic(_ context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
 	counted := map[string]map[netip.Addr]harness.Traffic{}
 	traffic := make(map[harness.Link]harness.Traffic, len(links))

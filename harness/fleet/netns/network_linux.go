@@ -16,17 +16,17 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 )
 
-// inside is what a node's interface is called in its namespace.
+// inside is the name of a node's interface in its namespace.
 const inside = "eth0"
 
-// bridge is the network of one fleet, in the network namespace of the controller, which has its first address.
+// bridge is the network of one fleet. It is in the controller's namespace, and the controller has its first address.
 type bridge struct {
 	link   *netlink.Bridge
 	subnet netip.Prefix
-	ends   []netlink.Link // of the nodes' cables
+	ends   []netlink.Link // the bridge's ends of the veth pairs
 }
 
-// newBridge makes a bridge: another one than those of other fleets of this controller.
+// newBridge creates a bridge with the first name and subnet that no other fleet of this controller uses.
 func newBridge() (*bridge, error) {
 	for i := range 256 {
 		attributes := netlink.NewLinkAttrs()
@@ -60,7 +60,7 @@ func (b *bridge) node(i int) netip.Addr {
 	return netip.AddrFrom4(at)
 }
 
-// remove removes the bridge, and with the ends of the nodes' cables the nodes' interfaces.
+// remove removes the bridge and the nodes' veth pairs.
 func (b *bridge) remove() error {
 	var errs []error
 	for _, end := range b.ends {
@@ -72,8 +72,8 @@ func (b *bridge) remove() error {
 	return nil
 }
 
-// join moves a thread, with all that it will start, to a network namespace that is on the bridge, and returns the
-// namespace. It lives for as long as the file is open.
+// join moves a thread, and so the processes that it starts, to a new network namespace on the bridge. The namespace
+// exists while the returned file is open.
 func (b *bridge) join(thread process.Thread, addr netip.Addr) (namespace *os.File, err error) {
 	err = thread.Do(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
@@ -122,15 +122,15 @@ func (b *bridge) join(thread process.Thread, addr netip.Addr) (namespace *os.Fil
 	})
 }
 
-// onlyIPv4 switches IPv6 off in the network namespace of the thread, as packet rules are of IPv4. Where settings cannot
-// be written, as in containers, it stays: nodes are told addresses of IPv4 alone.
+// onlyIPv4 disables IPv6 in the thread's network namespace, because the packet rules cover only IPv4. It ignores a
+// failure, as in containers, because nodes are given only IPv4 addresses anyway.
 func onlyIPv4() {
 	for _, which := range []string{"all", "default"} {
 		_ = os.WriteFile("/proc/sys/net/ipv6/conf/"+which+"/disable_ipv6", []byte("1"), 0)
 	}
 }
 
-// setUp brings the interface of a node up or down, and returns when it is seen to be.
+// setUp brings the interface of a node up or down, and confirms that.
 func setUp(namespace *os.File, up bool) error {
 	return within(namespace, func(h *netlink.Handle) error {
 		end, err := h.LinkByName(inside)
@@ -148,13 +148,13 @@ func setUp(namespace *os.File, up bool) error {
 			return err
 		}
 		if is := end.Attrs().Flags&net.FlagUp != 0; is != up {
-			return fmt.Errorf("the interface was to be up: %t, and it is: %t", up, is)
+			return fmt.Errorf("the interface did not change its state: up is %t", is)
 		}
 		return nil
 	})
 }
 
-// within does something to the interfaces of a namespace.
+// within calls do with a netlink handle for a namespace.
 func within(namespace *os.File, do func(*netlink.Handle) error) error {
 	h, err := netlink.NewHandleAt(netns.NsHandle(namespace.Fd()), unix.NETLINK_ROUTE)
 	if err != nil {
@@ -164,9 +164,7 @@ func within(namespace *os.File, do func(*netlink.Handle) error) error {
 	return do(h)
 }
 
-func addAddr(
-	add func(netlink.Link, *netlink.Addr) error, to netlink.Link, addr netip.Addr, subnet netip.Prefix,
-) error {
+func addAddr(add func(netlink.Link, *netlink.Addr) error, to netlink.Link, addr netip.Addr, subnet netip.Prefix) error {
 	return add(to, &netlink.Addr{IPNet: &net.IPNet{
 		IP: addr.AsSlice(), Mask: net.CIDRMask(subnet.Bits(), addr.BitLen()),
 	}})
@@ -181,7 +179,7 @@ func upLoopback() error {
 	return netlink.LinkSetUp(lo)
 }
 
-// setting reads a setting of the kernel's; empty if there is none of that name.
+// setting reads a sysctl, or returns "" if it does not exist.
 func setting(name string) string {
 	text, err := os.ReadFile("/proc/sys/" + strings.ReplaceAll(name, ".", "/"))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-var errNotLinux = errors.New("network namespaces are Linux's")
+var errNotLinux = errors.New("network namespaces need Linux")
 
 // Arrive does nothing here.
 func Arrive() {}
@@ -24,7 +24,7 @@ func Enter(context.Context, []string, *os.File, io.Writer, io.Writer) (code int,
 	return 0, errNotLinux
 }
 
-// Door is nowhere here.
+// Door returns "" here.
 func Door() string { return "" }
 
 // New returns nil: no process is ever inside namespaces on this system.
@@ -36,4 +36,4 @@ func newStocked(dir, program string, _ map[string]string, _ []harness.Capability
 
 func works(context.Context) (role string, err error) { return "", errNotLinux }
 
-func of(string) string { return "" }
+func limitation(string) string { return "" }

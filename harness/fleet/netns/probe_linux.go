@@ -11,17 +11,17 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// probePort is where each place gets probes.
+// probePort is the UDP port for probes.
 const probePort = 7077
 
-// probes are what is sent over links to see whether it arrives, and when.
+// probes sends datagrams over links, to confirm cuts and measure delays.
 type probes struct {
 	mu      sync.Mutex
 	last    uint64
 	waiting map[uint64]func(arrived time.Time) // by number
 }
 
-// listen opens the socket that a place sends probes from, and gets those of others at, and reads it until it is closed.
+// listen opens a place's socket for probes, and reads it in the background until it is closed.
 func (s *probes) listen(p *place) (err error) {
 	err = p.thread.Do(func() error {
 		p.probe, err = net.ListenUDP("udp4", net.UDPAddrFromAddrPort(netip.AddrPortFrom(p.addr, probePort)))
@@ -55,11 +55,10 @@ func (s *probes) arrived(number uint64, at time.Time) {
 	}
 }
 
-// copies are sent of each probe, as a link may lose some. The first to arrive counts.
+// copies is how many times each probe is sent, because a link may lose some. The first to arrive counts.
 const copies = 4
 
-// send sends a probe, and tells when it arrives, if anybody wants to know. That one could not be sent shows in its not
-// arriving.
+// send sends a probe, and calls tell, if it is not nil, when it arrives. A probe that cannot be sent counts as lost.
 func (s *probes) send(from, to *place, tell func(arrived time.Time)) (number uint64) {
 	s.mu.Lock()
 	s.last++
@@ -75,7 +74,7 @@ func (s *probes) send(from, to *place, tell func(arrived time.Time)) (number uin
 	return number
 }
 
-// forget forgets probes that are waited for no more.
+// forget stops waiting for probes.
 func (s *probes) forget(numbers []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,10 +83,10 @@ func (s *probes) forget(numbers []uint64) {
 	}
 }
 
-// Patience implements [harness.Prober]: there is no way around the rules.
+// Patience implements [harness.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
 func (f *Fleet) Patience() time.Duration { return 0 }
 
-// Probe implements [harness.Prober]: something is sent from the namespace of the sender, whether its node runs or not.
+// Probe implements [harness.Prober]. It sends from the sender's namespace, even if that node is down.
 func (f *Fleet) Probe(_ context.Context, links []harness.Link) error {
 	for _, l := range links {
 		f.probes.send(f.places[l.From], f.places[l.To], nil)
@@ -95,10 +94,10 @@ func (f *Fleet) Probe(_ context.Context, links []harness.Link) error {
 	return nil
 }
 
-// patience is for how long a probe is waited for, beside the time that its link is to take.
+// patience is how long a probe may take beyond its link's delay.
 const patience = 200 * time.Millisecond
 
-// Delays implements [harness.Timer]. Both ends of a link are in this process, so that one clock tells.
+// Delays implements [harness.Timer]. Both ends of a link are in this process, so they share a clock.
 func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
 	wait := patience
 	f.mu.Lock()
@@ -116,7 +115,7 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 		number := f.probes.send(f.places[l.From], f.places[l.To], func(arrived time.Time) {
 			mu.Lock()
 			defer mu.Unlock()
-			if took == nil { // it was on its way when the others were forgotten
+			if took == nil { // Delays has already returned
 				return
 			}
 			if took[l] = arrived.Sub(sent); len(took) == len(links) {

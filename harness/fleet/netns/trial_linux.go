@@ -27,9 +27,9 @@ const (
 // tryTimeout is how long a trial may take.
 const tryTimeout = 20 * time.Second
 
-// trial is a step that failed, and why.
+// trial is the failure of a step in the check whether namespaces work.
 type trial struct {
-	Step string        `json:"step,omitempty"` // empty if all went well
+	Step string        `json:"step,omitempty"` // empty on success
 	Why  string        `json:"why,omitempty"`
 	No   syscall.Errno `json:"errno,omitempty"`
 	// Late says that the step ran out of time, which does not show that it cannot work.
@@ -45,7 +45,7 @@ func failed(step string, err error) *trial {
 	return t
 }
 
-// try does all that a run does, to a network of two nodes.
+// try sets up a network of two nodes, sends a packet, and cuts a link.
 func try(ownPID bool) *trial {
 	if t := settle(ownPID); t != nil {
 		return t
@@ -80,7 +80,7 @@ func try(ownPID bool) *trial {
 	return counts(stepCut, func(t harness.Traffic) uint64 { return t.Dropped })
 }
 
-// works finds out whether a run can go inside, by doing it, and in what role.
+// works checks whether namespaces work by entering them, and returns the role in which a run can.
 func works(ctx context.Context) (role string, err error) {
 	if !arrived.Load() {
 		return "", errors.New("this program cannot enter namespaces: it must call netns.Arrive first, in main or TestMain")
@@ -90,7 +90,7 @@ func works(ctx context.Context) (role string, err error) {
 		return roleRun, nil
 	}
 	last := first
-	if first.Step == stepMount { // in containers parts of /proc are hidden, so that no other one can be mounted
+	if first.Step == stepMount { // containers mask parts of /proc, which forbids mounting another one
 		if last = attempt(ctx, roleTryNoPID); last == nil {
 			return roleRunNoPID, nil
 		}
@@ -102,11 +102,11 @@ func works(ctx context.Context) (role string, err error) {
 	if last.Late {
 		return "", fmt.Errorf("the check of namespaces did not finish (step %q): %w", last.Step, context.DeadlineExceeded)
 	}
-	return "", errors.New(first.Error() + advice(*first) + said(err))
+	return "", errors.New(first.Error() + advice(*first) + errorText(err))
 }
 
-// said is what an error says, if there is one.
-func said(err error) string {
+// errorText returns the text of an error, or "" for nil.
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}
@@ -128,15 +128,15 @@ func attempt(ctx context.Context, role string) *trial {
 	return t
 }
 
-// of says in words what is special about a role.
-func of(role string) string {
+// limitation describes what a role lacks.
+func limitation(role string) string {
 	if role == roleRunNoPID {
 		return "; processes share a namespace with others, as /proc cannot be mounted"
 	}
 	return ""
 }
 
-// advice says what helps against a step that fails.
+// advice returns the remedy for a failed step.
 func advice(t trial) string {
 	denied := t.No == syscall.EPERM || t.No == syscall.EACCES
 	switch {

@@ -8,39 +8,39 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// line decides when the packets of one link go on, and what becomes of them. It is told what time it is. What is
-// drawn is drawn in the same order in every run.
+// line decides when the packets of one link are released, and whether they are dropped, corrupted or duplicated. It
+// takes the time as an argument, and its random numbers are the same in every run.
 type line struct {
 	state   harness.Impairment
 	chance  *rand.Rand
 	held    packetHeap
 	arrived uint64
-	newest  uint64          // of the packets that went on, by order
-	free    time.Time       // when a narrow link is through with what it was sent so far
-	last    time.Time       // when the last packet goes on, but for those that are held back
-	did     harness.Traffic // what became of packets
+	newest  uint64          // the highest order among the released packets
+	free    time.Time       // when a rate-limited link has sent its backlog
+	last    time.Time       // when the last packet that is not reordered is released
+	did     harness.Traffic // the counters
 }
 
-// packet is one that is held.
+// packet is a held packet.
 type packet struct {
 	due   time.Time
 	order uint64
 	id    uint32
 	size  int
-	whole []byte // from the IP header on, if the line must see it
-	// What happens to it when it goes on.
+	whole []byte // from the IP header on, if the impairment needs the content
+	// These apply when it is released.
 	corrupt, twice bool
 }
 
 func newLine(number uint16) *line { return &line{chance: rand.New(rand.NewPCG(0, uint64(number)))} }
 
-// mostHeld is how many packets a line holds; those that come then are lost.
-const mostHeld = 100_000
+// maxHeld limits the packets that a line holds. Further ones are dropped.
+const maxHeld = 100_000
 
-// become sets the state of the link from now on. Packets that are held already wait no longer than new ones.
+// become changes the link's impairment. Packets that are held already wait no longer than new ones.
 func (l *line) become(i harness.Impairment, now time.Time) {
 	sooner := l.state.Delay + l.state.Jitter - i.Delay - i.Jitter
-	if l.state = i; i.Rate > 0 { // what is queued stays so, and is late by no more than is due now
+	if l.state = i; i.Rate > 0 { // the backlog stays, but a smaller delay applies to it
 		for n := range l.held {
 			l.held[n].due = l.held[n].due.Add(-max(sooner, 0))
 		}
@@ -60,9 +60,9 @@ func (l *line) become(i harness.Impairment, now time.Time) {
 	}
 }
 
-// arrive takes a packet of a size in bytes in, and reports whether it is held: otherwise it is lost.
+// arrive accepts a packet of the given size in bytes, and reports whether it is held. Otherwise it is dropped.
 func (l *line) arrive(now time.Time, id uint32, size int, whole []byte) (held bool) {
-	if l.state.Drop { // it was on its way here before rules knew of the cut
+	if l.state.Drop { // it was queued just before the cut
 		l.did.Dropped += uint64(size)
 		return false
 	}
@@ -80,7 +80,7 @@ func (l *line) arrive(now time.Time, id uint32, size int, whole []byte) (held bo
 		}
 		l.free, due = through, through
 	}
-	if len(l.held) >= mostHeld {
+	if len(l.held) >= maxHeld {
 		l.did.Dropped += uint64(size)
 		return false
 	}
@@ -107,7 +107,7 @@ func (l *line) arrive(now time.Time, id uint32, size int, whole []byte) (held bo
 
 func (l *line) hits(share float64) bool { return share > 0 && l.chance.Float64() < share }
 
-// due takes out the packets that go on by now, in their order, and says how long it is until the next.
+// due removes and returns the packets that are due, in order, and the time until the next one is.
 func (l *line) due(now time.Time) (packets []packet, next time.Duration) {
 	for len(l.held) > 0 && !l.held[0].due.After(now) {
 		p := heap.Pop(&l.held).(packet)
@@ -123,7 +123,7 @@ func (l *line) due(now time.Time) (packets []packet, next time.Duration) {
 	return packets, time.Hour
 }
 
-// lose takes out all packets that are held, which get no further, and returns their numbers.
+// lose drops all held packets, and returns their IDs.
 func (l *line) lose() (ids []uint32) {
 	for _, p := range l.held {
 		l.did.Dropped += uint64(p.size)
@@ -133,7 +133,7 @@ func (l *line) lose() (ids []uint32) {
 	return ids
 }
 
-// flip flips a bit of what a packet carries behind its IP header, and reports whether there is any.
+// flip inverts a random bit after a packet's IP header, and reports false if there is none.
 func (l *line) flip(whole []byte) bool {
 	if len(whole) == 0 {
 		return false
@@ -146,13 +146,13 @@ func (l *line) flip(whole []byte) bool {
 	return true
 }
 
-// packetHeap has the packet that goes on first at its head.
+// packetHeap orders packets by their due time.
 type packetHeap []packet
 
 // Len implements [heap.Interface].
 func (h packetHeap) Len() int { return len(h) }
 
-// Less implements [heap.Interface]: packets that are due at once go on as they came.
+// Less implements [heap.Interface]. Packets with the same due time keep their order.
 func (h packetHeap) Less(i, j int) bool {
 	if !h[i].due.Equal(h[j].due) {
 		return h[i].due.Before(h[j].due)

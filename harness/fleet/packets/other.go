@@ -10,12 +10,12 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-var errNotLinux = errors.New("packet rules are Linux's")
+var errNotLinux = errors.New("packet rules need Linux")
 
 // Probe finds nothing here.
 func Probe() []Capability { return nil }
 
-// Rules are not to be had here.
+// Rules are not supported on this system.
 type Rules struct{}
 
 // NewRules fails here.

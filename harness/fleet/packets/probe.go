@@ -1,16 +1,16 @@
-// Package packets makes the links to one node bad by the kernel's packet rules, in the node's network namespace, and
-// counts what they lose.
+// Package packets impairs the incoming links of one node with the kernel's packet rules, in the node's network
+// namespace, and counts their traffic. It is not meant for users.
 package packets
 
 import "github.com/sunder-dev/sunder/harness"
 
-// Capability is something that a kernel can do to packets, or not.
+// Capability is the result of probing the kernel for one link capability.
 type Capability struct {
 	Name harness.Capability `json:"name"`
-	Lack string             `json:"lack,omitempty"` // why not; empty if it can
+	Lack string             `json:"lack,omitempty"` // why it is unsupported; empty if it works
 }
 
-// Can is what packet rules can do where the kernel lacks nothing.
+// Can returns the capabilities of packet rules, if the kernel has all features.
 func Can() []harness.Capability {
 	return []harness.Capability{
 		harness.LinkCut, harness.LinkLoss, harness.LinkDelay, harness.LinkRate, harness.LinkReorder, harness.LinkDuplicate,
@@ -18,7 +18,7 @@ func Can() []harness.Capability {
 	}
 }
 
-// Lacks returns those of some capabilities that are lacking.
+// Lacks returns the names of the unsupported capabilities.
 func Lacks(probed []Capability) (lacks []harness.Capability) {
 	for _, c := range probed {
 		if c.Lack != "" {

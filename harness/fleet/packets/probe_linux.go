@@ -8,8 +8,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Probe tries what the kernel can do in the network namespace of the process, which should be one of
-// its own: it leaves its traces there.
+// Probe tries each capability in the network namespace of the calling thread. Use a throw-away namespace, because the
+// rules stay behind.
 func Probe() (probed []Capability) {
 	for _, c := range []struct {
 		name harness.Capability
@@ -32,7 +32,7 @@ func Probe() (probed []Capability) {
 	return probed
 }
 
-// tryRules makes the real thing, for a peer that is not there (an address for documentation).
+// tryRules sets real rules for a peer with a documentation address, which does not exist.
 func tryRules(i harness.Impairment) (err error) {
 	peer := netip.MustParseAddr("192.0.2.1")
 	rules, err := NewRules([]netip.Addr{peer})

@@ -27,7 +27,7 @@ const (
 	packetHeader  = 1 // attributes
 	verdictHeader = 2
 	packetPayload = 10
-	packetLength  = 13 // of the whole, if not all of it is copied
+	packetLength  = 13 // the full length, if only a part is copied
 	configCommand = 1
 	configParams  = 2
 	configMaxLen  = 3
@@ -36,29 +36,29 @@ const (
 
 	commandBind = 1
 	copyPacket  = 2
-	flagGSO     = 1 << 2 // segments that the card would cut up come whole, or nothing gets through fast
+	flagGSO     = 1 << 2 // pass GSO segments whole; splitting them is too slow
 
 	verdictDrop   = 0
 	verdictAccept = 1
 )
 
-// queue holds the packets of one link that rules send to it, and sends them on when its line says so. Each link has a
-// queue of its own, with a number and a socket: what a socket can take in before it is read is bounded
-// (net.core.rmem_max, where the process is not root outside of namespaces too), and what is more is lost.
+// queue holds the packets that the rules of one link send to it, and releases them when its line says so. Each link has
+// its own queue number and socket, because a socket's buffer is limited (to net.core.rmem_max, unless the process is
+// root on the host), and packets beyond it are lost.
 type queue struct {
 	number uint16
-	whole  bool // it sees whole packets, and each as it is on the wire; others see their sizes only, several at once
+	whole  bool // it gets the content of single packets; otherwise only the sizes of GSO segments
 	conn   *netlink.Conn
-	raw    *socket.Conn // sends packets again; nil until one is to come twice
+	raw    *socket.Conn // sends duplicates; nil unless the link duplicates packets
 	wait   sync.WaitGroup
 
 	mu     sync.Mutex
 	line   *line
-	wake   chan struct{} // has room for one: something is to go on sooner
+	wake   chan struct{} // signals that a packet may be due sooner
 	closed chan struct{}
 }
 
-// newQueue opens the queue of a number, in a network namespace: an open file, or 0 for that of the calling thread.
+// newQueue opens a queue in a network namespace, given as a file descriptor or as 0 for that of the calling thread.
 func newQueue(namespace int, number uint16, whole, twice bool) (*queue, error) {
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, &netlink.Config{NetNS: namespace})
 	if err != nil {
@@ -81,31 +81,31 @@ func newQueue(namespace int, number uint16, whole, twice bool) (*queue, error) {
 	return q, nil
 }
 
-// againMark is on packets that are sent once more: they pass the rules unseen.
-const againMark = 0x73756e64
+// duplicateMark marks duplicates, so that the rules let them pass.
+const duplicateMark = 0x73756e64
 
-// newRaw opens a socket that sends packets to the namespace's own addresses, whoever they are from.
+// newRaw opens a raw socket that sends packets, with any source, to the namespace's own addresses.
 func newRaw(namespace int) (*socket.Conn, error) {
 	raw, err := socket.Socket(unix.AF_INET, unix.SOCK_RAW, unix.IPPROTO_RAW, "again", &socket.Config{NetNS: namespace})
 	if err != nil {
 		return nil, fmt.Errorf("raw socket: %w", err)
 	}
-	if err := raw.SetsockoptInt(unix.SOL_SOCKET, unix.SO_MARK, againMark); err != nil {
+	if err := raw.SetsockoptInt(unix.SOL_SOCKET, unix.SO_MARK, duplicateMark); err != nil {
 		return nil, errors.Join(fmt.Errorf("raw socket: mark: %w", err), raw.Close())
 	}
 	return raw, nil
 }
 
-// bind asks for the packets of the number.
+// bind subscribes to the queue's number.
 func (q *queue) bind() error {
-	copied, flags := uint32(1), uint32(flagGSO) // to be told how long packets are, some of them must be copied
+	copied, flags := uint32(1), uint32(flagGSO) // the kernel reports the length only if some bytes are copied
 	if q.whole {
 		copied, flags = 0xffff, 0
 	}
 	for _, attribute := range []netlink.Attribute{
 		{Type: configCommand, Data: []byte{commandBind, 0, 0, unix.AF_INET}},
 		{Type: configParams, Data: append(binary.BigEndian.AppendUint32(nil, copied), copyPacket)},
-		{Type: configMaxLen, Data: binary.BigEndian.AppendUint32(nil, mostHeld)},
+		{Type: configMaxLen, Data: binary.BigEndian.AppendUint32(nil, maxHeld)},
 	} {
 		if err := q.configure(attribute); err != nil {
 			return err
@@ -126,11 +126,9 @@ func (q *queue) configure(attributes ...netlink.Attribute) error {
 	return err
 }
 
-// message makes one about the queue of a number.
+// message builds a netlink message about a queue.
 func message(
-	kind, number uint16,
-	flags netlink.HeaderFlags,
-	attributes ...netlink.Attribute,
+	kind, number uint16, flags netlink.HeaderFlags, attributes ...netlink.Attribute,
 ) (m netlink.Message, err error) {
 	body, err := netlink.MarshalAttributes(attributes)
 	if err != nil {
@@ -143,7 +141,7 @@ func message(
 	}, nil
 }
 
-// become sets how bad the link is.
+// become changes the link's impairment.
 func (q *queue) become(i harness.Impairment) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -151,7 +149,7 @@ func (q *queue) become(i harness.Impairment) {
 	q.awake()
 }
 
-// lose drops what is held: nothing that is on its way gets through a cut.
+// lose drops the held packets, because a cut also stops those in flight.
 func (q *queue) lose() {
 	q.mu.Lock()
 	lost := q.line.lose()
@@ -161,7 +159,7 @@ func (q *queue) lose() {
 	}
 }
 
-// did returns what became of the packets so far.
+// did returns the queue's counters.
 func (q *queue) did() harness.Traffic {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -175,7 +173,7 @@ func (q *queue) awake() {
 	}
 }
 
-// read takes in packets until the queue is closed.
+// read receives packets until the queue is closed.
 func (q *queue) read() {
 	for {
 		messages, err := q.conn.Receive()
@@ -188,7 +186,7 @@ func (q *queue) read() {
 			if errors.Is(err, os.ErrClosed) || errors.Is(err, unix.EBADF) {
 				return
 			}
-			continue // an answer to a verdict on a packet that is gone
+			continue // the kernel's error for a verdict on a packet that is gone
 		}
 		now := time.Now()
 		var lost []uint32
@@ -210,7 +208,7 @@ func (q *queue) read() {
 	}
 }
 
-// parsePacket reads which packet a message of the kernel's is about, its size, and what was copied of it.
+// parsePacket returns the ID, the size and the copied bytes of the packet in a message of the kernel.
 func parsePacket(m netlink.Message) (id uint32, size int, payload []byte, ok bool) {
 	if m.Header.Type != queueSubsystem<<8|messagePacket || len(m.Data) < 4 {
 		return 0, 0, nil, false
@@ -233,7 +231,7 @@ func parsePacket(m netlink.Message) (id uint32, size int, payload []byte, ok boo
 	return id, size, payload, ok
 }
 
-// release lets packets go on when they are due.
+// release releases packets when they are due.
 func (q *queue) release() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -254,7 +252,7 @@ func (q *queue) release() {
 	}
 }
 
-// accept lets a packet go on, as it is, with a bit flipped, or twice.
+// accept releases a packet, and corrupts or duplicates it if that was chosen.
 func (q *queue) accept(p packet) {
 	var changed []byte
 	q.mu.Lock()
@@ -274,8 +272,8 @@ func (q *queue) accept(p packet) {
 	}
 }
 
-// judge tells the kernel what becomes of a packet, and what it is to carry if that is not what it did. One that is gone
-// meanwhile, as its namespace is, needs nothing.
+// judge sends the verdict on a packet, with a new payload if that is not nil. It ignores errors, because the packet or
+// its namespace may be gone.
 func (q *queue) judge(id, verdict uint32, payload []byte) {
 	head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, verdict), id)
 	attributes := []netlink.Attribute{{Type: verdictHeader, Data: head}}
@@ -287,7 +285,7 @@ func (q *queue) judge(id, verdict uint32, payload []byte) {
 	}
 }
 
-// close ends the queue; what it holds is lost.
+// close closes the queue, and drops the held packets.
 func (q *queue) close() error {
 	close(q.closed)
 	err := q.conn.Close()

@@ -31,27 +31,26 @@ type Rules struct {
 	table     *nftables.Table
 	chain     *nftables.Chain
 	peers     []netip.Addr
-	namespace int               // an open file; 0 is that of the calling thread
-	queues    map[uint16]*queue // by number; a link that needs none any more keeps its own
-	byTarget  bool              // the rules of queues are of the older kind
+	namespace int               // a file descriptor, or 0 for the calling thread's
+	queues    map[uint16]*queue // by number; they stay open once created
+	byTarget  bool              // use the xtables target NFQUEUE instead of nft_queue
 }
 
-// NewRules makes the table in the network namespace of the calling thread. Its counters live as long as the namespace
-// does.
+// NewRules creates the table in the network namespace of the calling thread. Its counters last as long as the
+// namespace.
 func NewRules(peers []netip.Addr) (*Rules, error) { return newRules(tableName, peers, 0) }
 
-// NewRulesIn makes it in another network namespace, of which an open file is given.
+// NewRulesIn is like NewRules for the network namespace of an open file.
 func NewRulesIn(namespace *os.File, peers []netip.Addr) (*Rules, error) {
 	return newRules(tableName, peers, int(namespace.Fd()))
 }
 
-// NewNamedRules makes a table of another name in the network namespace of the calling thread, for processes that have
-// several.
+// NewNamedRules is like NewRules with another table name, for a namespace that needs several tables.
 func NewNamedRules(table string, peers []netip.Addr) (*Rules, error) {
 	return newRules(table, peers, 0)
 }
 
-// tableName is what the table is called if nobody says otherwise.
+// tableName is the default name of the table.
 const tableName = "sunder"
 
 func newRules(table string, peers []netip.Addr, namespace int) (*Rules, error) {
@@ -64,7 +63,7 @@ func newRules(table string, peers []netip.Addr, namespace int) (*Rules, error) {
 		queues: map[uint16]*queue{},
 	}
 	conn.AddTable(f.table)
-	// Before everybody else who filters, so that what they drop is counted as having passed the link.
+	// Run before all other filters, so that packets that they drop still count as having passed the link.
 	f.chain = conn.AddChain(&nftables.Chain{
 		Name: "links", Table: f.table, Type: nftables.ChainTypeFilter,
 		Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityRef(*nftables.ChainPriorityFilter - 10),
@@ -88,7 +87,7 @@ const (
 	dropped = "dropped-"
 )
 
-// Set brings all links to their states at once, in one transaction; one that is not named is healthy.
+// Set sets the impairments of all links in one transaction. A link that is not named is healthy.
 func (f *Rules) Set(links map[netip.Addr]harness.Impairment) (err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,7 +97,7 @@ func (f *Rules) Set(links map[netip.Addr]harness.Impairment) (err error) {
 		}
 	}
 	if err = f.set(links); errors.Is(err, unix.ENOENT) && !f.byTarget && len(f.queues) > 0 {
-		f.byTarget = true // a kernel without the rule's own kind (nft_queue)
+		f.byTarget = true // the kernel lacks nft_queue
 		err = f.set(links)
 	}
 	return err
@@ -118,7 +117,7 @@ func (f *Rules) queue(link int, i harness.Impairment) (err error) {
 		if n == number && needed {
 			q.become(i)
 		} else {
-			q.become(harness.Impairment{Drop: i.Drop}) // what it holds goes on
+			q.become(harness.Impairment{Drop: i.Drop}) // it releases or drops its remaining packets
 		}
 		if i.Drop {
 			q.lose()
@@ -144,7 +143,7 @@ func (f *Rules) number(link int, i harness.Impairment) (number uint16, whole, ne
 	switch {
 	case i.Duplicate > 0:
 		return uint16(link + 2*len(f.peers)), true, true
-	case i.Corrupt > 0, i.Rate > 0: // several packets at once would make a narrow link stand still
+	case i.Corrupt > 0, i.Rate > 0: // large GSO segments would stall a rate-limited link
 		return uint16(link + len(f.peers)), true, true
 	default:
 		return uint16(link), false, i.Delay > 0 || i.Jitter > 0 || i.Reorder > 0
@@ -153,9 +152,9 @@ func (f *Rules) number(link int, i harness.Impairment) (number uint16, whole, ne
 
 func (f *Rules) set(links map[netip.Addr]harness.Impairment) error {
 	f.conn.FlushChain(f.chain)
-	f.rule([]expr.Any{ // what comes a second time
+	f.rule([]expr.Any{ // duplicates
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: register1},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: register1, Data: binaryutil.NativeEndian.PutUint32(againMark)},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: register1, Data: binaryutil.NativeEndian.PutUint32(duplicateMark)},
 		&expr.Verdict{Kind: expr.VerdictAccept},
 	})
 	for link, p := range f.peers {
@@ -178,7 +177,7 @@ func (f *Rules) set(links map[netip.Addr]harness.Impairment) error {
 	return nil
 }
 
-// toQueue sends packets to a number of the queue.
+// toQueue returns the expression that sends packets to a queue.
 func (f *Rules) toQueue(number uint16) expr.Any {
 	if !f.byTarget {
 		return &expr.Queue{Num: number, Total: 1}
@@ -226,7 +225,7 @@ func count(what string, p netip.Addr) expr.Any {
 	return &expr.Objref{Type: unix.NFT_OBJECT_COUNTER, Name: what + p.String()}
 }
 
-// Traffic returns what came over each link and what was lost there, in bytes.
+// Traffic returns the counters of each link, by sender.
 func (f *Rules) Traffic() (map[netip.Addr]harness.Traffic, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// pageSize is how much of a file is lost with one page.
+// pageSize is the unit of damage.
 const pageSize = 4096
 
 // Damage implements [harness.Rotting].
@@ -24,10 +24,10 @@ func (p *Node) Damage(how harness.Damage, r *rand.Rand) (what string, err error)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.running() {
-		return "", errors.New("the files of a node that runs are not damaged")
+		return "", errors.New("the files of a running node cannot be damaged")
 	}
 	files, err := written(p.spec.DataDir)
-	files = slices.DeleteFunc(files, func(f writtenFile) bool { // written anew at its start
+	files = slices.DeleteFunc(files, func(f writtenFile) bool { // they are rewritten at each start
 		return p.spec.Files[f.name] != ""
 	})
 	switch {
@@ -37,7 +37,7 @@ func (p *Node) Damage(how harness.Damage, r *rand.Rand) (what string, err error)
 		return "", errors.New("it has stored nothing")
 	}
 	if err := errors.Join(os.RemoveAll(p.copies()), copyAll(p.spec.DataDir, p.copies())); err != nil {
-		return "", fmt.Errorf("keep a copy of what is to be damaged: %w", err)
+		return "", fmt.Errorf("back up the files: %w", err)
 	}
 	chosen := files[r.IntN(len(files))]
 	f, err := os.OpenFile(filepath.Join(p.spec.DataDir, chosen.name), os.O_RDWR, 0)
@@ -57,7 +57,7 @@ func (p *Node) Restore() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.running() {
-		return errors.New("the files of a node that runs are not restored")
+		return errors.New("the files of a running node cannot be restored")
 	}
 	if _, err := os.Stat(p.copies()); errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -75,12 +75,10 @@ func (p *Node) Accept() error {
 	return os.RemoveAll(p.copies())
 }
 
-// copies is the directory with the files as they were before they were damaged. It is no part of the node's own, which
-// may be a mount.
+// copies returns the directory for the undamaged files. It is outside the data directory, which may be a mount point.
 func (p *Node) copies() string { return p.spec.DataDir + ".whole" }
 
-// writtenFile is a file with something in it, and its pages that have more than zeros: what lies behind them is room
-// that was reserved.
+// writtenFile is a file and its pages that are not all zeros. The other pages are probably preallocated space.
 type writtenFile struct {
 	name  string
 	pages []int64
@@ -120,7 +118,7 @@ func written(dir string) (files []writtenFile, err error) {
 	return files, err
 }
 
-// damage damages a file at one of some pages, of which each has more than zeros, and says where.
+// damage damages one of the given pages of a file, and describes the position.
 func damage(f *os.File, pages []int64, how harness.Damage, r *rand.Rand) (where string, err error) {
 	at := pages[r.IntN(len(pages))] * pageSize
 	if how == harness.Truncated {
@@ -151,10 +149,10 @@ func damage(f *os.File, pages []int64, how harness.Damage, r *rand.Rand) (where 
 	case harness.Truncated:
 		return fmt.Sprintf("it ends at byte %d", at+int64(i)), f.Truncate(at + int64(i))
 	}
-	return "", fmt.Errorf("files are not damaged by %q", how)
+	return "", fmt.Errorf("unknown kind of damage %q", how)
 }
 
-// copyAll makes to a copy of from, which is on the disk when it returns.
+// copyAll copies a directory, and syncs the copied files.
 func copyAll(from, to string) error {
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
 		return err
@@ -171,7 +169,7 @@ func copyAll(from, to string) error {
 	})
 }
 
-// empty removes what is in a directory, which itself stays: something may be mounted there.
+// empty removes the contents of a directory, but not the directory, which may be a mount point.
 func empty(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {

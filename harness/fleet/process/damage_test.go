@@ -54,7 +54,7 @@ func TestDamage(t *testing.T) {
 	require.NoDirExists(t, n.copies())
 	require.NoError(t, n.Start(t.Context()))
 	_, err = n.Damage(harness.BitFlipped, rand.New(rand.NewPCG(1, 1)))
-	require.ErrorContains(t, err, "a node that runs")
+	require.ErrorContains(t, err, "a running node")
 	require.NoError(t, n.Kill(t.Context()))
 }
 

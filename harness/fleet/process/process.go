@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package process runs nodes as child processes of the controller, for fleets that differ in what networks the
-// processes have. Nodes die with the controller, however it ends.
+// Package process runs nodes as child processes of the controller, for the local and netns fleets. Nodes die with the
+// controller, however it ends. Users need it only to write a similar fleet.
 package process
 
 import (
@@ -30,12 +30,12 @@ type Node struct {
 	mu       sync.Mutex
 	spec     harness.NodeSpec
 	cmd      *exec.Cmd
-	watchdog *os.File // the end that dies with us
+	watchdog *os.File // the write end of the watchdog pipe
 	exited   chan struct{}
 }
 
-// New returns a node that is not started yet, and is reached at the given addresses by port. What it prints goes to
-// log. It is started by the given thread, and ends with it.
+// New returns a node that is not started yet, and is reached at the given addresses, by port. Its output goes to log.
+// The given thread starts it, and it dies with that thread.
 func New(s harness.NodeSpec, addrs map[string]string, log io.Writer, thread Thread) *Node {
 	return &Node{name: s.Name, spec: s, addrs: addrs, log: log, thread: thread}
 }
@@ -73,7 +73,7 @@ func (p *Node) Start(context.Context) error {
 	for name, text := range p.spec.Files {
 		file := filepath.Join(p.spec.DataDir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
-			return fmt.Errorf("give the node its %s: %w", name, err)
+			return fmt.Errorf("write the node's file %s: %w", name, err)
 		}
 	}
 	read, write, err := os.Pipe()
@@ -93,8 +93,8 @@ func (p *Node) Start(context.Context) error {
 	exited := make(chan struct{})
 	p.cmd, p.watchdog, p.exited = cmd, write, exited
 	go func() {
-		_ = cmd.Wait()                                      // how it ended is of no matter: the node's log says more
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // and whatever it has started and left behind
+		_ = cmd.Wait()                                      // the node's log says more than its exit status
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // kill any children that it left behind
 		write.Close()
 		close(exited)
 	}()
@@ -147,7 +147,7 @@ func (p *Node) Wipe(context.Context) (bytes int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.running() {
-		return 0, errors.New("the disk of a node that runs is not wiped")
+		return 0, errors.New("the disk of a running node cannot be wiped")
 	}
 	err = filepath.WalkDir(p.spec.DataDir, func(_ string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
@@ -192,7 +192,7 @@ func (p *Node) Resume(ctx context.Context) error {
 	return p.await(ctx, false)
 }
 
-// await waits until the process is seen to stand still, or to go on.
+// await waits until the process is seen to be stopped, or running.
 func (p *Node) await(ctx context.Context, stopped bool) error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -205,7 +205,7 @@ func (p *Node) await(ctx context.Context, stopped bool) error {
 		case <-p.exited:
 			return errors.New("the process ended")
 		case <-ctx.Done():
-			return fmt.Errorf("the process does not stop or go on: %w", errors.Join(err, ctx.Err()))
+			return fmt.Errorf("the process did not react to the signal: %w", errors.Join(err, ctx.Err()))
 		case <-tick.C:
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// Thread starts children on one thread of the system's that lives until it is closed: the kernel ties Pdeathsig, and a
-// network namespace, to the starting thread, and Go ends threads as it likes (golang/go#27505).
+// Thread starts children from one OS thread, which lives until it is closed. The kernel ties Pdeathsig and the network
+// namespace to the starting thread, and Go may end other threads at any time (golang/go#27505).
 type Thread struct{ jobs chan func() }
 
 // NewThread returns a thread. It runs until [Thread.Close].
@@ -21,8 +21,8 @@ func NewThread() Thread {
 	return t
 }
 
-// run does jobs until there are no more, on a thread that ends then. The main thread never ends, and is what others see
-// of the process: it is kept out of it.
+// run executes jobs on a locked thread, which ends when they do. It avoids the main thread, which never ends, and whose
+// namespaces other programs take for those of the process.
 func (t Thread) run() {
 	runtime.LockOSThread()
 	if syscall.Gettid() == syscall.Getpid() {
@@ -41,7 +41,7 @@ func (t Thread) run() {
 	// The goroutine ends with the thread locked, and the thread with it.
 }
 
-// Do does a job on the thread, and returns what came of it.
+// Do runs a job on the thread, and returns its error.
 func (t Thread) Do(job func() error) error {
 	done := make(chan error)
 	t.jobs <- func() { done <- job() }
@@ -57,7 +57,7 @@ func (t Thread) Start(cmd *exec.Cmd) error {
 // Close ends the thread, and with it the children that it started.
 func (t Thread) Close() { close(t.jobs) }
 
-// isStopped reports whether a process stands still by a signal.
+// isStopped reports whether a signal has stopped a process.
 func isStopped(pid int) (bool, error) {
 	s, err := statusOf(pid)
 	return s.state == 'T', err

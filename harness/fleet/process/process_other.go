@@ -10,13 +10,13 @@ import (
 	"syscall"
 )
 
-// Thread starts children; it matters only on Linux from which thread.
+// Thread starts children. The starting thread matters only on Linux.
 type Thread struct{}
 
 // NewThread returns a thread.
 func NewThread() Thread { return Thread{} }
 
-// Start starts a child, in a process group of its own. That it ends with us is up to a pipe that it reads.
+// Start starts a child in its own process group. The child must exit when its watchdog pipe closes.
 func (Thread) Start(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd.Start()
@@ -25,7 +25,7 @@ func (Thread) Start(cmd *exec.Cmd) error {
 // Close ends the thread.
 func (Thread) Close() {}
 
-// isStopped reports whether a process stands still by a signal.
+// isStopped reports whether a signal has stopped a process.
 func isStopped(pid int) (bool, error) {
 	state, err := exec.Command("ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
 	return strings.HasPrefix(strings.TrimSpace(string(state)), "T"), err

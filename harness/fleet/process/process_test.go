@@ -94,7 +94,7 @@ func TestWipe(t *testing.T) {
 	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
 	require.NoError(t, n.Start(t.Context()))
 	_, err := n.Wipe(t.Context())
-	require.ErrorContains(t, err, "a node that runs")
+	require.ErrorContains(t, err, "a running node")
 	require.NoError(t, n.Kill(t.Context()))
 	bytes, err := n.Wipe(t.Context())
 	require.NoError(t, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// build makes a history of operations. Those of jepsen.independent have values [key value].
+// build converts operations to a history. The values of jepsen.independent are pairs [key value].
 func build(ops []operation, named processes, name string) (*history.History, error) {
 	h := &history.History{}
 	where := func(o *operation) string {
@@ -28,7 +28,7 @@ func build(ops []operation, named processes, name string) (*history.History, err
 	keyed := !transactions && independent(ops)
 	if !transactions && !sets && versioned(ops, keyed) {
 		return nil, fmt.Errorf(
-			"%s: reads answer [version value], as those of Jepsen's tests of etcd and Consul; sunder does not know such",
+			"%s: reads that return [version value], as in Jepsen's tests of etcd and Consul, are not supported",
 			name,
 		)
 	}
@@ -37,13 +37,13 @@ func build(ops []operation, named processes, name string) (*history.History, err
 	unknown := 0 // reads of nil
 	for i := range ops {
 		o := &ops[i]
-		// The order is Jepsen's: an operation that it recorded later ended later, if only by a little.
+		// Keep Jepsen's order: a later operation gets a later time, if only by a nanosecond.
 		last = max(last+1, time.Duration(o.time))
 		if last >= history.Never {
 			return nil, fmt.Errorf("%s: :time %d is too large", where(o), o.time)
 		}
 		if o.kind == history.Fail && o.err == history.Mismatch && o.found == nil {
-			o.err = "mismatch, it is said" // of what, nobody knows: no observation
+			o.err = "mismatch with an unknown value" // without :found, it is not an observation
 		}
 		e := history.Event{At: last, Process: o.process, Kind: o.kind, F: o.f, Err: o.err, Value: o.value}
 		e.ProcessName = names[o.process]
@@ -55,11 +55,11 @@ func build(ops []operation, named processes, name string) (*history.History, err
 			switch {
 			case ok:
 				if json.Unmarshal(key, &e.Key) != nil || key[0] != '"' || json.Valid([]byte(e.Key)) {
-					e.Key = string(key) // a number, or a string that would be taken for one
+					e.Key = string(key) // a number, or a string that looks like one
 				}
 				e.Value = value
 			case o.kind == history.OK || o.kind == history.Invoke:
-				return nil, fmt.Errorf("%s: the value %.200s is no [key value] as those before", where(o), orNil(o.value))
+				return nil, fmt.Errorf("%s: the value %.200s is not a pair [key value] like the earlier ones", where(o), orNil(o.value))
 			default:
 				e.Value = nil
 			}
@@ -67,12 +67,12 @@ func build(ops []operation, named processes, name string) (*history.History, err
 		switch {
 		case o.kind == history.Fail && o.err == history.Mismatch:
 			if e.Value = o.found; string(o.found) == `":another"` {
-				e.Value = nil // nobody knows which
+				e.Value = nil // the value that was found is unknown
 			}
 		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && sets:
 			e.Value = []byte("[]") // in Clojure, nil is an empty collection
 		case o.kind == history.OK && o.f == "read" && isNil(e.Value):
-			e.Kind, e.Value, e.Err = history.Fail, nil, "what was read is not known"
+			e.Kind, e.Value, e.Err = history.Fail, nil, "the value read is unknown"
 			unknown++
 		case o.kind == history.Fail || o.kind == history.Info || o.kind == history.Invoke && o.f == "read":
 			e.Value = nil
@@ -82,20 +82,19 @@ func build(ops []operation, named processes, name string) (*history.History, err
 		}
 	}
 	if !keyed && pairs(ops) {
-		h.Remark("all values are pairs, and are taken for values of one key: reads are not invoked with [key nil]")
+		h.Remark("all values are pairs, but were read as values of one key, because reads are not invoked with [key nil]")
 	}
 	switch {
 	case unknown == 1:
-		h.Remark("a read of nil says nothing, as in Knossos' register")
+		h.Remark("a read of nil was ignored, as in Knossos's register")
 	case unknown > 1:
-		h.Remark(fmt.Sprintf("%d reads of nil say nothing, as in Knossos' register", unknown))
+		h.Remark(fmt.Sprintf("%d reads of nil were ignored, as in Knossos's register", unknown))
 	}
 	return h, nil
 }
 
-// complete gives calls the values that their completions have, as Knossos does: what was asked for may be said, or
-// put into its form, only then. A transaction or an add keeps a value that it has, so that its checker can compare
-// the two.
+// complete copies the values of completions to their invocations, as Knossos does, because some clients fill in the
+// arguments only then. A transaction or an add keeps a value that it has, so that its checker can compare the two.
 func complete(ops []operation) {
 	open := make(map[int]*operation)
 	for i := range ops {
@@ -134,8 +133,7 @@ func triple(o *operation) []json.RawMessage {
 	return three
 }
 
-// versioned reports whether reads are invoked with [nil nil], or [key [nil nil]]: a version and a value will be
-// answered.
+// versioned reports whether reads are invoked with [nil nil] or [key [nil nil]], and so return a version and a value.
 func versioned(ops []operation, keyed bool) bool {
 	for i := range ops {
 		if ops[i].kind != history.Invoke || ops[i].f != "read" {
@@ -165,7 +163,7 @@ func pairs(ops []operation) bool {
 	return some
 }
 
-// independent reports whether values are of jepsen.independent: then even a read is invoked with a pair.
+// independent reports whether the values come from jepsen.independent, where even a read is invoked with a pair.
 func independent(ops []operation) bool {
 	reads, pairs := 0, 0
 	for i := range ops {

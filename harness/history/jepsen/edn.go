@@ -13,21 +13,21 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// scanner reads EDN (github.com/edn-format/edn) and makes JSON of it. It is written by hand since Jepsen's files
-// have what the one library for Go refuses (tagged maps, #object[… 0x1f …]), and a million operations.
+// scanner converts EDN (github.com/edn-format/edn) to JSON. It is written by hand because Jepsen's files have a million
+// operations, and forms that Go's only EDN library refuses (tagged maps, #object[… 0x1f …]).
 type scanner struct {
 	buf    []byte
 	pos    int
 	depth  int
 	keys   int               // depth of the keys of maps
 	fields []byte            // the values of the current operation
-	values []byte            // room for values that are kept
-	names  map[string]string // keywords that were met
+	values []byte            // storage for values that are kept
+	names  map[string]string // interned keywords
 
 	processes processes
 }
 
-// space skips what means nothing: blanks, commas, comments, and forms behind #_.
+// space skips blanks, commas, comments, and forms discarded with #_.
 func (s *scanner) space() error {
 	for s.pos < len(s.buf) {
 		switch c := s.buf[s.pos]; {
@@ -115,7 +115,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 		if tag := s.token(); len(tag) == 0 {
 			return nil, s.unexpected()
 		}
-		return s.value(dst) // the tag says what kind of a thing it is; two that are equal have the same one
+		return s.value(dst) // the tag can be dropped, because equal values have the same one
 	default:
 		token := s.token()
 		if len(token) == 0 {
@@ -128,7 +128,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 	}
 }
 
-// natural reports whether a text is a number as JSON has them too, of digits only.
+// natural reports whether a text is a JSON number that has only digits.
 func natural(text []byte) bool {
 	for _, c := range text {
 		if c < '0' || c > '9' {
@@ -146,7 +146,7 @@ func (s *scanner) unexpected() error {
 	return fmt.Errorf("unexpected %q", r)
 }
 
-// token returns what stands up to the next delimiter.
+// token consumes and returns the text up to the next delimiter.
 func (s *scanner) token() []byte {
 	start := s.pos
 	for s.pos < len(s.buf) && !ends(s.buf[s.pos]) {
@@ -198,7 +198,7 @@ func (s *scanner) sorted(dst []byte, begin, end byte, item func([]byte) ([]byte,
 			break
 		}
 		if len(dst) > start {
-			dst = append(dst, 0) // no JSON text has it
+			dst = append(dst, 0) // a separator that cannot occur in JSON
 		}
 		if dst, err = item(dst); err != nil {
 			return nil, err
@@ -251,7 +251,7 @@ func (s *scanner) text(dst []byte) ([]byte, error) {
 	return nil, errEnd
 }
 
-// unescape knows EDN's escapes, which are not all of JSON's nor of Go's.
+// unescape resolves EDN's escapes, which differ from those of JSON and Go.
 func unescape(raw string) (string, error) {
 	var b strings.Builder
 	for i := 0; i < len(raw); i++ {
@@ -267,16 +267,16 @@ func unescape(raw string) (string, error) {
 			b.WriteByte(c)
 		case 'u':
 			if i+5 > len(raw) {
-				return "", fmt.Errorf("%q is no character", raw[i-1:])
+				return "", fmt.Errorf("%q is not a valid character", raw[i-1:])
 			}
 			n, err := strconv.ParseUint(raw[i+1:i+5], 16, 16)
 			if err != nil {
-				return "", fmt.Errorf("%q is no character", raw[i-1:i+5])
+				return "", fmt.Errorf("%q is not a valid character", raw[i-1:i+5])
 			}
 			b.WriteRune(rune(n))
 			i += 4
 		default:
-			return "", fmt.Errorf(`"\%c" is no escape`, c)
+			return "", fmt.Errorf(`"\%c" is not a valid escape`, c)
 		}
 	}
 	return b.String(), nil
@@ -308,8 +308,8 @@ func appendText(dst []byte, text string) []byte {
 	return append(dst, quoted...)
 }
 
-// appendAtom appends what is neither a collection nor a string. Keywords, symbols, and numbers that JSON has
-// not, become strings.
+// appendAtom appends a form that is neither a collection nor a string. Keywords, symbols, and numbers that JSON lacks
+// become strings.
 func appendAtom(dst []byte, token string) []byte {
 	switch token {
 	case "nil":
@@ -319,7 +319,7 @@ func appendAtom(dst []byte, token string) []byte {
 	}
 	number := strings.TrimPrefix(token, "+")
 	if trimmed := strings.TrimRight(number, "NM"); len(number)-len(trimmed) == 1 {
-		number = trimmed // of any size, or of any precision
+		number = trimmed // the suffixes for arbitrary size and precision
 	}
 	if number == "-0" {
 		number = "0"

@@ -16,8 +16,8 @@ const (
 	add         = "add"
 )
 
-// microOps returns the micro-operations of a value such as [[:r 1 nil] [:append 2 3]], or nil if it is none. A read
-// may lack its result.
+// microOps returns the micro-operations of a value such as [[:r 1 nil] [:append 2 3]], or nil for any other value. A
+// read may lack its result.
 func microOps(value []byte) (ops [][]json.RawMessage) {
 	if !bytes.HasPrefix(value, []byte("[[")) || json.Unmarshal(value, &ops) != nil {
 		return nil
@@ -64,7 +64,7 @@ func assignFunctions(ops []operation) (*operation, error) {
 			transactional && (string(o.value) == "[]" || isTransaction(o.value)):
 			o.f = transaction
 		case o.f == "":
-			return o, errors.New("an operation has no :f, and its value is no transaction")
+			return o, errors.New("an operation has no :f, and its value is not a transaction")
 		}
 		open[o.process] = call{was, o.f}
 	}

@@ -37,7 +37,7 @@ func TestFormsBecomeJSON(t *testing.T) {
 		require.False(t, more, form)
 	}
 	for form, want := range map[string]string{
-		"": "middle of a form", "[1": "middle of a form", "{:a": "middle of a form", `"a`: "middle of a form", `"\q"`: "is no escape", `"\u12"`: "is no character",
+		"": "middle of a form", "[1": "middle of a form", "{:a": "middle of a form", `"a`: "middle of a form", `"\q"`: "is not a valid escape", `"\u12"`: "is not a valid character",
 		"]": "unexpected ']'", strings.Repeat("[", 1000): "nested more than 200 deep", strings.Repeat("#_", 1000): "", "#": "middle of a form",
 	} {
 		s := &scanner{buf: []byte(form)}
@@ -91,20 +91,20 @@ func TestReadIndependent(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"0 invoke write 7 1", "0 ok write 7 1", "1 invoke cas k [1,2]", "1 info cas", "2 invoke read 7", "2 ok read 7 1"}, eventsOf(h))
 	_, err = ReadEDN(strings.NewReader(`{:process 2, :type :invoke, :f :read, :value [7 nil]} {:process 2, :type :ok, :f :read, :value 1}`), "x")
-	require.ErrorContains(t, err, "x:1: the value 1 is no [key value]")
+	require.ErrorContains(t, err, "x:1: the value 1 is not a pair [key value]")
 }
 
 func TestReadEDNRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		`hello`:                              "h.edn:1: an operation is a map",
+		`hello`:                              "h.edn:1: an operation must be a map",
 		strings.Repeat("#_", 100_000) + "{}": "nested more than 200 deep",
 		`{:process 0 :type :invoke :f :read :value [1 [nil nil]]} {:process 0 :type :ok :f :read :value [1 [1 3]]}`: "[version value]",
 		`{:process 0 :type :invoke :f :read :value [nil nil]} {:process 0 :type :ok :f :read :value [1 3]}`:         "[version value]",
 		`{:process 0 :type :invoke :f :read :time 9223372036854775807}`:                                             "is too large",
 		"\n{:process 0, :type :invoke :f :read} {:type :ok}":                                                        "h.edn:2: an operation has no :process",
-		`{:process 0 :type :okay :f :read}`:                                                                         "an operation has a :type of",
-		`{:process 0 :type :ok :f "read"}`:                                                                          `and a keyword as :f, not ":ok" and "read"`,
-		`{:process 0 :process 1}`:                                                                                   ":process comes twice",
+		`{:process 0 :type :okay :f :read}`:                                                                         ":type must be",
+		`{:process 0 :type :ok :f "read"}`:                                                                          `and :f a keyword, got ":ok" and "read"`,
+		`{:process 0 :process 1}`:                                                                                   ":process appears twice",
 		"[{:process 0 :type :invoke :f :read}":                                                                      "middle of a form",
 		"[{:process 0 :type :invoke :f :read}] 4":                                                                   "more after the operations",
 		"{:process 0 :type :invoke":                                                                                 "middle of a form",
@@ -116,11 +116,11 @@ func TestReadEDNRefuses(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 	_, err := ReadLog(strings.NewReader("INFO  jepsen.util - 0  :invoke\n"), "l")
-	require.ErrorContains(t, err, "l:1: a process is followed by")
+	require.ErrorContains(t, err, "l:1: a process must be followed by")
 	_, err = ReadLog(strings.NewReader("INFO  jepsen.util - 0  :invoke  :write  17"), "l")
-	require.ErrorContains(t, err, "l:1: the line does not end")
+	require.ErrorContains(t, err, "l:1: the last line has no newline")
 	_, err = ReadLog(strings.NewReader("nothing\n"), "l")
-	require.ErrorContains(t, err, "there is no line of an operation")
+	require.ErrorContains(t, err, "no line is an operation")
 }
 
 // What is written is read again as it was.
@@ -148,9 +148,9 @@ func TestWriteEDN(t *testing.T) {
 	again, err := ReadEDN(&b, "x")
 	require.NoError(t, err)
 	want := eventsOf(h)[1:]
-	want[len(want)-1] = "2 fail read a  what was read is not known" // a nil is no value to Jepsen
+	want[len(want)-1] = "2 fail read a  the value read is unknown" // a nil is no value to Jepsen
 	require.Equal(t, want, eventsOf(again))
-	require.Equal(t, []string{"a read of nil says nothing, as in Knossos' register"}, again.Remarks())
+	require.Equal(t, []string{"a read of nil was ignored, as in Knossos's register"}, again.Remarks())
 
 	key := "b"
 	require.NoError(t, WriteEDN(&b, h, &key))
@@ -164,7 +164,7 @@ func TestWriteEDN(t *testing.T) {
 // A mismatch that somebody else reports may be anything; ours says what was found, or that something was.
 func TestMismatches(t *testing.T) {
 	for text, want := range map[string]string{
-		`:error :mismatch`: "0 fail cas   mismatch, it is said", `:error "mismatch", :found 7`: "0 fail cas  7 mismatch", `:error "mismatch", :found :another`: "0 fail cas   mismatch",
+		`:error :mismatch`: "0 fail cas   mismatch with an unknown value", `:error "mismatch", :found 7`: "0 fail cas  7 mismatch", `:error "mismatch", :found :another`: "0 fail cas   mismatch",
 	} {
 		h, err := ReadEDN(strings.NewReader(`{:process 0, :type :invoke, :f :cas, :value [1 2]} {:process 0, :type :fail, :f :cas, :value [1 2], `+text+`}`), "x")
 		require.NoError(t, err)
@@ -227,12 +227,12 @@ func TestReadLogsOfAnyAge(t *testing.T) {
 func TestReadTextRefuses(t *testing.T) {
 	const good = "0\t:invoke\t:write\t17\n0\t:ok\t:write\t17\n"
 	for text, want := range map[string]string{
-		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1":       "h.txt:4: the line does not end",
+		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1":       "h.txt:4: the last line has no newline",
 		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1 2 x\n": `h.txt:4: there is more after the value: "2 x"`,
 		"1\t:invoke\t:read\tnil :x\n":                    "there is more after the value",
-		"this is garbage\n":                              "h.txt:3: a process is followed by",
-		"worker :okk :read 3\n":                          "h.txt:3: a process is followed by",
-		"a 1 :ok :read 77\n":                             "h.txt:3: a process is followed by",
+		"this is garbage\n":                              "h.txt:3: a process must be followed by",
+		"worker :okk :read 3\n":                          "h.txt:3: a process must be followed by",
+		"a 1 :ok :read 77\n":                             "h.txt:3: a process must be followed by",
 	} {
 		_, err := ReadText(strings.NewReader(good+text), "h.txt")
 		require.ErrorContains(t, err, want, text)
@@ -262,11 +262,11 @@ func TestReadJSONRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"[" + good + "][]": "more after the array",
 		"[" + good + "] x": "more after the array",
-		"[" + good + `,{"process":1,"type":"invoke","f":"write","value":9,"value":1}]`: "operation 2 is none",
+		"[" + good + `,{"process":1,"type":"invoke","f":"write","value":9,"value":1}]`: "operation 2 is invalid",
 		"[" + good + `,{"process":1,"type":"invoke","f":"write","Value":9,"value":1}]`: `field "Value" is unknown`,
 		"[" + good + `,{"type":"invoke","f":"write","value":1}]`:                       "operation 2: an operation has no :process",
-		"[" + good + `,null]`: "null is no value",
-		"[" + good:            "is none",
+		"[" + good + `,null]`: "null is not allowed",
+		"[" + good:            "the array does not end",
 	} {
 		_, err := ReadJSON(strings.NewReader(text), "h.json")
 		require.ErrorContains(t, err, want, text)

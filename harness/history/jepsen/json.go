@@ -21,7 +21,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	array := bytes.HasPrefix(bytes.TrimSpace(limited.text), []byte("["))
 	d := json.NewDecoder(limited)
 	limited.consumed = d.InputOffset
-	const wanted = "it begins as JSON operations, as " + `[{"process":0,"type":"invoke","f":"write","value":1}]`
+	const wanted = "expected JSON operations such as " + `[{"process":0,"type":"invoke","f":"write","value":1}]`
 	if array {
 		_, _ = d.Token() // the bracket
 	}
@@ -33,7 +33,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %s; operation %d is none: %w", name, wanted, i, err)
+			return nil, fmt.Errorf("%s: %s; operation %d is invalid: %w", name, wanted, i, err)
 		}
 		if o.pos = -1 - i; client {
 			ops = append(ops, o)
@@ -41,7 +41,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	}
 	if array {
 		if _, err := d.Token(); err != nil && limited.broken == nil {
-			return nil, fmt.Errorf("%s: %s, and is none: the array does not end: %w", name, wanted, err)
+			return nil, fmt.Errorf("%s: %s, but the array does not end: %w", name, wanted, err)
 		}
 	}
 	switch _, err := d.Token(); {
@@ -79,7 +79,7 @@ func (l *lookahead) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// operationJSON is an operation as tools beside Jepsen write it.
+// operationJSON is an operation in the JSON format of tools such as Maelstrom and elle-cli.
 type operationJSON struct {
 	Index   json.RawMessage `json:"index"`
 	Process json.RawMessage `json:"process"`
@@ -109,7 +109,7 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 		return o, false, err
 	}
 	if o.kind = kinds[":"+strings.TrimPrefix(e.Type, ":")]; o.kind == 0 {
-		return o, false, errors.New("its type is none of invoke, ok, fail, info")
+		return o, false, errors.New("its type is not one of invoke, ok, fail, info")
 	}
 	o.f, o.err = s.name([]byte(strings.TrimPrefix(e.F, ":"))), s.note(compact(e.Error))
 	o.value, o.found = compact(e.Value), compact(e.Found)
@@ -122,17 +122,17 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 // fieldsJSON are the fields that have a meaning.
 var fieldsJSON = []string{"process", "type", "f", "value", "time", "error", "found"}
 
-// checkFields refuses an object with a field that comes twice, or with a known one in other letters. Both are mistakes
-// that would change the history unnoticed.
+// checkFields refuses an object with a duplicate field, or with a known field in the wrong case. Both mistakes would
+// change the history unnoticed.
 func checkFields(text []byte) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	switch token, err := d.Token(); {
 	case err != nil:
 		return err
 	case token == nil:
-		return errors.New("null is no value of it")
+		return errors.New("null is not allowed")
 	case token != json.Delim('{'):
-		return errors.New("it is no object")
+		return errors.New("it is not an object")
 	}
 	seen := make(map[string]bool, len(fieldsJSON))
 	for d.More() {
@@ -142,7 +142,7 @@ func checkFields(text []byte) error {
 		}
 		name, _ := token.(string) // the decoder allows nothing else here
 		if seen[name] {
-			return fmt.Errorf("field %.40q comes twice", name)
+			return fmt.Errorf("field %.40q appears twice", name)
 		}
 		if seen[name] = true; len(seen) > limits.EventFields {
 			return limits.ErrEventFields
@@ -163,7 +163,7 @@ func checkFields(text []byte) error {
 	return nil
 }
 
-// compact returns a value without the line breaks and blanks of a file that is written for readers.
+// compact removes the white space of a pretty-printed value.
 func compact(value json.RawMessage) json.RawMessage {
 	var out bytes.Buffer
 	if json.Compact(&out, value) != nil { // no value

@@ -15,8 +15,8 @@ import (
 // logger matches the namespaces that log operations.
 var logger = regexp.MustCompile(`jepsen\.(util|print)`)
 
-// ReadLog reads the lines that Jepsen logs of each operation, as in `INFO  jepsen.util - 0  :invoke  :write  3`. Since
-// Jepsen 0.3.12 the logger is jepsen.print. Other lines are skipped. The order of the lines is the only clock.
+// ReadLog reads the lines that Jepsen logs for each operation, such as `INFO  jepsen.util - 0  :invoke  :write  3`.
+// Since Jepsen 0.3.12 the logger is jepsen.print. Other lines are skipped. The order of the lines is the only clock.
 func ReadLog(r io.Reader, name string) (*history.History, error) {
 	return readLines(r, name, "INFO  jepsen.util - 0  :invoke  :write  3", func(line []byte) ([]byte, bool) {
 		at := logger.FindIndex(line)
@@ -24,14 +24,14 @@ func ReadLog(r io.Reader, name string) (*history.History, error) {
 			return nil, false
 		}
 		rest := line[at[1]:]
-		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte(":")), " \t") // as of Jepsen 0.2
+		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte(":")), " \t") // the format of Jepsen 0.2
 		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte("-")), " \t")
 		return rest, begins(rest)
 	})
 }
 
-// ReadText reads a history.txt, which lies beside each history.edn: `0  :invoke  :write  3`, one operation a line.
-// The error of a :fail or :info may continue on further lines, of which none is kept.
+// ReadText reads a history.txt, which Jepsen writes beside each history.edn, with lines such as `0  :invoke  :write
+// 3`. The error of a :fail or :info may continue on further lines, which are skipped.
 func ReadText(r io.Reader, name string) (*history.History, error) {
 	inError := false
 	return readLines(r, name, "0  :invoke  :write  3", func(line []byte) ([]byte, bool) {
@@ -50,8 +50,8 @@ func ReadText(r io.Reader, name string) (*history.History, error) {
 	})
 }
 
-// begins reports whether a line of a log begins as one of an operation: with a process, which is a number or a
-// keyword, or with any word and a kind.
+// begins reports whether a log line starts like an operation: with a process, which is a number or a keyword, or with
+// any word and a type.
 func begins(line []byte) bool {
 	s := &scanner{buf: line}
 	process := string(s.token())
@@ -61,7 +61,7 @@ func begins(line []byte) bool {
 	return s.space() == nil && kinds[string(s.token())] != 0
 }
 
-// readLines reads operations, one a line. The function part returns that part of a line which is one, if any is.
+// readLines reads one operation from each line. The function part returns the operation in a line, if there is one.
 func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte, bool)) (*history.History, error) {
 	var ops []operation
 	var named processes
@@ -81,7 +81,7 @@ func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte
 				return nil
 			}
 			if rest[len(rest)-1] != '\n' {
-				return errors.New("the line does not end, so that its value may have been cut: end it if it is whole")
+				return errors.New("the last line has no newline, so it may be truncated; add one if it is complete")
 			}
 			s := &scanner{buf: rest}
 			number, client := named.number(string(s.token()))
@@ -102,12 +102,12 @@ func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte
 		}
 	}
 	if len(ops) == 0 {
-		return nil, fmt.Errorf("%s: there is no line of an operation, as %s", name, example)
+		return nil, fmt.Errorf("%s: no line is an operation such as %s", name, example)
 	}
 	return build(ops, named, name)
 }
 
-// fromLine reads what follows the process. It returns the error that the line tells.
+// fromLine reads the fields after the process, and returns the operation's error text.
 func (o *operation) fromLine(s *scanner) (note string, err error) {
 	if err := s.space(); err != nil {
 		return "", err
@@ -118,7 +118,7 @@ func (o *operation) fromLine(s *scanner) (note string, err error) {
 	}
 	f := s.token()
 	if !known || len(f) < 2 || f[0] != ':' {
-		return "", errors.New("a process is followed by :invoke, :ok, :fail or :info, and a keyword")
+		return "", errors.New("a process must be followed by :invoke, :ok, :fail or :info, and a keyword")
 	}
 	o.kind, o.f = kind, string(f[1:])
 	if o.value, err = s.value(nil); err != nil {

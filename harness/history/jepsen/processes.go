@@ -8,10 +8,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// processes numbers clients that have names and no numbers of their own.
+// processes assigns numbers to clients that have names.
 type processes map[string]int
 
-// firstNamed is the first number that a named process gets. A process whose number is as large has it for a name.
+// firstNamed is the first number for a named process. A process number this large is treated as a name.
 const firstNamed = 1 << 24
 
 // number returns the number of a process, or false if it is the nemesis. "1" and 1 are two processes.

@@ -1,10 +1,10 @@
-// Package jepsen reads histories that Jepsen recorded, and writes ours for its checkers: so anybody can hold
-// sunder's verdict against Knossos', and Knossos' against sunder's.
+// Package jepsen reads histories that Jepsen recorded, and writes sunder's histories for Jepsen's checkers, so that the
+// verdicts of sunder and Knossos can be compared. It is meant for users.
 //
-// Of a foreign history only clients' operations are taken. What they mean is what Knossos takes them for: a read that
-// is :ok and nil says nothing of what the register holds, the value of a completion counts and not that of the call,
-// and every process but :nemesis is a client. A :fail of a compare-and-set may mean anything that did not happen, so
-// that it is no observation, unless it says what was :found, as what we write does.
+// Only the clients' operations are imported, with the meaning that Knossos gives them: an :ok read of nil says nothing
+// about the register, the value of a completion overrides that of its invocation, and every process but :nemesis is a
+// client. A compare-and-set may :fail for any reason, so it is not an observation unless it has the field :found, which
+// [WriteEDN] adds.
 package jepsen
 
 import (
@@ -20,15 +20,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// operation is an event as Jepsen has it.
+// operation is an event in Jepsen's form.
 type operation struct {
 	process int // or noProcess
 	kind    history.Kind
 	f       string // empty if the history does not say
 	value   []byte // JSON
-	time    int64  // ns; before 0 if it is not known
+	time    int64  // in nanoseconds; negative if unknown
 	err     string
-	found   []byte // by a compare-and-set that failed; ours
+	found   []byte // the value that a failed compare-and-set found; an extension of sunder
 	pos     int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
 }
 
@@ -54,7 +54,7 @@ func ReadEDN(r io.Reader, name string) (*history.History, error) {
 
 // operations reads maps, or a vector or a list of them, to the end of the text.
 func (w *window) operations() (ops []operation, err error) {
-	var end byte // of the collection, if it is one
+	var end byte // the closing bracket, if there is a collection
 	err = w.next(func() error {
 		more, err := w.more()
 		if more && err == nil {
@@ -109,7 +109,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 	if begins, err := s.eat('{'); err != nil || !begins {
 		return o, false, errors.Join(
 			err,
-			errors.New("an operation is a map, as {:process 0, :type :invoke, :f :read, :value nil}"),
+			errors.New("an operation must be a map such as {:process 0, :type :invoke, :f :read, :value nil}"),
 		)
 	}
 	has := make(map[string]bool, 8)
@@ -130,7 +130,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 			return o, false, err
 		}
 		if has[field] {
-			return o, false, fmt.Errorf("%.40s comes twice", field)
+			return o, false, fmt.Errorf("%.40s appears twice", field)
 		}
 		if has[field] = true; len(has) > limits.EventFields {
 			return o, false, limits.ErrEventFields
@@ -167,11 +167,8 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 	}
 	o.kind, o.f = kinds[s.name(bytes.Trim(kind, `"`))], s.name(bytes.Trim(f, `"`))
 	if o.kind == 0 || !isNil(f) && (len(o.f) < 2 || o.f[0] != ':') {
-		return o, false, fmt.Errorf(
-			"an operation has a :type of :invoke, :ok, :fail, :info, and a keyword as :f, not %.40s and %.40s",
-			orNil(kind),
-			orNil(f),
-		)
+		return o, false, fmt.Errorf(":type must be :invoke, :ok, :fail or :info, and :f a keyword, got %.40s and %.40s",
+			orNil(kind), orNil(f))
 	}
 	if o.f = strings.TrimPrefix(o.f, ":"); isNil(f) {
 		o.f = ""
@@ -201,7 +198,7 @@ func (s *scanner) keep(value []byte) []byte {
 	return s.values[start:len(s.values):len(s.values)]
 }
 
-// name returns a text of which there are few.
+// name interns a text.
 func (s *scanner) name(text []byte) string {
 	if name, ok := s.names[string(text)]; ok {
 		return name
@@ -216,7 +213,7 @@ func (s *scanner) name(text []byte) string {
 	return name
 }
 
-// note returns an :error in words.
+// note converts an :error to text.
 func (s *scanner) note(v []byte) string {
 	var text string
 	switch {

@@ -15,7 +15,7 @@ type window struct {
 	r      io.Reader
 	text   []byte // the buffered part of the stream; the scanner's buf is a prefix of it
 	ended  bool
-	broken error // kept the stream from being read
+	broken error // the read error, if any
 
 	line, counted int // text[counted] is on this line
 }
@@ -35,7 +35,7 @@ func (w *window) next(read func() error) error {
 	w.buf = w.text[:min(len(w.text), start+maxStep+1)]
 	err := read()
 	if w.pos-start > maxStep {
-		// The error is to name the line on which the operation begins.
+		// Make the error name the line on which the operation begins.
 		w.pos = len(w.buf) - len(bytes.TrimLeft(w.buf[start:], " ,\t\r\n")) + 1
 		return limits.ErrEventBytes
 	}

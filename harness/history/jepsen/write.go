@@ -11,9 +11,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// WriteEDN writes the clients' operations of a history as Jepsen would have recorded them, one map a line. With
-// a key it writes those on that key, for the models of a single register; without one the values are
-// those of jepsen.independent, [key value], as soon as there is more than one key.
+// WriteEDN writes the clients' operations of a history as Jepsen would have recorded them, one map on each line. Given
+// a key, it writes only the operations on that key, for a model of a single register. Otherwise, if there are several
+// keys, the values are pairs [key value] as in jepsen.independent.
 func WriteEDN(w io.Writer, h *history.History, key *string) error {
 	keys := make(map[string]bool)
 	for e := range h.Events() {
@@ -28,10 +28,10 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 	b := bufio.NewWriter(w)
 	index := 0
 	var line []byte
-	// In Jepsen a completion repeats what was asked for.
+	// In Jepsen, a completion repeats the arguments of its invocation.
 	asked := make(map[int]history.Event)
 	for e := range h.Events() {
-		if e.Process < 0 || notes.Lasts(e.F) { // of which Jepsen's models know nothing
+		if e.Process < 0 || notes.Lasts(e.F) { // Jepsen's models have no watches
 			continue
 		}
 		if e.Kind == history.Invoke {
@@ -48,18 +48,11 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 			value = call.Value
 		}
 		f := e.F
-		if f == "delete" { // Knossos knows no such thing, and a register that holds nil is the same
+		if f == "delete" { // Knossos has no delete, and writing nil is equivalent
 			f, value = "write", nil
 		}
-		line = fmt.Appendf(
-			line[:0],
-			"{:index %d, :time %d, :type :%s, :process %d, :f :%s, :value ",
-			index,
-			e.At,
-			e.Kind,
-			e.Process,
-			keyword(f),
-		)
+		line = fmt.Appendf(line[:0], "{:index %d, :time %d, :type :%s, :process %d, :f :%s, :value ",
+			index, e.At, e.Kind, e.Process, keyword(f))
 		if ops := microOps(value); f == transaction && ops != nil {
 			line = appendMicro(line, ops)
 		} else if key == nil && len(keys) > 1 {
@@ -71,7 +64,7 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 		if e.Err != "" {
 			line = appendText(append(line, ", :error "...), e.Err)
 		}
-		if e.Err == history.Mismatch { // that it says so at all sets ours apart from others' mismatches
+		if e.Err == history.Mismatch { // :found marks the failure as an observation
 			line = append(line, ", :found "...)
 			if len(e.Value) > 0 {
 				line = appendEDN(line, e.Value)
@@ -104,7 +97,7 @@ func appendMicro(dst []byte, ops [][]json.RawMessage) []byte {
 	return append(dst, ']')
 }
 
-// keyword makes sure that a name is one word.
+// keyword replaces the characters that an EDN keyword cannot have.
 func keyword(f string) string {
 	return string(bytes.Map(func(r rune) rune {
 		if r == '-' || r == '_' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
@@ -114,7 +107,7 @@ func keyword(f string) string {
 	}, []byte(f)))
 }
 
-// appendEDN appends a JSON value as EDN. What is no JSON, as an empty value, is nil.
+// appendEDN appends a JSON value as EDN. Invalid or empty JSON becomes nil.
 func appendEDN(dst []byte, value json.RawMessage) []byte {
 	if natural(value) {
 		return append(dst, value...)

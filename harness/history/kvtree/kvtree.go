@@ -1,5 +1,5 @@
 // Package kvtree defines the requests and answers of a hierarchical key-value store with sessions, such as Consul's, as
-// the workload tree records them.
+// the workload tree records them. Users need it only to run that workload on their own target.
 //
 // Every request stays within one tree: the keys below a root such as "t0.3/". The key of a call begins with the root,
 // and the keys in requests and answers are relative to it.
@@ -82,8 +82,8 @@ type Op struct {
 	Session string `json:"session,omitempty"`
 	// Separator makes Keys cut each key after its first occurrence behind the prefix.
 	Separator string `json:"separator,omitempty"`
-	// Deletes says that a new session deletes its keys when it ends, instead of releasing them. LockDelay is for how many
-	// milliseconds they cannot be locked then.
+	// Deletes says that a new session deletes its keys when it ends, instead of releasing them. LockDelay is how many
+	// milliseconds they then cannot be locked.
 	Deletes   bool  `json:"deletes,omitempty"`
 	LockDelay int64 `json:"lock_delay_ms,omitempty"`
 }
@@ -106,7 +106,7 @@ type Request struct {
 	// Ops has one operation, unless Txn is set.
 	Ops []Op `json:"ops"`
 	Txn bool `json:"txn,omitempty"`
-	// After makes a read block until its index is higher, for at most Patience milliseconds.
+	// After makes a read block until its index exceeds After, for at most Patience milliseconds.
 	After    uint64 `json:"after,omitempty"`
 	Patience int64  `json:"patience_ms,omitempty"`
 	Flaw     Flaw   `json:"flaw,omitempty"`
@@ -133,7 +133,7 @@ type Entry struct {
 type Answer struct {
 	Entries []Entry  `json:"entries,omitempty"`
 	Keys    []string `json:"keys,omitempty"`
-	// Index is that of a read outside a transaction: X-Consul-Index.
+	// Index is the X-Consul-Index of a read outside a transaction.
 	Index uint64 `json:"index,omitempty"`
 	// Session is the ID of a new session.
 	Session string `json:"session,omitempty"`

@@ -8,20 +8,20 @@ import (
 	"unicode/utf8"
 )
 
-// KV is a key and what it holds. It is written as an array, in the order of its fields: histories are full of them.
+// KV is a key with its value and metadata. It is encoded as an array, in the order of its fields, to keep histories
+// small.
 type KV struct {
 	Key, Value string
-	// Create is the revision that created the key, Mod that which changed it last, and Version how often it was changed
+	// Create is the revision that created the key, and Mod the one that last changed it. Version counts its changes
 	// since it was created.
 	Create, Mod, Version int64
 	Lease                int64 // 0 is none
 }
 
-// UnknownValue is the value of a key in a model if the real value is not known, because one of several changes in
-// doubt has set it.
+// UnknownValue is the value of a key in a model if one of several indeterminate changes has set it.
 const UnknownValue = "\x00unknown"
 
-// Is reports whether a key of a model can be one that a store has told of.
+// Is reports whether a key of a model matches one that a store returned.
 func (kv KV) Is(told KV) bool {
 	if kv.Value == UnknownValue {
 		kv.Value = told.Value
@@ -29,12 +29,12 @@ func (kv KV) Is(told KV) bool {
 	return kv == told
 }
 
-// String writes what a key holds, for people.
+// String describes the key for a message.
 func (kv KV) String() string {
 	return fmt.Sprintf("%s = %s (revision %d)", kv.Key, kv.Value, kv.Mod)
 }
 
-// KVs are keys as they are written: [["k","v",2,5,2,0], ...].
+// KVs is a list of keys, encoded as [["k","v",2,5,2,0], ...].
 type KVs []KV
 
 // MarshalJSON implements [json.Marshaler].
@@ -59,7 +59,7 @@ func (kv KV) append(b []byte) []byte {
 	return append(b, ']')
 }
 
-// appendText writes a text as JSON.
+// appendText appends a JSON string.
 func appendText(b []byte, text string) []byte {
 	plain := true
 	for i := range len(text) {
@@ -68,7 +68,7 @@ func appendText(b []byte, text string) []byte {
 	if plain {
 		return append(append(append(b, '"'), text...), '"')
 	}
-	quoted, _ := json.Marshal(text) // a text
+	quoted, _ := json.Marshal(text) // cannot fail for a string
 	return append(b, quoted...)
 }
 
@@ -80,16 +80,16 @@ func (kvs *KVs) UnmarshalJSON(b []byte) error {
 	return r.done()
 }
 
-// Event is a change of a key, as a watch was told of it.
+// Event is a change of a key that a watch received.
 type Event struct {
 	KV
-	// Deleted says that the key is gone: of the rest, only Mod says something.
+	// Deleted says that the key was deleted. Only Key and Mod are set then.
 	Deleted bool
-	// Prev is what the key held before; nil if it was not asked for, or there was nothing.
+	// Prev is the key before the change. It is nil if it was not requested, or the key did not exist.
 	Prev *KV
 }
 
-// String writes a change for people.
+// String describes the change for a message.
 func (e Event) String() string {
 	if e.Deleted {
 		return fmt.Sprintf("%s deleted (revision %d)", e.Key, e.Mod)
@@ -97,14 +97,14 @@ func (e Event) String() string {
 	return e.KV.String()
 }
 
-// Equal reports whether two changes are the same, and found the same.
+// Equal reports whether two events are equal, including Prev.
 func (e Event) Equal(other Event) bool {
 	return e.KV == other.KV && e.Deleted == other.Deleted && (e.Prev == nil) == (other.Prev == nil) &&
 		(e.Prev == nil || *e.Prev == *other.Prev)
 }
 
-// Events are written as keys are: [["k","v",2,5,2,0],0] is a put, and 1 in place of 0 a deletion; what the key held
-// before comes third: [[[...],0,[...]], ...].
+// Events is a list of events. A put is encoded as [["k","v",2,5,2,0],0], and a deletion has 1 in place of 0. Prev, if
+// there is one, is a third element.
 type Events []Event
 
 // MarshalJSON implements [json.Marshaler].
@@ -148,13 +148,13 @@ func (events *Events) UnmarshalJSON(b []byte) error {
 	return r.done()
 }
 
-// reader reads arrays of texts and numbers as this package writes them, or anybody who leaves out spaces.
+// reader parses JSON arrays of strings and integers that contain no white space.
 type reader struct {
 	rest []byte
 	err  error
 }
 
-var errForm = errors.New("keys are written as [\"key\",\"value\",create,mod,version,lease], without spaces")
+var errForm = errors.New("keys must be written as [\"key\",\"value\",create,mod,version,lease], without spaces")
 
 func (r *reader) fail() {
 	if r.err == nil {

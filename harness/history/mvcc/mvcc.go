@@ -1,9 +1,10 @@
 // Package mvcc defines how histories record the requests to a store with numbered revisions, such as etcd, and its
-// answers. It also contains a model of such a store, which computes what the answers must be.
+// answers. It also contains a model of such a store, which computes the correct answers. Users need it only to run the
+// workloads kv and watch on their own target.
 //
 // The terms are those of etcd. Each transaction that changes something creates the next revision of the whole store.
-// Each key has the revision that created it, the revision that changed it last, and a version, which counts its
-// changes since it was created.
+// Each key has the revision that created it, the revision that changed it last, and a version, which counts its changes
+// since it was created.
 package mvcc
 
 import (
@@ -20,11 +21,11 @@ type Op struct {
 	Delete *Delete `json:"delete,omitempty"`
 	Range  *Range  `json:"range,omitempty"`
 	Txn    *Txn    `json:"txn,omitempty"`
-	// What is asked of leases, and of the past.
+	// The operations on leases.
 	Grant     *Lease `json:"grant,omitempty"`
 	KeepAlive *Lease `json:"keepalive,omitempty"`
 	Revoke    *Lease `json:"revoke,omitempty"`
-	// Compact is the revision below which the past is to be forgotten.
+	// Compact is the revision below which the store discards its history.
 	Compact int64  `json:"compact,omitempty"`
 	Watch   *Watch `json:"watch,omitempty"`
 	// TimeToLive asks how long a lease has left.
@@ -38,15 +39,14 @@ type Put struct {
 	Key   string `json:"key"`
 	Value string `json:"value,omitempty"`
 	Lease int64  `json:"lease,omitempty"`
-	// Prev asks for what the key held.
+	// Prev requests the key's previous value.
 	Prev bool `json:"prev,omitempty"`
-	// KeepValue and KeepLease leave what the key has; it must be there.
+	// KeepValue and KeepLease leave the key's value or lease unchanged. The key must exist.
 	KeepValue bool `json:"keep_value,omitempty"`
 	KeepLease bool `json:"keep_lease,omitempty"`
 }
 
-// Span is a key, or, with an end, all keys from it up to the end, which is not part of it. "\x00" is an end after all
-// keys.
+// Span is one key or, if End is set, the half-open range from Key to End. An End of "\x00" means no upper limit.
 type Span struct {
 	Key string `json:"key"`
 	End string `json:"end,omitempty"`
@@ -60,7 +60,7 @@ func (s Span) Has(key string) bool {
 	return key >= s.Key && (key < s.End || s.End == "\x00")
 }
 
-// String writes a span for people: a key, a prefix, or both ends.
+// String describes the span for a message: as a key, a prefix, or a range.
 func (s Span) String() string {
 	switch {
 	case s.End == "":
@@ -90,7 +90,7 @@ func prefixEnd(text string) string {
 // Delete deletes keys.
 type Delete struct {
 	Span
-	// Prev asks for what they held.
+	// Prev requests the previous values.
 	Prev bool `json:"prev,omitempty"`
 }
 
@@ -98,28 +98,28 @@ type Delete struct {
 type Range struct {
 	Span
 	Limit int64 `json:"limit,omitempty"`
-	// Sort is what the answer is sorted by; empty is by key.
+	// Sort is the field that the answer is sorted by. The default is the key.
 	Sort       Field `json:"sort,omitempty"`
 	Descending bool  `json:"descending,omitempty"`
 	KeysOnly   bool  `json:"keys_only,omitempty"`
 	CountOnly  bool  `json:"count_only,omitempty"`
-	// Revision is that of the state which is read; 0 or less is the newest.
+	// Revision is the revision to read. If it is 0 or less, that is the newest.
 	Revision int64 `json:"revision,omitempty"`
-	// The bounds of the revisions that keys were changed and created at; 0 is none.
+	// These filter keys by their Mod and Create revisions. 0 is no limit.
 	MinMod    int64 `json:"min_mod,omitempty"`
 	MaxMod    int64 `json:"max_mod,omitempty"`
 	MinCreate int64 `json:"min_create,omitempty"`
 	MaxCreate int64 `json:"max_create,omitempty"`
-	// Serializable is answered from the state of the member that is asked, which may be an old one.
+	// Serializable lets the member answer from its own state, which may be stale.
 	Serializable bool `json:"serializable,omitempty"`
 	// DefaultOrder names Sort without a direction, which means ascending.
 	DefaultOrder bool `json:"default_order,omitempty"`
 }
 
-// Field is something that a key has.
+// Field is an attribute of a key, to sort or compare by.
 type Field string
 
-// The fields.
+// The values of Field.
 const (
 	ByKey     Field = "key"
 	ByValue   Field = "value"
@@ -129,15 +129,15 @@ const (
 	ByLease   Field = "lease"
 )
 
-// Txn does one list of operations if all comparisons hold, and otherwise the other one, at once.
+// Txn atomically executes Then if all comparisons hold, and Else otherwise.
 type Txn struct {
 	If   []Compare `json:"if,omitempty"`
 	Then []Op      `json:"then,omitempty"`
 	Else []Op      `json:"else,omitempty"`
 }
 
-// Compare compares a field of each key of a span with something. A key that is not there has zeros; it has no value, so
-// that a comparison of values never holds for it.
+// Compare compares a field of each key in a span with Value or Number. A missing key has 0 in its numeric fields. It
+// has no value, so a comparison of values never holds for it.
 type Compare struct {
 	Span
 	Field Field `json:"field"`
@@ -147,11 +147,11 @@ type Compare struct {
 	Number int64  `json:"number,omitempty"`
 }
 
-// Lease is a lease by its number. Keys that are set under it are there until it ends.
+// Lease identifies a lease. The keys that are attached to it are deleted when it ends.
 type Lease struct {
 	// ID is 0 in a grant that lets the store choose it.
 	ID int64 `json:"id"`
-	// TTL is after how many seconds it runs out, if nobody keeps it alive; of a grant.
+	// TTL is the time to live that a grant requests, in seconds.
 	TTL int64 `json:"ttl,omitempty"`
 	// Keys asks for the attached keys along with the time to live.
 	Keys bool `json:"keys,omitempty"`
@@ -160,15 +160,15 @@ type Lease struct {
 // Watch asks for all changes of keys.
 type Watch struct {
 	Span
-	// From is the revision from which on changes are sent; 0 is those that come.
+	// From is the first revision to send. 0 means only future changes.
 	From int64 `json:"from,omitempty"`
-	// Prev asks for what keys held before, and Progress for messages that say how far the watch is.
+	// Prev requests the previous values, and Progress requests progress notifications.
 	Prev     bool `json:"prev,omitempty"`
 	Progress bool `json:"progress,omitempty"`
 	Fragment bool `json:"fragment,omitempty"`
 	NoPut    bool `json:"no_put,omitempty"`
 	NoDelete bool `json:"no_delete,omitempty"`
-	// Beside is how many other watches there are on the same connection, and Slow says that its client takes its time.
+	// Beside is the number of other watches on the same connection. Slow says that the client reads slowly.
 	Beside int  `json:"beside,omitempty"`
 	Slow   bool `json:"slow,omitempty"`
 	// Periodic asks only for the progress notifications that the store sends at its own interval. With Progress, the
@@ -183,18 +183,18 @@ type Watch struct {
 
 // Result is the answer to an operation. It is the value of a completion.
 type Result struct {
-	// KVs are what was read, or what a put or delete replaced.
+	// KVs are the keys that were read, or that a put or delete replaced.
 	KVs KVs `json:"kvs,omitempty"`
-	// Count is how many keys there are in the span, whatever the limit, or how many were deleted.
+	// Count is the number of keys in the span, regardless of the limit, or the number of deleted keys.
 	Count int64 `json:"count,omitempty"`
 	// More says that the limit left something out.
 	More bool `json:"more,omitempty"`
-	// Succeeded says that all comparisons held, and All are the answers to what was done then.
+	// Succeeded says that all comparisons of a transaction held. All are the results of the branch that it executed.
 	Succeeded bool     `json:"succeeded,omitempty"`
 	All       []Result `json:"all,omitempty"`
-	// TTL is what a lease has, in seconds.
+	// TTL is a lease's time to live, in seconds.
 	TTL int64 `json:"ttl,omitempty"`
-	// Watched is what a watch was sent.
+	// Watched has the messages that a watch received.
 	Watched *Watched `json:"watched,omitempty"`
 	// Lease is the ID that the store chose for a grant.
 	Lease int64 `json:"lease,omitempty"`
@@ -202,17 +202,17 @@ type Result struct {
 	Granted int64    `json:"granted,omitempty"`
 	Keys    []string `json:"keys,omitempty"`
 
-	whole KVs // of the model: what was read, with values and without the limit
+	whole KVs // set by the model: the keys that were read, with values and without the limit
 }
 
-// Watched is all that a watch was sent until it ended.
+// Watched has everything that a watch received until it ended.
 type Watched struct {
 	// Created is the revision of the store when the watch began.
 	Created int64   `json:"created"`
 	Batches []Batch `json:"batches,omitempty"`
-	// Compacted is the revision that the past was forgotten up to, if that is why the watch ended.
+	// Compacted is the compaction revision, if a compaction ended the watch.
 	Compacted int64 `json:"compacted,omitempty"`
-	// End says in words why it ended; empty if the client ended it.
+	// End says why the watch ended. It is empty if the client ended it.
 	End string `json:"end,omitempty"`
 	// Canceled says that the store confirmed the client's cancellation, and Late counts the events that came after that.
 	Canceled bool `json:"canceled,omitempty"`
@@ -222,15 +222,15 @@ type Watched struct {
 // Batch is one message to a watch. One without events says that all events up to its revision have been sent.
 type Batch struct {
 	Revision int64 `json:"revision"`
-	// After is how long the watch had been asked for when the message came.
+	// After is the time from the watch request to this message.
 	After  time.Duration `json:"after_ns,omitempty"`
 	Events Events        `json:"events,omitempty"`
 	// Fragment says that more of the same revision follows.
 	Fragment bool `json:"fragment,omitempty"`
 }
 
-// Serializable reports whether a member answers an operation from its own state, without asking whether that is up to
-// date. It is so of transactions that do nothing but read in this way, or do nothing at all.
+// Serializable reports whether a member answers an operation from its own, possibly stale, state. That is also true of
+// a transaction that has only serializable reads, or no operations.
 func (o Op) Serializable() bool {
 	switch {
 	case o.Range != nil:
@@ -243,8 +243,8 @@ func (o Op) Serializable() bool {
 	return false
 }
 
-// Changes reports whether an operation that was answered so has changed the store. A revoke changes it if its lease had
-// keys, which the answer does not tell.
+// Changes reports whether an operation with this result changed the store. It reports false for a revoke, whose result
+// does not show whether the lease had keys.
 func (o Op) Changes(r Result) bool {
 	switch {
 	case o.Put != nil:
@@ -273,7 +273,7 @@ func (o Op) ReadOnly() bool {
 	return o.Range != nil || o.Watch != nil || o.TimeToLive != nil
 }
 
-// String writes an operation in a few words.
+// String describes an operation in a few words.
 func (o Op) String() string {
 	switch {
 	case o.Put != nil:
@@ -313,7 +313,7 @@ func (o Op) String() string {
 	return "nothing"
 }
 
-// listed writes the first few operations of a branch.
+// listed describes the first few operations of a branch.
 func listed(ops []Op) string {
 	const most = 8
 	var words []string
@@ -343,7 +343,7 @@ func compareBy(f Field, a, b KV) int {
 	return strings.Compare(a.Key, b.Key)
 }
 
-// Bound passes each value that a store has said through a function that bounds it: a target may answer anything.
+// Bound applies bound to each key and value in a result, to limit their size: a target may answer anything.
 func Bound(r *Result, bound func(string) string) {
 	all := func(kvs []KV) {
 		for i := range kvs {

@@ -10,13 +10,13 @@ import (
 // Store is a model of a store at one revision. The zero Store is empty, at revision 0; etcd begins at 1.
 type Store struct {
 	Revision int64
-	kvs      []KV // by key
+	kvs      []KV // sorted by key
 }
 
 // Clone returns a copy.
 func (s *Store) Clone() *Store { return &Store{s.Revision, slices.Clone(s.kvs)} }
 
-// Get returns what a key holds.
+// Get returns a key, if it exists.
 func (s *Store) Get(key string) (KV, bool) {
 	i, ok := s.find(key)
 	if !ok {
@@ -25,14 +25,14 @@ func (s *Store) Get(key string) (KV, bool) {
 	return s.kvs[i], true
 }
 
-// All returns what all keys hold, by key. It must not be changed.
+// All returns all keys, sorted. The result must not be changed.
 func (s *Store) All() []KV { return s.kvs }
 
 func (s *Store) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(s.kvs, key, func(kv KV, key string) int { return strings.Compare(kv.Key, key) })
 }
 
-// span returns where the keys of a span are.
+// span returns the range of indices of a span's keys.
 func (s *Store) span(of Span) (from, to int) {
 	from, found := s.find(of.Key)
 	switch {
@@ -47,15 +47,15 @@ func (s *Store) span(of Span) (from, to int) {
 	return from, max(from, to)
 }
 
-// ErrNoKey says that a put that keeps what a key has found no key.
+// ErrNoKey says that a put should keep the value or lease of a key that does not exist.
 var ErrNoKey = errors.New("the key is not there")
 
-// Apply does an operation on keys, and returns its answer. If it changes anything, the store is at the next revision.
-// An operation that fails has changed nothing.
+// Apply executes an operation on keys, and returns its result. If it changes anything, the store advances to the next
+// revision. An operation that fails changes nothing.
 func (s *Store) Apply(op Op) (Result, error) { return s.ApplyAs(op, Result{}) }
 
-// ApplyAs does an operation that was answered already: where a comparison is with a value that nobody knows, the answer
-// says whether it held.
+// ApplyAs is like Apply for an operation with a recorded result. If a comparison depends on an [UnknownValue], that
+// result decides whether it held.
 func (s *Store) ApplyAs(op Op, told Result) (Result, error) {
 	next := s.Revision + 1
 	before := s.kvs
@@ -78,7 +78,7 @@ func (s *Store) ApplyAs(op Op, told Result) (Result, error) {
 	return r, nil
 }
 
-// choose evaluates the comparisons of an operation, those of nested transactions too: all are of the state before it.
+// choose evaluates the comparisons of an operation and its nested transactions, all against the state before it.
 func (s *Store) choose(op Op, told Result) (path []bool, err error) {
 	if op.Txn == nil {
 		return nil, nil
@@ -118,7 +118,7 @@ func (t Txn) branch(holds bool) []Op {
 	return t.Else
 }
 
-// holds evaluates a comparison. It is not sure of one with a value that nobody knows.
+// holds evaluates a comparison. The result is not sure if it depends on an [UnknownValue].
 func (s *Store) holds(c Compare) (holds, sure bool, err error) {
 	from, to := s.span(c.Span)
 	all := s.kvs[from:to]
@@ -139,7 +139,7 @@ func (s *Store) holds(c Compare) (holds, sure bool, err error) {
 		})
 		holds, known := map[string]bool{"=": result == 0, "!": result != 0, "<": result < 0, ">": result > 0}[c.Is]
 		if !known {
-			return false, true, fmt.Errorf("%q is no comparison", c.Is)
+			return false, true, fmt.Errorf("%q is not a comparison", c.Is)
 		}
 		if !holds {
 			return false, true, nil
@@ -148,7 +148,7 @@ func (s *Store) holds(c Compare) (holds, sure bool, err error) {
 	return true, sure, nil
 }
 
-// Forget makes values unknown that were set at the newest revision.
+// Forget replaces the values that were set at the newest revision with [UnknownValue].
 func (s *Store) Forget() {
 	s.kvs = slices.Clone(s.kvs)
 	for i := range s.kvs {
@@ -158,7 +158,7 @@ func (s *Store) Forget() {
 	}
 }
 
-// do does an operation at a revision.
+// do executes an operation at a revision.
 func (s *Store) do(op Op, at int64, path *[]bool, changed *bool) (r Result, err error) {
 	switch {
 	case op.Put != nil:
@@ -186,7 +186,7 @@ func (s *Store) do(op Op, at int64, path *[]bool, changed *bool) (r Result, err 
 			r.All = append(r.All, one)
 		}
 	default:
-		return r, fmt.Errorf("%s is no operation on keys", op)
+		return r, fmt.Errorf("%s is not an operation on keys", op)
 	}
 	return r, err
 }
@@ -216,7 +216,7 @@ func (s *Store) put(p Put, at int64) (r Result, err error) {
 	return r, nil
 }
 
-// read reads the state as it is, whatever revision was asked for.
+// read reads the current state, and ignores the requested revision.
 func (s *Store) read(q Range) (r Result) {
 	from, to := s.span(q.Span)
 	r.Count = int64(to - from)
@@ -251,7 +251,7 @@ func (s *Store) read(q Range) (r Result) {
 // Unlimited returns the keys that the model read for this answer, with their values and regardless of the limit.
 func (want Result) Unlimited() KVs { return want.whole }
 
-// Under returns the keys that are under a lease.
+// Under returns the keys that are attached to a lease.
 func (s *Store) Under(lease int64) (keys []string) {
 	for _, kv := range s.kvs {
 		if kv.Lease == lease {
@@ -261,7 +261,7 @@ func (s *Store) Under(lease int64) (keys []string) {
 	return keys
 }
 
-// End ends a lease: its keys are deleted at once, and if there are any, that makes the next revision.
+// End ends a lease and deletes its keys. If it had any, the store advances to the next revision and End reports true.
 func (s *Store) End(lease int64) bool {
 	left := slices.DeleteFunc(slices.Clone(s.kvs), func(kv KV) bool { return kv.Lease == lease })
 	if lease == 0 || len(left) == len(s.kvs) {
@@ -272,9 +272,9 @@ func (s *Store) End(lease int64) bool {
 	return true
 }
 
-// Differs says in words what is wrong with an answer to an operation, if this is the right one; empty if nothing is.
-// Keys that are equal by what an answer is sorted by may come in any order, and a limit may leave out any of them.
-// A transaction's reads of past revisions are not compared, because a [Store] has no past.
+// Differs describes how got differs from the correct result of an operation, or returns "" if it does not. Keys that
+// are equal in the sort field may come in any order, and a limit may leave out any of them. A transaction's reads of
+// past revisions are not compared, because a [Store] has no past.
 func (want Result) Differs(op Op, got Result) string {
 	switch {
 	case op.Txn != nil:
@@ -319,7 +319,7 @@ func (want Result) Differs(op Op, got Result) string {
 	return ""
 }
 
-// difference says in words how two keys differ.
+// difference describes how two keys differ.
 func difference(got, want KV) string {
 	switch {
 	case got.Key != want.Key:
@@ -361,7 +361,7 @@ func (want Result) differsSorted(q Range, got Result) string {
 	return ""
 }
 
-// Holding returns a store that holds some keys at a revision.
+// Holding returns a store that has the given keys at a revision.
 func Holding(revision int64, kvs []KV) *Store {
 	s := &Store{Revision: revision, kvs: slices.Clone(kvs)}
 	slices.SortFunc(s.kvs, func(a, b KV) int { return strings.Compare(a.Key, b.Key) })

@@ -170,7 +170,7 @@ func TestBridges(t *testing.T) {
 	require.Contains(t, said.String(), "a line that is no message")
 
 	code, _ = request(t, 5*time.Second, "GET", url+"80", "")
-	require.Equal(t, 404, code, "null is no value")
+	require.Equal(t, 404, code, "null is not allowed")
 	code, _ = request(t, 5*time.Second, "GET", url+"81", "")
 	require.Equal(t, 502, code)
 
