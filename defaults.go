@@ -70,6 +70,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		return t, err
 	}
 	set(&t.Nodes, DefaultNodes)
+	least := float64(checkers.DefaultMinRate)
 	if t.Clients == 0 { // a variable load, as in the command line's default profile
 		t.Clients = DefaultClients
 		if c, ok := t.Target.(costly); ok && c.MostClients() > 0 {
@@ -77,14 +78,13 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		}
 		if t.Tide == nil && t.Rate == 0 {
 			t.Tide, t.Roam, t.Canaries = workloads.Tides(t.Seed, t.Clients), true, true
-			set(&t.MinRate, TidesMinRate)
+			least = TidesMinRate
 		}
 	}
 	set(&t.TimeLimit, DefaultTimeLimit)
 	set(&t.OpTimeout, DefaultOpTimeout)
 	set(&t.LaunchTimeout, DefaultPatience)
 	set(&t.RecoverTimeout, DefaultPatience)
-	least := float64(checkers.DefaultMinRate)
 	if all := t.AllWorkloads(); len(all) > 0 { // the first workload has the most clients
 		if p, ok := all[0].Workload.(harness.Paced); ok {
 			least = p.LeastRate()

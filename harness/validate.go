@@ -113,22 +113,48 @@ func (t *Test) validateWorkloads() error {
 
 // validateCapabilities checks that the target and, if it is set, the fleet have what the other parts need.
 func (t *Test) validateCapabilities() error {
-	target := t.Target.Can()
-	errs := []error{Fit("the workload", t.workloadNeeds(), "the target", ClientsCan(t.Target))}
-	if n, ok := t.Target.(Needer); ok && t.Fleet != nil {
-		errs = append(errs, Fit("the target", n.Needs(), "the fleet", t.Fleet.Can()))
+	errs, demands := []error{Fit("the workload", t.workloadNeeds(), "the target", ClientsCan(t.Target))}, t.Demands()
+	for _, d := range demands {
+		errs = append(errs, d.FitTarget("the target", t.Target))
 	}
-	check := func(who string, selectors, needs []Capability) {
-		errs = append(errs, Fit(who, selectors, "the target", target), FitSpared(who, needs, "the target", t.Target))
-		if t.Fleet != nil {
-			errs = append(errs, Fit(who, Missing(needs, target), "the fleet", t.Fleet.Can()))
-		}
-	}
-	for _, l := range t.Lanes {
-		check("nemesis "+l.Name, l.Aiming, l.Needs())
-	}
-	for _, f := range t.scheduled() {
-		check("fault "+f.Name(), cmp.Or(f.Pick, &Lane{}).Aiming, f.Needs(t.Deeds))
+	if t.Fleet != nil {
+		errs = append(errs, FitFleet(demands, "the target", t.Target, "the fleet", t.Fleet.Can()))
 	}
 	return errors.Join(errs...)
+}
+
+// Demands returns the capabilities that each fault stream and each scheduled fault needs. They allow choosing a fleet
+// before one is opened.
+func (t *Test) Demands() (demands []Demand) {
+	for _, l := range t.Lanes {
+		demands = append(demands, Demand{"nemesis " + l.Name, l.Aiming, l.Needs()})
+	}
+	for _, f := range t.scheduled() {
+		demands = append(demands, Demand{"fault " + f.Name(), cmp.Or(f.Pick, &Lane{}).Aiming, f.Needs(t.Deeds)})
+	}
+	return demands
+}
+
+// Demand lists the capabilities that a source of faults needs.
+type Demand struct {
+	Name     string       // for errors: "nemesis loss"
+	OfTarget []Capability // those that the target itself must have
+	Needs    []Capability // those that the target or the fleet must have
+}
+
+// FitTarget returns an error if the named target lacks a capability, or must be spared the faults.
+func (d Demand) FitTarget(name string, t Target) error {
+	return errors.Join(Fit(d.Name, d.OfTarget, name, t.Can()), FitSpared(d.Name, d.Needs, name, t))
+}
+
+// FitFleet returns an error for the first capability that a target or its faults need, and that a fleet with the given
+// capabilities lacks. The names are for the error.
+func FitFleet(demands []Demand, targetName string, t Target, fleetName string, can []Capability) (err error) {
+	if n, ok := t.(Needer); ok {
+		err = Fit(targetName, n.Needs(), fleetName, can)
+	}
+	for _, d := range demands {
+		err = cmp.Or(err, Fit(d.Name, Missing(d.Needs, t.Can()), fleetName, can))
+	}
+	return err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-func (a app) newBuildCommand() *cobra.Command {
+func newBuildCommand(a app) *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "build TARGET[@VERSION]...",

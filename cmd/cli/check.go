@@ -21,7 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/story"
 )
 
-func (a app) newCheckCommand() *cobra.Command {
+func newCheckCommand(a app) *cobra.Command {
 	check := checkFlags{}
 	from := formatAuto
 	var format outputFormat
@@ -85,7 +85,7 @@ history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 	return cmd
 }
 
-func (a app) newReportCommand() *cobra.Command {
+func newReportCommand(a app) *cobra.Command {
 	check := checkFlags{}
 	var verbose bool
 	cmd := &cobra.Command{

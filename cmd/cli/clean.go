@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-func (a app) newCleanCommand() *cobra.Command {
+func newCleanCommand(a app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "clean",
 		Short: "Remove containers, networks and images left by killed runs",

@@ -124,16 +124,16 @@ type app struct {
 // commandGroups returns the visible commands, in the order of the main help.
 func (a app) commandGroups() []commandGroup {
 	return []commandGroup{
-		{"Run tests", []*cobra.Command{a.newRunCommand(), a.newSuiteCommand(), a.newDemoCommand(), a.newListCommand()}},
+		{"Run tests", []*cobra.Command{newRunCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a)}},
 		{"Inject faults interactively", []*cobra.Command{
-			a.newUpCommand(), withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),
+			newUpCommand(a), withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),
 		}},
 		{"Examine results", []*cobra.Command{
-			a.newCheckCommand(), a.newReportCommand(), newServeCommand(), a.newShrinkCommand(), a.newCompareCommand(),
-			newExportCommand(), newMergeCommand(), a.newScoreCommand(),
+			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newCompareCommand(a),
+			newExportCommand(), newMergeCommand(), newScoreCommand(a),
 		}},
 		{"Set up this machine", []*cobra.Command{
-			a.newDoctorCommand(), a.newBuildCommand(), a.newImagesCommand(), a.newCleanCommand(),
+			newDoctorCommand(a), newBuildCommand(a), newImagesCommand(a), newCleanCommand(a),
 			withoutDefaults(newVersionCommand()),
 		}},
 	}
@@ -141,7 +141,7 @@ func (a app) commandGroups() []commandGroup {
 
 // internalCommands returns the commands that sunder itself starts, as nodes and helper processes of a run.
 func (a app) internalCommands() []*cobra.Command {
-	all := []*cobra.Command{newMaelstromdCommand(), a.newHolderdCommand(), newGuarddCommand(), newAgentCommand()}
+	all := []*cobra.Command{newMaelstromdCommand(), newHolderdCommand(a), newGuarddCommand(), newAgentCommand()}
 	each(a.Targets, func(_ string, e harness.TargetEntry) {
 		if e.Role != nil {
 			all = append(all, newRoleCommand(*e.Role))

@@ -37,7 +37,7 @@ workloads start this command themselves. CONFIG is JSON.`,
 }
 
 // newHolderdCommand returns the command that runs the clients of the lock workloads.
-func (a app) newHolderdCommand() *cobra.Command {
+func newHolderdCommand(a app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "holderd CONFIG",
 		Short: "Run clients that take locks, and can be paused and cut off",

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-func (a app) newCompareCommand() *cobra.Command {
+func newCompareCommand(a app) *cobra.Command {
 	var format outputFormat
 	cmd := &cobra.Command{
 		Use:   "compare RUN RUN",

@@ -32,7 +32,7 @@ func (d Demo) args() []string {
 
 func (d Demo) command() string { return "sunder run " + strings.Join(d.args(), " ") }
 
-func (a app) newDemoCommand() *cobra.Command {
+func newDemoCommand(a app) *cobra.Command {
 	var names []string
 	for _, d := range a.Demos {
 		names = append(names, d.Name)

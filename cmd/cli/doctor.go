@@ -23,7 +23,7 @@ const (
 	doctorGrace   = time.Second // for a check that timed out to clean up
 )
 
-func (a app) newDoctorCommand() *cobra.Command {
+func newDoctorCommand(a app) *cobra.Command {
 	var format outputFormat
 	var timeout time.Duration
 	cmd := &cobra.Command{

@@ -53,7 +53,7 @@ func TestGallery(t *testing.T) {
 
 // settingsOf returns the value of each flag of a run.
 func settingsOf(t *testing.T, args []string) map[string]string {
-	flags := app{Catalogue: Default()}.newRunCommand().Flags()
+	flags := newRunCommand(app{Catalogue: Default()}).Flags()
 	require.NoError(t, flags.Parse(args))
 	all := make(map[string]string)
 	flags.VisitAll(func(f *pflag.Flag) { all[f.Name] = f.Value.String() })

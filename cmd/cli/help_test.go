@@ -89,7 +89,7 @@ func TestEveryRunFlagIsInAHelpGroup(t *testing.T) {
 	}
 	a := app{Catalogue: Default()}
 	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
-	a.newUpCommand().Flags().VisitAll(func(f *pflag.Flag) {
+	newUpCommand(a).Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && owners[f.Name] == nil {
 			declared = append(declared, f.Name)
 		}

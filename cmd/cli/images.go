@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-func (a app) newImagesCommand() *cobra.Command {
+func newImagesCommand(a app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "images",
 		Short: "List or build container images of servers",
@@ -43,11 +43,11 @@ zookeeper, it makes an image from the program installed on this machine.`,
 			return nil
 		},
 	}
-	cmd.AddCommand(a.newImagesBuildCommand())
+	cmd.AddCommand(newImagesBuildCommand(a))
 	return cmd
 }
 
-func (a app) newImagesBuildCommand() *cobra.Command {
+func newImagesBuildCommand(a app) *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "build TARGET[@VERSION]...",

@@ -37,7 +37,7 @@ type listFlags struct {
 	only   spec.Combination // the filters; an empty field matches everything
 }
 
-func (a app) newListCommand() *cobra.Command {
+func newListCommand(a app) *cobra.Command {
 	f := listFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "list [PART]",

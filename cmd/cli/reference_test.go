@@ -124,7 +124,7 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 		"[targets.md](targets.md), and those of workloads in [workloads.md](workloads.md).")
 	m.text("Exit codes: 0 valid, 1 invalid, 2 unknown, 254 usage error, 255 harness error, 130 interrupted.")
 	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
-	run := a.newRunCommand().Flags()
+	run := newRunCommand(a).Flags()
 	var describe func(cmd *cobra.Command)
 	describe = func(cmd *cobra.Command) {
 		m.text("### %s", cmd.CommandPath())

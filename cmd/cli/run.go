@@ -24,7 +24,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-func (a app) newRunCommand() *cobra.Command { return a.newRun(&runFlags{app: a}) }
+func newRunCommand(a app) *cobra.Command { return a.newRun(&runFlags{app: a}) }
 
 func (a app) newRun(f *runFlags) *cobra.Command {
 	cmd := &cobra.Command{

@@ -41,7 +41,7 @@ const (
 	bugsHeldOut = "heldout"
 )
 
-func (a app) newScoreCommand() *cobra.Command { return (&scoreFlags{app: a}).command() }
+func newScoreCommand(a app) *cobra.Command { return (&scoreFlags{app: a}).command() }
 
 func (f *scoreFlags) command() *cobra.Command {
 	cmd := &cobra.Command{

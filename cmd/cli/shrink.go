@@ -27,7 +27,7 @@ type shrinkFlags struct {
 	out         string
 }
 
-func (a app) newShrinkCommand() *cobra.Command {
+func newShrinkCommand(a app) *cobra.Command {
 	f := shrinkFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "shrink DIR",

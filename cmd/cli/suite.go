@@ -53,7 +53,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 	}
 	var runs []run
 	for _, b := range a.reproducible() {
-		flags := a.newRunCommand().Flags()
+		flags := newRunCommand(a).Flags()
 		if err := flags.Parse(strings.Fields(b.Hunt)); err != nil {
 			return nil, fmt.Errorf("bug %s: %w", b.Name, err)
 		}
@@ -84,7 +84,7 @@ type suiteFlags struct {
 	list             bool
 }
 
-func (a app) newSuiteCommand() *cobra.Command {
+func newSuiteCommand(a app) *cobra.Command {
 	f := suiteFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "suite FILE|" + strings.Join(a.suiteNames(), "|"),
@@ -259,7 +259,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 		}
 		file = name
 	}
-	flags := a.newRunCommand().Flags()
+	flags := newRunCommand(a).Flags()
 	s, err := suite.Parse(file, text, suite.Rules{
 		Flag: func(name, value string) error {
 			if flags.Lookup(name) == nil {

@@ -49,7 +49,7 @@ func asExpected(o reports.Outcome) string {
 
 // duration returns the value of a test case's duration flag, or the flag's default.
 func (a app) duration(c suite.Cell, flag string) time.Duration {
-	flags := a.newRunCommand().Flags()
+	flags := newRunCommand(a).Flags()
 	if v, ok := c.Flags[flag]; ok {
 		_ = flags.Set(flag, v) // validated when the suite was read
 	}

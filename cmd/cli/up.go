@@ -33,7 +33,7 @@ const detachedEnv = "SUNDER_UP_DETACHED"
 // upLog is the log of background processes, in the output directory.
 const upLog = "up.log"
 
-func (a app) newUpCommand() *cobra.Command {
+func newUpCommand(a app) *cobra.Command {
 	detach := false
 	f := &runFlags{app: a, spec: spec.Spec{Manual: true}}
 	cmd := a.newRun(f)
@@ -178,8 +178,12 @@ var goRunPath = regexp.MustCompile(`/go-build\d+/.*/exe/`)
 
 // detach runs the same command in the background, and returns once the cluster serves.
 func (f *runFlags) detach(cmd *cobra.Command) error {
-	if _, err := f.plan(cmd.Flags()); err != nil { // report usage errors in the foreground
+	p, err := f.plan(cmd.Flags()) // report usage errors in the foreground
+	if err != nil {
 		return usage(cmd, err)
+	}
+	if err := closeTarget(p.test.Target); err != nil {
+		return err
 	}
 	program, err := os.Executable()
 	if err != nil {

@@ -22,10 +22,10 @@ type Runner struct {
 	Budget time.Duration
 	// AtLeast and AtMost return the expected and the worst-case duration of a run.
 	AtLeast, AtMost func(Cell) time.Duration
-	// Began and Ended are called for each run, never concurrently. They must not be nil.
+	// Began and Ended are called for each run, never concurrently. They may be nil.
 	Began func(i int, o reports.Outcome)
 	Ended func(done int, o reports.Outcome)
-	// Warn receives errors from saving intermediate results.
+	// Warn receives errors from saving intermediate results. It may be nil.
 	Warn func(error)
 }
 
@@ -39,17 +39,20 @@ func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
 		mu.Lock()
 		defer mu.Unlock()
 		result.Outcomes[i], result.Took = o, time.Since(result.Started)
-		if err := result.Save(r.Out); err != nil {
+		if err := result.Save(r.Out); err != nil && r.Warn != nil {
 			r.Warn(err) // only the final save must succeed
 		}
-		done++
-		r.Ended(done, o)
+		if done++; r.Ended != nil {
+			r.Ended(done, o)
+		}
 	}
 	for i, c := range cells {
 		slots <- struct{}{}
 		mu.Lock()
 		o := result.Outcomes[i]
-		r.Began(i, o)
+		if r.Began != nil {
+			r.Began(i, o)
+		}
 		mu.Unlock()
 		switch {
 		case ctx.Err() != nil:

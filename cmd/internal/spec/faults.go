@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,53 +14,51 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// setFaults sets the test's schedule or fault streams, checks that the target supports them, and returns their demands.
-func (s *Spec) setFaults(test *harness.Test, target Target) (demands []demand, err error) {
+// setFaults sets the test's schedule or fault streams, and checks that the target supports them.
+func (s *Spec) setFaults(test *harness.Test, target Target) error {
 	test.Lanes = sunder.NoFaults()
+	flag, set := "--nemesis", s.setLanes
 	if s.Schedule != "" {
-		return s.setSchedule(test, target)
+		flag, set = "--schedule", s.setSchedule
 	}
+	if err := set(test); err != nil {
+		return err
+	}
+	for _, d := range test.Demands() {
+		if err := target.fitFaults(d); err != nil {
+			return fmt.Errorf("%s: %w%s", flag, err, target.advice(slices.Concat(d.OfTarget, d.Needs)))
+		}
+	}
+	return nil
+}
+
+func (s *Spec) setLanes(test *harness.Test) error {
 	lanes, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, s.suggestFamily())
+		return fmt.Errorf("%w%s", err, s.suggestFamily())
 	}
 	test.Lanes = append(test.Lanes, lanes...)
 	for _, l := range lanes {
 		if l.Direct != nil && len(lanes) == 1 && (s.Given["hold"] || s.Given["rest"]) {
-			return nil, fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
+			return fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
 				"remove them, or use another --nemesis, such as mix", l.Name)
 		}
 		if layout := test.Layout(); l.Direct == nil && s.Nodes >= 1 && !harness.CanAct(l.Nemesis, layout) {
-			return nil, s.whyInapplicable(l, layout)
+			return s.whyInapplicable(l, layout)
 		}
-		d := demand{"nemesis " + l.Name, l.Needs()}
-		if err := errors.Join(target.fitSelector(d.name, l.Aiming), target.fitFault(d)); err != nil {
-			return nil, fmt.Errorf("--nemesis: %w%s", err, target.advice(slices.Concat(l.Aiming, d.needs)))
-		}
-		demands = append(demands, d)
 	}
-	return demands, nil
+	return nil
 }
 
-func (s *Spec) setSchedule(test *harness.Test, target Target) (demands []demand, err error) {
+func (s *Spec) setSchedule(test *harness.Test) (err error) {
 	if s.Given["nemesis"] {
-		return nil, errors.New("--schedule and --nemesis both choose the faults; give only one of them")
+		return errors.New("--schedule and --nemesis both choose the faults; give only one of them")
 	}
 	if test.Schedule, err = s.Parts.Nemeses.ReadSchedule(s.Schedule); err != nil {
-		return nil, fmt.Errorf("--schedule: %w", err)
+		return fmt.Errorf("--schedule: %w", err)
 	}
 	test.About.Nemesis = "schedule"
-	for _, f := range test.Schedule.Faults {
-		d := demand{"fault " + f.Name(), f.Needs(test.Deeds)}
-		if f.Pick != nil {
-			err = target.fitSelector(d.name, f.Pick.Aiming)
-		}
-		if err = cmp.Or(err, target.fitFault(d)); err != nil {
-			return nil, fmt.Errorf("--schedule: %w", err)
-		}
-		demands = append(demands, d)
-	}
-	return demands, nil
+	return nil
 }
 
 // whyInapplicable explains why a nemesis finds nothing to act on in a cluster.
@@ -94,9 +91,9 @@ func (s *Spec) suggestFamily() string {
 }
 
 // mayNeed returns the capabilities that the test's faults need, including faults that are only chosen during the run.
-func (s *Spec) mayNeed(test *harness.Test, known []demand) (needs []harness.Capability) {
+func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []harness.Capability) {
 	for _, d := range known {
-		needs = append(needs, d.needs...)
+		needs = append(needs, d.Needs...)
 	}
 	random := slices.ContainsFunc(test.Lanes, func(l harness.Lane) bool { return l.Direct != nil })
 	for _, family := range s.Parts.Nemeses {

@@ -5,28 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
 )
-
-// demand is the capabilities that one part of a run needs. [harness.Test.Validate] checks them too, but only against an
-// open fleet. This file checks them against catalogue entries, to choose the fleet and to name the entries in errors.
-type demand struct {
-	name  string // such as "nemesis loss"
-	needs []harness.Capability
-}
 
 func (t Target) fitWorkload(name string, w harness.Workload) error {
 	return harness.Fit("workload "+name, w.Needs(), "target "+t.Name, harness.ClientsCan(t.Target))
 }
 
-func (t Target) fitSelector(fault string, needs []harness.Capability) error {
-	return harness.Fit(fault, needs, "target "+t.Name, t.Can())
-}
-
-func (t Target) fitFault(d demand) error {
-	return harness.FitSpared(d.name, d.needs, "target "+t.Name, t.Target)
-}
+func (t Target) fitFaults(d harness.Demand) error { return d.FitTarget("target "+t.Name, t.Target) }
 
 // advice returns the target's advice on the first of the capabilities that it has any for, as the end of an error.
 func (t Target) advice(capabilities []harness.Capability) string {
@@ -40,25 +28,8 @@ func (t Target) advice(capabilities []harness.Capability) string {
 	return ""
 }
 
-// fleetDemands returns the demands on the fleet: the target's own, and those of faults that the target does not meet.
-func (t Target) fleetDemands(faults ...demand) (all []demand) {
-	if n, ok := t.Target.(harness.Needer); ok {
-		all = append(all, demand{"target " + t.Name, n.Needs()})
-	}
-	for _, d := range faults {
-		all = append(all, demand{d.name, harness.Missing(d.needs, t.Can())})
-	}
-	return all
-}
-
-// fitFleet returns an error for the first demand that a fleet does not meet.
-func (p Parts) fitFleet(fleet string, demands []demand) error {
-	for _, d := range demands {
-		if err := harness.Fit(d.name, d.needs, "fleet "+fleet, p.Fleets[fleet].Can); err != nil {
-			return err
-		}
-	}
-	return nil
+func (p Parts) fitFleet(fleet string, t Target, demands ...harness.Demand) error {
+	return harness.FitFleet(demands, "target "+t.Name, t.Target, "fleet "+fleet, p.Fleets[fleet].Can)
 }
 
 // Combination is one row of the compatibility matrix.
@@ -79,12 +50,12 @@ func (p Parts) Matrix(target Target) (all []Combination, err error) {
 			return nil, fmt.Errorf("workload %s: %w", workload, err)
 		}
 		for _, family := range p.Nemeses.Names() {
-			d := demand{"nemesis " + family, p.Nemeses[family].Needs()}
-			unfit := cmp.Or(target.fitWorkload(workload, w), target.fitSelector(d.name, p.Nemeses[family].Asks()))
+			d := harness.Demand{Name: "nemesis " + family, OfTarget: p.Nemeses[family].Asks(), Needs: p.Nemeses[family].Needs()}
+			unfit := cmp.Or(target.fitWorkload(workload, w), target.fitFaults(d))
 			for _, fleet := range ByWeight(p.Fleets) {
 				c := Combination{Target: target.Name, Workload: workload, Nemesis: family, Fleet: fleet}
-				if err := cmp.Or(unfit, p.fitFleet(fleet, target.fleetDemands(d))); err != nil {
-					c.Hole = err.Error()
+				if err := cmp.Or(unfit, p.fitFleet(fleet, target, d)); err != nil {
+					c.Hole = strings.ReplaceAll(err.Error(), "\n", "; ")
 				}
 				all = append(all, c)
 			}

@@ -29,9 +29,10 @@ func ByWeight(fleets map[string]harness.FleetEntry) []string {
 }
 
 // place returns the fleets that meet the test's demands and accept its options. There is at least one.
-func (s *Spec) place(test *harness.Test, target Target, demands []demand) (p Placement, err error) {
+func (s *Spec) place(test *harness.Test, target Target) (p Placement, err error) {
+	demands := test.Demands()
 	if test.Sites.Apart > 0 {
-		demands = append(demands, demand{"--sites", []harness.Capability{harness.LinkDelay}})
+		demands = append(demands, harness.Demand{Name: "--sites", Needs: []harness.Capability{harness.LinkDelay}})
 	}
 	p.Config = harness.FleetConfig{
 		Target: target.Entry, Version: target.Entry.Built(target.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
@@ -40,7 +41,7 @@ func (s *Spec) place(test *harness.Test, target Target, demands []demand) (p Pla
 	if timed, ok := test.Target.(harness.Timed); ok {
 		p.Config.Timing = new(timed.Timing())
 	}
-	if p.Fleets, p.Why, err = s.capableFleets(target.fleetDemands(demands...)); err != nil {
+	if p.Fleets, p.Why, err = s.capableFleets(target, demands); err != nil {
 		return p, err
 	}
 	var first error
@@ -60,14 +61,14 @@ func (s *Spec) place(test *harness.Test, target Target, demands []demand) (p Pla
 
 // capableFleets returns the named fleet, or all that meet the demands, the lightest first. If options of some fleets
 // were given, only those fleets are considered.
-func (s *Spec) capableFleets(demands []demand) (fit []string, why string, err error) {
+func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []string, why string, err error) {
 	if s.Fleet != FleetAuto {
 		if _, ok := s.Parts.Fleets[s.Fleet]; !ok {
 			known := append(slices.Sorted(maps.Keys(s.Parts.Fleets)), FleetAuto)
 			return nil, "", fmt.Errorf("--fleet: %w", suggest.Unknown("fleet", s.Fleet, known))
 		}
-		if err := s.Parts.fitFleet(s.Fleet, demands); err != nil {
-			return nil, "", fmt.Errorf("--fleet %s: %w%s", s.Fleet, err, s.Parts.suggestFleets(demands))
+		if err := s.Parts.fitFleet(s.Fleet, target, demands...); err != nil {
+			return nil, "", fmt.Errorf("--fleet %s: %w%s", s.Fleet, err, s.Parts.suggestFleets(target, demands))
 		}
 		return []string{s.Fleet}, "chosen by --fleet", nil
 	}
@@ -78,7 +79,7 @@ func (s *Spec) capableFleets(demands []demand) (fit []string, why string, err er
 		candidates, why = wanted, "it has the options that you gave"
 	}
 	for _, name := range candidates {
-		unfit := s.Parts.fitFleet(name, demands)
+		unfit := s.Parts.fitFleet(name, target, demands...)
 		if err = cmp.Or(err, unfit); unfit == nil {
 			fit = append(fit, name)
 		}
@@ -88,7 +89,7 @@ func (s *Spec) capableFleets(demands []demand) (fit []string, why string, err er
 		return nil, "", fmt.Errorf("--%s is an option of fleet %s, which cannot run this test: %w; remove --%[1]s",
 			option(wanted[0]), wanted[0], err)
 	case len(fit) == 0:
-		return nil, "", fmt.Errorf("%w%s", err, s.Parts.suggestFleets(demands))
+		return nil, "", fmt.Errorf("%w%s", err, s.Parts.suggestFleets(target, demands))
 	case err != nil:
 		why = cmp.Or(why, err.Error()+"; this is the lightest fleet that fits")
 	}
@@ -96,8 +97,10 @@ func (s *Spec) capableFleets(demands []demand) (fit []string, why string, err er
 }
 
 // suggestFleets names the fleets that meet the demands, as the end of an error.
-func (p Parts) suggestFleets(demands []demand) string {
-	fit := slices.DeleteFunc(ByWeight(p.Fleets), func(name string) bool { return p.fitFleet(name, demands) != nil })
+func (p Parts) suggestFleets(target Target, demands []harness.Demand) string {
+	fit := slices.DeleteFunc(ByWeight(p.Fleets), func(name string) bool {
+		return p.fitFleet(name, target, demands...) != nil
+	})
 	if len(fit) == 0 {
 		return "; no fleet supports this combination (see 'sunder list matrix')"
 	}

@@ -124,11 +124,10 @@ func (s *Spec) Build(target Target, about history.Test) (*harness.Test, Placemen
 	if err := s.setLoad(test); err != nil {
 		return nil, Placement{}, err
 	}
-	demands, err := s.setFaults(test, target)
-	if err != nil {
+	if err := s.setFaults(test, target); err != nil {
 		return nil, Placement{}, err
 	}
-	placement, err := s.place(test, target, demands)
+	placement, err := s.place(test, target)
 	if err != nil {
 		return nil, Placement{}, err
 	}
