@@ -1,0 +1,134 @@
+package nemesis
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/seeds.txt")
+
+// TestPinnedSeeds pins the faults of a few seeds, because users repeat a run from its seed. Each line of the golden
+// file has a digest of all decisions, and the first faults for orientation.
+func TestPinnedSeeds(t *testing.T) {
+	var got strings.Builder
+	pin := func(name string, seed uint64, moves []harness.Move) {
+		text, err := json.Marshal(moves)
+		require.NoError(t, err)
+		var faults []string
+		for _, m := range moves {
+			if m.Start != nil {
+				faults = append(faults, m.Start.Name()+"@"+m.Start.Aim)
+			}
+		}
+		fmt.Fprintf(&got, "%s seed=%d %.8x faults=%d %v\n", name, seed, sha256.Sum256(text), len(faults), faults[:min(4, len(faults))])
+	}
+	all := []harness.Capability{harness.Leader, harness.MVCC, harness.TimeOfDay}
+	for _, f := range Default() {
+		all = append(all, f.Needs()...)
+	}
+	five := harness.NodeNames(5)
+	clusters := []struct {
+		name string
+		view harness.View
+	}{
+		{"plain", harness.View{
+			Nodes: harness.NodeNames(3),
+			Can:   []harness.Capability{harness.Leader, harness.NodeKill, harness.NodePause, harness.LinkCut},
+		}},
+		{"full", harness.View{
+			Nodes: five, Can: all, Timing: &history.Timing{Election: 150 * time.Millisecond}, LogKept: 100,
+			Lease: time.Second, Companions: []string{"c1", "c2"}, Holders: []string{"c2"},
+			Sites: [][]string{five[:2], five[2:]}, OtherVersions: []string{"v1", "v2"},
+		}},
+		{"slow", harness.View{Nodes: harness.NodeNames(4), Can: all, Timing: &history.Timing{Election: time.Second}}},
+	}
+	for _, c := range clusters {
+		for _, spec := range []string{"swarm", "watch", "mix"} {
+			for seed := range uint64(4) {
+				pin(c.name+" "+spec, seed, simulate(t, spec, seed, c.view, 2*time.Minute))
+			}
+		}
+	}
+	for _, name := range Default().Names() {
+		specs := []string{name, name + "@leader", name + "@n2:n3"}
+		for _, shape := range Default()[name].Shapes {
+			specs = append(specs, name+":"+shape)
+		}
+		spec := strings.Join(specs, ",")
+		pin("full "+name, 1, simulate(t, spec, 1, clusters[1].view, 2*time.Minute))
+	}
+	const golden = "testdata/seeds.txt"
+	if *update {
+		require.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o644))
+	}
+	want, err := os.ReadFile(golden)
+	require.NoError(t, err)
+	require.Equal(t, string(want), got.String())
+}
+
+// simulate runs a fault stream against a cluster that exists only as a view, and returns the stream's decisions.
+func simulate(t *testing.T, spec string, seed uint64, v harness.View, length time.Duration) (moves []harness.Move) {
+	lanes, err := Default().Parse(spec, time.Second, time.Second)
+	require.NoError(t, err)
+	r, world := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
+	next := func(r *rand.Rand, v harness.View) harness.Move {
+		m := harness.Move{Start: lanes[0].Nemesis.Next(r, v), Wait: time.Second}
+		for _, f := range v.Standing {
+			m.Heal = append(m.Heal, f.ID)
+		}
+		return m
+	}
+	if lanes[0].Direct != nil {
+		next = lanes[0].Direct().Next
+	}
+	effective := map[int]time.Duration{}
+	for term := uint64(0); v.Elapsed < length; {
+		v.Up = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool {
+			return slices.ContainsFunc(v.Standing, func(f harness.Standing) bool {
+				kind, ok := lanes[0].Deeds[f.Fault.Deeds[0].Kind]
+				if !ok {
+					return false
+				}
+				takes, err := kind.Takes(f.Fault.Deeds[0])
+				return err == nil && slices.Contains(takes.Down, n)
+			})
+		})
+		if len(v.Up) <= len(v.Nodes)/2 {
+			v.Leaders = nil
+		} else if len(v.Leaders) == 0 || !slices.Contains(v.Up, v.Leaders[0]) || world.IntN(4) == 0 {
+			v.Leaders, term = []string{v.Up[world.IntN(len(v.Up))]}, term+1
+		}
+		v.Statuses = map[string]history.Status{}
+		for _, n := range v.Up {
+			v.Statuses[n] = history.Status{Term: term, Applied: world.Uint64N(1500)}
+		}
+		v.Events = map[harness.Trigger]uint64{{Event: harness.WriteAcknowledged}: uint64(len(moves))}
+		m := next(r, v)
+		moves = append(moves, m)
+		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f harness.Standing) bool { return slices.Contains(m.Heal, f.ID) })
+		if m.Start != nil {
+			v.Standing = append(v.Standing, harness.Standing{ID: len(moves), Fault: *m.Start, Changing: true})
+			effective[len(moves)] = v.Elapsed + time.Duration(world.IntN(300))*time.Millisecond
+		}
+		v.Elapsed += min(m.Wait, 400*time.Millisecond)
+		for i, f := range v.Standing {
+			if f.Changing && effective[f.ID] <= v.Elapsed {
+				v.Standing[i].Changing, v.Standing[i].Since = false, v.Elapsed
+			}
+		}
+	}
+	return moves
+}
