@@ -38,13 +38,13 @@ func TestFaultsAreChecked(t *testing.T) {
 	links := []harness.Link{{From: "n1", To: "n2"}}
 	fault := func(deeds ...harness.Deed) harness.Fault { return harness.Fault{Family: "mine", Deeds: deeds} }
 	for want, f := range map[string]harness.Fault{
-		"":                                        fault(harness.Deed{Kind: "kill", Nodes: []string{"n1"}}, harness.Deed{Kind: "cut", Links: links}),
-		"at least one action":                     {Family: "mine"},
-		`unknown action "flood"`:                  fault(harness.Deed{Kind: "flood", Nodes: []string{"n1"}}),
-		`"n9" is not a node of this cluster`:      fault(harness.Deed{Kind: "kill", Nodes: []string{"n9"}}),
-		"kill: it is done to nodes":               fault(harness.Deed{Kind: "kill", Links: links}),
-		"cut: it is done to links":                fault(harness.Deed{Kind: "cut"}),
-		"lose: a share of 0: above 0 and below 1": fault(harness.Deed{Kind: "lose", Links: links}),
+		"":                                   fault(harness.Deed{Kind: "kill", Nodes: []string{"n1"}}, harness.Deed{Kind: "cut", Links: links}),
+		"at least one action":                {Family: "mine"},
+		`unknown action "flood"`:             fault(harness.Deed{Kind: "flood", Nodes: []string{"n1"}}),
+		`"n9" is not a node of this cluster`: fault(harness.Deed{Kind: "kill", Nodes: []string{"n9"}}),
+		"kill: the action needs at least one node": fault(harness.Deed{Kind: "kill", Links: links}),
+		"cut: the action needs at least one link":  fault(harness.Deed{Kind: "cut"}),
+		"lose: share must be above 0 and below 1":  fault(harness.Deed{Kind: "lose", Links: links}),
 		`unknown field "shares"`: fault(harness.Deed{
 			Kind: "lose", Links: links, With: json.RawMessage(`{"shares":0.5}`)}),
 		`kill: with {"gently":true}`: fault(harness.Deed{

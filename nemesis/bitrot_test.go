@@ -18,16 +18,16 @@ func TestBitrot(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n2"}}
 	for range 100 {
-		for _, shape := range damages {
-			f := bitrot.New(shape, "").Next(r, v)
+		for _, variant := range damages {
+			f := bitrot.New(variant, "").Next(r, v)
 			s, err := harness.Settings[damageSettings](f.Deeds[0])
 			require.NoError(t, err)
-			require.EqualValues(t, shape, s.How)
+			require.EqualValues(t, variant, s.How)
 			require.LessOrEqual(t, len(f.Nodes), 2)
 		}
 	}
 	_, err := bitrot.Deeds["damage-files"].Takes(harness.Deed{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
-	require.ErrorContains(t, err, `files are not damaged by "fire"; known are flip, zero, truncate`)
+	require.ErrorContains(t, err, `unknown damage "fire"; known are flip, zero, truncate`)
 }
 
 // A server that refuses to start on damaged files gets them back, and has not ended by itself; one that lives with the

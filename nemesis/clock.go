@@ -12,86 +12,79 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/clock"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// The shapes of clocks that are wrong.
+// The variants of clock faults.
 const (
 	slowClock   = "slow"
 	fastClock   = "fast"
 	jumpedClock = "jump"
 )
 
-var clockShapes = []string{slowClock, fastClock, jumpedClock}
+var clockVariants = []string{slowClock, fastClock, jumpedClock}
 
-// bentClock lets clocks be wrong. Timeouts and leases go by a clock that never jumps, but may run fast or slow; dates
-// and certificates go by one that jumps.
-var bentClock = Family{
+// clockSkew skews clocks. Timeouts and leases use the monotonic clock, which can run fast or slow. Dates and
+// certificates use the wall clock, which can also jump.
+var clockSkew = newFamily(Family{
 	About:  "slow down, speed up or step the clocks of single nodes",
-	Shapes: clockShapes,
-	Aims:   aims,
+	Shapes: clockVariants,
+	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: harness.Deeds{"bend-clock": {
+	Deeds: harness.Deeds{"bend-clock": nodeAction(harness.DeedKind{
 		About: "change the rate or offset of clocks",
 		Needs: []harness.Capability{harness.NodeClock},
 		Asks:  []harness.Capability{harness.Clock},
-		Takes: func(d harness.Deed) (history.Takes, error) {
-			s, err := onNodes[clockSettings](d)
-			switch {
-			case err != nil:
-				return history.Takes{}, err
-			case s == clockSettings{}:
-				return history.Takes{}, errors.New("it needs a rate, or by how much the time of day is ahead")
-			case s.Rate != 0 && (s.Rate < clock.LeastRate || s.Rate > clock.MostRate):
-				return history.Takes{}, fmt.Errorf("a rate of %v: from %v to %v", s.Rate, clock.LeastRate, clock.MostRate)
-			}
-			return history.Takes{Clock: d.Nodes}, nil
-		},
-		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s clockSettings) error {
-			return in.Hold(ctx, bent(clock.Setting{Rate: s.Rate, Ahead: time.Duration(s.Ahead)}), nodes...)
-		}),
-	}},
-	New: func(shape, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			felt := clockShapes
-			if !slices.Contains(v.Can, harness.TimeOfDay) {
-				felt = []string{slowClock, fastClock}
-			}
-			shape, aim := draw(r, shape, felt), draw(r, aim, aims)
-			var settings clockSettings
-			switch times := logUniform(r, 1.2, 5); shape {
-			case slowClock:
-				settings.Rate = math.Round(100/times) / 100
-			case fastClock:
-				settings.Rate = math.Round(100*times) / 100
-			default:
-				settings.Ahead = harness.Time(time.Duration(logUniform(r, 1, 3600)) * time.Second)
-				if r.IntN(2) == 0 {
-					settings.Ahead = -settings.Ahead
-				}
-			}
-			return hitWith("clock", shape, aim, up(v, targets(r, v, aim)), "bend-clock", settings)
-		})
-	},
-}
+	}, func(nodes []string, s clockSettings) (impact history.Takes, err error) {
+		switch {
+		case s == clockSettings{}:
+			return impact, errors.New(`the action needs "rate" or "ahead"`)
+		case s.Rate != 0 && (s.Rate < clock.LeastRate || s.Rate > clock.MostRate):
+			return impact, fmt.Errorf("rate must be between %v and %v, got %v", clock.LeastRate, clock.MostRate, s.Rate)
+		}
+		return history.Takes{Clock: nodes}, nil
+	}, func(ctx context.Context, in *harness.Injection, nodes []string, s clockSettings) error {
+		return in.Hold(ctx, skewed(clock.Setting{Rate: s.Rate, Ahead: time.Duration(s.Ahead)}), nodes...)
+	})},
+}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	variants := clockVariants
+	if !slices.Contains(v.Can, harness.TimeOfDay) { // the target would not notice a jump
+		variants = []string{slowClock, fastClock}
+	}
+	variant, sel = random.Or(r, variant, variants), random.Or(r, sel, anyNodes)
+	var settings clockSettings
+	switch factor := random.LogUniform(r, 1.2, 5); variant {
+	case slowClock:
+		settings.Rate = math.Round(100/factor) / 100
+	case fastClock:
+		settings.Rate = math.Round(100*factor) / 100
+	default:
+		settings.Ahead = harness.Time(time.Duration(random.LogUniform(r, 1, 3600)) * time.Second)
+		if r.IntN(2) == 0 {
+			settings.Ahead = -settings.Ahead
+		}
+	}
+	return nodeFault("clock", variant, sel, running(r, v, sel), "bend-clock", settings)
+})
 
 type clockSettings struct {
-	// Rate is how many seconds the clock counts in one; 0 is 1.
+	// Rate is the clock's speed relative to real time. 0 means 1.
 	Rate float64 `json:"rate,omitempty"`
-	// Ahead is by how much the time of day is ahead; what is below 0 is behind.
+	// Ahead is the offset of the wall clock, and may be negative.
 	Ahead harness.Time `json:"ahead,omitempty"`
 }
 
-// clockWait is how long a process has to look at its clock.
+// clockWait is how long a process has to read its changed clock.
 const clockWait = 2 * time.Second
 
-// bent is the state of nodes whose clocks run as s says. If several faults change a clock, the first one decides.
-func bent(s clock.Setting) harness.State {
+// skewed is the state of a node whose clock follows s. If several faults change a clock, the first one wins.
+func skewed(s clock.Setting) harness.State {
 	return harness.State{
 		Name: "bent_clock", Serves: true,
 		Enter: func(ctx context.Context, n harness.Node) error {
 			clocked, ok := n.(harness.Clocked)
 			if !ok {
-				return fmt.Errorf("a node of this fleet has no clock of its own: %w", harness.ErrUnsupported)
+				return unsupported("change clocks")
 			}
 			seen, err := clocked.SetClock(s)
 			if err != nil {
@@ -107,7 +100,7 @@ func bent(s clock.Setting) harness.State {
 					if _, err := clocked.SetClock(clock.Setting{}); err != nil {
 						return err
 					}
-					return fmt.Errorf("%s did not look at its clock: %w", n.Name(), harness.ErrDidNothing)
+					return fmt.Errorf("%s did not read its clock: %w", n.Name(), harness.ErrDidNothing)
 				case <-tick.C:
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Each shape draws what it says, and nothing that its deed refuses.
@@ -15,14 +16,14 @@ func TestClocks(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	ahead, behind := 0, 0
 	for range 300 {
-		for _, shape := range clockShapes {
-			f := bentClock.New(shape, one).Next(r, v)
-			takes, err := bentClock.Deeds["bend-clock"].Takes(f.Deeds[0])
+		for _, variant := range clockVariants {
+			f := clockSkew.New(variant, selector.One).Next(r, v)
+			takes, err := clockSkew.Deeds["bend-clock"].Takes(f.Deeds[0])
 			require.NoError(t, err)
 			require.Equal(t, f.Nodes, takes.Clock)
 			s, err := harness.Settings[clockSettings](f.Deeds[0])
 			require.NoError(t, err)
-			switch shape {
+			switch variant {
 			case slowClock:
 				require.Less(t, s.Rate, 1.0)
 			case fastClock:
@@ -41,7 +42,7 @@ func TestClocks(t *testing.T) {
 	jumps := func(can ...harness.Capability) (n int) {
 		v.Can = can
 		for range 100 {
-			s, err := harness.Settings[clockSettings](bentClock.New("", one).Next(r, v).Deeds[0])
+			s, err := harness.Settings[clockSettings](clockSkew.New("", selector.One).Next(r, v).Deeds[0])
 			require.NoError(t, err)
 			if s.Ahead != 0 {
 				n++
@@ -52,7 +53,7 @@ func TestClocks(t *testing.T) {
 	require.Positive(t, jumps(harness.TimeOfDay))
 	require.Zero(t, jumps(), "members that do not look at the time of day would not notice")
 	for _, with := range []string{`{}`, `{"rate":0.01}`, `{"rate":100}`, `{"ahead":5}`} {
-		_, err := bentClock.Deeds["bend-clock"].Takes(harness.Deed{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
+		_, err := clockSkew.Deeds["bend-clock"].Takes(harness.Deed{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
 	}
 }

@@ -12,90 +12,75 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// The shapes are the ways in which a disk fails.
-var diskErrorShapes = []string{
+var diskErrorVariants = []string{
 	string(harness.SyncFails), string(harness.ReadsFail), string(harness.WritesFail), string(harness.DiskFull),
 }
 
-// diskError makes calls to the disk fail. A server may then end, as etcd does, or continue without the data that it
-// could not write, but it must not acknowledge this data. To test that, the power fails soon afterwards: when the
-// server is started again, it finds only what it had synced.
-var diskError = Family{
+// diskError makes disk calls fail. A server may then exit, as etcd does, or continue, but it must not acknowledge data
+// that it could not write. To test that, a power failure follows, so the server restarts with only its synced data.
+var diskError = nodeFamily("disk-error", Family{
 	About:  "fail one fsync, fail all reads or writes, or fill the disk; a power failure follows",
-	Shapes: diskErrorShapes,
-	Aims:   aims,
+	Shapes: diskErrorVariants,
+	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: harness.Deeds{"fail-disk": {
+	Deeds: harness.Deeds{"fail-disk": nodeAction(harness.DeedKind{
 		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk},
-		Takes: func(d harness.Deed) (history.Takes, error) {
-			s, err := onNodes[diskErrorSettings](d)
-			switch {
-			case err != nil:
-				return history.Takes{}, err
-			case !slices.Contains(diskErrorShapes, string(s.Error)):
-				return history.Takes{}, fmt.Errorf("disks do not fail by %q; known are %s", s.Error,
-					strings.Join(diskErrorShapes, ", "))
-			case s.For < 0 || s.For > harness.Time(mostDiskErrors):
-				return history.Takes{}, fmt.Errorf("for %v: from 0s to %v", time.Duration(s.For), mostDiskErrors)
-			}
-			return history.Takes{Down: d.Nodes, Disk: d.Nodes}, nil
-		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-			s, err := harness.Settings[diskErrorSettings](d)
-			if err != nil {
-				return err
-			}
-			var mu sync.Mutex
-			var failed []string
-			err = in.Hold(ctx, endedByDisk(s, func(n string) {
-				mu.Lock()
-				defer mu.Unlock()
-				failed = append(failed, n)
-			}), d.Nodes...)
-			if err := errors.Join(err, in.Hold(ctx, brokenDisk(s.Error), d.Nodes...)); err != nil {
-				return err
-			}
-			if len(failed) == 0 {
-				in.CameTo("they were killed before any call to their disks had failed")
-			}
-			slices.Sort(failed)
-			in.Saw("disk_failed", failed)
-			return loseUnsynced(in, d.Nodes, 0)
-		},
-	}},
-	New: func(shape, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			shape, aim := draw(r, shape, diskErrorShapes), draw(r, aim, aims)
-			settings := diskErrorSettings{
-				Error: harness.DiskError(shape), For: harness.Time(time.Duration(logUniform(r, 10, 1000)) * time.Millisecond),
-			}
-			return hitWith("disk-error", shape, aim, up(v, targets(r, v, aim)), "fail-disk", settings)
-		})
-	},
+	}, func(nodes []string, s diskErrorSettings) (impact history.Takes, err error) {
+		switch {
+		case !slices.Contains(diskErrorVariants, string(s.Error)):
+			return impact, fmt.Errorf("unknown disk error %q; known are %s", s.Error, strings.Join(diskErrorVariants, ", "))
+		case s.For < 0 || s.For > harness.Time(maxDiskErrorTime):
+			return impact, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxDiskErrorTime, time.Duration(s.For))
+		}
+		return history.Takes{Down: nodes, Disk: nodes}, nil
+	}, failDisks)},
+}, func(r *rand.Rand, variant string) any {
+	runOn := time.Duration(random.LogUniform(r, 10, 1000)) * time.Millisecond
+	return diskErrorSettings{Error: harness.DiskError(variant), For: harness.Time(runOn)}
+})
+
+func failDisks(ctx context.Context, in *harness.Injection, nodes []string, s diskErrorSettings) error {
+	var mu sync.Mutex
+	var failed []string
+	err := in.Hold(ctx, endedByDisk(s, func(n string) {
+		mu.Lock()
+		defer mu.Unlock()
+		failed = append(failed, n)
+	}), nodes...)
+	if err := errors.Join(err, in.Hold(ctx, brokenDisk(s.Error), nodes...)); err != nil {
+		return err
+	}
+	if len(failed) == 0 {
+		in.CameTo("they were killed before any call to their disks had failed")
+	}
+	slices.Sort(failed)
+	in.Saw("disk_failed", failed)
+	return loseUnsynced(in, nodes, 0)
 }
 
 type diskErrorSettings struct {
 	Error harness.DiskError `json:"error"`
-	// For is how long a server runs on, if it does, after a call has failed.
+	// For is how long the server may keep running after a call has failed.
 	For harness.Time `json:"for,omitempty"`
 }
 
 const (
-	// mostDiskErrors is how long a server runs on at the most.
-	mostDiskErrors = 10 * time.Second
-	// diskErrorWait is how long a server has to call its disk. One that has nothing to write is ended all the same.
+	// maxDiskErrorTime is the maximum of For.
+	maxDiskErrorTime = 10 * time.Second
+	// diskErrorWait is how long a server has to use its disk. An idle server is killed anyway.
 	diskErrorWait = time.Second
 )
 
-// brokenDisk is the state of nodes whose disks fail calls. It ends before any fault starts the nodes again.
+// brokenDisk is the state of a node whose disk calls fail. It is undone before any fault restarts the node.
 func brokenDisk(how harness.DiskError) harness.State {
 	set := func(n harness.Node, how harness.DiskError) error {
 		disked, ok := n.(harness.Disked)
 		if !ok {
-			return fmt.Errorf("the disk of a node of this fleet cannot fail: %w", harness.ErrUnsupported)
+			return errNoDisk
 		}
 		disked.FailDisk(how)
 		return nil
@@ -107,14 +92,14 @@ func brokenDisk(how harness.DiskError) harness.State {
 	}
 }
 
-// endedByDisk is the state of nodes that are killed after their disks have failed. It calls noticed for each node
-// that had made a call that failed.
+// endedByDisk is the state of a node that is killed after its disk has failed. It calls noticed for each node that made
+// a failing call.
 func endedByDisk(s diskErrorSettings, noticed func(node string)) harness.State {
 	state := killed
 	state.Enter = func(ctx context.Context, n harness.Node) error {
 		disked, ok := n.(harness.Disked)
 		if !ok {
-			return fmt.Errorf("the disk of a node of this fleet cannot fail: %w", harness.ErrUnsupported)
+			return errNoDisk
 		}
 		select {
 		case <-disked.FailDisk(s.Error):

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Each shape fails the calls that it says, and wrong settings are refused.
@@ -20,11 +21,11 @@ func TestDiskErrors(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	takes := diskError.Deeds["fail-disk"].Takes
 	for range 100 {
-		for _, shape := range diskErrorShapes {
-			f := diskError.New(shape, one).Next(r, v)
+		for _, variant := range diskErrorVariants {
+			f := diskError.New(variant, selector.One).Next(r, v)
 			s, err := harness.Settings[diskErrorSettings](f.Deeds[0])
 			require.NoError(t, err)
-			require.EqualValues(t, shape, s.Error)
+			require.EqualValues(t, variant, s.Error)
 			took, err := takes(f.Deeds[0])
 			require.NoError(t, err)
 			require.Equal(t, f.Nodes, took.Down)

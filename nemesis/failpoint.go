@@ -12,109 +12,96 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// The shapes of faults at failpoints.
+// The variants of faults at failpoints.
 const (
-	crashShape = "crash"
-	stallShape = "stall"
-	errorShape = "error"
+	crashVariant = "crash"
+	stallVariant = "stall"
+	errorVariant = "error"
 )
 
-// failpoints stops processes at places in their code where something is half done, and where another part of the
-// process, or the next process, finds it in that state. A kill at a random moment hardly ever hits such a place.
-var failpoints = Family{
+// failpoints stops a process in the middle of an operation, so that another goroutine or the restarted process sees the
+// intermediate state. A kill at a random moment almost never hits such a place.
+var failpoints = newFamily(Family{
 	About:  "crash, stall or return an error at a failpoint in the server's code",
-	Shapes: []string{crashShape, stallShape, errorShape},
+	Shapes: []string{crashVariant, stallVariant, errorVariant},
 	Detail: checkPoint,
-	Aims:   aims,
+	Aims:   anyNodes,
 	Weight: 3,
 	Deeds: harness.Deeds{
-		"crash-at": {
+		"crash-at": nodeAction(harness.DeedKind{
 			About: "kill nodes when they reach a failpoint, and restart them",
 			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
 			Asks:  []harness.Capability{harness.Failpoints},
-			Takes: func(d harness.Deed) (history.Takes, error) {
-				return takenAt[pointSettings](d, history.Takes{Down: d.Nodes})
-			},
-			Do: withSettings(crashAt),
-		},
-		"stall-at": {
+		}, func(nodes []string, s pointSettings) (history.Takes, error) {
+			return s.impact(history.Takes{Down: nodes})
+		}, crashAt),
+		"stall-at": nodeAction(harness.DeedKind{
 			About:     "hold the first goroutine that reaches a failpoint for a while",
 			Needs:     []harness.Capability{harness.NodeFailpoint},
 			Asks:      []harness.Capability{harness.Failpoints},
-			Operation: true, // it is over by itself
-			Takes: func(d harness.Deed) (history.Takes, error) {
-				if s, err := onNodes[pointSettings](d); err == nil && s.For == 0 {
-					return history.Takes{}, errors.New(`it needs "for": how long the goroutine is held`)
-				}
-				return takenAt[pointSettings](d, history.Takes{})
-			},
-			Do: withSettings(stallAt),
-		},
-		"fail-at": {
+			Operation: true, // the stall ends by itself
+		}, func(_ []string, s pointSettings) (history.Takes, error) {
+			if s.For == 0 {
+				return history.Takes{}, errors.New(`the action needs "for", the duration of the stall`)
+			}
+			return s.impact(history.Takes{})
+		}, stallAt),
+		"fail-at": nodeAction(harness.DeedKind{
 			About: "return an error at a failpoint, then kill and restart the nodes",
 			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
 			Asks:  []harness.Capability{harness.Failpoints},
-			Takes: func(d harness.Deed) (history.Takes, error) { // these are errors of storage, at which a server may exit
-				return takenAt[pointSettings](d, history.Takes{Down: d.Nodes, Disk: d.Nodes})
-			},
-			Do: withSettings(failAt),
-		},
+		}, func(nodes []string, s pointSettings) (history.Takes, error) {
+			return s.impact(history.Takes{Down: nodes, Disk: nodes}) // these are storage errors, so the server may exit
+		}, failAt),
 	},
-	New: func(shape, aim string) harness.Nemesis {
-		shape, detail, _ := strings.Cut(shape, ":")
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			// Errors are never drawn: many releases have no failpoint that can return one.
-			shape, aim := draw(r, shape, []string{crashShape, stallShape}), draw(r, aim, aims)
-			deed := map[string]string{crashShape: "crash-at", stallShape: "stall-at", errorShape: "fail-at"}[shape]
-			return hitWith("failpoint", shape, aim, up(v, targets(r, v, aim)), deed, drawPoint(r, v, shape, detail))
-		})
-	},
-}
+}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	variant, detail, _ := strings.Cut(variant, ":")
+	// Errors are never chosen at random, because many releases have no failpoint that can return one.
+	variant, sel = random.Or(r, variant, []string{crashVariant, stallVariant}), random.Or(r, sel, anyNodes)
+	kind := map[string]string{crashVariant: "crash-at", stallVariant: "stall-at", errorVariant: "fail-at"}[variant]
+	return nodeFault("failpoint", variant, sel, running(r, v, sel), kind, randomPoint(r, v, variant, detail))
+})
 
 // failpointPower is a power failure at a failpoint, such as between two writes of which only one is synced. It is a
-// family of its own because it needs disks, which other faults at failpoints do without.
-var failpointPower = Family{
+// separate family because, unlike the other failpoint faults, it needs simulated disks.
+var failpointPower = newFamily(Family{
 	About:  "simulate a power failure at a failpoint in the server's code",
-	Shapes: []string{lostShape, tornShape},
+	Shapes: power.Shapes,
 	Detail: checkPoint,
-	Aims:   aims,
-	Deeds: harness.Deeds{"lose-power-at": {
+	Aims:   anyNodes,
+	Deeds: harness.Deeds{"lose-power-at": nodeAction(harness.DeedKind{
 		About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint, harness.NodeDisk},
 		Asks:  []harness.Capability{harness.Failpoints},
-		Takes: func(d harness.Deed) (history.Takes, error) {
-			return takenAt[pointPowerSettings](d, history.Takes{Down: d.Nodes})
-		},
-		Do: withSettings(func(ctx context.Context, in *harness.Injection, nodes []string, s pointPowerSettings) error {
-			if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
-				return err
-			}
-			return loseUnsynced(in, nodes, s.Torn)
-		}),
-	}},
-	New: func(shape, aim string) harness.Nemesis {
-		shape, detail, _ := strings.Cut(shape, ":")
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			shape, aim := draw(r, shape, []string{lostShape, tornShape}), draw(r, aim, aims)
-			settings := pointPowerSettings{drawPoint(r, v, crashShape, detail), drawPower(r, shape)}
-			return hitWith("failpoint-power", shape, aim, up(v, targets(r, v, aim)), "lose-power-at", settings)
-		})
-	},
-}
+	}, func(nodes []string, s pointPowerSettings) (history.Takes, error) {
+		return s.impact(history.Takes{Down: nodes})
+	}, func(ctx context.Context, in *harness.Injection, nodes []string, s pointPowerSettings) error {
+		if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
+			return err
+		}
+		return loseUnsynced(in, nodes, s.Torn)
+	})},
+}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	variant, detail, _ := strings.Cut(variant, ":")
+	variant, sel = random.Or(r, variant, power.Shapes), random.Or(r, sel, anyNodes)
+	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, variant)}
+	return nodeFault("failpoint-power", variant, sel, running(r, v, sel), "lose-power-at", settings)
+})
 
 type pointSettings struct {
-	// Point is the name of a failpoint. Without one, failpoints are drawn by the seed Draw; Rare prefers those that the
+	// Point names a failpoint. If it is empty, the seed Draw chooses failpoints, and Rare prefers those that the
 	// process seldom passes.
 	Point string `json:"point,omitempty"`
 	Draw  uint64 `json:"draw,omitempty"`
 	Rare  bool   `json:"rare,omitempty"`
 	// Applying prefers the goroutine that applies a committed entry.
 	Applying bool `json:"applying,omitempty"`
-	// During are operations that a node is asked for until it has reached the failpoint.
+	// During lists operations to request from the node until it reaches the failpoint.
 	During []harness.Capability `json:"during,omitempty"`
-	// For is how long the rest of the process runs on, until the goroutine resumes or the process is killed.
+	// For is how long the other goroutines keep running before this one resumes or the process is killed.
 	For harness.Time `json:"for,omitempty"`
 }
 
@@ -123,36 +110,25 @@ type pointPowerSettings struct {
 	powerSettings
 }
 
-// maintenance are the operations during which a node can be caught.
+// maintenance lists the operations that During may contain.
 var maintenance = []harness.Capability{harness.Compact, harness.Defragment, harness.SaveSnapshot}
 
-// mostStall is the most that For may be. With namedWait, it fits into the time that a fault has to come into force.
-const mostStall = 4 * time.Second
+// maxStall is the maximum of For. Together with namedWait, it fits within the timeout of an injection.
+const maxStall = 4 * time.Second
 
-// takes checks the settings, and returns what they take beside the deed itself.
-func (s pointSettings) takes() (history.Takes, error) {
-	if s.For < 0 || s.For > harness.Time(mostStall) {
-		return history.Takes{}, fmt.Errorf("for %v: from 0s to %v", time.Duration(s.For), mostStall)
+// impact validates the settings and adds their impact to that of the action itself.
+func (s pointSettings) impact(base history.Takes) (history.Takes, error) {
+	if s.For < 0 || s.For > harness.Time(maxStall) {
+		return history.Takes{}, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxStall, time.Duration(s.For))
 	}
 	if unknown := harness.Missing(s.During, maintenance); len(unknown) > 0 {
-		return history.Takes{}, fmt.Errorf("during %v: known are %v", unknown, maintenance)
+		return history.Takes{}, fmt.Errorf(`unknown operations %v in "during"; known are %v`, unknown, maintenance)
 	}
-	return history.Takes{Past: slices.Contains(s.During, harness.Compact)}, nil
+	base.Past = slices.Contains(s.During, harness.Compact)
+	return base, nil
 }
 
-// takenAt checks a deed at failpoints, and adds what its settings take to what it always takes.
-func takenAt[S interface{ takes() (history.Takes, error) }](
-	d harness.Deed, always history.Takes,
-) (history.Takes, error) {
-	s, err := onNodes[S](d)
-	if err != nil {
-		return history.Takes{}, err
-	}
-	more, err := s.takes()
-	return always.And(more), err
-}
-
-// parsePoint reads what may follow a shape: "raftBeforeSave", or "raftBeforeSave:300ms" with the setting For.
+// parsePoint parses a variant's argument: "raftBeforeSave", or "raftBeforeSave:300ms" to also set For.
 func parsePoint(detail string) (s pointSettings, err error) {
 	name, text, timed := strings.Cut(detail, ":")
 	if name == "" {
@@ -162,8 +138,8 @@ func parsePoint(detail string) (s pointSettings, err error) {
 		return s, nil
 	}
 	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d > mostStall {
-		return s, fmt.Errorf("%q is no time above 0s and up to %v", text, mostStall)
+	if err != nil || d <= 0 || d > maxStall {
+		return s, fmt.Errorf("the duration must be above 0s and at most %v, got %q", maxStall, text)
 	}
 	s.For = harness.Time(d)
 	return s, nil
@@ -174,10 +150,10 @@ func checkPoint(detail string) error {
 	return err
 }
 
-// drawPoint draws the settings of a fault, as far as the detail, which may be empty, does not give them.
-func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings {
+// randomPoint returns the settings in detail, which may be empty, and randomizes the rest.
+func randomPoint(r *rand.Rand, v harness.View, variant, detail string) pointSettings {
 	able := harness.Missing(maintenance, harness.Missing(maintenance, v.Can))
-	s, _ := parsePoint(detail) // it was checked
+	s, _ := parsePoint(detail) // checkPoint has validated it
 	if s.Point != "" {
 		s.During = able
 	} else {
@@ -187,16 +163,16 @@ func drawPoint(r *rand.Rand, v harness.View, shape, detail string) pointSettings
 			s.During = []harness.Capability{able[r.IntN(len(able))]}
 		}
 	}
-	// Most crashes come a little late, so that other goroutines can store or send what is half done.
-	if s.For == 0 && (shape != crashShape || r.IntN(5) > 0) {
-		s.For = harness.Time(time.Duration(logUniform(r, 50, 600)) * time.Millisecond)
+	// Most crashes are slightly delayed, so that other goroutines can store or send the intermediate state.
+	if s.For == 0 && (variant != crashVariant || r.IntN(5) > 0) {
+		s.For = harness.Time(time.Duration(random.LogUniform(r, 50, 600)) * time.Millisecond)
 	}
 	return s
 }
 
 // crashAt kills nodes while they are held at failpoints.
 func crashAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
-	const untilKilled = pointWait + time.Second // other nodes are waited for
+	const untilKilled = pointWait + time.Second // covers the wait for the other nodes
 	t := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled})
 	if missed := t.catchAll(ctx); missed != nil {
 		if err := t.settleForKill(missed); err != nil {
@@ -220,7 +196,7 @@ func stallAt(ctx context.Context, in *harness.Injection, nodes []string, s point
 	return nil
 }
 
-// failAt lets failpoints return an error. The nodes count as killed from the start, because they may exit at it.
+// failAt makes failpoints return an error. The nodes count as killed from the start, because the error may end them.
 func failAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
 	t, failed := newTrapper(in, nodes, s, failpoint.Trap{Fail: true}), killed
 	waiting, giveUp := context.WithCancel(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // A fault at failpoints is for nodes that run, each time at other places.
@@ -19,12 +20,12 @@ func TestFailpointFaults(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	seen := make(map[string]bool)
 	for range 100 {
-		f := failpoints.New("", all).Next(r, v)
+		f := failpoints.New("", selector.All).Next(r, v)
 		require.Equal(t, []string{"n2"}, f.Nodes)
 		seen[string(f.Deeds[0].With)] = true
 		_, err := failpoints.Deeds[f.Deeds[0].Kind].Takes(f.Deeds[0])
 		require.NoError(t, err)
-		require.NotEqual(t, errorShape, f.Shape)
+		require.NotEqual(t, errorVariant, f.Shape)
 		require.NotContains(t, string(f.Deeds[0].With), "during", "this target has no operations")
 	}
 	require.Greater(t, len(seen), 90)
@@ -48,10 +49,10 @@ func TestFailpointsByName(t *testing.T) {
 	}
 	for spec, say := range map[string]string{
 		"failpoint:crash:":       "the name of a failpoint is missing",
-		"failpoint:stall:a:soon": `"soon" is no time above 0s and up to 4s`,
-		"failpoint:stall:a:1m":   `"1m" is no time`,
+		"failpoint:stall:a:soon": `must be above 0s and at most 4s, got "soon"`,
+		"failpoint:stall:a:1m":   `at most 4s, got "1m"`,
 		"failpoint:beforeSave":   "known are crash, stall, error",
-		"power:lost:beforeSave":  `power has no shape "lost:beforeSave"`,
+		"power:lost:beforeSave":  `power has no variant "lost:beforeSave"`,
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, say, spec)

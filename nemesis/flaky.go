@@ -2,20 +2,19 @@ package nemesis
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// flaky cuts the links to and from nodes for short spells, again and again, as a loose cable does (Jepsen's flaky, and
-// what engineers know as flapping).
-var flaky = Family{
+// flaky repeatedly cuts and restores the links of nodes, like a loose cable (link flapping).
+var flaky = newFamily(Family{
 	About: "cut and restore links repeatedly, at short intervals",
-	Aims:  orHolder(aims),
+	Aims:  anyNodesOrHolder,
 	Rare:  true,
 	Deeds: harness.Deeds{"flap": {
 		About: "cut and restore links repeatedly, at short intervals",
@@ -25,7 +24,7 @@ var flaky = Family{
 				return history.Takes{}, err
 			}
 			if len(d.Links) == 0 || len(d.Nodes) > 0 {
-				return history.Takes{}, errors.New("it is done to links, and to at least one")
+				return history.Takes{}, errNeedsLinks
 			}
 			return history.Takes{Lossy: d.Links}, nil
 		},
@@ -37,36 +36,28 @@ var flaky = Family{
 			return in.Flap(ctx, f, d.Links...)
 		},
 	}},
-	New: func(_, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			aim := draw(r, aim, drawn(v, aims))
-			return hitLinks(v, "flaky", "", aim, targets(r, v, aim), "flap", flapSettings{
-				Cut: harness.Time(40 * time.Millisecond), Open: harness.Time(120 * time.Millisecond), Seed: r.Uint64() >> 11,
-			})
-		})
-	},
-}
+}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+	sel = selector.Choose(r, v, sel, anyNodesOrHolder)
+	return linkFault(v, "flaky", "", sel, selector.Nodes(r, v, sel), "flap", flapSettings{
+		Cut: harness.Time(40 * time.Millisecond), Open: harness.Time(120 * time.Millisecond), Seed: r.Uint64() >> 11,
+	})
+})
 
 type flapSettings struct {
-	Cut  harness.Time `json:"cut"`  // for how long links are cut, on average
-	Open harness.Time `json:"open"` // ... and are not
-	Seed uint64       `json:"seed"` // of the times; JSON's numbers have 53 bits
+	Cut  harness.Time `json:"cut"`  // the mean time for which the links are cut
+	Open harness.Time `json:"open"` // the mean time for which they work
+	Seed uint64       `json:"seed"` // randomizes the times; JSON numbers have only 53 bits
 }
 
-// longestSpell is the maximum of both averages: a fault must be seen to act within two seconds.
-const longestSpell = 400 * time.Millisecond
+// maxFlapMean is the maximum of both means, because the fault must be observed within two seconds.
+const maxFlapMean = 400 * time.Millisecond
 
-// flapOf reads how links come and go.
+// flapOf parses the settings of a flap action.
 func flapOf(d harness.Deed) (harness.Flap, error) {
 	s, err := harness.Settings[flapSettings](d)
 	for _, t := range []harness.Time{s.Cut, s.Open} {
-		if err == nil && (t <= 0 || time.Duration(t) > longestSpell) {
-			err = fmt.Errorf(
-				"cut for %v, open for %v: above 0s, to %v",
-				time.Duration(s.Cut),
-				time.Duration(s.Open),
-				longestSpell,
-			)
+		if err == nil && (t <= 0 || time.Duration(t) > maxFlapMean) {
+			err = fmt.Errorf(`"cut" and "open" must be above 0s and at most %v, got %v`, maxFlapMean, time.Duration(t))
 		}
 	}
 	return harness.Flap{Cut: time.Duration(s.Cut), Open: time.Duration(s.Open), Seed: s.Seed}, err

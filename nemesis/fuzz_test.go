@@ -21,8 +21,8 @@ func FuzzParse(f *testing.F) {
 	}
 	all := Default()
 	for _, name := range all.Names() {
-		for _, shape := range all[name].Shapes {
-			f.Add(name + ":" + shape + ":1")
+		for _, variant := range all[name].Shapes {
+			f.Add(name + ":" + variant + ":1")
 		}
 	}
 	f.Fuzz(func(t *testing.T, spec string) {

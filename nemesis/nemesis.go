@@ -1,8 +1,20 @@
-// Package nemesis chooses faults. Every nemesis is a pure function: from seeded random numbers and a view of the
-// cluster, it computes a fault and the nodes that it hits. It can therefore be tested without a cluster, and a
-// thousand seeds take a millisecond.
+// Package nemesis defines sunder's faults and parses the specifications that select them. It is meant for users.
 //
-// To add a family of faults, define a [Family] and list it in [Default].
+// A nemesis, as in Jepsen, is the part of a test that injects faults. Here it only chooses them: it is a pure function
+// from seeded random numbers and a view of the cluster to a fault, so it can be tested without a cluster.
+// [Families.Parse] turns a specification such as "partition:halves@leader" into fault streams for a test, and
+// [Families.ParseSchedule] reads a fixed schedule.
+//
+// The exported names use these terms:
+//
+//   - A deed ([harness.Deed]) is a fault action, such as killing nodes. A fault consists of one or more.
+//   - A shape is a variant of a fault, such as "halves".
+//   - An aim is a target selector, such as "leader" or "n1:n3".
+//   - A lane ([harness.Lane]) is a fault stream. Streams run concurrently.
+//   - A director ([harness.Director]) is a scheduler that also decides when faults start and heal.
+//
+// To add a fault, define a [Family] in a file of its own and list it in [Default], or add it to the map that Default
+// returns. Package deedtest tests its actions.
 package nemesis
 
 import (
@@ -15,38 +27,43 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Family is one kind of nemesis.
+// A Family is one kind of fault, such as "partition", with its variants.
 type Family struct {
 	About string
-	// Shapes and Aims are what can be chosen after ':' and '@'; nil if there is no choice.
+	// Shapes are the variants, written after ':', and Aims are the target selectors, written after '@'. Each is nil if
+	// there is no choice.
 	Shapes, Aims []string
-	// Detail checks what follows a shape after another ':', such as the name of a failpoint; nil if nothing may. New is
-	// given the shape together with it.
+	// Detail validates an argument that follows the variant after a second ':', such as the name of a failpoint. It is
+	// nil if the family takes none. New receives "variant:argument" as its shape.
 	Detail func(text string) error
-	// Weight is how often nemeses that decide for themselves draw it, beside others; 0 is 1.
+	// Weight is how often the random scheduler chooses the family, relative to others. 0 means 1.
 	Weight int
-	// Rare says that its faults take little from a cluster: nemeses that decide for themselves choose them now and then.
+	// Rare marks a family with little impact, which the random scheduler chooses only occasionally.
 	Rare bool
-	// Unsafe says that the faults are expected to break what the systems under test promise. They are used only if
-	// the family is named explicitly.
+	// Unsafe marks faults that are expected to break the guarantees of correct systems. They are injected only if the
+	// family is named explicitly.
 	Unsafe bool
-	// Explicit says that the random scheduler does not choose the family, although correct systems survive it.
+	// Explicit keeps the random scheduler from choosing the family, although correct systems survive it.
 	Explicit bool
-	// Deeds are the kinds of deeds that the faults are made of.
+	// Deeds are the kinds of fault actions that the faults consist of.
 	Deeds harness.Deeds
-	// New returns a nemesis with the given shape and aim. An empty one is drawn anew for each
+	// New returns a nemesis for a variant and a target selector. If either is empty, it is chosen at random for each
 	// fault.
 	New func(shape, aim string) harness.Nemesis
+
+	hints scheduler.Hints
 }
 
-// Needs returns what the faults of a family need, sorted, each once.
+// Needs returns the capabilities that the family requires of the fleet and the target, sorted and without duplicates.
 func (f Family) Needs() []harness.Capability {
 	return harness.Missing(harness.Lane{Deeds: f.Deeds}.Needs(), nil)
 }
 
-// Asks returns what its faults need of the target, whose members are asked to do something.
+// Asks returns the capabilities that the family requires of the target.
 func (f Family) Asks() (needs []harness.Capability) {
 	for _, d := range f.Deeds {
 		needs = append(needs, d.Asks...)
@@ -54,10 +71,10 @@ func (f Family) Asks() (needs []harness.Capability) {
 	return needs
 }
 
-// Families are the families that there are, by name.
+// Families is a catalogue of fault families, by name.
 type Families map[string]Family
 
-// Default returns the families of sunder.
+// Default returns a new map of the built-in families.
 func Default() Families {
 	return Families{
 		"partition":       partition,
@@ -67,7 +84,7 @@ func Default() Families {
 		"lost-names":      lostNames,
 		"slow-disk":       slowDisk,
 		"disk-error":      diskError,
-		"clock":           bentClock,
+		"clock":           clockSkew,
 		"failpoint":       failpoints,
 		"failpoint-power": failpointPower,
 		"unplug":          unplug,
@@ -94,7 +111,7 @@ func Default() Families {
 // Names returns the names of all families, sorted.
 func (all Families) Names() []string { return slices.Sorted(maps.Keys(all)) }
 
-// Deeds returns the kinds of deeds of all families.
+// Deeds returns the kinds of fault actions of all families.
 func (all Families) Deeds() harness.Deeds {
 	deeds := harness.Deeds{}
 	for _, f := range all {
@@ -103,19 +120,23 @@ func (all Families) Deeds() harness.Deeds {
 	return deeds
 }
 
-// noneWord is the spec without any lane.
+// noneWord is the specification of a run without faults.
 const noneWord = "none"
 
-// Lists returns the words that are short for lists of nemeses.
+// Lists returns the abbreviations for lists of nemeses, with their expansions.
 func Lists() map[string]string {
 	return map[string]string{"mix": "partition,kill,pause", "deep": "power,disk-error,slow-disk:slow,clock"}
 }
 
-// Parse reads a spec into lanes. A spec is a list of lanes joined by "+", which act side by side; a lane is a list of
-// nemeses joined by ",", of which one is drawn for each fault; a nemesis is "family", "family:shape", "family@aim" or
-// "family:shape@aim", where an aim may also be the names of nodes, "n1:n3". A lane holds and rests as given, unless it
-// ends in "=hold/rest" or "=hold/rest/trigger". The words of [Lists] are short for lists, and "none" is no lane.
-// "swarm" and "watch" are lanes that decide for themselves what they do, and when.
+// Parse parses a value of --nemesis into fault streams:
+//
+//	spec    = "none" | stream { "+" stream }
+//	stream  = "swarm" | "watch" | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
+//	nemesis = family [ ":" variant ] [ "@" selector ]
+//
+// Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as
+// in "n1:n3". The keys of [Lists] abbreviate lists of nemeses. The arguments hold and rest are the default mean
+// duration of a fault and of the pause after it. The schedulers "swarm" and "watch" choose their own faults and timing.
 func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane, error) {
 	var lanes []harness.Lane
 	for text := range strings.SplitSeq(spec, "+") {
@@ -129,7 +150,7 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane
 		}
 		if direct != nil {
 			if own {
-				return nil, fmt.Errorf("nemesis %q: %s has a rhythm of its own", spec, name)
+				return nil, fmt.Errorf("nemesis %q: %s chooses its own timing", spec, name)
 			}
 			lanes = append(lanes, harness.Lane{Name: name, Direct: direct, Deeds: all.Deeds()})
 			continue
@@ -147,29 +168,70 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane
 		lanes = append(lanes, lane)
 	}
 	if len(lanes) == 0 && spec != noneWord {
-		return nil, errors.New(`no nemesis is named; if that is what you want, say "none"`)
+		return nil, errors.New(`no nemesis is named; use "none" for a run without faults`)
 	}
 	return lanes, nil
 }
 
-// parseLane reads a list of nemeses that take turns.
+// The names of the schedulers.
+const (
+	swarmSpec = "swarm"
+	watchSpec = "watch"
+)
+
+// Directors returns the names and descriptions of the schedulers, which choose their own faults and timing.
+func Directors() map[string]string {
+	return map[string]string{
+		swarmSpec: "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
+		watchSpec: "alternates between swarm and scenarios that time faults to elections and writes; the default",
+	}
+}
+
+// director returns the constructor of the scheduler that spec names, or nil if it names none.
+func (all Families) director(spec string) (func() harness.Director, error) {
+	switch spec {
+	case swarmSpec:
+		return func() harness.Director { return scheduler.Swarm(all.catalogue()) }, nil
+	case watchSpec:
+		return func() harness.Director { return scheduler.Watch(all.catalogue()) }, nil
+	}
+	if name, variant, _ := strings.Cut(spec, ":"); name == watchSpec || name == swarmSpec {
+		return nil, fmt.Errorf("%s has no variant %q", name, variant)
+	}
+	return nil, nil
+}
+
+// catalogue returns the families that a scheduler may choose from.
+func (all Families) catalogue() scheduler.Catalogue {
+	c := scheduler.Catalogue{Families: map[string]scheduler.Family{}, Actions: all.Deeds()}
+	for name, f := range all {
+		if !f.Unsafe && !f.Explicit {
+			c.Families[name] = scheduler.Family{
+				Weight: f.Weight, Rare: f.Rare, Selectors: f.Aims, Needs: f.Needs(), New: f.New, Hints: f.hints,
+			}
+		}
+	}
+	return c
+}
+
+// parseLane parses a comma-separated list of nemeses into one fault stream.
 func (all Families) parseLane(list string) (harness.Lane, error) {
 	lane := harness.Lane{Name: list, Deeds: harness.Deeds{}}
 	var turns mix
 	var specs []string
-	for one := range strings.SplitSeq(list, ",") {
-		if long, ok := Lists()[one]; ok {
-			one = long
+	for item := range strings.SplitSeq(list, ",") {
+		if long, ok := Lists()[item]; ok {
+			item = long
 		}
-		specs = append(specs, strings.Split(one, ",")...)
+		specs = append(specs, strings.Split(item, ",")...)
 	}
-	for _, one := range specs {
-		n, family, err := all.parseOne(one)
+	for _, item := range specs {
+		n, family, err := all.parseOne(item)
 		if err != nil {
 			return lane, err
 		}
 		turns = append(turns, n)
-		if strings.HasSuffix(one, "@"+leader) {
+		if strings.HasSuffix(item, "@"+selector.Leader) {
 			lane.Aiming = append(lane.Aiming, harness.Leader)
 		}
 		lane.Aiming = append(lane.Aiming, family.Asks()...)
@@ -188,7 +250,7 @@ func parseRhythm(text string) (hold, rest time.Duration, when *harness.Trigger, 
 		rest, err = time.ParseDuration(parts[1])
 	}
 	if len(parts) < 2 || err != nil {
-		return 0, 0, nil, fmt.Errorf("rhythm %q is not of the form hold/rest or hold/rest/trigger, such as 2s/500ms or "+
+		return 0, 0, nil, fmt.Errorf("timing %q is not of the form hold/rest or hold/rest/trigger, such as 2s/500ms or "+
 			"1s/0s/leader-elected", text)
 	}
 	if len(parts) == 3 {
@@ -198,35 +260,31 @@ func parseRhythm(text string) (hold, rest time.Duration, when *harness.Trigger, 
 	return hold, rest, nil, nil
 }
 
-// parseOne reads "family:shape:detail@aim".
+// parseOne parses "family:variant:argument@selector".
 func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
-	rest, aim, aimed := strings.Cut(text, "@")
+	rest, sel, aimed := strings.Cut(text, "@")
 	name, whole, shaped := strings.Cut(rest, ":")
-	shape, detail, detailed := strings.Cut(whole, ":")
+	variant, detail, detailed := strings.Cut(whole, ":")
 	family, ok := all[name]
 	switch {
 	case name == swarmSpec || name == watchSpec:
-		return nil, family, fmt.Errorf(
-			`%s decides for itself what it does: it is a lane of its own, without aim, which "+" joins to `+
-				"others",
-			name,
-		)
+		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; known are %s", name, strings.Join(all.Names(), ", "))
-	case shaped && !slices.Contains(family.Shapes, shape):
-		return nil, family, choice(name, "shape", shape, family.Shapes)
-	case aimed && !slices.Contains(family.Aims, aim) && (family.Aims == nil || named(aim) == nil):
-		return nil, family, choice(name, "aim", aim, family.Aims)
-	case aimed && !slices.Contains(family.Aims, holder) && namesCompanion(aim):
-		return nil, family, fmt.Errorf("%s is done to members of the cluster, and %s names a client", name, aim)
+	case shaped && !slices.Contains(family.Shapes, variant):
+		return nil, family, choice(name, "variant", variant, family.Shapes)
+	case aimed && !slices.Contains(family.Aims, sel) && (family.Aims == nil || selector.Named(sel) == nil):
+		return nil, family, choice(name, "target selector", sel, family.Aims)
+	case aimed && !slices.Contains(family.Aims, selector.Holder) && selector.NamesClient(sel):
+		return nil, family, fmt.Errorf("%s applies only to members of the cluster, but %s names a client", name, sel)
 	case detailed && family.Detail == nil:
-		return nil, family, choice(name, "shape", whole, family.Shapes)
+		return nil, family, choice(name, "variant", whole, family.Shapes)
 	case detailed:
 		if err := family.Detail(detail); err != nil {
-			return nil, family, fmt.Errorf("%s:%s: %w", name, shape, err)
+			return nil, family, fmt.Errorf("%s:%s: %w", name, variant, err)
 		}
 	}
-	return family.New(whole, aim), family, nil
+	return family.New(whole, sel), family, nil
 }
 
 func choice(family, what, got string, known []string) error {
@@ -236,7 +294,7 @@ func choice(family, what, got string, known []string) error {
 	return fmt.Errorf("%s has no %s %q; known are %s", family, what, got, strings.Join(known, ", "))
 }
 
-// mix draws one of several nemeses for each fault.
+// mix picks one of several nemeses at random for each fault.
 type mix []harness.Nemesis
 
 // Next implements [harness.Nemesis].
@@ -244,8 +302,8 @@ func (m mix) Next(r *rand.Rand, v harness.View) *harness.Fault {
 	return m[r.IntN(len(m))].Next(r, v)
 }
 
-// aimFunc is a nemesis that is nothing but its function.
-type aimFunc func(r *rand.Rand, v harness.View) *harness.Fault
+// nemesisFunc adapts a function to [harness.Nemesis].
+type nemesisFunc func(r *rand.Rand, v harness.View) *harness.Fault
 
 // Next implements [harness.Nemesis].
-func (f aimFunc) Next(r *rand.Rand, v harness.View) *harness.Fault { return f(r, v) }
+func (f nemesisFunc) Next(r *rand.Rand, v harness.View) *harness.Fault { return f(r, v) }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 func TestCanAct(t *testing.T) {
@@ -55,18 +56,18 @@ func TestNothingIsLeftOut(t *testing.T) {
 		seen[f.Shape]++
 		seen[f.Family+" "+f.Aim]++
 	}
-	for _, shape := range partitionShapes {
-		require.NotZero(t, seen[shape], shape)
+	for _, variant := range partitionVariants {
+		require.NotZero(t, seen[variant], variant)
 	}
-	for _, aim := range aims {
-		require.NotZero(t, seen["kill "+aim], aim)
-		require.NotZero(t, seen["pause "+aim], aim)
+	for _, sel := range anyNodes {
+		require.NotZero(t, seen["kill "+sel], sel)
+		require.NotZero(t, seen["pause "+sel], sel)
 	}
 }
 
 // isolated is a partition that cuts off one node.
 func isolated(nodes []string, node string) harness.Fault {
-	links := around(harness.View{Nodes: nodes}, []string{node})
+	links := selector.Around(harness.View{Nodes: nodes}, []string{node})
 	return harness.Fault{Family: "partition", Nodes: []string{node}, Deeds: []harness.Deed{{Kind: "cut", Links: links}}}
 }
 
@@ -102,14 +103,34 @@ func TestParse(t *testing.T) {
 	for spec, want := range map[string]string{
 		"":                  "no nemesis is named",
 		"earthquake":        `unknown nemesis "earthquake"; known are ` + strings.Join(Default().Names(), ", "),
-		"partition:square":  `partition has no shape "square"; known are isolate`,
-		"partition@nobody":  `partition has no aim "nobody"`,
-		"kill:halves":       "kill has no shape to choose",
-		"kill=1s":           `rhythm "1s" is not of the form hold/rest`,
+		"partition:square":  `partition has no variant "square"; known are isolate`,
+		"partition@nobody":  `partition has no target selector "nobody"`,
+		"kill:halves":       "kill has no variant to choose",
+		"kill=1s":           `timing "1s" is not of the form hold/rest`,
 		"kill=1s/1s/soon":   `trigger "soon": unknown event`,
 		"kill=often/seldom": "is not of the form hold/rest",
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, want, spec)
+	}
+}
+
+func TestSchedulerSpecs(t *testing.T) {
+	for spec, want := range map[string]string{
+		"watch:fast": `watch has no variant "fast"`, "swarm=1s/1s": "swarm chooses its own timing",
+		"watch,kill": "watch is a scheduler", "watch@leader": "watch is a scheduler",
+	} {
+		_, err := Default().Parse(spec, time.Second, time.Second)
+		require.ErrorContains(t, err, want)
+	}
+	lanes, err := Default().Parse("watch+kill@n1", time.Second, time.Second)
+	require.NoError(t, err)
+	require.Len(t, lanes, 2)
+}
+
+func TestSchedulersChooseOnlySafeFamilies(t *testing.T) {
+	for name, f := range Default() {
+		_, offered := Default().catalogue().Families[name]
+		require.Equal(t, !f.Unsafe && !f.Explicit, offered, name)
 	}
 }

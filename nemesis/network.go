@@ -4,23 +4,25 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// unplug pulls out nodes' networks altogether and puts them back when healed. Unlike a partition it
-// takes the clients' way to the nodes too, and the interface vanishes under the node.
-var unplug = Family{
+// unplug removes the network interfaces of nodes until it is healed. Unlike a partition, it also cuts off clients.
+var unplug = nodeFamily("unplug", Family{
 	About: "disconnect nodes from all other nodes and from clients",
-	Aims:  orHolder(aims),
-	Deeds: harness.Deeds{"unplug": holdNodes("disconnect nodes from the network", harness.NodeUnplug, harness.State{
+	Aims:  anyNodesOrHolder,
+	Deeds: harness.Deeds{"unplug": holdAction("disconnect nodes from the network", harness.NodeUnplug, harness.State{
 		Name: "unplugged", NoNetwork: true,
 		Enter: func(ctx context.Context, n harness.Node) error {
 			u, ok := n.(harness.Unplugger)
 			if !ok {
-				return fmt.Errorf("a node of this fleet cannot be unplugged: %w", harness.ErrUnsupported)
+				return unsupported("unplug nodes")
 			}
 			return u.Unplug(ctx)
 		},
@@ -31,41 +33,59 @@ var unplug = Family{
 			return nil
 		},
 	})},
-	New: func(_, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			aim := draw(r, aim, drawn(v, aims))
-			return hitNodes("unplug", aim, up(v, targets(r, v, aim)))
-		})
-	},
-}
+}, nil)
 
-// The shapes of delays: a small part of what elections wait for, more than that, and now this and now that.
+// The variants of delays: well below a typical election timeout, above it, and varying by message.
 var (
-	delayShapes = []string{"short", "long", "jittery"}
-	delays      = map[string]delaySettings{
+	delayVariants = []string{"short", "long", "jittery"}
+	delays        = map[string]delaySettings{
 		"short":   {By: harness.Time(50 * time.Millisecond)},
 		"long":    {By: harness.Time(500 * time.Millisecond)},
 		"jittery": {By: harness.Time(20 * time.Millisecond), Jitter: harness.Time(200 * time.Millisecond)},
 	}
 )
 
-// delay makes the links to and from nodes slow.
-var delay = linkFamily("delay", "delay messages", delayShapes, delays, "delay",
-	impairLinks("delay messages", harness.LinkDelay,
-		func(s delaySettings) (harness.Impairment, error) {
-			if s.By <= 0 || s.Jitter < 0 || s.By+s.Jitter > harness.Time(longestDelay) {
-				return harness.Impairment{}, fmt.Errorf("by %v, and up to %v more: above 0s, together to %v",
-					time.Duration(s.By), time.Duration(s.Jitter), longestDelay)
-			}
-			return harness.Impairment{Delay: time.Duration(s.By), Jitter: time.Duration(s.Jitter)}, nil
-		},
+var delay = linkFamily("delay", Family{
+	About: "delay messages", Shapes: delayVariants, Rare: true,
+	Deeds: harness.Deeds{"delay": linkAction("delay messages", harness.LinkDelay,
 		func(links []harness.Link) history.Takes { return history.Takes{Slow: links} },
-	))
+		func(s delaySettings) (harness.Impairment, error) {
+			i := harness.Impairment{Delay: time.Duration(s.By), Jitter: time.Duration(s.Jitter)}
+			if i.Delay <= 0 || i.Jitter < 0 || i.Delay+i.Jitter > longestDelay {
+				return i, fmt.Errorf(`"by" must be above 0s, "jitter" at least 0s, and their sum at most %v, got %v and %v`,
+					longestDelay, i.Delay, i.Jitter)
+			}
+			return i, nil
+		})},
+	hints: scheduler.Hints{Scaled: scaledDelay},
+}, delays)
 
-// longestDelay is the longest that can be measured in the time that a fault has to be brought about.
+// scaledDelay returns the random scheduler's delay fault. Half of these faults have jitter, and half delay only the
+// incoming or only the outgoing links.
+func scaledDelay(r *rand.Rand, v harness.View, sel string, by time.Duration) *harness.Fault {
+	settings := delaySettings{By: harness.Time(by)}
+	if r.IntN(2) == 0 {
+		settings.Jitter = settings.By
+	}
+	f := linkFault(v, "delay", "", sel, selector.Nodes(r, v, sel), "delay", settings)
+	direction := r.IntN(4)
+	if f == nil || direction > 1 {
+		return f
+	}
+	incoming := direction == 0
+	links := slices.DeleteFunc(slices.Clone(f.Deeds[0].Links), func(l harness.Link) bool {
+		return slices.Contains(f.Nodes, l.To) != incoming && slices.Contains(f.Nodes, l.From) == incoming
+	})
+	if selector.InUse(v, links) {
+		f.Deeds[0].Links = links
+	}
+	return f
+}
+
+// longestDelay is the longest delay that can be measured within the timeout of an injection.
 const longestDelay = 3 * time.Second
 
 type delaySettings struct {
 	By     harness.Time `json:"by"`
-	Jitter harness.Time `json:"jitter,omitempty"` // up to how much later still each message comes
+	Jitter harness.Time `json:"jitter,omitempty"` // the maximum random extra delay of each message
 }

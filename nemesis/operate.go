@@ -9,10 +9,12 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// What operators ask of members while they serve. None of it takes anything from the cluster, and all of it is made to
-// be harmless.
+// Maintenance operations that an operator requests from running members. They are designed to be harmless, so they have
+// no impact on availability.
 var (
 	moveLeader = operation("move-leader", "transfer leadership to another member", harness.MoveLeader)
 	defragment = operation("defragment", "defragment the database of members", harness.Defragment)
@@ -20,59 +22,42 @@ var (
 	compact    = operation("compact", "compact the store, keeping only the newest version of each key", harness.Compact)
 )
 
-// operationTimeout is how long a member may take.
+// operationTimeout limits one request to a member.
 const operationTimeout = 5 * time.Second
 
-// operation is the family of a call of operators' to members.
+// operation returns the family that requests a maintenance operation.
 func operation(name, about string, call harness.Capability) Family {
-	f := Family{
-		About: about, Aims: aims, Rare: true,
-		Deeds: harness.Deeds{name: {
-			About: about,
-			Asks:  []harness.Capability{call}, Operation: true,
-			Takes: func(d harness.Deed) (history.Takes, error) {
-				if _, err := harness.Settings[struct{}](d); err != nil {
-					return history.Takes{}, err
-				}
-				if len(d.Nodes) == 0 || len(d.Links) > 0 {
-					return history.Takes{}, errors.New("it is asked of nodes, and of at least one")
-				}
-				return history.Takes{Past: call == harness.Compact}, nil
-			},
-			Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-				return operate(ctx, in, call, d.Nodes)
-			},
-		}},
-		New: func(_, aim string) harness.Nemesis {
-			return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-				aim := draw(r, aim, aims)
-				return hitNodes(name, aim, without(up(v, targets(r, v, aim)), v.Stranded))
-			})
-		},
+	selectors, transfer := anyNodes, call == harness.MoveLeader
+	if transfer { // only the leader can transfer leadership
+		selectors = []string{selector.Leader}
 	}
-	if call == harness.MoveLeader { // only the leader can hand over leadership
-		f.Aims = []string{leader}
-		f.New = func(_, aim string) harness.Nemesis {
-			return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-				if len(v.Nodes) < 2 {
-					return nil // there is nobody to take it
-				}
-				if named(aim) == nil {
-					aim = leader
-				}
-				return hitNodes(name, aim, without(up(v, targets(r, v, aim)), v.Stranded))
-			})
+	return newFamily(Family{
+		About: about, Aims: selectors, Rare: true,
+		Deeds: harness.Deeds{name: nodeAction(harness.DeedKind{
+			About: about, Asks: []harness.Capability{call}, Operation: true,
+		}, func([]string, noSettings) (history.Takes, error) {
+			return history.Takes{Past: call == harness.Compact}, nil
+		}, func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+			return operate(ctx, in, call, nodes)
+		})},
+	}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+		if transfer && len(v.Nodes) < 2 {
+			return nil
 		}
-	}
-	return f
+		if transfer && selector.Named(sel) == nil {
+			sel = selector.Leader
+		}
+		sel = random.Or(r, sel, selectors)
+		return nodeFault(name, "", sel, reachable(r, v, sel), name, nil)
+	})
 }
 
-// operate asks nodes, one after the other. The fault counts if at least one node confirms that it did what was asked.
-// Otherwise it is left out of the count: it takes nothing from the cluster, even if a node did it unconfirmed.
+// operate sends the request to each node in turn. The fault counts only if at least one node confirms it. An
+// unconfirmed request is harmless even if it took effect.
 func operate(ctx context.Context, in *harness.Injection, call harness.Capability, nodes []string) error {
 	target, ok := in.Target().(harness.Operated)
 	if !ok {
-		return fmt.Errorf("the target does not say how members are asked: %w", harness.ErrUnsupported)
+		return fmt.Errorf("the target has no maintenance operations: %w", harness.ErrUnsupported)
 	}
 	outcomes, acted := make(map[string]string), false
 	for _, n := range nodes {
@@ -89,7 +74,7 @@ func operate(ctx context.Context, in *harness.Injection, call harness.Capability
 	}
 	if !acted {
 		in.DidNot("outcome", outcomes)
-		return fmt.Errorf("no node says that it did it: %v", outcomes)
+		return fmt.Errorf("no node confirmed the operation: %v", outcomes)
 	}
 	in.Saw("outcome", outcomes)
 	return nil

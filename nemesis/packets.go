@@ -7,69 +7,76 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// What happens to a share of the packets on the links to and from nodes. TCP makes up for all of it, so that a server
-// sees links that are slow now and then; what is sent by UDP, such as gossip, is lost, comes twice, or in another
-// order.
+// These faults affect a fraction of the packets on the links of nodes. TCP hides them, so a server sees only occasional
+// delays. UDP traffic, such as gossip, is really lost, duplicated or reordered.
 var (
-	loss = often(linkFamily("loss", "drop packets at random", lossShapes, shares, "lose",
-		share("lose a share of packets", harness.LinkLoss,
-			func(s float64) harness.Impairment { return harness.Impairment{Loss: s} }, lossy)))
-	reorder = linkFamily("reorder", "reorder packets", shareShapes, shares, "reorder",
-		share("let a share of packets be overtaken", harness.LinkReorder,
-			func(s float64) harness.Impairment { return harness.Impairment{Reorder: s} }, garbled))
-	duplicate = linkFamily("duplicate", "duplicate packets", shareShapes, shares, "duplicate",
-		share("let a share of packets come twice", harness.LinkDuplicate,
-			func(s float64) harness.Impairment { return harness.Impairment{Duplicate: s} }, garbled))
-	corrupt = linkFamily("corrupt", "flip bits in packets", shareShapes, shares, "corrupt",
-		share("flip a bit in a share of packets", harness.LinkCorrupt,
-			func(s float64) harness.Impairment { return harness.Impairment{Corrupt: s} }, lossy))
+	loss = linkFamily("loss", Family{
+		About: "drop packets at random", Shapes: lossVariants,
+		Deeds: harness.Deeds{"lose": share("lose a share of packets", harness.LinkLoss, lossy,
+			func(s float64) harness.Impairment { return harness.Impairment{Loss: s} })},
+	}, shares)
+	reorder = linkFamily("reorder", Family{
+		About: "reorder packets", Shapes: shareVariants, Rare: true,
+		Deeds: harness.Deeds{"reorder": share("let a share of packets be overtaken", harness.LinkReorder, garbled,
+			func(s float64) harness.Impairment { return harness.Impairment{Reorder: s} })},
+	}, shares)
+	duplicate = linkFamily("duplicate", Family{
+		About: "duplicate packets", Shapes: shareVariants, Rare: true,
+		Deeds: harness.Deeds{"duplicate": share("let a share of packets come twice", harness.LinkDuplicate, garbled,
+			func(s float64) harness.Impairment { return harness.Impairment{Duplicate: s} })},
+	}, shares)
+	corrupt = linkFamily("corrupt", Family{
+		About: "flip bits in packets", Shapes: shareVariants, Rare: true,
+		Deeds: harness.Deeds{"corrupt": share("flip a bit in a share of packets", harness.LinkCorrupt, lossy,
+			func(s float64) harness.Impairment { return harness.Impairment{Corrupt: s} })},
+	}, shares)
 )
 
-// The shapes: how many packets.
+// The variants say how many packets are affected.
 var (
-	shareShapes = []string{"some", "half"}
-	lossShapes  = append(shareShapes, "most")
-	shares      = map[string]shareSettings{"some": {0.1}, "half": {0.5}, "most": {0.8}}
+	shareVariants = []string{"some", "half"}
+	lossVariants  = append(shareVariants, "most")
+	shares        = map[string]shareSettings{"some": {0.1}, "half": {0.5}, "most": {0.8}}
 )
 
 type shareSettings struct {
-	Share float64 `json:"share"` // of packets, from 0 to 1
+	Share float64 `json:"share"` // the fraction of packets, between 0 and 1
 }
 
-// share is a kind of deed that does something to a share of packets.
+// share returns a fault action that affects a fraction of packets.
 func share(
-	about string, need harness.Capability, how func(share float64) harness.Impairment,
-	takes func([]harness.Link) history.Takes,
+	about string, need harness.Capability, impact func([]harness.Link) history.Takes,
+	how func(share float64) harness.Impairment,
 ) harness.DeedKind {
-	return impairLinks(about, need, func(s shareSettings) (harness.Impairment, error) {
+	return linkAction(about, need, impact, func(s shareSettings) (harness.Impairment, error) {
 		if s.Share <= 0 || s.Share >= 1 {
-			return harness.Impairment{}, fmt.Errorf("a share of %v: above 0 and below 1", s.Share)
+			return harness.Impairment{}, fmt.Errorf("share must be above 0 and below 1, got %v", s.Share)
 		}
 		return how(s.Share), nil
-	}, takes)
+	})
 }
 
 func lossy(links []harness.Link) history.Takes   { return history.Takes{Lossy: links} }
 func garbled(links []harness.Link) history.Takes { return history.Takes{Garbled: links} }
 
-// rate makes the links to and from nodes narrow: each carries so many bytes a second, and what does not get through
-// waits.
-var rate = linkFamily("rate", "limit the bandwidth of links", []string{"slow", "crawl"}, rates, "narrow", impairLinks(
-	"let so many bytes a second through", harness.LinkRate,
-	func(s rateSettings) (harness.Impairment, error) {
-		if s.BytesPerS < leastRate {
-			return harness.Impairment{}, fmt.Errorf("%d bytes/s: at least %d, so that connections are not given up", s.BytesPerS,
-				leastRate)
-		}
-		return harness.Impairment{Rate: s.BytesPerS}, nil
-	},
-	lossy, // of what does not get through in time
-))
+// rate limits the bandwidth of the links of nodes. Excess traffic is queued.
+var rate = linkFamily("rate", Family{
+	About: "limit the bandwidth of links", Shapes: []string{"slow", "crawl"}, Rare: true,
+	// The links count as lossy, because queued traffic may arrive too late.
+	Deeds: harness.Deeds{"narrow": linkAction("let so many bytes a second through", harness.LinkRate, lossy,
+		func(s rateSettings) (i harness.Impairment, err error) {
+			if s.BytesPerS < minRate {
+				return i, fmt.Errorf("the rate must be at least %d bytes/s to keep connections alive, got %d",
+					minRate, s.BytesPerS)
+			}
+			return harness.Impairment{Rate: s.BytesPerS}, nil
+		})},
+}, rates)
 
 var rates = map[string]rateSettings{"slow": {256 << 10}, "crawl": {32 << 10}}
 
-// leastRate is how narrow a link may be: one packet of 1,500 bytes takes a second and a half.
-const leastRate = 1000
+// minRate is the minimum bandwidth in bytes per second. At this rate, a 1,500-byte packet takes 1.5 seconds.
+const minRate = 1000
 
 type rateSettings struct {
 	BytesPerS int64 `json:"bytes_per_s"`

@@ -10,14 +10,14 @@ import (
 // Shapes are of different severity, the lightest first, and each has its figure.
 func TestShapesOfPackets(t *testing.T) {
 	var last float64
-	for _, shape := range lossShapes {
-		require.Greater(t, shares[shape].Share, last)
-		last = shares[shape].Share
+	for _, variant := range lossVariants {
+		require.Greater(t, shares[variant].Share, last)
+		last = shares[variant].Share
 	}
-	for _, shape := range shareShapes {
-		require.Contains(t, shares, shape)
-		require.True(t, slices.Contains(lossShapes, shape))
+	for _, variant := range shareVariants {
+		require.Contains(t, shares, variant)
+		require.True(t, slices.Contains(lossVariants, variant))
 	}
 	require.Greater(t, rates["slow"].BytesPerS, rates["crawl"].BytesPerS)
-	require.Greater(t, rates["crawl"].BytesPerS, int64(leastRate))
+	require.Greater(t, rates["crawl"].BytesPerS, int64(minRate))
 }

@@ -6,150 +6,138 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// The shapes of partitions, with Jepsen's names where it has one.
+// The variants of partitions, with Jepsen's names where it has them.
 const (
-	// isolate cuts every node that is hit off from all others.
+	// isolate cuts each selected node off from all others.
 	isolate = "isolate"
-	// halves splits the cluster into a minority and a majority, such as 2 and 3 nodes. A cluster with an even number
-	// of nodes is split into two equal halves in three of four cases. Neither half has a quorum then, so that a
-	// quorum that is too small by one is found out. If the fault is aimed at the leader, the leader is on the smaller
-	// side; if it is aimed at a majority, the leader is on the larger side.
+	// halves splits the cluster into a minority and a majority. An even number of nodes is split equally three times in
+	// four: neither half then has a quorum, which exposes a quorum size that is off by one. The leader is on the
+	// smaller side if the selector is "leader", and on the larger side if it is "majority".
 	halves = "halves"
-	// majoritiesRing leaves every node in contact with a majority, and no two with the same.
+	// majoritiesRing lets every node reach a majority, but no two nodes the same one.
 	majoritiesRing = "majorities-ring"
-	// bridge splits the cluster in two, but for one node that reaches both sides.
+	// bridge splits the cluster in two, except for one node that reaches both sides.
 	bridge = "bridge"
-	// oneWay makes nodes deaf (nothing reaches them) or mute (nothing that they say does).
+	// oneWay cuts either the incoming or the outgoing links of the selected nodes.
 	oneWay = "one-way"
-	// swing lets those who are cut off from a majority win one: as few of the others as possible change sides. Two
-	// successive majorities then have hardly a node in common, and all that the first one decided depends on what that
-	// node remembers. If nobody is cut off yet, it is like halves. If it is aimed at the leader, the leader is on the
-	// side that loses the majority.
+	// swing turns the current minority into a majority by moving as few nodes as possible to its side. The two
+	// successive majorities then barely overlap, so the first one's decisions survive only if the shared nodes remember
+	// them. Without a minority, swing acts like halves. The selector "leader" puts the leader on the losing side.
 	swing = "swing"
-	// bySites cuts a site off from the others: the one that the leader is in if it is aimed at, and otherwise any.
+	// bySites cuts off one site: the leader's if the selector is "leader", and otherwise a random one.
 	bySites = "sites"
 )
 
 var (
-	partitionShapes = []string{isolate, halves, majoritiesRing, bridge, oneWay, swing, bySites}
-	partitionAims   = []string{one, leader, minority, majority}
+	partitionVariants  = []string{isolate, halves, majoritiesRing, bridge, oneWay, swing, bySites}
+	partitionSelectors = selector.Without(anyNodesOrHolder, []string{selector.All})
 )
 
-// partition cuts links.
-var partition = Family{
+var partition = newFamily(Family{
 	About:  "cut links between nodes",
-	Shapes: partitionShapes,
-	Aims:   orHolder(partitionAims),
+	Shapes: partitionVariants,
+	Aims:   partitionSelectors,
 	Weight: 2,
-	Deeds: harness.Deeds{"cut": impairLinks("lose all that is sent", harness.LinkCut,
-		func(struct{}) (harness.Impairment, error) { return harness.Impairment{Drop: true}, nil },
+	Deeds: harness.Deeds{"cut": linkAction("lose all that is sent", harness.LinkCut,
 		func(links []harness.Link) history.Takes { return history.Takes{Cut: links} },
+		func(noSettings) (harness.Impairment, error) { return harness.Impairment{Drop: true}, nil },
 	)},
-	New: func(shape, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			possible := partitionShapes
-			if len(v.Sites) == 0 {
-				possible = without(possible, []string{bySites})
-			}
-			if len(outvoted(v)) == 0 { // it would be like halves
-				possible = without(possible, []string{swing})
-			}
-			aim := draw(r, aim, drawn(v, partitionAims))
-			if aim == holder {
-				possible = []string{isolate, oneWay} // it is on no side
-			}
-			c := aimPartition(r, v, draw(r, shape, possible), aim)
-			if !noticed(v, c.links) {
-				return nil
-			}
-			return &harness.Fault{
-				Family: "partition", Shape: c.shape, Aim: c.aim, Nodes: c.nodes,
-				Deeds: []harness.Deed{{Kind: "cut", Links: c.links}},
-			}
-		})
-	},
-}
+	hints: scheduler.Hints{HolderWeight: 1},
+}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	possible := partitionVariants
+	if len(v.Sites) == 0 {
+		possible = selector.Without(possible, []string{bySites})
+	}
+	if len(outvoted(v)) == 0 { // swing would act like halves
+		possible = selector.Without(possible, []string{swing})
+	}
+	if sel = selector.Choose(r, v, sel, partitionSelectors); sel == selector.Holder {
+		possible = []string{isolate, oneWay} // a client belongs to neither side
+	}
+	c := planPartition(r, v, random.Or(r, variant, possible), sel)
+	if !selector.InUse(v, c.links) {
+		return nil
+	}
+	return &harness.Fault{
+		Family: "partition", Shape: c.variant, Aim: c.sel, Nodes: c.nodes, Deeds: []harness.Deed{{Kind: "cut", Links: c.links}},
+	}
+})
 
-// cuts are the links that a partition cuts.
+// cuts describes a partition.
 type cuts struct {
-	shape, aim string
-	nodes      []string // those that are hit: the isolated, the minority, the bridge, the deaf or mute, who change sides
-	links      []harness.Link
+	variant, sel string
+	nodes        []string // the isolated nodes, the minority, the bridge, or the nodes that change sides
+	links        []harness.Link
 }
 
-// noticed reports whether any of the links has a sender that runs and a receiver with a network. Nobody would ever
-// notice what is wrong with the others.
-func noticed(v harness.View, links []harness.Link) bool {
-	return slices.ContainsFunc(links, func(l harness.Link) bool {
-		return slices.Contains(slices.Concat(v.Up, v.Companions), l.From) && !slices.Contains(v.Unplugged, l.To)
-	})
-}
-
-// aimPartition decides which links to cut.
-func aimPartition(r *rand.Rand, v harness.View, shape, aim string) cuts {
-	f := cuts{shape: shape, aim: aim}
-	if aim == leader && len(v.Leaders) == 0 {
+// planPartition decides which links to cut.
+func planPartition(r *rand.Rand, v harness.View, variant, sel string) cuts {
+	f := cuts{variant: variant, sel: sel}
+	if sel == selector.Leader && len(v.Leaders) == 0 {
 		return f
 	}
-	switch nodes := named(aim); {
-	case len(nodes) > 1 && shape == bridge: // there is one
+	switch nodes := selector.Named(sel); {
+	case len(nodes) > 1 && variant == bridge: // there is only one bridge node
 		return f
-	case nodes != nil && (shape == majoritiesRing || shape == swing): // they hit all alike, or whom it takes
+	case nodes != nil && (variant == majoritiesRing || variant == swing): // these variants choose their own nodes
 		return f
 	}
-	beside := aim == holder || len(without(named(aim), v.Nodes)) > 0
-	if beside && shape != isolate && shape != oneWay {
-		return f // a companion is on no side
+	beside := sel == selector.Holder || len(selector.Without(selector.Named(sel), v.Nodes)) > 0
+	if beside && variant != isolate && variant != oneWay {
+		return f // a client belongs to neither side
 	}
-	switch shape {
+	switch variant {
 	case isolate:
-		f.nodes = targets(r, v, aim)
-		f.links = around(v, f.nodes)
+		f.nodes = selector.Nodes(r, v, sel)
+		f.links = selector.Around(v, f.nodes)
 	case halves:
-		f.nodes = smallSide(r, v, aim)
-		f.links = between(f.nodes, without(v.Nodes, f.nodes))
+		f.nodes = smallSide(r, v, sel)
+		f.links = selector.Between(f.nodes, selector.Without(v.Nodes, f.nodes))
 	case majoritiesRing:
-		f.aim = "" // it hits all alike
-		f.links = ringCuts(shuffled(r, v.Nodes))
+		f.sel = "" // it affects all nodes equally
+		f.links = ringCuts(random.Shuffled(r, v.Nodes))
 	case bridge:
-		if aim != leader && named(aim) == nil {
-			aim = one // there is one bridge
+		if sel != selector.Leader && selector.Named(sel) == nil {
+			sel = selector.One // there is only one bridge node
 		}
-		f.nodes = targets(r, v, aim)
-		rest := shuffled(r, without(v.Nodes, f.nodes))
-		f.links = between(rest[:len(rest)/2], rest[len(rest)/2:])
+		f.nodes = selector.Nodes(r, v, sel)
+		rest := random.Shuffled(r, selector.Without(v.Nodes, f.nodes))
+		f.links = selector.Between(rest[:len(rest)/2], rest[len(rest)/2:])
 	case swing:
 		losers := outvoted(v)
 		if len(losers) == 0 {
-			f.nodes = smallSide(r, v, aim)
-			f.links = between(f.nodes, without(v.Nodes, f.nodes))
+			f.nodes = smallSide(r, v, sel)
+			f.links = selector.Between(f.nodes, selector.Without(v.Nodes, f.nodes))
 			break
 		}
-		f.nodes = changeSides(r, v, aim, losers)
+		f.nodes = changeSides(r, v, sel, losers)
 		if winners := slices.Concat(losers, f.nodes); len(f.nodes) > 0 {
-			f.links = between(winners, without(v.Nodes, winners))
+			f.links = selector.Between(winners, selector.Without(v.Nodes, winners))
 		}
 	case bySites:
-		if len(v.Sites) == 0 || named(aim) != nil {
+		if len(v.Sites) == 0 || selector.Named(sel) != nil {
 			return f
 		}
 		site := v.Sites[r.IntN(len(v.Sites))]
 		for _, s := range v.Sites {
-			if aim == leader && slices.Contains(s, v.Leaders[0]) {
+			if sel == selector.Leader && slices.Contains(s, v.Leaders[0]) {
 				site = s
 			}
 		}
 		f.nodes = slices.DeleteFunc(slices.Clone(site), func(n string) bool { return !slices.Contains(v.Nodes, n) })
-		if aim != leader {
-			f.aim = ""
+		if sel != selector.Leader {
+			f.sel = ""
 		}
-		f.links = between(f.nodes, without(v.Nodes, f.nodes))
+		f.links = selector.Between(f.nodes, selector.Without(v.Nodes, f.nodes))
 	case oneWay:
-		f.nodes = targets(r, v, aim)
+		f.nodes = selector.Nodes(r, v, sel)
 		deaf := r.IntN(2) == 0
-		for _, l := range between(f.nodes, without(v.Nodes, f.nodes)) {
+		for _, l := range selector.Between(f.nodes, selector.Without(v.Nodes, f.nodes)) {
 			if hit := slices.Contains(f.nodes, l.To); hit == deaf {
 				f.links = append(f.links, l)
 			}
@@ -158,29 +146,29 @@ func aimPartition(r *rand.Rand, v harness.View, shape, aim string) cuts {
 	return f
 }
 
-// smallSide returns a minority of the nodes, or half of an even number. The leader is among them if aim is leader, is
-// not if aim is majority, and may be otherwise.
-func smallSide(r *rand.Rand, v harness.View, aim string) []string {
-	if named(aim) != nil {
-		return targets(r, v, aim)
+// smallSide returns a minority of the nodes, or half of an even number. The selector "leader" includes the leader, and
+// "majority" excludes it.
+func smallSide(r *rand.Rand, v harness.View, sel string) []string {
+	if selector.Named(sel) != nil {
+		return selector.Nodes(r, v, sel)
 	}
-	order := shuffled(r, v.Nodes)
+	order := random.Shuffled(r, v.Nodes)
 	count := max(1, (len(order)-1)/2)
 	if len(order)%2 == 0 && r.IntN(4) > 0 {
 		count = len(order) / 2
 	}
-	if len(v.Leaders) == 0 || (aim != leader && aim != majority) {
+	if len(v.Leaders) == 0 || (sel != selector.Leader && sel != selector.Majority) {
 		return order[:count]
 	}
 	lead := v.Leaders[:1]
-	if others := without(order, lead); aim == majority {
+	others := selector.Without(order, lead)
+	if sel == selector.Majority {
 		return others[:min(count, len(others))]
-	} else {
-		return append(others[:count-1:count-1], lead...)
 	}
+	return append(others[:count-1:count-1], lead...)
 }
 
-// outvoted returns the nodes that the partitions in force cut off from a majority; none if no majority is left.
+// outvoted returns the nodes that the active partitions cut off from the majority, or nil if there is no majority.
 func outvoted(v harness.View) []string {
 	var cut history.Takes
 	for _, f := range v.Standing {
@@ -197,39 +185,27 @@ func outvoted(v harness.View) []string {
 	return off
 }
 
-// changeSides returns the fewest nodes that make a majority together with those who have none. The leader is not among
-// them if aim is leader, is if aim is majority, and may be otherwise. It returns none if the leader that is aimed at
-// has lost its majority already: another one will be elected soon.
-func changeSides(r *rand.Rand, v harness.View, aim string, losers []string) []string {
-	others := shuffled(r, without(v.Nodes, losers))
+// changeSides returns the fewest nodes that form a majority together with losers. The selector "leader" excludes the
+// leader, and "majority" includes it. If the selected leader is already among the losers, changeSides returns nil,
+// because a new leader will be elected soon.
+func changeSides(r *rand.Rand, v harness.View, sel string, losers []string) []string {
+	others := random.Shuffled(r, selector.Without(v.Nodes, losers))
 	if len(v.Leaders) > 0 {
 		lead := v.Leaders[:1]
 		switch {
-		case aim == leader && slices.Contains(losers, lead[0]):
+		case sel == selector.Leader && slices.Contains(losers, lead[0]):
 			return nil
-		case aim == leader:
-			others = without(others, lead)
-		case aim == majority && slices.Contains(others, lead[0]):
-			others = append(lead[:1:1], without(others, lead)...)
+		case sel == selector.Leader:
+			others = selector.Without(others, lead)
+		case sel == selector.Majority && slices.Contains(others, lead[0]):
+			others = append(lead[:1:1], selector.Without(others, lead)...)
 		}
 	}
 	return others[:len(v.Nodes)/2+1-len(losers)]
 }
 
-// between returns all links from one group to the other, and back.
-func between(a, b []string) []harness.Link {
-	var links []harness.Link
-	for _, x := range a {
-		for _, y := range b {
-			links = append(links, harness.Link{From: x, To: y}.Both()...)
-		}
-	}
-	return links
-}
-
-// ringCuts cuts all links between nodes that are further apart on the ring than it takes for
-// each to see a majority, itself among it. Three nodes are too few for a ring: there, two of
-// them lose sight of each other, which leaves three different majorities as well.
+// ringCuts leaves each node connected to just enough of its neighbours on the ring to form a majority, and cuts the
+// other links. With three nodes it cuts a single pair, which also leaves three different majorities.
 func ringCuts(ring []string) []harness.Link {
 	n := len(ring)
 	reach := (n/2 + 1) / 2 // on each side: 2*reach+1 >= n/2+1
@@ -247,10 +223,10 @@ func ringCuts(ring []string) []harness.Link {
 	return links
 }
 
-// CutLinks is a lane that cuts links which somebody has named.
+// CutLinks returns a fault stream that cuts exactly the given links.
 func CutLinks(links ...harness.Link) harness.Lane {
 	f := &harness.Fault{Family: "partition", Shape: "links", Deeds: []harness.Deed{{Kind: "cut", Links: links}}}
-	return harness.Lane{Name: f.Name(), Deeds: partition.Deeds, Nemesis: aimFunc(
+	return harness.Lane{Name: f.Name(), Deeds: partition.Deeds, Nemesis: nemesisFunc(
 		func(*rand.Rand, harness.View) *harness.Fault { return f },
 	)}
 }

@@ -10,13 +10,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-func possible(v harness.View, aim string) string {
-	if aim == leader && len(v.Leaders) == 0 {
-		return one
+func possible(v harness.View, sel string) string {
+	if sel == selector.Leader && len(v.Leaders) == 0 {
+		return selector.One
 	}
-	return aim
+	return sel
 }
 
 func hears(v harness.View, cut []harness.Link, node string) []string {
@@ -34,7 +35,7 @@ func symmetric(cut []harness.Link) bool {
 func TestEveryPartitionIsWellFormed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		f := aimPartition(r, v, rapid.SampledFrom(partitionShapes).Draw(t, "shape"), rapid.SampledFrom(partitionAims).Draw(t, "aim"))
+		f := planPartition(r, v, rapid.SampledFrom(partitionVariants).Draw(t, "shape"), rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		seen := map[harness.Link]bool{}
 		for _, l := range f.links {
 			require.NotEqual(t, l.From, l.To)
@@ -42,8 +43,8 @@ func TestEveryPartitionIsWellFormed(t *testing.T) {
 			require.False(t, seen[l], "%v twice", l)
 			seen[l] = true
 		}
-		require.Equal(t, f.shape != oneWay || len(f.links) == 0, symmetric(f.links))
-		if f.aim == leader && len(v.Leaders) == 0 {
+		require.Equal(t, f.variant != oneWay || len(f.links) == 0, symmetric(f.links))
+		if f.sel == selector.Leader && len(v.Leaders) == 0 {
 			require.Empty(t, f.links, "there is nobody to aim at")
 		}
 	})
@@ -55,16 +56,16 @@ func TestPartitionsAlongSites(t *testing.T) {
 	nodes := harness.NodeNames(5)
 	v := harness.View{Nodes: nodes, Up: nodes, Leaders: []string{"n4"}, Sites: [][]string{{"n1", "n2"}, {"n3", "n4"}, {"n5"}}}
 	for range 100 {
-		f := partition.New(bySites, one).Next(random(), v)
+		f := partition.New(bySites, selector.One).Next(aRand(), v)
 		require.Contains(t, v.Sites, f.Nodes)
 	}
-	f := partition.New(bySites, leader).Next(random(), v)
+	f := partition.New(bySites, selector.Leader).Next(aRand(), v)
 	require.Equal(t, []string{"n3", "n4"}, f.Nodes)
 	require.Len(t, f.Deeds[0].Links, 12)
 	require.NotContains(t, f.Deeds[0].Links, harness.Link{From: "n3", To: "n4"})
 	v.Sites = nil
-	require.Nil(t, partition.New(bySites, "").Next(random(), v))
-	r := random()
+	require.Nil(t, partition.New(bySites, "").Next(aRand(), v))
+	r := aRand()
 	for range 100 {
 		require.NotEqual(t, bySites, partition.New("", "").Next(r, v).Shape)
 	}
@@ -73,12 +74,12 @@ func TestPartitionsAlongSites(t *testing.T) {
 func TestIsolatedNodesHearNobody(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		f := aimPartition(r, v, isolate, rapid.SampledFrom(partitionAims).Draw(t, "aim"))
+		f := planPartition(r, v, isolate, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		for _, n := range v.Nodes {
 			if slices.Contains(f.nodes, n) {
 				require.Equal(t, []string{n}, hears(v, f.links, n))
 			} else {
-				require.Equal(t, without(v.Nodes, f.nodes), hears(v, f.links, n))
+				require.Equal(t, selector.Without(v.Nodes, f.nodes), hears(v, f.links, n))
 			}
 		}
 	})
@@ -87,9 +88,9 @@ func TestIsolatedNodesHearNobody(t *testing.T) {
 func TestHalvesAreAMinorityAndAMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		aim := possible(v, rapid.SampledFrom(partitionAims).Draw(t, "aim"))
-		f := aimPartition(r, v, halves, aim)
-		rest := without(v.Nodes, f.nodes)
+		sel := possible(v, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
+		f := planPartition(r, v, halves, sel)
+		rest := selector.Without(v.Nodes, f.nodes)
 		if len(v.Nodes) > 1 {
 			require.NotEmpty(t, f.nodes)
 		}
@@ -101,8 +102,8 @@ func TestHalvesAreAMinorityAndAMajority(t *testing.T) {
 				require.ElementsMatch(t, side, hears(v, f.links, n))
 			}
 		}
-		if len(v.Leaders) > 0 && len(v.Nodes) > 1 && (aim == leader || aim == majority) {
-			require.Equal(t, aim == leader, slices.Contains(f.nodes, v.Leaders[0]))
+		if len(v.Leaders) > 0 && len(v.Nodes) > 1 && (sel == selector.Leader || sel == selector.Majority) {
+			require.Equal(t, sel == selector.Leader, slices.Contains(f.nodes, v.Leaders[0]))
 		}
 	})
 }
@@ -111,7 +112,7 @@ func TestHalvesOfAnEvenNumber(t *testing.T) {
 	sizes := map[int]int{}
 	v := harness.View{Nodes: harness.NodeNames(4), Up: harness.NodeNames(4), Leaders: []string{"n1"}}
 	for seed := range uint64(400) {
-		sizes[len(aimPartition(rand.New(rand.NewPCG(seed, 1)), v, halves, leader).nodes)]++
+		sizes[len(planPartition(rand.New(rand.NewPCG(seed, 1)), v, halves, selector.Leader).nodes)]++
 	}
 	require.Len(t, sizes, 2)
 	require.InDelta(t, 300, sizes[2], 40)
@@ -121,7 +122,7 @@ func TestHalvesOfAnEvenNumber(t *testing.T) {
 func TestMajoritiesRing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		f := aimPartition(r, v, majoritiesRing, one)
+		f := planPartition(r, v, majoritiesRing, selector.One)
 		views := map[string]bool{}
 		for _, n := range v.Nodes {
 			heard := hears(v, f.links, n)
@@ -138,14 +139,14 @@ func TestMajoritiesRing(t *testing.T) {
 func TestBridgesReachBothSides(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		aim := possible(v, rapid.SampledFrom(partitionAims).Draw(t, "aim"))
-		f := aimPartition(r, v, bridge, aim)
+		sel := possible(v, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
+		f := planPartition(r, v, bridge, sel)
 		require.Len(t, f.nodes, 1)
 		require.Equal(t, v.Nodes, hears(v, f.links, f.nodes[0]))
-		if aim == leader && len(v.Leaders) > 0 {
+		if sel == selector.Leader && len(v.Leaders) > 0 {
 			require.Equal(t, v.Leaders[:1], f.nodes)
 		}
-		for _, n := range without(v.Nodes, f.nodes) {
+		for _, n := range selector.Without(v.Nodes, f.nodes) {
 			if len(v.Nodes) > 2 {
 				require.Less(t, len(hears(v, f.links, n)), len(v.Nodes), "%s hears everybody", n)
 			}
@@ -157,7 +158,7 @@ func TestOneWayCutsAreOneWay(t *testing.T) {
 	deaf, mute := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		f := aimPartition(r, v, oneWay, rapid.SampledFrom(partitionAims).Draw(t, "aim"))
+		f := planPartition(r, v, oneWay, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		for _, l := range f.links {
 			require.NotContains(t, f.links, harness.Link{From: l.To, To: l.From})
 			require.Equal(t, slices.Contains(f.nodes, f.links[0].To), slices.Contains(f.nodes, l.To), "all deaf or all mute")
@@ -179,16 +180,16 @@ func TestOneWayCutsAreOneWay(t *testing.T) {
 func TestAMinorityWins(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
-		first := aimPartition(r, v, rapid.SampledFrom([]string{isolate, halves}).Draw(t, "first"), one)
+		first := planPartition(r, v, rapid.SampledFrom([]string{isolate, halves}).Draw(t, "first"), selector.One)
 		v.Standing = []harness.Standing{{Fault: harness.Fault{Deeds: []harness.Deed{{Kind: "cut", Links: first.links}}}}}
-		aim := possible(v, rapid.SampledFrom(partitionAims).Draw(t, "aim"))
-		f := aimPartition(r, v, swing, aim)
+		sel := possible(v, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
+		f := planPartition(r, v, swing, sel)
 		losers := outvoted(v)
 		switch {
 		case len(losers) == 0:
 			require.Equal(t, len(v.Nodes) == 1, len(f.links) == 0, "it is like halves")
 			return
-		case aim == leader && slices.Contains(losers, v.Leaders[0]):
+		case sel == selector.Leader && slices.Contains(losers, v.Leaders[0]):
 			require.Empty(t, f.links, "another leader is waited for")
 			return
 		}
@@ -199,11 +200,11 @@ func TestAMinorityWins(t *testing.T) {
 			if slices.Contains(winners, n) {
 				require.ElementsMatch(t, winners, hears(v, f.links, n))
 			} else {
-				require.ElementsMatch(t, without(v.Nodes, winners), hears(v, f.links, n))
+				require.ElementsMatch(t, selector.Without(v.Nodes, winners), hears(v, f.links, n))
 			}
 		}
-		if len(v.Leaders) > 0 && (aim == leader || aim == majority) {
-			require.Equal(t, aim == majority, slices.Contains(winners, v.Leaders[0]))
+		if len(v.Leaders) > 0 && (sel == selector.Leader || sel == selector.Majority) {
+			require.Equal(t, sel == selector.Majority, slices.Contains(winners, v.Leaders[0]))
 		}
 	})
 }

@@ -3,65 +3,42 @@ package nemesis
 import (
 	"context"
 	"math/rand/v2"
-	"slices"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// kill ends nodes at once, as a crash does, and starts them again when healed.
-var kill = Family{
+var kill = nodeFamily("kill", Family{
 	About:  "kill nodes with SIGKILL and restart them",
-	Aims:   orHolder(aims),
+	Aims:   anyNodesOrHolder,
 	Weight: 2,
-	Deeds:  harness.Deeds{"kill": holdNodes("end processes", harness.NodeKill, killed)},
-	New: func(_, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			aim := draw(r, aim, drawn(v, aims))
-			return hitNodes("kill", aim, up(v, targets(r, v, aim)))
-		})
-	},
-}
+	Deeds:  harness.Deeds{"kill": holdAction("end processes", harness.NodeKill, killed)},
+	hints:  scheduler.Hints{HolderWeight: 1},
+}, nil)
 
-// killed is the state of nodes that have no process.
+// killed is the state of a node without a process.
 var killed = harness.State{
 	Name: "killed", Ends: true,
 	Enter: func(ctx context.Context, n harness.Node) error { return n.Kill(ctx) },
 	Leave: func(ctx context.Context, n harness.Node) error { return n.Start(ctx) },
 }
 
-// pause stops nodes in their tracks and lets them go on when healed.
-var pause = Family{
+var pause = newFamily(Family{
 	About:  "freeze nodes and resume them",
-	Aims:   orHolder(aims),
+	Aims:   anyNodesOrHolder,
 	Weight: 2,
-	Deeds: harness.Deeds{"pause": holdNodes("stop processes", harness.NodePause, harness.State{
+	Deeds: harness.Deeds{"pause": holdAction("stop processes", harness.NodePause, harness.State{
 		Name: "paused", OfProcess: true,
 		Enter: func(ctx context.Context, n harness.Node) error { return n.Pause(ctx) },
 		Leave: func(ctx context.Context, n harness.Node) error { return n.Resume(ctx) },
 	})},
-	New: func(_, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			aim := draw(r, aim, drawn(v, aims))
-			nodes := targets(r, v, aim)
-			if len(up(v, nodes)) < len(nodes) {
-				return nil // who is dead cannot be paused; another time, then
-			}
-			return hitNodes("pause", aim, nodes)
-		})
-	},
-}
-
-// hitNodes is a fault of one deed, which has the family's name, on nodes; nil if there are none.
-func hitNodes(family, aim string, nodes []string) *harness.Fault {
-	if len(nodes) == 0 {
-		return nil
+	hints: scheduler.Hints{HolderWeight: 2},
+}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+	sel = selector.Choose(r, v, sel, anyNodesOrHolder)
+	nodes := selector.Nodes(r, v, sel)
+	if len(selector.Up(v, nodes)) < len(nodes) {
+		return nil // a node that is down cannot be paused
 	}
-	return &harness.Fault{Family: family, Aim: aim, Nodes: nodes, Deeds: []harness.Deed{{Kind: family, Nodes: nodes}}}
-}
-
-// up returns those of some nodes, or companions, that run and have a network.
-func up(v harness.View, nodes []string) []string {
-	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
-		return !slices.Contains(v.Up, n) && !slices.Contains(v.Companions, n)
-	})
-}
+	return nodeFault("pause", "", sel, nodes, "pause", nil)
+})

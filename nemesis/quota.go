@@ -2,7 +2,6 @@ package nemesis
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
@@ -10,36 +9,28 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
 // quota raises the alarm by which a cluster refuses writes once its storage quota is exceeded. The alarm is replicated
 // state: members that disagree on it, for example after a restart or a snapshot, apply different writes.
 //
 // Clearing the alarm needs a quorum. The random scheduler cannot promise one in time, so the fault must be named.
-var quota = Family{
+var quota = newFamily(Family{
 	About:    "raise the alarm for an exceeded storage quota, so that the cluster refuses writes",
-	Aims:     []string{one, leader},
+	Aims:     singleNode,
 	Explicit: true,
-	Deeds: harness.Deeds{"quota-alarm": {
+	Deeds: harness.Deeds{"quota-alarm": nodeAction(harness.DeedKind{
 		About: "raise the storage quota alarm through one member",
 		Asks:  []harness.Capability{harness.QuotaAlarm},
-		Takes: func(d harness.Deed) (history.Takes, error) {
-			_, err := onNodes[struct{}](d)
-			if err == nil && len(d.Nodes) > 1 {
-				err = errors.New("it takes exactly one node")
-			}
-			return history.Takes{ReadOnly: true}, err
-		},
-		Do: raiseQuotaAlarm,
-	}},
-	New: func(_, aim string) harness.Nemesis {
-		return aimFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
-			aim := draw(r, aim, []string{one, leader})
-			hit := without(up(v, targets(r, v, aim)), v.Stranded)
-			return hitNodes("quota", aim, hit[:min(1, len(hit))])
-		})
-	},
-}
+	}, func(nodes []string, _ noSettings) (history.Takes, error) {
+		return history.Takes{ReadOnly: true}, exactlyOne(nodes)
+	}, raiseQuotaAlarm)},
+}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+	sel = random.Or(r, sel, singleNode)
+	hit := reachable(r, v, sel)
+	return nodeFault("quota", "", sel, hit[:min(1, len(hit))], "quota", nil)
+})
 
 // quotaAlarmer is a target with the capability [harness.QuotaAlarm].
 type quotaAlarmer interface {
@@ -49,13 +40,13 @@ type quotaAlarmer interface {
 // alarmIDs gives each fault an alarm of its own, so that overlapping faults heal independently.
 var alarmIDs atomic.Uint64
 
-func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
 	target, ok := in.Target().(quotaAlarmer)
 	if !ok {
 		return fmt.Errorf("the target has no quota alarm: %w", harness.ErrUnsupported)
 	}
-	node, id := in.Node(d.Nodes[0]), alarmIDs.Add(1)
-	// The same member is asked to clear the alarm: a request to raise it that is still under way is then ordered first.
+	node, id := in.Node(nodes[0]), alarmIDs.Add(1)
+	// Clear the alarm through the same member, which orders a raise that is still in flight before the clear.
 	in.OnHeal(func(ctx context.Context) error {
 		return retry(ctx, func(ctx context.Context) error { return target.SetQuotaAlarm(ctx, node, id, false) })
 	})

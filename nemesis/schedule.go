@@ -18,10 +18,11 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// ReadSchedule reads a schedule from a file, or that of the run in a directory. A run that was killed before it could
-// write one has it in its history.
+// ReadSchedule reads a schedule from a file or from a run's directory. If the run was killed before it wrote its
+// schedule, the schedule is recovered from the history.
 func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		file := filepath.Join(path, history.ScheduleFile)
@@ -45,15 +46,14 @@ func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 	return s, nil
 }
 
-// ParseSchedule reads a schedule as a run writes it, or one that was written by hand: YAML with a list of faults, each
-// an object, or a sentence of one of the forms
+// ParseSchedule parses a recorded or handwritten schedule: YAML with a list of faults. Each is an object or a sentence:
 //
 //	at 5s isolate leader for 3s
 //	when leader-elected kill leader for 500ms
 //	when write-acknowledged/300ms pause n1,n3 for 2s
 //
-// of a time or a trigger, a nemesis (a family, a shape of one, or both as "family:shape"), an aim or the names of
-// nodes, and how long the fault is held.
+// A sentence has a time or a trigger, a fault (a family, a variant, or "family:variant"), an optional target selector
+// or list of nodes, and a duration.
 func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 	var err error
 	converted := text
@@ -86,22 +86,22 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 		s.Version = *raw.Version
 	}
 	for i, f := range raw.Faults {
-		var one harness.Scheduled
+		var item harness.Scheduled
 		var words string
 		if json.Unmarshal(f, &words) == nil {
-			one, err = all.parseSentence(words)
+			item, err = all.parseSentence(words)
 		} else {
-			err = cmp.Or(missingUnit(f), strictly(f, &one))
+			err = cmp.Or(missingUnit(f), strictly(f, &item))
 		}
 		if err != nil {
 			return nil, faultError(text, i, err)
 		}
-		s.Faults = append(s.Faults, one)
+		s.Faults = append(s.Faults, item)
 	}
 	return s, nil
 }
 
-// unread is a JSON value that takes no memory.
+// unread discards a JSON value without allocating.
 type unread struct{}
 
 func (*unread) UnmarshalJSON([]byte) error { return nil }
@@ -130,7 +130,7 @@ func missingUnit(fault json.RawMessage) error {
 	return nil
 }
 
-// faultError says which fault of a schedule is wrong, and on which line it is if the text is short enough to look.
+// faultError adds the fault's number to err, and its line unless the text is too large for the YAML parser.
 func faultError(text []byte, i int, err error) error {
 	if text, tooLarge := yamlfile.Check("", text); tooLarge == nil {
 		if line, _ := yamlfile.Locate(text, fmt.Sprintf("faults[%d]", i)); line > 0 {
@@ -168,18 +168,18 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 		}
 		s.When = &t
 	default:
-		return bad(fmt.Errorf(`it begins with "at" or "when", not with %q`, words[0]))
+		return bad(fmt.Errorf(`a fault must begin with "at" or "when", got %q`, words[0]))
 	}
 	hold, err := time.ParseDuration(words[n-1])
 	if err != nil {
 		return bad(err)
 	}
-	aim := ""
+	sel := ""
 	if n == 6 {
-		aim = words[3]
+		sel = words[3]
 	}
 	s.For, s.Lane = harness.Time(hold), "schedule"
-	pick, err := all.Pick(words[2], aim)
+	pick, err := all.Pick(words[2], sel)
 	if err != nil {
 		return bad(err)
 	}
@@ -187,23 +187,23 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 	return s, nil
 }
 
-// Pick returns the nemesis that a family, a shape, or both ("family:shape") name, with an aim or names of nodes
-// ("n1,n3").
-func (all Families) Pick(what, aim string) (harness.Lane, error) {
-	name, shape, shaped := strings.Cut(what, ":")
+// Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a target
+// selector, a list of nodes ("n1,n3"), or empty.
+func (all Families) Pick(what, sel string) (harness.Lane, error) {
+	name, variant, shaped := strings.Cut(what, ":")
 	if _, ok := all[name]; !ok && !shaped {
 		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Shapes, name) })
 		if len(having) > 0 { // "torn" is a plain power failure, not one at a failpoint
 			plain := slices.IndexFunc(having, func(f string) bool { return all[f].Detail == nil })
-			name, shape = having[max(plain, 0)], name
+			name, variant = having[max(plain, 0)], name
 		}
 	}
 	spec := name
-	if shape != "" {
-		spec += ":" + shape
+	if variant != "" {
+		spec += ":" + variant
 	}
-	if aim != "" {
-		spec += "@" + strings.ReplaceAll(aim, ",", nodeSeparator)
+	if sel != "" {
+		spec += "@" + strings.ReplaceAll(sel, ",", selector.Separator)
 	}
 	return all.parseLane(spec)
 }

@@ -23,7 +23,7 @@ func TestSentences(t *testing.T) {
 		s, err := Default().ParseSchedule([]byte("faults: [" + `"` + text + `"]`))
 		require.NoError(t, err, text)
 		v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n2"}}
-		f := s.Faults[0].Pick.Nemesis.Next(random(), v)
+		f := s.Faults[0].Pick.Nemesis.Next(aRand(), v)
 		require.Contains(t, f.Name(), want, text)
 	}
 	s, err := Default().ParseSchedule([]byte("faults: ['at 1m kill n1,n3 for 500ms']"))
@@ -31,25 +31,25 @@ func TestSentences(t *testing.T) {
 	require.Equal(t, harness.Time(time.Minute), s.Faults[0].At)
 	require.Equal(t, harness.Time(500*time.Millisecond), s.Faults[0].For)
 	v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5)}
-	require.Equal(t, []string{"n1", "n3"}, s.Faults[0].Pick.Nemesis.Next(random(), v).Deeds[0].Nodes)
+	require.Equal(t, []string{"n1", "n3"}, s.Faults[0].Pick.Nemesis.Next(aRand(), v).Deeds[0].Nodes)
 }
 
 func TestBadSchedules(t *testing.T) {
 	for text, want := range map[string]string{
 		"faults: [at 5s]":                                      `a fault is written like "at 5s isolate leader for 3s"`,
-		"faults: [about 5s kill for 3s]":                       `it begins with "at" or "when", not with "about"`,
+		"faults: [about 5s kill for 3s]":                       `must begin with "at" or "when", got "about"`,
 		"faults: [at noon kill for 3s]":                        "invalid duration",
 		"faults: [at 1s kill for long]":                        "invalid duration",
 		"faults: [when noon kill for 3s]":                      "unknown event",
 		"faults: [at 1s kill for 1s, at 1s drown one for 1s]":  `fault 2: "at 1s drown one for 1s": unknown nemesis "drown"`,
-		"faults: [at 1s kill nobody for 1s]":                   `kill has no aim "nobody"`,
+		"faults: [at 1s kill nobody for 1s]":                   `kill has no target selector "nobody"`,
 		"faults: [{at: 1s, for: 1s, fault: {deed: kill}}]":     `unknown field "deed"`,
 		"faults:\n\t- at 1s kill for 1s":                       "[2:1]",
 		"fault: [at 1s kill for 1s]":                           `unknown field "fault"`,
 		"faults: [{at: soon, for: 1s}]":                        "invalid duration",
 		"faults: [{at: 1s, for: 1s, when: noon, fault: null}]": "unknown event",
 		"nodes: [n1, n2]\nfaults: [at 1s partition: for 1s]":   "",
-		"faults: [at 1s partition:square for 1s]":              `partition has no shape "square"`,
+		"faults: [at 1s partition:square for 1s]":              `partition has no variant "square"`,
 	} {
 		_, err := Default().ParseSchedule([]byte(text))
 		if want == "" {
@@ -65,8 +65,8 @@ func TestBadSchedules(t *testing.T) {
 }
 
 func TestAShapeAloneNamesItsFamily(t *testing.T) {
-	for shape, want := range map[string]string{"torn": "power:torn", "crash": "failpoint:crash", "halves": "partition:halves"} {
-		lane, err := Default().Pick(shape, "")
+	for variant, want := range map[string]string{"torn": "power:torn", "crash": "failpoint:crash", "halves": "partition:halves"} {
+		lane, err := Default().Pick(variant, "")
 		require.NoError(t, err)
 		require.Equal(t, want, lane.Name)
 	}

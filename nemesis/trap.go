@@ -15,36 +15,37 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
 const (
-	// pointWait is how long a process has to reach any failpoint, and namedWait how long it has to reach a certain one.
+	// A process has pointWait to reach any failpoint, and namedWait to reach a named one.
 	pointWait, namedWait = time.Second, 5 * time.Second
-	// widenEvery is how often a trap doubles the number of failpoints at which it catches.
+	// widenEvery is how often a trap doubles its number of armed failpoints.
 	widenEvery = 20 * time.Millisecond
-	// preferFor is how long a trap that prefers some failpoints or goroutines catches no others.
+	// preferFor is how long a trap that prefers some failpoints or goroutines ignores the others.
 	preferFor = 700 * time.Millisecond
-	// handicap is how much later a trap for rare failpoints catches at one, for each time a second that it is passed.
+	// A trap for rare failpoints arms each one later by handicap times its hits per second.
 	handicap = 50 * time.Millisecond
 )
 
-// trapper catches the nodes of one deed at failpoints, and collects the evidence.
+// A trapper catches the nodes of one fault action at failpoints, and collects the evidence.
 type trapper struct {
 	in    *harness.Injection
 	nodes []string
 	pointSettings
-	effect failpoint.Trap // without failpoints: they are chosen for each node
+	effect failpoint.Trap // has no failpoints yet: they are chosen per node
 
 	mu             sync.Mutex
-	caught, missed map[string]string // by node: where, and why not
+	caught, missed map[string]string // by node: the failpoint, or why none was reached
 	errs           []error
 	crash          atomic.Pointer[string]
 }
 
 func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
 	if s.Applying {
-		// A state machine on disk must store an entry's effects and its index atomically (Ongaro's thesis 3.8). That
-		// is the work of one goroutine among dozens, and implementations name its functions with Raft's word.
+		// A state machine on disk must store an entry's effects and its index atomically (Ongaro's thesis 3.8). Only
+		// one goroutine among dozens does that, and implementations have "apply" in the names of its functions.
 		effect.Inside, effect.InsideFor = "apply", preferFor
 	}
 	return &trapper{
@@ -52,8 +53,8 @@ func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect f
 	}
 }
 
-// catchAll returns once all nodes are caught, or their time is over. It fails if none is caught: a node that has just
-// been started, or waits for another fault to end, may reach no failpoint in time.
+// catchAll returns once every node is caught or has timed out. It fails only if none is caught, because a node that has
+// just started, or is blocked by another fault, may reach no failpoint in time.
 func (t *trapper) catchAll(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,7 +76,7 @@ func (t *trapper) keepPanic() {
 	}
 }
 
-// join waits for such goroutines, and raises their first panic again in the caller, which ends the run in order.
+// join waits for the goroutines and re-raises their first panic in the caller, so that the run shuts down cleanly.
 func (t *trapper) join(group *sync.WaitGroup) {
 	group.Wait()
 	if crash := t.crash.Load(); crash != nil {
@@ -83,8 +84,8 @@ func (t *trapper) join(group *sync.WaitGroup) {
 	}
 }
 
-// catch reports whether a node was caught in time. If so, it soon gives up on the others: they may never reach a
-// failpoint that only leaders pass.
+// catch reports whether the node was caught in time. If so, it calls giveUp after pointWait, because the other nodes
+// may never reach a failpoint that only leaders pass.
 func (t *trapper) catch(ctx context.Context, n harness.Node, giveUp context.CancelFunc) bool {
 	at, err := t.await(ctx, n)
 	t.mu.Lock()
@@ -110,8 +111,8 @@ func (t *trapper) record() error {
 	return nil
 }
 
-// settleForKill turns a fault that has caught no node into a mere kill. It returns the error if that is no substitute:
-// a certain failpoint was asked for, or none can ever be reached.
+// settleForKill downgrades a fault that caught no node to a plain kill. It returns missed instead if the fault named a
+// failpoint, or if failpoints are unsupported.
 func (t *trapper) settleForKill(missed error) error {
 	if missed == nil || t.Point != "" || errors.Is(missed, harness.ErrUnsupported) {
 		return missed
@@ -120,11 +121,11 @@ func (t *trapper) settleForKill(missed error) error {
 	return nil
 }
 
-// await sets a trap in a node, and returns the failpoint at which it catches.
+// await sets a trap in a node and returns the failpoint at which it fired.
 func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
 	node, ok := n.(harness.Failpointed)
 	if !ok {
-		return "", fmt.Errorf("nodes of this fleet cannot be stopped at a failpoint: %w", harness.ErrUnsupported)
+		return "", unsupported("stop nodes at failpoints")
 	}
 	limit, unasked := pointWait, time.Duration(0)
 	if t.Point != "" {
@@ -155,17 +156,17 @@ func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
 	return wait()
 }
 
-// ask has a node do the operations of the deed, which lead it to code that the load does not reach.
+// ask requests the maintenance operations that lead a node into code which the load does not reach.
 func (t *trapper) ask(ctx context.Context, n harness.Node) {
 	target, ok := t.in.Target().(harness.Operated)
 	for _, operation := range t.During {
 		if ok && ctx.Err() == nil {
-			_ = target.Operate(ctx, n, operation) // one that is caught has no answer; the trap is the evidence
+			_ = target.Operate(ctx, n, operation) // a caught node never responds; the trap is the evidence
 		}
 	}
 }
 
-// choose returns the failpoints of a trap, each with the time after which it catches.
+// choose returns the failpoints of a trap, each with the delay after which it is armed.
 func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]time.Duration, error) {
 	kind := "failpoint"
 	if t.effect.Fail {
@@ -192,13 +193,13 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 		strings.Join(known, ", "))
 }
 
-// byAuthors reports whether the server's authors have marked a failpoint. They know which places matter. The names of
-// all others begin with their package.
+// byAuthors reports whether the server's authors placed the failpoint, which suggests that the place matters. The names
+// of generated failpoints start with their package.
 func byAuthors(p failpoint.Point) bool { return !strings.Contains(p.Name, ".") }
 
-// widening begins with one failpoint and adds more and more, in random order. If all caught at once, the busiest would
-// always win. In one of four cases, those of the authors come first. A load passes only a handful of them, so a
-// larger share would repeat them while hundreds of others stay untried.
+// widening arms one failpoint and then more and more, in random order. If all were armed at once, the busiest would
+// always fire. The authors' failpoints come first one time in four: a load passes only a few of them, so a larger share
+// would repeat those while hundreds of others stay untried.
 func widening(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
 	var first, others []string
 	prefer := r.IntN(4) == 0
@@ -210,14 +211,14 @@ func widening(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
 		}
 	}
 	after := make(map[string]time.Duration, len(points))
-	for i, name := range slices.Concat(shuffled(r, first), shuffled(r, others)) {
+	for i, name := range slices.Concat(random.Shuffled(r, first), random.Shuffled(r, others)) {
 		after[name] = time.Duration(bits.Len(uint(i+1))-1) * widenEvery
 	}
 	return after
 }
 
-// rareFirst gives failpoints a head start that the process seldom passes: those of elections, snapshots and
-// maintenance. Only some of them get it, or the first failpoint of a procedure would hide all later ones.
+// rareFirst gives a head start to rarely passed failpoints, such as those in elections, snapshots and maintenance. Only
+// a random subset gets it, or the first failpoint of a procedure would mask all later ones.
 func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration {
 	after := widening(r, points)
 	for _, p := range points {
@@ -233,7 +234,7 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 	return after
 }
 
-// linger waits for some time, or until ctx ends.
+// linger waits for d, or until ctx is done.
 func linger(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
@@ -63,7 +64,7 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 func TestHalfOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
 	r, inside := aRand(), map[string]int{}
 	for range 900 {
-		trap := newTrapper(nil, nil, drawPoint(r, ledByN1(3), crashShape, ""), failpoint.Trap{}).effect
+		trap := newTrapper(nil, nil, randomPoint(r, harness.View{}, crashVariant, ""), failpoint.Trap{}).effect
 		require.Less(t, trap.InsideFor, pointWait, "an idle node is caught elsewhere")
 		inside[trap.Inside]++
 	}

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Only nodes that are of the version that was launched are restarted as another, and one of them stays.
@@ -29,9 +30,9 @@ func TestVersion(t *testing.T) {
 	})
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n2"}, OtherVersions: []string{"v3"}}
-	f := otherVersion.New("", leader).Next(r, v)
+	f := otherVersion.New("", selector.Leader).Next(r, v)
 	require.Equal(t, []string{"n2"}, f.Nodes)
 	require.JSONEq(t, `{"version":"v3"}`, string(f.Deeds[0].With))
 	v.OtherVersions = nil
-	require.Nil(t, otherVersion.New("", leader).Next(r, v), "there is one version")
+	require.Nil(t, otherVersion.New("", selector.Leader).Next(r, v), "there is one version")
 }

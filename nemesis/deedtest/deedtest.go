@@ -1,5 +1,6 @@
-// Package deedtest proves kinds of deeds, in the manner of testing/fstest: that they do what they say, that others see
-// it, and that healing takes it back. A new kind proves itself with one call of [Test].
+// Package deedtest is a conformance test for fault actions (deeds), in the manner of testing/fstest. It checks that an
+// action has the impact that it declares, and that healing undoes it. It is meant for users who add a fault: call
+// [Test] once for each kind of action.
 package deedtest
 
 import (
@@ -21,10 +22,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Nodes are those of the cluster in memory that deeds are done to.
+// nodes are the members of the in-memory cluster.
 var nodes = harness.NodeNames(5)
 
-// Test does deeds of one kind to a cluster in memory, and fails t if [Check] finds anything wrong with them.
+// Test calls [Check] for each of the actions, which are all of the given kind, and fails t on an error.
 func Test(t *testing.T, kind harness.DeedKind, deeds ...harness.Deed) {
 	t.Helper()
 	require.NotEmpty(t, deeds)
@@ -33,11 +34,11 @@ func Test(t *testing.T, kind harness.DeedKind, deeds ...harness.Deed) {
 	}
 }
 
-// Check does a deed to a cluster in memory and says what is wrong with its kind. It takes no time within a
-// testing/synctest bubble.
+// Check applies a fault action to an in-memory cluster of the nodes n1 to n5, and returns the first defect of its kind.
+// Within a testing/synctest bubble it takes no real time.
 func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 	if kind.About == "" || len(kind.Needs)+len(kind.Asks) == 0 {
-		return errors.New("it does not say what it is about, or what it needs")
+		return errors.New("the kind must set About, and Needs or Asks")
 	}
 	takes, err := checkTakes(kind, d)
 	if err != nil {
@@ -57,11 +58,11 @@ func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 	return nil
 }
 
-// checkTakes asks a kind what a deed takes, which it must say without doing anything, and what it refuses.
+// checkTakes checks that kind.Takes is deterministic and rejects invalid actions, and returns the impact of d.
 func checkTakes(kind harness.DeedKind, d harness.Deed) (history.Takes, error) {
 	takes, err := kind.Takes(d)
 	if err != nil {
-		return takes, fmt.Errorf("it refuses the deed: %w", err)
+		return takes, fmt.Errorf("Takes rejects the action: %w", err)
 	}
 	text, err := json.Marshal(d)
 	if err != nil {
@@ -73,39 +74,34 @@ func checkTakes(kind harness.DeedKind, d harness.Deed) (history.Takes, error) {
 	}
 	again, err := kind.Takes(read)
 	if err != nil || !reflect.DeepEqual(takes, again) {
-		return takes, fmt.Errorf(
-			"what it takes is %v at first, and %v (%w) after the deed was written and read",
-			takes,
-			again,
-			err,
-		)
+		return takes, fmt.Errorf("the impact is %v, but %v (%w) after a JSON round trip", takes, again, err)
 	}
-	takes.Past = false // which is not taken from the cluster
+	takes.Past = false // compaction does not affect availability
 	switch nothing := reflect.DeepEqual(takes, history.Takes{}); {
 	case kind.Operation && !nothing:
-		return takes, fmt.Errorf("it only asks members for something, and takes %+v", takes)
+		return takes, fmt.Errorf("an operation must have no impact, got %+v", takes)
 	case nothing && !kind.Operation:
-		return takes, errors.New("it takes nothing from the cluster: then nobody needs to know of it")
+		return takes, errors.New("the action declares no impact and is not an operation")
 	}
 	odd := d
 	odd.With = json.RawMessage(`{"no such setting":1}`)
 	if _, err := kind.Takes(odd); err == nil {
-		return takes, errors.New("it does not refuse a setting that it does not know")
+		return takes, errors.New("an unknown setting is accepted")
 	}
 	if _, err := kind.Takes(harness.Deed{Kind: d.Kind, With: d.With}); err == nil {
-		return takes, errors.New("it does not refuse a deed to nobody")
+		return takes, errors.New("an action without nodes or links is accepted")
 	}
 	return takes, nil
 }
 
-// cluster launches a cluster in memory.
+// cluster launches an in-memory cluster.
 func cluster(ctx context.Context, m harnesstest.Mistakes) (*harness.Cluster, *harnesstest.Fake, error) {
 	fake := harnesstest.New(m)
 	c := harness.NewCluster(fake, fake, nodes, func(string) {})
 	return c, fake, c.Launch(ctx, 1, func(string) io.Writer { return io.Discard })
 }
 
-// seen is what an observer who knows nothing of deeds sees to be wrong with a cluster.
+// seen measures the impact on a cluster from outside, without any knowledge of the fault.
 func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (takes history.Takes) {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
@@ -113,7 +109,7 @@ func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (take
 	takes.ReadOnly = fake.ReadOnly()
 	for _, n := range nodes {
 		to, back := harness.Link{From: history.Clients, To: n}, harness.Link{From: n, To: history.Clients}
-		if fake.State(to).Drop || fake.State(back).Drop { // whether it is down is not to be seen from here
+		if fake.State(to).Drop || fake.State(back).Drop { // a client cannot tell whether it is also down
 			takes.Stranded = append(takes.Stranded, n)
 		} else if _, err := fake.Status(ctx, c.Node(n)); err != nil {
 			takes.Down = append(takes.Down, n)
@@ -123,7 +119,7 @@ func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (take
 		}
 	}
 	links := make(map[harness.Link][]harness.Impairment)
-	for range 40 { // what comes and goes shows only to those who look for a while
+	for range 40 { // sample repeatedly, to detect flapping links
 		for _, n := range nodes {
 			for _, to := range nodes {
 				l := harness.Link{From: n, To: to}
@@ -148,7 +144,7 @@ func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (take
 	return takes
 }
 
-// same reports whether two takes are of the same things, in whatever order.
+// same reports whether two impacts are equal, ignoring order.
 func same(a, b history.Takes) bool {
 	return equal(a.Down, b.Down) && equal(a.Stranded, b.Stranded) && equal(a.Disk, b.Disk) && equal(a.Clock, b.Clock) &&
 		equal(a.Cut, b.Cut) && equal(a.Lossy, b.Lossy) && equal(a.Slow, b.Slow) &&
@@ -159,25 +155,25 @@ func equal[T comparable](a, b []T) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(x T) bool { return !slices.Contains(b, x) })
 }
 
-// once does the deed, looks at the cluster, and heals it.
+// once applies the action, compares the observed impact with the declared one, and heals it.
 func once(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes history.Takes) error {
 	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
 	if err != nil {
 		return err
 	}
-	defer func() { _ = c.Close() }() // it is in memory
+	defer func() { _ = c.Close() }() // an in-memory cluster cannot leak anything
 	in := c.NewInjection()
 	if err := kind.Do(ctx, in, d); err != nil {
-		return fmt.Errorf("it fails: %w", err)
+		return fmt.Errorf("the action failed: %w", err)
 	}
 	if evidence, err := in.Evidence(); err != nil || string(evidence) == "{}" {
-		return fmt.Errorf("it has no evidence (%w)", err)
+		return fmt.Errorf("the action recorded no evidence (%w)", err)
 	}
 	if now := seen(ctx, c, fake); !same(now, takes) {
-		return fmt.Errorf("it says that it takes %+v, and what others see is %+v", takes, now)
+		return fmt.Errorf("the declared impact is %+v, but the observed one is %+v", takes, now)
 	}
 	if err := in.Heal(ctx); err != nil {
-		return fmt.Errorf("it cannot be undone: %w", err)
+		return fmt.Errorf("healing failed: %w", err)
 	}
 	if left := seen(ctx, c, fake); !same(left, history.Takes{}) {
 		return fmt.Errorf("healing it leaves %+v", left)
@@ -185,7 +181,7 @@ func once(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes hist
 	return nil
 }
 
-// twice does the deed in two faults that overlap: it is gone when both are healed.
+// twice applies the action in two overlapping faults. Its impact must last until both are healed.
 func twice(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes history.Takes) error {
 	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
 	if err != nil {
@@ -196,12 +192,12 @@ func twice(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes his
 	if err := kind.Do(ctx, first, d); err != nil {
 		return err
 	}
-	_ = kind.Do(ctx, second, d) // it may say that there was nothing left to do
+	_ = kind.Do(ctx, second, d) // it may report that there was nothing left to do
 	if err := first.Heal(ctx); err != nil {
 		return err
 	}
 	if now := seen(ctx, c, fake); !same(now, takes) {
-		return fmt.Errorf("the first of two faults is healed, and what others see is %+v, not %+v", now, takes)
+		return fmt.Errorf("after healing the first of two faults, the impact is %+v, want %+v", now, takes)
 	}
 	if err := second.Heal(ctx); err != nil {
 		return err
@@ -212,7 +208,7 @@ func twice(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes his
 	return nil
 }
 
-// inVain does the deed where nothing takes effect: it must not say that it was seen to.
+// inVain applies the action to a fleet that ignores it. The action must not report success.
 func inVain(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ history.Takes) error {
 	c, _, err := cluster(ctx, harnesstest.Mistakes{Inert: true})
 	if err != nil {
@@ -221,13 +217,13 @@ func inVain(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ histor
 	defer func() { _ = c.Close() }()
 	in := c.NewInjection()
 	if err := kind.Do(ctx, in, d); err == nil {
-		return errors.New("nothing has happened, and it says that it was seen to act")
+		return errors.New("the action reported success without any effect")
 	}
 	_ = in.Heal(ctx) // there is nothing to heal
 	return nil
 }
 
-// halfWay heals the deed after it was cut short: whatever it had begun is undone.
+// halfWay cancels the action and then heals it. Any partial effect must be undone.
 func halfWay(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ history.Takes) error {
 	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
 	if err != nil {
@@ -237,12 +233,12 @@ func halfWay(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ histo
 	in := c.NewInjection()
 	short, cancel := context.WithCancel(ctx)
 	cancel()
-	_ = kind.Do(short, in, d) // it may do it, or not
+	_ = kind.Do(short, in, d) // it may or may not take effect
 	if err := in.Heal(ctx); err != nil {
 		return err
 	}
 	if left := seen(ctx, c, fake); !same(left, history.Takes{}) {
-		return fmt.Errorf("healing what was cut short leaves %+v", left)
+		return fmt.Errorf("healing the cancelled action leaves %+v", left)
 	}
 	return nil
 }

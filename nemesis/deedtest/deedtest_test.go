@@ -65,15 +65,15 @@ func TestWrongDeedsAreCaught(t *testing.T) {
 	right := nemesis.Default().Deeds()["pause"]
 	d := sample["pause"]
 	for want, spoil := range map[string]func(k *harness.DeedKind){
-		"it does not say what it is about":              func(k *harness.DeedKind) { k.About = "" },
-		"it only asks members for something, and takes": func(k *harness.DeedKind) { k.Operation = true },
-		"done and undone: it says that it takes {Down:[n2] ": func(k *harness.DeedKind) { // it does nothing
+		"the kind must set About":          func(k *harness.DeedKind) { k.About = "" },
+		"an operation must have no impact": func(k *harness.DeedKind) { k.Operation = true },
+		"done and undone: the declared impact is {Down:[n2] ": func(k *harness.DeedKind) { // it does nothing
 			k.Do = func(_ context.Context, in *harness.Injection, _ harness.Deed) error {
 				in.Saw("paused", []string{"n2"})
 				return nil
 			}
 		},
-		"it has no evidence": func(k *harness.DeedKind) {
+		"the action recorded no evidence": func(k *harness.DeedKind) {
 			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
 				in.OnHeal(func(ctx context.Context) error { return in.Node("n2").Resume(ctx) })
 				return in.Node("n2").Pause(ctx)
@@ -85,14 +85,14 @@ func TestWrongDeedsAreCaught(t *testing.T) {
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"the first of two faults is healed, and": func(k *harness.DeedKind) { // it does not count who holds it
+		"after healing the first of two faults": func(k *harness.DeedKind) { // it does not count who holds it
 			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
 				in.OnHeal(func(ctx context.Context) error { return in.Node("n2").Resume(ctx) })
 				in.Saw("paused", true)
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"it says that it takes {Down:[n3] ": func(k *harness.DeedKind) { // it lies about its effect
+		"the declared impact is {Down:[n3] ": func(k *harness.DeedKind) { // it lies about its effect
 			k.Takes = func(d harness.Deed) (history.Takes, error) {
 				if _, err := right.Takes(d); err != nil {
 					return history.Takes{}, err
@@ -100,16 +100,16 @@ func TestWrongDeedsAreCaught(t *testing.T) {
 				return history.Takes{Down: []string{"n3"}}, nil
 			}
 		},
-		"nothing has happened, and it says that it was seen to act": func(k *harness.DeedKind) {
+		"the action reported success without any effect": func(k *harness.DeedKind) {
 			k.Do = func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
 				_ = right.Do(ctx, in, d)
 				return nil
 			}
 		},
-		"it does not refuse a setting": func(k *harness.DeedKind) {
+		"an unknown setting is accepted": func(k *harness.DeedKind) {
 			k.Takes = func(d harness.Deed) (history.Takes, error) { return history.Takes{Down: d.Nodes}, nil }
 		},
-		"it takes nothing": func(k *harness.DeedKind) {
+		"the action declares no impact": func(k *harness.DeedKind) {
 			k.Takes = func(harness.Deed) (history.Takes, error) { return history.Takes{}, nil }
 		},
 	} {

@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"testing"
@@ -17,7 +17,7 @@ func TestWhenAScenarioIsDue(t *testing.T) {
 		"a follower starves":   func(w *watch, _ *harness.View) { w.swarm.starved[1] = "n2" },
 		"the share is used up": func(w *watch, _ *harness.View) { w.played = 9 * time.Second },
 	} {
-		w, v := &watch{swarm: Default().newSwarm()}, ledByN1(3)
+		w, v := &watch{swarm: newSwarm(builtIn())}, ledByN1(3)
 		w.swarm.episode.until, v.Elapsed = 5*time.Second, 10*time.Second
 		require.True(t, w.scenarioIsDue(v))
 		prevent(w, &v)
@@ -26,28 +26,28 @@ func TestWhenAScenarioIsDue(t *testing.T) {
 }
 
 func TestScenariosGetTimeByTheirWeights(t *testing.T) {
-	w, r, v := &watch{swarm: Default().newSwarm()}, aRand(), ledByN1(3)
+	w, r, v := &watch{swarm: newSwarm(builtIn())}, aRand(), ledByN1(3)
 	for range 2000 {
-		p := w.deal(r, v)
-		if p.had += time.Second; p == &w.parts[0] { // a long one
+		p := w.nextScenario(r, v)
+		if p.had += time.Second; p == &w.candidates[0] { // a long one
 			p.had += 4 * time.Second
 		}
 	}
-	for _, p := range w.parts {
-		require.InEpsilon(t, w.parts[0].had.Seconds(), p.had.Seconds()/p.weight, 0.1)
+	for _, p := range w.candidates {
+		require.InEpsilon(t, w.candidates[0].had.Seconds(), p.had.Seconds()/p.weight, 0.1)
 	}
 }
 
 func TestAnyScenarioMayComeFirst(t *testing.T) {
 	r, first := aRand(), map[int]bool{}
 	for range 500 {
-		w := &watch{swarm: Default().newSwarm()}
-		dealt := w.deal(r, ledByN1(3))
-		for i := range w.parts {
-			if dealt == &w.parts[i] {
+		w := &watch{swarm: newSwarm(builtIn())}
+		dealt := w.nextScenario(r, ledByN1(3))
+		for i := range w.candidates {
+			if dealt == &w.candidates[i] {
 				first[i] = true
 			}
 		}
 	}
-	require.Len(t, first, len(repertoire(harness.View{}, true)))
+	require.Len(t, first, len(candidates(harness.View{}, true)))
 }

@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"testing"
@@ -13,14 +13,14 @@ func TestDirectionsOfActions(t *testing.T) {
 	for a, want := range map[action][]harness.Link{
 		mute: {out}, deafen: {in}, lagIn: {in}, lagOut: {out}, cutAway: {out, in}, slowDown: {out, in},
 	} {
-		require.ElementsMatch(t, want, a.fault(Default(), aRand(), ledByN1(2), []string{"n1"}).Deeds[0].Links, a)
+		require.ElementsMatch(t, want, a.fault(builtIn(), aRand(), ledByN1(2), []string{"n1"}).Deeds[0].Links, a)
 	}
 }
 
 func TestCrashInsideUsesFailpointsIfThereAreAny(t *testing.T) {
 	v := ledByN1(3)
-	v.Can = failpoints.Needs()
-	require.Equal(t, "crash-at", crashInside.fault(Default(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
+	v.Can = builtIn().Families["failpoint"].Needs
+	require.Equal(t, "crash-at", crashInside.fault(builtIn(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
 	v.Can = []harness.Capability{harness.NodeKill}
-	require.Equal(t, "kill", crashInside.fault(Default(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
+	require.Equal(t, "kill", crashInside.fault(builtIn(), aRand(), v, []string{"n2"}).Deeds[0].Kind)
 }

@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"testing"
@@ -6,17 +6,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Of the faults that make links slow some do so one way only.
 func TestSlowOneWay(t *testing.T) {
-	s := Default().newSwarm()
-	s.episode.delay = leastDelay
+	s := newSwarm(builtIn())
+	s.episode.delay = minDelay
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n1"}}
 	sizes := map[int]int{}
 	r := aRand()
 	for range 100 {
-		f := s.make(r, v, "delay", leader)
+		f := s.make(r, v, "delay", selector.Leader)
 		sizes[len(f.Deeds[0].Links)]++
 		to := map[bool]int{}
 		for _, l := range f.Deeds[0].Links {

@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"math/rand/v2"
@@ -14,8 +14,8 @@ import (
 // Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
 // plays along.
 func TestScenarios(t *testing.T) {
-	for _, p := range repertoire(harness.View{Lease: time.Second, LogKept: 100, Can: []harness.Capability{harness.MVCC}}, false) {
-		for n := leastNodes; n <= 7; n++ {
+	for _, p := range candidates(harness.View{Lease: time.Second, LogKept: 100, Can: []harness.Capability{harness.MVCC}}, false) {
+		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
 			}
@@ -50,10 +50,10 @@ func TestLateAnswersOutliveTheLeadersVoice(t *testing.T) {
 }
 
 func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
-	with := func(election time.Duration) []part {
-		return repertoire(harness.View{Timing: &history.Timing{Election: election}}, false)
+	with := func(election time.Duration) []candidate {
+		return candidates(harness.View{Timing: &history.Timing{Election: election}}, false)
 	}
-	require.Len(t, with(mostDelay), len(with(mostDelay/2))-1)
+	require.Len(t, with(maxDelay), len(with(maxDelay/2))-1)
 }
 
 func TestBlackoutsAlsoCutThePower(t *testing.T) {
@@ -86,7 +86,7 @@ func TestAwaitBehind(t *testing.T) {
 		{"the log is still there", 100, time.Second, false},
 		{"the entries may be in flight", 100 + inFlight, time.Second, false},
 		{"a snapshot is needed", 101 + inFlight, time.Second, true},
-		{"the load is too light", 0, mostStarved, true},
+		{"the load is too light", 0, maxStarved, true},
 	} {
 		v := harness.View{Elapsed: tt.elapsed, LogKept: 100, Statuses: map[string]history.Status{
 			"n1": {Applied: 5 + tt.lacks}, "n2": {Applied: 5},

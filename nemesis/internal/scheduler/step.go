@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"math/rand/v2"
@@ -6,33 +6,35 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// A step is a part of a scenario. It is asked for moves until it is done.
+// A step is one stage of a scenario. It is called repeatedly for moves until it reports that it is done.
 type step func(p *play, r *rand.Rand, v harness.View) (m harness.Move, done bool)
 
 // play is a scenario in progress.
 type play struct {
-	families Families
-	steps    []step        // that are left
-	began    *harness.View // of the first of them; nil if it has not begun
+	Catalogue
+	steps    []step        // the remaining steps
+	began    *harness.View // the view when steps[0] began, or nil before that
 	roles    roles
-	term     uint64         // of the last election that a step has waited for
-	faults   map[blow][]int // the ids of those in force, the oldest first
-	starting *blow          // that the last move has started: its id is in the next view
+	term     uint64             // the term of the last election that a step waited for
+	faults   map[faultKey][]int // the IDs of the active faults, oldest first
+	starting *faultKey          // the fault that the last move started; its ID appears in the next view
 }
 
-// blow is what a fault of a scenario does, and to which role.
-type blow struct {
+// A faultKey identifies a scenario's fault by its action and the role that it hits.
+type faultKey struct {
 	action action
 	role   string
 }
 
-// newPlay returns the play of a scenario, which heals all faults before and after its steps.
-func newPlay(families Families, r *rand.Rand, s scenario) *play {
+// newPlay starts a scenario. All faults are healed before and after its steps.
+func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 	return &play{
-		families: families, faults: map[blow][]int{},
-		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
+		Catalogue: c, faults: map[faultKey][]int{},
+		steps: slices.Concat([]step{healAll, awaitUp(selector.All), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
 	}
 }
 
@@ -58,61 +60,61 @@ func (p *play) next(r *rand.Rand, v harness.View) (m harness.Move, over bool) {
 	return m, true
 }
 
-// left returns how much is left of a number of election timeouts since the step began.
+// left returns the time until the current step has lasted the given number of election timeouts.
 func (p *play) left(v harness.View, timeouts float64) time.Duration {
-	return p.began.Elapsed + time.Duration(timeouts*float64(electionOf(v))) - v.Elapsed
+	return p.began.Elapsed + time.Duration(timeouts*float64(electionTimeout(v))) - v.Elapsed
 }
 
-// changing reports whether a fault is being injected or healed. A director is asked again when that is over.
+// changing reports whether a fault is being injected or healed. The harness calls the scheduler again after that.
 func changing(v harness.View) bool {
 	return slices.ContainsFunc(v.Standing, func(f harness.Standing) bool { return f.Changing })
 }
 
-// begin starts a fault, and does not wait until it is confirmed. A fault that cannot be made or seen is left out.
+// begin starts a fault without waiting for its confirmation. It skips a fault that is impossible or unobservable.
 func begin(a action, role string) step {
 	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
-		f := a.fault(p.families, r, v, p.roles[role])
-		if f == nil || !p.families.able(v, f.Family) || inTheWay(v, f) || !noticeable(v, f) {
-			return harness.Move{Wait: lookAgain}, !changing(v)
+		f := a.fault(p.Catalogue, r, v, p.roles[role])
+		if f == nil || !p.supports(v, f.Family) || p.races(v, f) || !p.observable(v, f) {
+			return harness.Move{Wait: pollInterval}, !changing(v)
 		}
-		f.Aim, p.starting = role, &blow{a, role}
+		f.Aim, p.starting = role, &faultKey{a, role}
 		return harness.Move{Start: f}, true
 	}
 }
 
-// heal heals the oldest fault that was begun with the same arguments, if there is one, once all others are in force.
+// heal waits until no fault is changing, then heals the oldest one begun with the same arguments, if any.
 func heal(a action, role string) step {
 	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-		ids := p.faults[blow{a, role}]
+		ids := p.faults[faultKey{a, role}]
 		if len(ids) == 0 {
 			return harness.Move{}, true
 		}
 		if changing(v) || !slices.Contains(healable(v), ids[0]) {
-			return harness.Move{Wait: leastHold}, false
+			return harness.Move{Wait: minHold}, false
 		}
-		p.faults[blow{a, role}] = ids[1:]
+		p.faults[faultKey{a, role}] = ids[1:]
 		return harness.Move{Heal: ids[:1]}, true
 	}
 }
 
 // healAll is done when no fault is left.
 func healAll(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return harness.Move{Heal: healable(v), Wait: leastHold}, len(v.Standing) == 0
+	return harness.Move{Heal: healable(v), Wait: minHold}, len(v.Standing) == 0
 }
 
-// healable returns the ids of the faults that have been in force for long enough to count.
+// healable returns the IDs of the faults that have been active for long enough to count.
 func healable(v harness.View) (ids []int) {
 	for _, f := range v.Standing {
-		if !f.Changing && v.Elapsed >= f.Since+leastHold {
+		if !f.Changing && v.Elapsed >= f.Since+minHold {
 			ids = append(ids, f.ID)
 		}
 	}
 	return ids
 }
 
-// wait waits for low to high election timeouts, and until all that was begun or healed has taken effect.
+// wait waits for between low and high election timeouts, and until all injections and heals have taken effect.
 func wait(r *rand.Rand, low, high float64) step {
-	timeouts := logUniform(r, low, high)
+	timeouts := random.LogUniform(r, low, high)
 	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
 		if left := p.left(v, timeouts); left > 0 {
 			return harness.Move{Wait: left}, false
@@ -130,51 +132,51 @@ func outlastLease(r *rand.Rand) step {
 	}
 }
 
-// inFlight is how many entries a leader may have written to a link that is cut. They arrive when it is healed.
+// inFlight bounds the entries that a leader may have written to a cut link. They arrive when the link is healed.
 const inFlight = 1000
 
-// awaitBehind waits until the nodes of a role need a snapshot to catch up, but no longer than [mostStarved].
+// awaitBehind waits until the nodes of a role need a snapshot to catch up, but no longer than [maxStarved].
 func awaitBehind(role string) step {
 	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 		near := slices.ContainsFunc(p.roles[role], func(n string) bool { return behind(v, n) <= v.LogKept+inFlight })
-		return harness.Move{Wait: lookAgain}, !near || v.Elapsed >= p.began.Elapsed+mostStarved
+		return harness.Move{Wait: pollInterval}, !near || v.Elapsed >= p.began.Elapsed+maxStarved
 	}
 }
 
-// awaitEffect waits until all that was begun or healed has taken effect. For a delay, that takes the delay.
+// awaitEffect waits until all injections and heals have taken effect. Confirming a delay takes as long as the delay.
 func awaitEffect(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return harness.Move{Wait: lookAgain}, !changing(v)
+	return harness.Move{Wait: pollInterval}, !changing(v)
 }
 
 // patience is how many election timeouts a step waits for the cluster: enough for a split vote and a second try.
 const patience = 8
 
-// awaitCount waits until an event has happened once more, or for some election timeouts.
+// awaitCount waits for the next occurrence of an event, for at most the given number of election timeouts.
 func (p *play) awaitCount(v harness.View, event harness.Trigger, timeouts float64) (harness.Move, bool) {
 	left := p.left(v, timeouts)
 	return harness.Move{Wait: left, Until: []harness.Trigger{event}}, left <= 0 || v.Events[event] > p.began.Events[event]
 }
 
-// awaitWrite waits until a write is acknowledged. The load may be idle, so the scenario continues without one, too.
+// awaitWrite waits until a write is acknowledged. The load may be idle, so the scenario continues after a timeout.
 func awaitWrite(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 	return p.awaitCount(v, harness.Trigger{Event: harness.WriteAcknowledged}, patience)
 }
 
-// awaitLogged waits briefly for a step of the protocol, which the cluster may neither need nor log. The time counts
-// from when the nodes of a role answer, but the step may come before that.
+// awaitLogged waits briefly for a node to log a protocol event, which may never happen. The timeout starts when the
+// nodes of the role respond, but an earlier event counts too.
 func awaitLogged(what, role string) step {
 	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
 		event := harness.Trigger{Event: harness.Logged, What: what}
 		if v.Events[event] > p.began.Events[event] {
 			return harness.Move{}, true
 		}
-		m, up := awaitUp(role)(p, r, v)
-		if up {
+		m, running := awaitUp(role)(p, r, v)
+		if running {
 			rest := func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) { return p.awaitCount(v, event, 2) }
 			p.steps = slices.Insert(p.steps, 1, rest)
 		}
 		m.Until = []harness.Trigger{event}
-		return m, up
+		return m, running
 	}
 }
 
@@ -186,26 +188,26 @@ const longestStart = 2 * time.Second
 func awaitUp(role string) step {
 	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 		nodes := p.roles[role]
-		if role == all {
+		if role == selector.All {
 			nodes = v.Nodes
 		}
 		silent := slices.ContainsFunc(nodes, func(n string) bool { _, ok := v.Statuses[n]; return !ok })
-		return harness.Move{Wait: leastHold}, !changing(v) && (!silent || v.Elapsed >= p.began.Elapsed+longestStart)
+		return harness.Move{Wait: minHold}, !changing(v) && (!silent || v.Elapsed >= p.began.Elapsed+longestStart)
 	}
 }
 
-// awaitLeader waits until a node leads, and deals the roles.
+// awaitLeader waits until there is a leader, and assigns the roles.
 func awaitLeader(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
-	if len(v.Leaders) == 0 || len(v.Nodes) < leastNodes {
+	if len(v.Leaders) == 0 || len(v.Nodes) < minNodes {
 		return p.awaitRoles(v)
 	}
-	p.roles = dealRoles(r, v)
+	p.roles = assignRoles(r, v)
 	return harness.Move{}, true
 }
 
-// awaitElection waits until another node leads than the last one, and in a later term if there are terms.
+// awaitElection waits for a different leader whose term, if the protocol has terms, is not older than the last.
 func awaitElection(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
+	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[selector.Leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
 		return p.awaitRoles(v)
 	}
 	p.roles.elect(v)
@@ -213,7 +215,7 @@ func awaitElection(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 	return harness.Move{}, true
 }
 
-// awaitRoles waits for news of who leads. If patience runs out, the rest of the scenario is dropped.
+// awaitRoles waits for a change of leadership. On timeout, it drops the rest of the scenario.
 func (p *play) awaitRoles(v harness.View) (harness.Move, bool) {
 	left := p.left(v, patience)
 	if left <= 0 {

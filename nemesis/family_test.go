@@ -14,7 +14,7 @@ import (
 // What makes links bad hits all links of the nodes that it is aimed at, both ways, each once, and as much as its shape
 // says.
 func TestLinksOfNodes(t *testing.T) {
-	settings := map[string]func(shape string) any{
+	settings := map[string]func(variant string) any{
 		"loss": func(s string) any { return shares[s] }, "reorder": func(s string) any { return shares[s] },
 		"duplicate": func(s string) any { return shares[s] }, "corrupt": func(s string) any { return shares[s] },
 		"delay": func(s string) any { return delays[s] }, "rate": func(s string) any { return rates[s] },
@@ -23,8 +23,8 @@ func TestLinksOfNodes(t *testing.T) {
 		family := Default()[name]
 		rapid.Check(t, func(t *rapid.T) {
 			r, v := aRun(t)
-			shape := rapid.SampledFrom(family.Shapes).Draw(t, "shape")
-			f := family.New(shape, possible(v, rapid.SampledFrom(aims).Draw(t, "aim"))).Next(r, v)
+			variant := rapid.SampledFrom(family.Shapes).Draw(t, "shape")
+			f := family.New(variant, possible(v, rapid.SampledFrom(anyNodes).Draw(t, "aim"))).Next(r, v)
 			if len(v.Nodes) == 1 {
 				require.Nil(t, f, "one node has no links")
 				return
@@ -32,7 +32,7 @@ func TestLinksOfNodes(t *testing.T) {
 			require.Equal(t, name, f.Family)
 			require.Len(t, f.Deeds, 1)
 			deed := f.Deeds[0]
-			with, err := json.Marshal(of(shape))
+			with, err := json.Marshal(of(variant))
 			require.NoError(t, err)
 			require.JSONEq(t, string(with), string(deed.With))
 			require.NoError(t, Default().Deeds().Check(*f, v.Nodes))

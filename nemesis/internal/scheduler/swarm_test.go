@@ -1,10 +1,12 @@
-package nemesis
+package scheduler
 
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,8 +19,7 @@ import (
 // act lets a director act on a cluster that exists only in its view, and returns a line for each move. Nodes that a
 // fault holds down are not up; another leader is found now and then. Faults take a while to come into force.
 func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check func(v harness.View, m harness.Move)) []string {
-	families := Default()
-	lanes, err := families.Parse(spec, time.Second, time.Second)
+	lanes, err := Parse(spec, time.Second, time.Second)
 	require.NoError(t, err)
 	require.Len(t, lanes, 1)
 	d, r := lanes[0].Direct(), rand.New(rand.NewPCG(seed, 1))
@@ -76,17 +77,26 @@ func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check
 	return moves
 }
 
+// Parse is nemesis.Default().Parse. The external test package sets it, because importing it here would be a cycle.
+var Parse func(spec string, hold, rest time.Duration) ([]harness.Lane, error)
+
+// builtIn returns the catalogue of the built-in faults.
+var builtIn = sync.OnceValue(func() Catalogue {
+	lanes, _ := Parse("swarm", 0, 0)
+	return lanes[0].Direct().(*swarm).Catalogue
+})
+
 func everything() (can []harness.Capability) {
-	for _, f := range Default() {
-		can = append(can, f.Needs()...)
+	for _, f := range builtIn().Families {
+		can = append(can, f.Needs...)
 	}
 	return append(can, harness.Leader)
 }
 
 // A director makes the moves that a seed says, all of them possible ones, and not too many at a time.
 func TestDirectors(t *testing.T) {
-	deeds, nodes := Default().Deeds(), harness.NodeNames(5)
-	for _, spec := range []string{swarmSpec, watchSpec} {
+	deeds, nodes := builtIn().Actions, harness.NodeNames(5)
+	for _, spec := range []string{"swarm", "watch"} {
 		t.Run(spec, func(t *testing.T) {
 			families, most, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
 			for seed := range uint64(20) {
@@ -102,7 +112,7 @@ func TestDirectors(t *testing.T) {
 						return
 					}
 					require.NoError(t, deeds.Check(*m.Start, nodes))
-					require.False(t, inTheWay(v, m.Start))
+					require.False(t, builtIn().races(v, m.Start))
 					for _, f := range v.Standing {
 						if f.Changing {
 							beside++
@@ -117,16 +127,14 @@ func TestDirectors(t *testing.T) {
 				again := act(t, spec, seed, everything(), func(harness.View, harness.Move) {})
 				require.Equal(t, once, again, "seed %d", seed)
 			}
-			for name, family := range Default() {
-				require.Equal(t, !family.Unsafe && !family.Explicit, families[name] > 0, name)
-			}
+			require.ElementsMatch(t, slices.Collect(maps.Keys(builtIn().Families)), slices.Collect(maps.Keys(families)))
 			require.LessOrEqual(t, most, 5, "three, one that is swapped, and slow links")
 			require.GreaterOrEqual(t, most, 3)
 			require.Positive(t, swaps)
 			require.Positive(t, beside, "some begin while others come into force")
 			require.Positive(t, held[false], "some faults are over before an election is")
 			require.Positive(t, held[true], "some outlast it")
-			require.Equal(t, spec != swarmSpec, aims[oldLeader] > 0 && aims[voters] > 0, "%v", aims)
+			require.Equal(t, spec != "swarm", aims[oldLeader] > 0 && aims[voters] > 0, "%v", aims)
 			require.Positive(t, aims[victim])
 		})
 	}
@@ -134,39 +142,26 @@ func TestDirectors(t *testing.T) {
 
 // What fleet and target cannot do is left out.
 func TestDirectorsMakeDo(t *testing.T) {
-	act(t, watchSpec, 1, append(Default()["kill"].Needs(), harness.Leader), func(_ harness.View, m harness.Move) {
+	act(t, "watch", 1, append(slices.Clone(builtIn().Families["kill"].Needs), harness.Leader), func(_ harness.View, m harness.Move) {
 		if m.Start != nil {
 			require.Equal(t, "kill", m.Start.Family)
 		}
 	})
-	act(t, watchSpec, 1, nil, func(_ harness.View, m harness.Move) { require.Nil(t, m.Start) })
-}
-
-func TestDirectorSpecs(t *testing.T) {
-	for spec, want := range map[string]string{
-		"watch:fast": `watch has no shape "fast"`, "swarm=1s/1s": "swarm has a rhythm of its own",
-		"watch,kill": "watch decides for itself", "watch@leader": "watch decides for itself",
-	} {
-		_, err := Default().Parse(spec, time.Second, time.Second)
-		require.ErrorContains(t, err, want)
-	}
-	lanes, err := Default().Parse("watch+kill@n1", time.Second, time.Second)
-	require.NoError(t, err)
-	require.Len(t, lanes, 2)
+	act(t, "watch", 1, nil, func(_ harness.View, m harness.Move) { require.Nil(t, m.Start) })
 }
 
 // A follower that is cut off to be starved stays so until it lacks more than the others keep, and no longer.
 func TestStarved(t *testing.T) {
-	isolated := partition.New("isolate", "n2")
+	isolated := builtIn().Families["partition"].New("isolate", "n2")
 	v := harness.View{
 		Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n1"}, LogKept: 100, Elapsed: time.Second,
 		Statuses: map[string]history.Status{"n1": {Applied: 50}, "n2": {Applied: 40}, "n3": {Applied: 45}},
 	}
 	r := rand.New(rand.NewPCG(1, 1))
 	fault := isolated.Next(r, v)
-	require.Equal(t, "n2", cutOff(v, fault))
+	require.Equal(t, "n2", builtIn().cutOff(v, fault))
 	v.Standing = []harness.Standing{{ID: 7, Fault: *fault, Since: time.Second}}
-	s := Default().newSwarm()
+	s := newSwarm(builtIn())
 	s.episode = episode{starve: 1, until: time.Minute, most: 1}
 	s.planEnds(r, v)
 	require.Equal(t, map[int]string{7: "n2"}, s.starved)
@@ -176,22 +171,22 @@ func TestStarved(t *testing.T) {
 	require.Equal(t, []int{7}, s.Next(r, v).Heal)
 
 	v.Leaders = []string{"n2"}
-	require.Empty(t, cutOff(v, fault), "who leads will not for long")
+	require.Empty(t, builtIn().cutOff(v, fault), "who leads will not for long")
 	require.Zero(t, behind(v, "n9"), "who does not say how far it is, is waited for")
 }
 
 // A process that waits for its disk cannot be paused.
 func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
-	slow := hitWith("slow-disk", "slow", one, []string{"n2"}, "slow-syncs", syncSettings{harness.Time(time.Second)})
+	slow := builtIn().Families["slow-disk"].New("slow", "n2").Next(aRand(), ledByN1(3))
 	v := harness.View{Nodes: harness.NodeNames(3), Standing: []harness.Standing{{Fault: *slow}}}
-	require.True(t, unstoppable(v, hitNodes("pause", one, []string{"n1", "n2"})))
-	require.False(t, unstoppable(v, hitNodes("pause", one, []string{"n1"})))
-	require.False(t, unstoppable(v, hitNodes("kill", one, []string{"n2"})))
+	require.True(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1", "n2"})))
+	require.False(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1"})))
+	require.False(t, builtIn().pausesSlowDisk(v, plainFault("kill", []string{"n2"})))
 }
 
 // In an episode of single faults, the next one waits until somebody leads again, and the load has gone on for a while.
 func TestSingleFaultsHitALoad(t *testing.T) {
-	s := Default().newSwarm()
+	s := newSwarm(builtIn())
 	s.episode = episode{single: true, most: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: everything()}
@@ -207,7 +202,7 @@ func TestSingleFaultsHitALoad(t *testing.T) {
 
 // Where elections are slow, a fault may wait until there is a leader; others come when they come.
 func TestPatientFaults(t *testing.T) {
-	s := Default().newSwarm()
+	s := newSwarm(builtIn())
 	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
 	s.next, s.led = 9*time.Second, 9900*time.Millisecond
 	require.Equal(t, s.next, s.due(v))

@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"math/rand/v2"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // ledByN1 returns a view of a healthy cluster with an election timeout of 100 ms.
@@ -24,7 +25,7 @@ func ledByN1(n int) harness.View {
 // set, a node that no fault hits is elected whenever the play waits for that.
 func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool) (begun []harness.Fault) {
 	r := rand.New(rand.NewPCG(seed, 1))
-	for p := newPlay(Default(), r, s); ; {
+	for p := newPlay(builtIn(), r, s); ; {
 		m, over := p.next(r, v)
 		if over {
 			require.Empty(t, v.Standing, "all is healed")
@@ -33,15 +34,15 @@ func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool)
 		require.Less(t, v.Elapsed, 10*time.Second, "it ends")
 		v.Standing = staying(v, m.Heal).Standing
 		if m.Start != nil {
-			require.NoError(t, Default().Deeds().Check(*m.Start, v.Nodes))
+			require.NoError(t, builtIn().Actions.Check(*m.Start, v.Nodes))
 			v.Standing = append(v.Standing, harness.Standing{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
 			begun = append(begun, *m.Start)
 		}
-		whole := without(v.Nodes, v.Leaders)
+		whole := selector.Without(v.Nodes, v.Leaders)
 		v.Up = v.Nodes
 		for _, f := range v.Standing {
-			if v.Up = without(v.Up, f.Fault.Deeds[0].Nodes); f.Fault.Aim != everyLink {
-				whole = without(whole, f.Fault.Nodes)
+			if v.Up = selector.Without(v.Up, f.Fault.Deeds[0].Nodes); f.Fault.Aim != everyLink {
+				whole = selector.Without(whole, f.Fault.Nodes)
 			}
 		}
 		v.Statuses = map[string]history.Status{}
@@ -62,7 +63,7 @@ func TestAPlayWithoutItsElectionIsDropped(t *testing.T) {
 
 func TestAFormerLeaderThatReturnsIsNoElection(t *testing.T) {
 	v := ledByN1(3)
-	p := &play{roles: roles{leader: {"n2"}}, term: 5, began: &v}
+	p := &play{roles: roles{selector.Leader: {"n2"}}, term: 5, began: &v}
 	for _, term := range []uint64{4, 6} {
 		v.Statuses = map[string]history.Status{"n1": {Term: term}}
 		_, done := awaitElection(p, nil, v)
@@ -94,11 +95,11 @@ func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
 
 func TestALoggedStepMayComeBeforeOrAfterTheNodeAnswers(t *testing.T) {
 	sent := map[harness.Trigger]uint64{{Event: harness.Logged, What: history.ToldSendsSnapshot}: 1}
-	up := map[string]history.Status{"n2": {}}
+	running := map[string]history.Status{"n2": {}}
 	for name, views := range map[string][]harness.View{
 		"before": {{}, {Events: sent}},
-		"after":  {{}, {Elapsed: 3 * unknownElection, Statuses: up}, {Elapsed: 4 * unknownElection, Events: sent}},
-		"never":  {{Statuses: up}, {Elapsed: 2 * unknownElection}},
+		"after":  {{}, {Elapsed: 3 * defaultElection, Statuses: running}, {Elapsed: 4 * defaultElection, Events: sent}},
+		"never":  {{Statuses: running}, {Elapsed: 2 * defaultElection}},
 	} {
 		p := &play{roles: roles{follower: {"n2"}}, steps: []step{awaitLogged(history.ToldSendsSnapshot, follower)}}
 		for i, v := range views {

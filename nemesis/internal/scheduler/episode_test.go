@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"math/rand/v2"
@@ -15,8 +15,8 @@ import (
 func TestDirectorsScale(t *testing.T) {
 	mean := func(unit time.Duration) (sum float64) {
 		for seed := range uint64(50) {
-			s := Default().newSwarm()
-			e := s.drawEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: unit}})
+			s := newSwarm(builtIn())
+			e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: unit}})
 			if !e.single { // it is not sparse
 				sum += (e.holds["kill"] + e.rest).Seconds()
 			}
@@ -32,8 +32,8 @@ func TestDirectorsScale(t *testing.T) {
 func TestSparseEpisodes(t *testing.T) {
 	sparse := 0
 	for seed := range uint64(300) {
-		s := Default().newSwarm()
-		e := s.drawEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: 10 * time.Second}})
+		s := newSwarm(builtIn())
+		e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: 10 * time.Second}})
 		if !e.single {
 			continue
 		}

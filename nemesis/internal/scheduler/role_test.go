@@ -1,4 +1,4 @@
-package nemesis
+package scheduler
 
 import (
 	"math/rand/v2"
@@ -8,15 +8,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
 // The pivot is all that two smallest majorities have in common, whatever the size of the cluster.
 func TestRoles(t *testing.T) {
-	for n := leastNodes; n <= 8; n++ {
+	for n := minNodes; n <= 8; n++ {
 		v := harness.View{Nodes: harness.NodeNames(n), Leaders: []string{"n2"}}
-		of := dealRoles(aRand(), v)
+		of := assignRoles(aRand(), v)
 		require.ElementsMatch(t, v.Nodes, slices.Concat(of[laggards], of[pivot], of[leadersSide]))
 		require.Len(t, slices.Concat(of[pivot], of[laggards]), n/2+1)
 		require.Len(t, slices.Concat(of[pivot], of[leadersSide]), n/2+1)
@@ -25,7 +26,7 @@ func TestRoles(t *testing.T) {
 
 		v.Leaders = []string{"n1", "n2"}
 		of.elect(v)
-		require.Equal(t, []string{"n1"}, of[leader])
+		require.Equal(t, []string{"n1"}, of[selector.Leader])
 		require.Equal(t, []string{"n2"}, of[oldLeader])
 		require.Equal(t, v.Nodes[2:], of[voters])
 	}

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 func aRun(t *rapid.T) (*rand.Rand, harness.View) {
@@ -26,24 +27,24 @@ func TestTargetsHaveTheirSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		n := len(v.Nodes)
-		for aim, want := range map[string]int{one: 1, leader: min(1, len(v.Leaders)), minority: max(1, (n-1)/2), majority: n/2 + 1, all: n} {
-			hit := targets(r, v, aim)
-			require.Len(t, hit, want, aim)
+		for sel, want := range map[string]int{selector.One: 1, selector.Leader: min(1, len(v.Leaders)), selector.Minority: max(1, (n-1)/2), selector.Majority: n/2 + 1, selector.All: n} {
+			hit := selector.Nodes(r, v, sel)
+			require.Len(t, hit, want, sel)
 			require.Subset(t, v.Nodes, hit)
 		}
 		if len(v.Leaders) > 0 {
-			require.Equal(t, v.Leaders[:1], targets(r, v, leader))
+			require.Equal(t, v.Leaders[:1], selector.Nodes(r, v, selector.Leader))
 		}
 	})
 }
 
-func random() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
+func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
 // Clients that hold something can be aimed at, in ways that mean something for a node that is on no side.
 func TestAimsAtHolders(t *testing.T) {
 	nodes := harness.NodeNames(3)
 	v := harness.View{Nodes: nodes, Up: nodes, Companions: []string{"c1", "c2", "guard"}}
-	r := random()
+	r := aRand()
 	for _, spec := range []string{"kill@holder", "pause@holder", "unplug@holder", "partition@holder", "delay:long@holder", "partition:one-way@holder"} {
 		lanes, err := Default().Parse(spec, 1, 1)
 		require.NoError(t, err)
@@ -52,7 +53,7 @@ func TestAimsAtHolders(t *testing.T) {
 		for range 20 {
 			f := lanes[0].Nemesis.Next(r, v)
 			require.Equal(t, []string{"c2"}, f.Nodes, spec)
-			require.Equal(t, holder, f.Aim)
+			require.Equal(t, selector.Holder, f.Aim)
 			require.NoError(t, Default().Deeds().Check(*f, append(harness.NodeNames(3), "c2")))
 			require.Error(t, Default().Deeds().Check(*f, nodes), "c2 is not there")
 			for _, l := range f.Deeds[0].Links {
@@ -76,7 +77,7 @@ func TestAimsAtHolders(t *testing.T) {
 	v.Holders = []string{"c1"}
 	hit := 0
 	for range 300 {
-		if f := lanes[0].Nemesis.Next(r, v); f != nil && f.Aim == holder {
+		if f := lanes[0].Nemesis.Next(r, v); f != nil && f.Aim == selector.Holder {
 			hit++
 		}
 	}
@@ -86,18 +87,18 @@ func TestAimsAtHolders(t *testing.T) {
 // Nodes can be aimed at by their names, those that there are.
 func TestAimsMayNameNodes(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
-	require.Equal(t, []string{"n1", "n3"}, targets(random(), v, "n3:n1"))
-	require.Empty(t, targets(random(), v, "n1:n7"), "some of them are not there")
-	for _, shape := range []string{"bridge@n1:n2", "majorities-ring@n1"} {
-		lanes, err := Default().Parse("partition:"+shape, 1, 1)
+	require.Equal(t, []string{"n1", "n3"}, selector.Nodes(aRand(), v, "n3:n1"))
+	require.Empty(t, selector.Nodes(aRand(), v, "n1:n7"), "some of them are not there")
+	for _, variant := range []string{"bridge@n1:n2", "majorities-ring@n1"} {
+		lanes, err := Default().Parse("partition:"+variant, 1, 1)
 		require.NoError(t, err)
-		require.False(t, harness.CanAct(lanes[0].Nemesis, harness.Layout{Nodes: v.Nodes}), shape)
+		require.False(t, harness.CanAct(lanes[0].Nemesis, harness.Layout{Nodes: v.Nodes}), variant)
 	}
-	for _, aim := range []string{"", "one", "n", "n0", "n1:", "n1,n2", "node1"} {
-		require.Nil(t, named(aim), aim)
+	for _, sel := range []string{"", "one", "n", "n0", "n1:", "n1,n2", "node1"} {
+		require.Nil(t, selector.Named(sel), sel)
 	}
 	lanes, err := Default().Parse("partition:halves@n2+kill@n1:n2", 1, 1)
 	require.NoError(t, err)
-	require.Equal(t, []string{"n2"}, lanes[0].Nemesis.Next(random(), v).Nodes)
+	require.Equal(t, []string{"n2"}, lanes[0].Nemesis.Next(aRand(), v).Nodes)
 	require.False(t, harness.CanAct(lanes[0].Nemesis, harness.Layout{Nodes: []string{"n1"}}), "there is no n2")
 }

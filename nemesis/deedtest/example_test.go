@@ -1,0 +1,22 @@
+package deedtest_test
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/nemesis/deedtest"
+)
+
+// An action that declares the impact of a kill but does nothing fails the check.
+func ExampleCheck() {
+	kind := nemesis.Default().Deeds()["kill"]
+	kind.Do = func(_ context.Context, in *harness.Injection, d harness.Deed) error {
+		in.Saw("killed", d.Nodes)
+		return nil
+	}
+	err := deedtest.Check(context.Background(), kind, harness.Deed{Kind: "kill", Nodes: []string{"n1"}})
+	fmt.Println(err != nil)
+	// Output: true
+}

@@ -1,0 +1,185 @@
+package nemesis
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// The sets of target selectors that families offer.
+var (
+	anyNodes         = []string{selector.One, selector.Leader, selector.Minority, selector.Majority, selector.All}
+	anyNodesOrHolder = append(slices.Clone(anyNodes), selector.Holder)
+	atMostMinority   = []string{selector.One, selector.Leader, selector.Minority}
+	singleNode       = []string{selector.One, selector.Leader}
+)
+
+// A chooser returns the next fault, or nil if the view allows none. It randomizes an empty variant or selector.
+type chooser func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault
+
+// newFamily completes f with a function that chooses its faults.
+func newFamily(f Family, choose chooser) Family {
+	f.New = func(variant, sel string) harness.Nemesis {
+		return nemesisFunc(func(r *rand.Rand, v harness.View) *harness.Fault { return choose(r, v, variant, sel) })
+	}
+	return f
+}
+
+// nodeFamily completes a family whose faults apply its only action to the selected nodes that are up. The function
+// settings returns the action's settings, and is nil if there are none.
+func nodeFamily(name string, f Family, settings func(r *rand.Rand, variant string) any) Family {
+	kind := slices.Collect(maps.Keys(f.Deeds))[0]
+	return newFamily(f, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+		if f.Shapes != nil {
+			variant = random.Or(r, variant, f.Shapes)
+		}
+		sel = selector.Choose(r, v, sel, f.Aims)
+		var with any
+		if settings != nil {
+			with = settings(r, variant)
+		}
+		return nodeFault(name, variant, sel, running(r, v, sel), kind, with)
+	})
+}
+
+// linkFamily completes a family whose faults apply its only action to all links of the selected nodes, with fixed
+// settings for each variant.
+func linkFamily[S any](name string, f Family, settings map[string]S) Family {
+	kind := slices.Collect(maps.Keys(f.Deeds))[0]
+	f.Aims = anyNodesOrHolder
+	return newFamily(f, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+		sel, variant = selector.Choose(r, v, sel, f.Aims), random.Or(r, variant, f.Shapes)
+		return linkFault(v, name, variant, sel, selector.Nodes(r, v, sel), kind, settings[variant])
+	})
+}
+
+// running returns the selected nodes that are up.
+func running(r *rand.Rand, v harness.View, sel string) []string {
+	return selector.Up(v, selector.Nodes(r, v, sel))
+}
+
+// reachable returns the selected nodes that are up and that clients can reach.
+func reachable(r *rand.Rand, v harness.View, sel string) []string {
+	return selector.Without(running(r, v, sel), v.Stranded)
+}
+
+// nodeFault returns a fault of one action on nodes, or nil if there are no nodes. The settings may be nil.
+func nodeFault(family, variant, sel string, nodes []string, kind string, settings any) *harness.Fault {
+	if len(nodes) == 0 {
+		return nil
+	}
+	d := harness.Deed{Kind: kind, Nodes: nodes}
+	if settings != nil {
+		d.With, _ = json.Marshal(settings) // plain data always marshals
+	}
+	return &harness.Fault{Family: family, Shape: variant, Aim: sel, Nodes: nodes, Deeds: []harness.Deed{d}}
+}
+
+// linkFault returns a fault of one action on all links of nodes, or nil if none of the links is in use.
+func linkFault(v harness.View, family, variant, sel string, nodes []string, kind string, settings any) *harness.Fault {
+	links := selector.Around(v, nodes)
+	if !selector.InUse(v, links) {
+		return nil
+	}
+	f := nodeFault(family, variant, sel, nodes, kind, settings)
+	f.Deeds[0].Nodes, f.Deeds[0].Links = nil, links
+	return f
+}
+
+// noSettings is the settings type of an action that has none.
+type noSettings = struct{}
+
+// nodeAction completes an action on nodes whose settings have type S. The function impact also validates them.
+func nodeAction[S any](
+	kind harness.DeedKind, impact func(nodes []string, s S) (history.Takes, error),
+	do func(ctx context.Context, in *harness.Injection, nodes []string, s S) error,
+) harness.DeedKind {
+	parse := func(d harness.Deed) (S, error) {
+		s, err := harness.Settings[S](d)
+		if err == nil && (len(d.Nodes) == 0 || len(d.Links) > 0) {
+			err = errors.New("the action needs at least one node, and no links")
+		}
+		return s, err
+	}
+	kind.Takes = func(d harness.Deed) (history.Takes, error) {
+		s, err := parse(d)
+		if err != nil {
+			return history.Takes{}, err
+		}
+		return impact(d.Nodes, s)
+	}
+	kind.Do = func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+		s, err := parse(d)
+		if err != nil {
+			return err
+		}
+		return do(ctx, in, d.Nodes, s)
+	}
+	return kind
+}
+
+// down is the impact of an action that only stops nodes from serving.
+func down[S any](nodes []string, _ S) (history.Takes, error) { return history.Takes{Down: nodes}, nil }
+
+func exactlyOne(nodes []string) error {
+	if len(nodes) != 1 {
+		return fmt.Errorf("the action needs exactly one node, got %d", len(nodes))
+	}
+	return nil
+}
+
+// holdAction returns an action that keeps nodes in a state in which they do not serve.
+func holdAction(about string, need harness.Capability, s harness.State) harness.DeedKind {
+	return nodeAction(harness.DeedKind{About: about, Needs: []harness.Capability{need}}, down,
+		func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+			return in.Hold(ctx, s, nodes...)
+		})
+}
+
+var errNeedsLinks = errors.New("the action needs at least one link, and no nodes")
+
+// linkAction returns an action that impairs links. The function how validates the settings and converts them.
+func linkAction[S any](
+	about string, need harness.Capability, impact func([]harness.Link) history.Takes,
+	how func(S) (harness.Impairment, error),
+) harness.DeedKind {
+	parse := func(d harness.Deed) (harness.Impairment, error) {
+		settings, err := harness.Settings[S](d)
+		if err != nil {
+			return harness.Impairment{}, err
+		}
+		if len(d.Links) == 0 || len(d.Nodes) > 0 {
+			return harness.Impairment{}, errNeedsLinks
+		}
+		return how(settings)
+	}
+	return harness.DeedKind{
+		About: about,
+		Needs: []harness.Capability{need},
+		Takes: func(d harness.Deed) (history.Takes, error) {
+			_, err := parse(d)
+			return impact(d.Links), err
+		},
+		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+			i, err := parse(d)
+			if err != nil {
+				return err
+			}
+			return in.Impair(ctx, i, d.Links...)
+		},
+	}
+}
+
+// unsupported is the error for a node that lacks an optional interface.
+func unsupported(feature string) error {
+	return fmt.Errorf("this fleet cannot %s: %w", feature, harness.ErrUnsupported)
+}

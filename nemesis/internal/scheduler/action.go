@@ -1,0 +1,86 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// An action is a fault that a scenario applies to nodes. No delay exceeds [maxDelay].
+type action int
+
+const (
+	crash       action = iota // kill them, or cut their power
+	crashInside               // crash them at failpoints, if they have any; this may take a second
+	checkpoint                // make them take a snapshot, from which some servers then restart
+	suspend                   // pause them
+	cutAway                   // cut the links between them and the others
+	mute                      // cut their outgoing links
+	deafen                    // cut their incoming links
+	lagIn                     // delay their incoming links by several election timeouts
+	lagOut                    // delay their outgoing links by several election timeouts
+	slowIn                    // delay their incoming links by most of an election timeout, longer than a heartbeat interval
+	slowDown                  // delay all links by a fraction of an election timeout, to leave time to act between messages
+)
+
+// fault returns the fault that applies the action to nodes, or nil if it would hit none.
+func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string) *harness.Fault {
+	timeouts := func(low, high float64) time.Duration {
+		return min(max(time.Duration(random.LogUniform(r, low, high)*float64(electionTimeout(v))), minDelay), maxDelay)
+	}
+	if a == slowDown {
+		return slowAll(v, timeouts(0.1, 0.3))
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	links := slices.DeleteFunc(selector.Between(nodes, selector.Without(v.Nodes, nodes)), func(l harness.Link) bool {
+		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute || a == lagOut)
+	})
+	inject := func(family, variant string) *harness.Fault {
+		return c.Families[family].New(variant, strings.Join(nodes, selector.Separator)).Next(r, v)
+	}
+	switch a {
+	case crashInside:
+		if c.supports(v, "failpoint-power") && r.IntN(2) == 0 {
+			return inject("failpoint-power", "")
+		}
+		if c.supports(v, "failpoint") {
+			return inject("failpoint", "crash")
+		}
+		fallthrough
+	case crash:
+		if r.IntN(2) == 0 && c.supports(v, "power") {
+			return inject("power", "")
+		}
+		return plainFault("kill", selector.Up(v, nodes))
+	case checkpoint:
+		return plainFault("snapshot", selector.Up(v, nodes))
+	case suspend:
+		return plainFault("pause", selector.Up(v, nodes))
+	case lagIn, lagOut:
+		return delayLinks(nodes, links, timeouts(2.5, 5))
+	case slowIn:
+		return delayLinks(nodes, links, timeouts(0.6, 0.9))
+	}
+	variant := "one-way"
+	if a == cutAway {
+		variant = "halves"
+	}
+	return &harness.Fault{
+		Family: "partition", Shape: variant, Nodes: nodes, Deeds: []harness.Deed{{Kind: "cut", Links: links}},
+	}
+}
+
+// plainFault returns a fault whose one action has the family's name and no settings, or nil if there are no nodes.
+func plainFault(family string, nodes []string) *harness.Fault {
+	if len(nodes) == 0 {
+		return nil
+	}
+	return &harness.Fault{Family: family, Nodes: nodes, Deeds: []harness.Deed{{Kind: family, Nodes: nodes}}}
+}

@@ -1,0 +1,173 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// pick returns a random fault or the second part of a split one, or nil if none fits. The faults whose IDs are in over
+// will be healed once it is active.
+func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
+	if len(s.pending) > 0 {
+		next := s.pending[0]
+		if s.pending = s.pending[1:]; s.observable(v, next) {
+			return next
+		}
+		return nil
+	}
+	if len(s.episode.names) == 0 {
+		return nil
+	}
+	for range 5 { // the view may rule out some choices
+		name, sel := s.choose(r, v)
+		fault := s.make(r, v, name, sel)
+		if fault == nil || redundant(v, fault) || s.races(v, fault) || s.pausesSlowDisk(v, fault) || !s.observable(v, fault) {
+			continue
+		}
+		if !s.lose && !s.keepsQuorum(staying(v, over), fault) {
+			continue // a cluster without a quorum serves nothing, so it reveals few bugs
+		}
+		if r.Float64() < s.episode.pieces {
+			fault = s.split(r, v, fault)
+		}
+		return fault
+	}
+	return nil
+}
+
+// staying returns the view without the faults whose IDs are in over.
+func staying(v harness.View, over []int) harness.View {
+	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f harness.Standing) bool {
+		return slices.Contains(over, f.ID)
+	})
+	return v
+}
+
+// While any client holds a lock or lease, one fault in holderOneIn hits such a client.
+const holderOneIn = 4
+
+// One fault in rareOneIn is from a rare family.
+const rareOneIn = 10
+
+// choose picks a family and a target selector at random.
+func (s *swarm) choose(r *rand.Rand, v harness.View) (family, sel string) {
+	if len(v.Holders) > 0 && r.IntN(holderOneIn) == 0 {
+		var names []string
+		for _, name := range slices.Backward(s.supported(v)) { // another order would change the faults of every seed
+			names = append(names, slices.Repeat([]string{name}, s.Families[name].HolderWeight)...)
+		}
+		if len(names) > 0 {
+			return random.OneOf(r, names...), selector.Holder
+		}
+	}
+	family, sel = s.episode.names[r.IntN(len(s.episode.names))], selector.One
+	if r.IntN(rareOneIn) == 0 && len(s.episode.rare) > 0 {
+		family = s.episode.rare[r.IntN(len(s.episode.rare))]
+	}
+	switch {
+	case r.Float64() < s.episode.leaders:
+		sel = selector.Leader
+	case s.episode.single:
+	case r.Float64() >= s.episode.oneNode:
+		sel = []string{selector.Minority, selector.Majority, selector.All}[r.IntN(3)]
+	}
+	switch {
+	case s.episode.single:
+	case s.lose && r.IntN(2) == 0:
+		sel = []string{selector.Majority, selector.All}[r.IntN(2)]
+	case victimOf(v) != "" && r.Float64() < s.episode.chain:
+		sel = victim
+	}
+	return family, sel
+}
+
+// victim selects a node that another fault already hits.
+const victim = "victim"
+
+// victimOf returns the first node that an active fault hits, or "".
+func victimOf(v harness.View) string {
+	for _, n := range v.Nodes {
+		if slices.ContainsFunc(v.Standing, func(f harness.Standing) bool {
+			return f.Fault.Aim != everyLink && slices.Contains(f.Fault.Nodes, n)
+		}) {
+			return n
+		}
+	}
+	return ""
+}
+
+// make returns a fault of the named family for a target selector, or nil if the view allows none.
+func (s *swarm) make(r *rand.Rand, v harness.View, name, sel string) *harness.Fault {
+	family := s.Families[name]
+	spec := sel
+	if sel == victim && !slices.Equal(family.Selectors, []string{selector.Leader}) {
+		spec = victimOf(v)
+	} else if len(family.Selectors) > 0 && !slices.Contains(family.Selectors, sel) {
+		spec = selector.One
+	}
+	var fault *harness.Fault
+	if family.Scaled != nil {
+		fault = family.Scaled(r, v, spec, s.episode.delay)
+	} else {
+		fault = family.New("", spec).Next(r, v)
+	}
+	if fault != nil && selector.Named(spec) != nil {
+		fault.Aim = sel
+	}
+	return fault
+}
+
+// split divides a partition into two faults that start and heal separately. It returns the first and queues the second
+// (swizzle-clogging in FoundationDB: Zhou et al., SIGMOD 2021).
+func (s *swarm) split(r *rand.Rand, v harness.View, f *harness.Fault) *harness.Fault {
+	if len(f.Deeds) != 1 || !s.effects(f)[0].cuts || len(f.Deeds[0].Links) < 2 {
+		return f
+	}
+	links := random.Shuffled(r, f.Deeds[0].Links)
+	half := 1 + r.IntN(len(links)-1)
+	part := func(links []history.Link) *harness.Fault {
+		p := *f
+		p.Deeds = []harness.Deed{{Kind: f.Deeds[0].Kind, Links: links, With: f.Deeds[0].With}}
+		return &p
+	}
+	first, second := part(links[:half]), part(links[half:])
+	if !s.observable(v, first) || !s.observable(v, second) {
+		return f
+	}
+	s.pending = append(s.pending, second)
+	return first
+}
+
+// everyLink is the target selector of the background delay.
+const everyLink = "every-link"
+
+// slowAll returns a fault that delays all links, or nil if there is nothing to delay.
+func slowAll(v harness.View, by time.Duration) *harness.Fault {
+	var links []harness.Link
+	for _, a := range v.Nodes {
+		for _, b := range v.Nodes {
+			if a != b {
+				links = append(links, harness.Link{From: a, To: b})
+			}
+		}
+	}
+	if len(links) == 0 || by <= 0 {
+		return nil
+	}
+	f := delayLinks(v.Nodes, links, by)
+	f.Aim = everyLink
+	return f
+}
+
+// delayLinks returns a fault that delays links and is attributed to nodes.
+func delayLinks(nodes []string, links []harness.Link, by time.Duration) *harness.Fault {
+	with, _ := json.Marshal(map[string]harness.Time{"by": harness.Time(by.Round(time.Microsecond))}) // a duration always marshals
+	return &harness.Fault{Family: "delay", Nodes: nodes, Deeds: []harness.Deed{{Kind: "delay", Links: links, With: with}}}
+}

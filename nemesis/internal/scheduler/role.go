@@ -1,0 +1,43 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// The roles that a scenario's faults select, in addition to all nodes and the current leader.
+const (
+	oldLeader = "old-leader" // the node that led when the scenario began
+	follower  = "follower"   // one of its followers
+	voters    = "voters"     // all nodes but the old leader and the one that was elected after it
+
+	// These three partition the nodes. The pivot forms a majority with either of the other two.
+	laggards    = "laggards"
+	pivot       = "pivot"
+	leadersSide = "leaders-side"
+)
+
+// roles maps each role to its nodes.
+type roles map[string][]string
+
+// assignRoles assigns the roles in a cluster that has a leader and at least three nodes.
+func assignRoles(r *rand.Rand, v harness.View) roles {
+	lead := v.Leaders[:1]
+	others := random.Shuffled(r, selector.Without(v.Nodes, lead))
+	quorum := len(v.Nodes)/2 + 1
+	spare := len(v.Nodes) - quorum
+	return roles{
+		selector.All: v.Nodes, selector.Leader: lead, oldLeader: lead, follower: others[:1],
+		laggards: others[:spare], pivot: others[spare:quorum], leadersSide: slices.Concat(lead, others[quorum:]),
+	}
+}
+
+// elect records a new leader.
+func (of roles) elect(v harness.View) {
+	of[selector.Leader] = v.Leaders[:1]
+	of[voters] = selector.Without(v.Nodes, slices.Concat(of[selector.Leader], of[oldLeader]))
+}

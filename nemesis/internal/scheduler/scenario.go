@@ -1,0 +1,200 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// A scenario drives a cluster into a state that needs several faults in a particular order, which random choice rarely
+// produces. It starts from a cluster that has a leader and accepts writes, and picks one of its variants at random.
+// Times are in election timeouts. Any faults left at its end are healed.
+//
+// Scenarios cover the cases on which the safety of every leader-based majority protocol depends. They know nothing
+// about a particular target.
+type scenario func(r *rand.Rand) []step
+
+// A candidate is a scenario that a run can play.
+type candidate struct {
+	scenario scenario
+	// weight is its share of the time, relative to the others.
+	weight float64
+	// had is the time spent on it. It starts at a random value, which shuffles the order of the first plays.
+	had time.Duration
+}
+
+// candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With
+// failpoints, crashes get as much time as all other scenarios together, because each of a server's hundreds of
+// failpoints is a different crash.
+func candidates(v harness.View, failpoints bool) []candidate {
+	restartsWeight, blackoutsWeight := 1.0, 1.0
+	if failpoints {
+		restartsWeight, blackoutsWeight = 3, 8
+	}
+	parts := []candidate{
+		{scenario: staleLeader, weight: 1},
+		{scenario: pausedLeader, weight: 1},
+		{scenario: lateAnswers, weight: 1},
+		{scenario: lostElection, weight: 2},
+		{scenario: shortTerms, weight: 1},
+		{scenario: bareMajority, weight: 1},
+		{scenario: lateFollowers, weight: 2},
+		{scenario: catchingUp, weight: 1},
+		{scenario: restarts, weight: restartsWeight},
+		{scenario: blackouts, weight: blackoutsWeight},
+	}
+	if electionTimeout(v) < maxDelay { // otherwise no delay is long enough to cause an election
+		parts = append(parts, candidate{scenario: lateLeader, weight: 1})
+	}
+	if watches := slices.Contains(v.Can, harness.MVCC) || slices.Contains(v.Can, harness.Await); watches && v.LogKept > 0 {
+		parts = append(parts, candidate{scenario: snapshotWhileServing, weight: 6})
+	}
+	if v.Lease > 0 {
+		parts = append(parts, candidate{scenario: outlastedLeases, weight: 6})
+	}
+	return parts
+}
+
+// staleLeader deposes a leader without its knowledge while its clients still reach it. At the end, its messages get
+// through before it receives any (Raft §5.1, §8).
+func staleLeader(r *rand.Rand) []step {
+	return slices.Concat(
+		[]step{begin(mute, oldLeader), begin(deafen, oldLeader), awaitElection, awaitWrite, wait(r, 0.5, 3)},
+		random.OneOf(r, nil, nil, []step{begin(crash, oldLeader), heal(crash, oldLeader), awaitUp(oldLeader)}),
+		[]step{heal(mute, oldLeader), wait(r, 0.5, 3)},
+	)
+}
+
+// pausedLeader replaces a leader while it is paused. When it resumes, it hears from its clients before it hears of its
+// successor (Ongaro's thesis 6.4.1).
+func pausedLeader(r *rand.Rand) []step {
+	return []step{
+		begin(deafen, oldLeader), begin(suspend, oldLeader), awaitElection, awaitWrite, wait(r, 1, 2),
+		heal(suspend, oldLeader), wait(r, 0.5, 2),
+	}
+}
+
+// outlastedLeases pauses leaders for longer than a lease lasts. When one resumes, all its lease timers have expired,
+// although its successor has renewed the leases (Burrows, "The Chubby lock service", §2.9).
+func outlastedLeases(r *rand.Rand) (steps []step) {
+	for range 2 {
+		steps = append(steps, begin(suspend, selector.Leader), outlastLease(r), awaitElection, heal(suspend, selector.Leader), wait(r, 1, 2))
+	}
+	return steps
+}
+
+// lateLeader delays a leader's messages so that they arrive in its successor's term. It then removes the successor, so
+// the outcome depends on how the followers handled the stale messages (Raft §5.1).
+func lateLeader(r *rand.Rand) []step {
+	away := random.OneOf(r, cutAway, crash)
+	return []step{
+		begin(lagOut, oldLeader), awaitElection, begin(deafen, oldLeader), wait(r, 0.1, 1),
+		heal(lagOut, oldLeader), wait(r, 0.3, 1),
+		begin(away, selector.Leader), heal(deafen, oldLeader), awaitElection, awaitWrite,
+	}
+}
+
+// lateAnswers delays the responses to a leader, so that it resends its requests. It then drops the leader's messages,
+// so the leader acts on stale responses while it is replaced. It repeats this with the successors (Raft §5.3, §5.5).
+func lateAnswers(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(2) {
+		lag := random.OneOf(r, slowIn, slowIn, lagIn)
+		steps = append(steps,
+			begin(lag, selector.Leader), wait(r, 0.1, 1), begin(mute, selector.Leader), awaitElection, awaitWrite,
+			heal(lag, selector.Leader), heal(mute, selector.Leader), wait(r, 0.5, 1),
+		)
+	}
+	return steps
+}
+
+// lostElection crashes the winner of an election and its voters before they hear from it. The voters restart along with
+// a node that missed the election, so only their disks record the votes (Raft §5.2).
+func lostElection(r *rand.Rand) []step {
+	return []step{
+		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
+		awaitElection, begin(crash, voters), begin(crash, selector.Leader),
+		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitUp(voters), awaitElection,
+	}
+}
+
+// shortTerms removes each leader soon after its election and brings back the previous one. The logs then end in
+// uncommitted entries of different terms (Raft §5.4.2, Figure 8).
+func shortTerms(r *rand.Rand) []step {
+	away := random.OneOf(r, cutAway, cutAway, crash, suspend)
+	steps := append(maybe(r, begin(slowDown, everyLink), wait(r, 0.1, 0.5)), begin(away, selector.Leader))
+	for range 2 + r.IntN(3) {
+		steps = slices.Concat(
+			steps, []step{awaitElection}, maybe(r, wait(r, 0.05, 1)), []step{begin(away, selector.Leader), heal(away, selector.Leader)},
+		)
+	}
+	return append(steps, awaitElection)
+}
+
+// bareMajority lets a minimal majority commit, then switches to a majority that overlaps it as little as possible. Only
+// the nodes in the overlap have the committed entries (Raft §5.4.1).
+func bareMajority(r *rand.Rand) []step {
+	away := random.OneOf(r, cutAway, crash)
+	return []step{
+		begin(away, laggards), awaitWrite, wait(r, 0.5, 2),
+		begin(crash, pivot), begin(random.OneOf(r, cutAway, crash), leadersSide),
+		heal(away, laggards), wait(r, 0.1, 1), heal(crash, pivot), awaitUp(pivot),
+		awaitElection, awaitWrite, wait(r, 0.2, 1),
+	}
+}
+
+// lateFollowers delays a minority's messages past its timeouts, so that it retries requests that succeed. Meanwhile
+// another node may restart from a snapshot, which must record the requests that it has seen (Raft §8).
+func lateFollowers(r *rand.Rand) []step {
+	return slices.Concat(
+		[]step{begin(random.OneOf(r, lagIn, lagOut), laggards), awaitEffect},
+		maybe(r, begin(checkpoint, pivot), heal(checkpoint, pivot), begin(crash, pivot), heal(crash, pivot), awaitUp(pivot)),
+		[]step{wait(r, 3, 5)},
+	)
+}
+
+// catchingUp lets a follower fall behind and serve while it catches up, which a crash may interrupt (Raft §7).
+func catchingUp(r *rand.Rand) []step {
+	away, hit := random.OneOf(r, cutAway, crash, suspend), random.OneOf(r, follower, selector.Leader)
+	return slices.Concat(
+		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
+		maybe(r, begin(slowDown, everyLink)),
+		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot, follower)},
+		maybe(r, begin(crash, hit), heal(crash, hit)),
+		[]step{wait(r, 1, 3)},
+	)
+}
+
+// snapshotWhileServing cuts off followers until the leader has discarded the entries that they lack. Unlike nodes that
+// restart, they install the snapshot under their clients' open watches and sessions (Raft §7).
+func snapshotWhileServing(r *rand.Rand) []step {
+	return []step{
+		begin(cutAway, laggards), awaitBehind(laggards), heal(cutAway, laggards),
+		awaitLogged(history.ToldSendsSnapshot, laggards), wait(r, 2, 4),
+	}
+}
+
+// restarts repeatedly crashes a minority while the other nodes serve, so that every crash interrupts work. A node start
+// is the event that most production failures need (Yuan et al., OSDI 2014).
+func restarts(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(3) {
+		steps = append(steps, begin(crashInside, laggards), heal(crashInside, laggards), awaitUp(laggards), awaitLeader)
+	}
+	return steps
+}
+
+// blackouts crashes all nodes at once under load, a few times, so that no survivor can supply data that a node failed
+// to persist (Alagappan et al., "Correlated Crash Vulnerabilities", OSDI 2016).
+func blackouts(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(2) {
+		steps = append(steps, begin(crashInside, selector.All), heal(crashInside, selector.All), awaitUp(selector.All), awaitWrite, wait(r, 0.2, 1))
+	}
+	return steps
+}
+
+// maybe returns steps with probability 1/2, and otherwise nil.
+func maybe(r *rand.Rand, steps ...step) []step { return random.OneOf(r, steps, nil) }

@@ -1,0 +1,210 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// quorumLost is the probability that the next fault is allowed to destroy the quorum.
+const quorumLost = 0.15
+
+// A swarm is the random scheduler. Every few seconds it randomizes which families are enabled, how many faults overlap,
+// how long they last, and the background delay (swarm testing: Groce et al., ISSTA 2012). Times scale with the election
+// timeout. Unlike a scenario, it never waits for events.
+type swarm struct {
+	Catalogue
+
+	episode episode
+	ends    map[int]time.Duration // when to heal each active fault, by ID
+	starved map[int]string        // by fault ID, the node that stays isolated until it needs a snapshot
+	next    time.Duration         // the earliest start of the next fault
+	pending []*harness.Fault      // the second part of a split partition
+	known   map[int]bool          // the IDs of the faults whose end is planned
+
+	led     time.Duration // when the current leader took over
+	quiet   time.Duration // when a fault was last active
+	calm    time.Duration // the later of led and quiet
+	patient bool          // the next fault waits for a leader
+	last    string        // the most recent leader
+	lose    bool          // the next fault may destroy the quorum
+}
+
+func newSwarm(c Catalogue) *swarm {
+	return &swarm{Catalogue: c, ends: map[int]time.Duration{}, starved: map[int]string{}, known: map[int]bool{}}
+}
+
+// betweenEpisodes reports whether the episode has ended and no node is still isolated to force a snapshot.
+func (s *swarm) betweenEpisodes(v harness.View) bool {
+	return s.episode.until > 0 && v.Elapsed >= s.episode.until && len(s.starved) == 0
+}
+
+// Next implements [harness.Director].
+func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
+	if slices.Contains(v.Can, harness.Leader) && (len(v.Leaders) == 0 || v.Leaders[0] != s.last) {
+		s.led, s.calm = v.Elapsed, v.Elapsed
+	}
+	if len(v.Standing) > 0 {
+		s.quiet, s.calm = v.Elapsed, v.Elapsed
+	}
+	if len(v.Leaders) > 0 {
+		s.last = v.Leaders[0]
+	}
+	s.endStarving(v)
+	s.planEnds(r, v)
+	leaving, standing := 0, 0
+	for _, f := range v.Standing {
+		switch over := !f.Changing && s.ends[f.ID] <= v.Elapsed; {
+		case f.Fault.Aim == everyLink:
+			if over {
+				m.Heal = append(m.Heal, f.ID)
+			}
+		case over:
+			m.Heal = append(m.Heal, f.ID)
+			leaving++
+		default:
+			standing++
+		}
+	}
+	if v.Elapsed >= s.episode.until {
+		s.episode = s.newEpisode(r, v)
+		s.pending = nil
+		if slow := slowAll(v, s.episode.slow); slow != nil && s.observable(v, slow) && !s.races(v, slow) {
+			m.Start = slow
+			return s.nextLook(v, m)
+		}
+	}
+	room := standing < s.episode.most && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
+	swap := leaving > 0 && standing+leaving <= s.episode.most &&
+		(len(s.pending) > 0 || r.Float64() < s.episode.swap && (!s.patient || v.Elapsed >= s.due(v)))
+	tried := room || swap
+	if tried {
+		m.Start = s.pick(r, v, m.Heal) // it starts before the old faults are healed
+	}
+	switch {
+	case m.Start != nil:
+		s.next, s.lose = v.Elapsed+exponential(r, s.episode.rest), r.Float64() < quorumLost
+		s.patient = electionTimeout(v) >= slowElection && r.IntN(2) == 0
+	case tried: // a later view may allow a fault
+		s.next = v.Elapsed + electionTimeout(v)/4
+	}
+	return s.nextLook(v, m)
+}
+
+// due returns when the next fault may start. A fault reveals little in an idle cluster, so with slow elections half of
+// the faults wait for a stable leader. In a sparse episode, each fault waits until the cluster has been calm for a full
+// rest. Both waits are bounded, in case no leader emerges.
+func (s *swarm) due(v harness.View) time.Duration {
+	unit := electionTimeout(v)
+	switch {
+	case s.episode.single:
+		return max(s.next, min(s.calm, s.quiet+4*unit)+s.episode.rest)
+	case s.patient:
+		return max(s.next, min(s.led+unit/2, s.next+4*unit))
+	}
+	return s.next
+}
+
+// endStarving ends each isolation whose node now needs a snapshot, because it lacks more log entries than the others
+// keep.
+func (s *swarm) endStarving(v harness.View) {
+	for id, node := range s.starved {
+		if behind(v, node) > v.LogKept || v.Elapsed >= s.ends[id] {
+			delete(s.starved, id)
+			s.ends[id] = min(s.ends[id], v.Elapsed)
+		}
+	}
+}
+
+// behind returns how many applied entries a node lags behind the most advanced one, or 0 if its status is unknown.
+func behind(v harness.View, node string) uint64 {
+	own, ok := v.Statuses[node]
+	if !ok {
+		return 0
+	}
+	most := own.Applied
+	for _, s := range v.Statuses {
+		most = max(most, s.Applied)
+	}
+	return most - own.Applied
+}
+
+// cutOff returns the follower that a fault isolates, or "" if it does not isolate exactly one follower.
+func (c Catalogue) cutOff(v harness.View, f *harness.Fault) string {
+	if len(f.Nodes) != 1 || slices.Contains(v.Leaders, f.Nodes[0]) || len(f.Deeds) != 1 ||
+		len(c.impact(f.Deeds[0]).Cut) != 2*(len(v.Nodes)-1) {
+		return ""
+	}
+	return f.Nodes[0]
+}
+
+// maxStarved limits how long a node is isolated to force a snapshot.
+const maxStarved = 8 * time.Second
+
+// planEnds chooses the durations of the faults that have become active since the last call.
+func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
+	for _, f := range v.Standing {
+		if f.Changing || s.known[f.ID] {
+			continue
+		}
+		s.known[f.ID] = true
+		if f.Fault.Aim == everyLink {
+			s.ends[f.ID] = s.episode.until
+			continue
+		}
+		hold := max(exponential(r, s.episode.holds[f.Fault.Family]), minHold)
+		switch {
+		case f.Fault.Aim == selector.Holder: // sometimes shorter than the lease, sometimes longer
+			hold = max(time.Duration(random.LogUniform(r, 0.3, 2.5)*float64(v.Lease)), minHold)
+		case s.onlyOperations(&f.Fault):
+			hold = minHold
+		case r.Float64() < s.episode.brief:
+			hold = minHold
+		case v.LogKept > 0 && s.cutOff(v, &f.Fault) != "" && r.Float64() < s.episode.starve:
+			s.starved[f.ID] = s.cutOff(v, &f.Fault)
+			hold = maxStarved
+		}
+		if !s.keepsQuorum(v, &f.Fault) {
+			hold = min(hold, 4*electionTimeout(v))
+		}
+		s.ends[f.ID] = f.Since + hold
+	}
+}
+
+// nextLook sets m.Wait to the time until a fault ends or the next one may start.
+func (s *swarm) nextLook(v harness.View, m harness.Move) harness.Move {
+	until := min(s.episode.until, v.Elapsed+2*time.Second)
+	end, standing := until, 0 // end is the earliest end of a fault
+	for _, f := range v.Standing {
+		switch over, ok := s.ends[f.ID]; {
+		case f.Fault.Aim == everyLink || slices.Contains(m.Heal, f.ID):
+		case f.Changing: // the harness calls Next when it has taken effect
+			standing++
+		case ok:
+			end = min(end, over)
+			standing++
+		}
+	}
+	until = min(until, end)
+	if m.Start != nil && m.Start.Aim != everyLink {
+		standing++
+	}
+	if standing < s.episode.most {
+		until = min(until, max(s.due(v), v.Elapsed+shortest))
+	}
+	m.Wait = max(until-v.Elapsed, shortest)
+	if len(s.starved) > 0 {
+		m.Wait = min(m.Wait, pollInterval)
+	}
+	return m
+}
+
+// pollInterval is the interval at which a scheduler polls for a condition.
+const pollInterval = 300 * time.Millisecond
+
+// shortest is the minimum time between a swarm's decisions.
+const shortest = 5 * time.Millisecond

@@ -1,0 +1,66 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// A watch plays scenarios between the episodes of a swarm. Scenarios reach the states that are known to be hard, and
+// the swarm reaches unforeseen ones.
+type watch struct {
+	swarm      *swarm
+	candidates []candidate
+	candidate  *candidate // the scenario chosen last
+	playing    *play      // nil during an episode
+	since      time.Duration
+	played     time.Duration // how long all finished scenarios took
+}
+
+// scenarioShare is the share of a run that scenarios take.
+const scenarioShare = 0.6
+
+// minNodes is the size of the smallest cluster that tolerates a failed node.
+const minNodes = 3
+
+// Next implements [harness.Director].
+func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
+	for w.playing != nil || w.scenarioIsDue(v) {
+		if w.playing == nil {
+			w.candidate, w.since = w.nextScenario(r, v), v.Elapsed
+			w.playing = newPlay(w.swarm.Catalogue, r, w.candidate.scenario)
+		}
+		if m, over := w.playing.next(r, v); !over {
+			return m
+		}
+		took := v.Elapsed - w.since
+		w.playing, w.played, w.candidate.had = nil, w.played+took, w.candidate.had+took
+	}
+	return w.swarm.Next(r, v)
+}
+
+// scenarioIsDue reports whether an episode is over, and scenarios have had less than their share.
+func (w *watch) scenarioIsDue(v harness.View) bool {
+	return slices.Contains(v.Can, harness.Leader) && len(v.Nodes) >= minNodes &&
+		w.swarm.betweenEpisodes(v) && w.played.Seconds() < scenarioShare*v.Elapsed.Seconds()
+}
+
+// nextScenario returns the scenario with the least time spent relative to its weight, so short scenarios are played
+// more often than long ones.
+func (w *watch) nextScenario(r *rand.Rand, v harness.View) *candidate {
+	if w.candidates == nil {
+		w.candidates = candidates(v, w.swarm.supports(v, "failpoint"))
+		for i := range w.candidates {
+			w.candidates[i].had = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
+		}
+	}
+	next := &w.candidates[0]
+	for i, p := range w.candidates {
+		if p.had.Seconds()/p.weight < next.had.Seconds()/next.weight {
+			next = &w.candidates[i]
+		}
+	}
+	return next
+}
