@@ -64,7 +64,8 @@ var partition = newFamily(Family{
 		return nil
 	}
 	return &harness.Fault{
-		Family: "partition", Shape: c.variant, Aim: c.sel, Nodes: c.nodes, Deeds: []harness.Deed{{Kind: "cut", Links: c.links}},
+		Family: "partition", Shape: c.variant, Aim: c.sel, Nodes: c.nodes,
+		Deeds: []harness.Deed{{Kind: "cut", Links: c.links}},
 	}
 })
 

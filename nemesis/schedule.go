@@ -187,8 +187,8 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 	return s, nil
 }
 
-// Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a target
-// selector, a list of nodes ("n1,n3"), or empty.
+// Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a
+// target selector, a list of nodes ("n1,n3"), or empty.
 func (all Families) Pick(what, sel string) (harness.Lane, error) {
 	name, variant, shaped := strings.Cut(what, ":")
 	if _, ok := all[name]; !ok && !shaped {

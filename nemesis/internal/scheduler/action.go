@@ -24,8 +24,8 @@ const (
 	deafen                    // cut their incoming links
 	lagIn                     // delay their incoming links by several election timeouts
 	lagOut                    // delay their outgoing links by several election timeouts
-	slowIn                    // delay their incoming links by most of an election timeout, longer than a heartbeat interval
-	slowDown                  // delay all links by a fraction of an election timeout, to leave time to act between messages
+	slowIn                    // delay their incoming links by most of an election timeout, more than a heartbeat
+	slowDown                  // delay all links by a fraction of an election timeout, to act between messages
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.

@@ -168,6 +168,6 @@ func slowAll(v harness.View, by time.Duration) *harness.Fault {
 
 // delayLinks returns a fault that delays links and is attributed to nodes.
 func delayLinks(nodes []string, links []harness.Link, by time.Duration) *harness.Fault {
-	with, _ := json.Marshal(map[string]harness.Time{"by": harness.Time(by.Round(time.Microsecond))}) // a duration always marshals
+	with, _ := json.Marshal(map[string]harness.Time{"by": harness.Time(by.Round(time.Microsecond))}) // cannot fail
 	return &harness.Fault{Family: "delay", Nodes: nodes, Deeds: []harness.Deed{{Kind: "delay", Links: links, With: with}}}
 }

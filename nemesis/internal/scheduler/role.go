@@ -9,11 +9,13 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// The roles that a scenario's faults select, in addition to all nodes and the current leader.
+// The roles that a scenario's faults select.
 const (
-	oldLeader = "old-leader" // the node that led when the scenario began
-	follower  = "follower"   // one of its followers
-	voters    = "voters"     // all nodes but the old leader and the one that was elected after it
+	all       = selector.All
+	leader    = selector.Leader // the current leader
+	oldLeader = "old-leader"    // the node that led when the scenario began
+	follower  = "follower"      // one of its followers
+	voters    = "voters"        // all nodes but the old leader and the one that was elected after it
 
 	// These three partition the nodes. The pivot forms a majority with either of the other two.
 	laggards    = "laggards"
@@ -31,13 +33,13 @@ func assignRoles(r *rand.Rand, v harness.View) roles {
 	quorum := len(v.Nodes)/2 + 1
 	spare := len(v.Nodes) - quorum
 	return roles{
-		selector.All: v.Nodes, selector.Leader: lead, oldLeader: lead, follower: others[:1],
+		all: v.Nodes, leader: lead, oldLeader: lead, follower: others[:1],
 		laggards: others[:spare], pivot: others[spare:quorum], leadersSide: slices.Concat(lead, others[quorum:]),
 	}
 }
 
 // elect records a new leader.
 func (of roles) elect(v harness.View) {
-	of[selector.Leader] = v.Leaders[:1]
-	of[voters] = selector.Without(v.Nodes, slices.Concat(of[selector.Leader], of[oldLeader]))
+	of[leader] = v.Leaders[:1]
+	of[voters] = selector.Without(v.Nodes, slices.Concat(of[leader], of[oldLeader]))
 }

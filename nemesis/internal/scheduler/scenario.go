@@ -8,7 +8,6 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
-	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // A scenario drives a cluster into a state that needs several faults in a particular order, which random choice rarely
@@ -83,7 +82,7 @@ func pausedLeader(r *rand.Rand) []step {
 // although its successor has renewed the leases (Burrows, "The Chubby lock service", §2.9).
 func outlastedLeases(r *rand.Rand) (steps []step) {
 	for range 2 {
-		steps = append(steps, begin(suspend, selector.Leader), outlastLease(r), awaitElection, heal(suspend, selector.Leader), wait(r, 1, 2))
+		steps = append(steps, begin(suspend, leader), outlastLease(r), awaitElection, heal(suspend, leader), wait(r, 1, 2))
 	}
 	return steps
 }
@@ -95,7 +94,7 @@ func lateLeader(r *rand.Rand) []step {
 	return []step{
 		begin(lagOut, oldLeader), awaitElection, begin(deafen, oldLeader), wait(r, 0.1, 1),
 		heal(lagOut, oldLeader), wait(r, 0.3, 1),
-		begin(away, selector.Leader), heal(deafen, oldLeader), awaitElection, awaitWrite,
+		begin(away, leader), heal(deafen, oldLeader), awaitElection, awaitWrite,
 	}
 }
 
@@ -105,8 +104,8 @@ func lateAnswers(r *rand.Rand) (steps []step) {
 	for range 2 + r.IntN(2) {
 		lag := random.OneOf(r, slowIn, slowIn, lagIn)
 		steps = append(steps,
-			begin(lag, selector.Leader), wait(r, 0.1, 1), begin(mute, selector.Leader), awaitElection, awaitWrite,
-			heal(lag, selector.Leader), heal(mute, selector.Leader), wait(r, 0.5, 1),
+			begin(lag, leader), wait(r, 0.1, 1), begin(mute, leader), awaitElection, awaitWrite,
+			heal(lag, leader), heal(mute, leader), wait(r, 0.5, 1),
 		)
 	}
 	return steps
@@ -117,7 +116,7 @@ func lateAnswers(r *rand.Rand) (steps []step) {
 func lostElection(r *rand.Rand) []step {
 	return []step{
 		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
-		awaitElection, begin(crash, voters), begin(crash, selector.Leader),
+		awaitElection, begin(crash, voters), begin(crash, leader),
 		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitUp(voters), awaitElection,
 	}
 }
@@ -126,10 +125,10 @@ func lostElection(r *rand.Rand) []step {
 // uncommitted entries of different terms (Raft §5.4.2, Figure 8).
 func shortTerms(r *rand.Rand) []step {
 	away := random.OneOf(r, cutAway, cutAway, crash, suspend)
-	steps := append(maybe(r, begin(slowDown, everyLink), wait(r, 0.1, 0.5)), begin(away, selector.Leader))
+	steps := append(maybe(r, begin(slowDown, everyLink), wait(r, 0.1, 0.5)), begin(away, leader))
 	for range 2 + r.IntN(3) {
 		steps = slices.Concat(
-			steps, []step{awaitElection}, maybe(r, wait(r, 0.05, 1)), []step{begin(away, selector.Leader), heal(away, selector.Leader)},
+			steps, []step{awaitElection}, maybe(r, wait(r, 0.05, 1)), []step{begin(away, leader), heal(away, leader)},
 		)
 	}
 	return append(steps, awaitElection)
@@ -150,23 +149,17 @@ func bareMajority(r *rand.Rand) []step {
 // lateFollowers delays a minority's messages past its timeouts, so that it retries requests that succeed. Meanwhile
 // another node may restart from a snapshot, which must record the requests that it has seen (Raft §8).
 func lateFollowers(r *rand.Rand) []step {
-	return slices.Concat(
-		[]step{begin(random.OneOf(r, lagIn, lagOut), laggards), awaitEffect},
+	return slices.Concat([]step{begin(random.OneOf(r, lagIn, lagOut), laggards), awaitEffect},
 		maybe(r, begin(checkpoint, pivot), heal(checkpoint, pivot), begin(crash, pivot), heal(crash, pivot), awaitUp(pivot)),
-		[]step{wait(r, 3, 5)},
-	)
+		[]step{wait(r, 3, 5)})
 }
 
 // catchingUp lets a follower fall behind and serve while it catches up, which a crash may interrupt (Raft §7).
 func catchingUp(r *rand.Rand) []step {
-	away, hit := random.OneOf(r, cutAway, crash, suspend), random.OneOf(r, follower, selector.Leader)
-	return slices.Concat(
-		[]step{begin(away, follower), awaitWrite, wait(r, 1, 6)},
-		maybe(r, begin(slowDown, everyLink)),
+	away, hit := random.OneOf(r, cutAway, crash, suspend), random.OneOf(r, follower, leader)
+	return slices.Concat([]step{begin(away, follower), awaitWrite, wait(r, 1, 6)}, maybe(r, begin(slowDown, everyLink)),
 		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot, follower)},
-		maybe(r, begin(crash, hit), heal(crash, hit)),
-		[]step{wait(r, 1, 3)},
-	)
+		maybe(r, begin(crash, hit), heal(crash, hit)), []step{wait(r, 1, 3)})
 }
 
 // snapshotWhileServing cuts off followers until the leader has discarded the entries that they lack. Unlike nodes that
@@ -191,7 +184,7 @@ func restarts(r *rand.Rand) (steps []step) {
 // to persist (Alagappan et al., "Correlated Crash Vulnerabilities", OSDI 2016).
 func blackouts(r *rand.Rand) (steps []step) {
 	for range 2 + r.IntN(2) {
-		steps = append(steps, begin(crashInside, selector.All), heal(crashInside, selector.All), awaitUp(selector.All), awaitWrite, wait(r, 0.2, 1))
+		steps = append(steps, begin(crashInside, all), heal(crashInside, all), awaitUp(all), awaitWrite, wait(r, 0.2, 1))
 	}
 	return steps
 }

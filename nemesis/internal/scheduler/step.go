@@ -7,7 +7,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
-	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // A step is one stage of a scenario. It is called repeatedly for moves until it reports that it is done.
@@ -34,7 +33,7 @@ type faultKey struct {
 func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 	return &play{
 		Catalogue: c, faults: map[faultKey][]int{},
-		steps: slices.Concat([]step{healAll, awaitUp(selector.All), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
+		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
 	}
 }
 
@@ -188,7 +187,7 @@ const longestStart = 2 * time.Second
 func awaitUp(role string) step {
 	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 		nodes := p.roles[role]
-		if role == selector.All {
+		if role == all {
 			nodes = v.Nodes
 		}
 		silent := slices.ContainsFunc(nodes, func(n string) bool { _, ok := v.Statuses[n]; return !ok })
@@ -207,7 +206,7 @@ func awaitLeader(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
 
 // awaitElection waits for a different leader whose term, if the protocol has terms, is not older than the last.
 func awaitElection(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[selector.Leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
+	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
 		return p.awaitRoles(v)
 	}
 	p.roles.elect(v)
