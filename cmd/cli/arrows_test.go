@@ -46,7 +46,8 @@ func TestArrows(t *testing.T) {
 		"targets/described": {
 			"harness", "harness/yamlfile", "harness/history", "harness/fleet/process", "targets/described/maelstrom", "workloads",
 		},
-		"targets/described/maelstrom": {"harness"},
+		"targets/described/maelstrom": {"harness", "targets/internal/kvserver", "targets/kvhttp"},
+		"targets/internal/kvserver":   {"targets/kvhttp"},
 		"harness/harnesstest":         {"harness", "harness/clock", "harness/failpoint", "harness/history"},
 		"nemesis": {
 			"harness", "harness/yamlfile", "harness/clock", "harness/failpoint", "harness/history",
@@ -92,10 +93,10 @@ func TestArrows(t *testing.T) {
 		"nemesis/deedtest":     {"harness", "harness/history", "harness/harnesstest"},
 		"targets/targettest":   {"harness", "harness/harnesstest", "harness/history", "harness/history/mvcc", "workloads"},
 		"targets/raft/core":    {},
-		"targets/raft/node":    {"harness/clock", "targets/raft/core", "targets/kvhttp"},
+		"targets/raft/node":    {"harness/clock", "targets/raft/core", "targets/kvhttp", "targets/internal/kvserver"},
 		"targets/raft/sim":     {"targets/raft/core", "checkers/ddmin"},
 		"targets/raft":         {"harness", "harness/clock", "harness/history", "targets/raft/core", "targets/raft/node", "targets/kvhttp"},
-		"targets/member":       {"harness", "harness/clock", "harness/history", "targets/kvhttp"},
+		"targets/member":       {"harness", "harness/clock", "harness/history", "targets/kvhttp", "targets/internal/kvserver"},
 		"targets/bully/core":   {"targets/member"},
 		"targets/bully":        {"harness", "harness/history", "targets/bully/core", "targets/member"},
 		"targets/paxos/core":   {"targets/member"},

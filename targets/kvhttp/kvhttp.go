@@ -1,11 +1,12 @@
-// Package kvhttp is how clients call the members that are built in: HTTP and JSON.
+// Package kvhttp is the client of the HTTP API that the built-in Raft, Paxos and Bully targets serve. It is not meant
+// for users, and remains exported only for compatibility.
 //
-//	GET  /kv/{key}                       -> 200 Reply, 404 Reply
-//	PUT  /kv/{key}     {"value": "v"}    -> 200 Reply
-//	POST /kv/{key}/cas {"old", "value"}  -> 200 Reply, 409 Reply with the value that is there
-//	POST /txn          {"value": "[...]"} -> 200 Reply with the transaction and what it read, of members that make some
+//	GET  /kv/{key}                        -> 200 Reply, 404 Reply
+//	PUT  /kv/{key}     {"value": "v"}     -> 200 Reply
+//	POST /kv/{key}/cas {"old", "value"}   -> 200 Reply, 409 Reply with the current value
+//	POST /txn          {"value": "[...]"} -> 200 Reply with the transaction and its reads, if the server supports it
 //
-// 503 says that the request has not happened and never will, and 504 that nobody knows.
+// Status 503 means that the request did not and never will take effect. Status 504 means that the outcome is unknown.
 package kvhttp
 
 import (
@@ -22,11 +23,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Reply is the body of every answer about a key.
+// Reply is the body of a response.
 type Reply struct {
-	// Value is what the key holds (get) or held before (put, cas, delete); null if nothing.
+	// Value is the key's value (get) or previous value (put, cas, delete), or null if it had none.
 	Value *string `json:"value"`
-	// Index is the place in the log at which this was so.
+	// Index is the log index at which the request took effect.
 	Index uint64 `json:"index,omitempty"`
 	Error string `json:"error,omitempty"`
 }
@@ -44,10 +45,10 @@ type Client struct {
 	http      http.Client
 }
 
-// NewClient returns a client of the member whose clients connect to addr. Nothing is sent yet.
+// NewClient returns a client of the member that serves at addr. It connects on the first call.
 func NewClient(addr string) *Client {
-	// One connection, kept: a process has one call open at a time. Go's transport sends a
-	// request again only if not a byte of it was written, or if it is a GET.
+	// One connection suffices, because a client makes one call at a time. Go's transport resends a request only if it
+	// is a GET or none of it was written.
 	transport := &http.Transport{MaxIdleConnsPerHost: 1, DisableCompression: true}
 	return &Client{base: "http://" + addr, transport: transport, http: http.Client{Transport: transport}}
 }
@@ -83,7 +84,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	return history.Stamp{}, err
 }
 
-// CompareAndSet sets a key if it holds old. A [harness.Refusal] says that it holds another value, or none.
+// CompareAndSet sets a key if it holds old. Otherwise it returns a [harness.Refusal].
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	var r Reply
 	code, err := c.Do(ctx, http.MethodPost, keyPath(key)+"/cas", Request{Old: old, Value: value}, &r)
@@ -93,13 +94,13 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	case code == http.StatusOK:
 		return history.Stamp{}, nil
 	case code == http.StatusConflict:
-		// Proof: the command went through the log and was applied, and comparing was all it did.
+		// Proof: the command was committed and applied, and its comparison failed.
 		return history.Stamp{}, harness.Refusal{Reason: history.Mismatch, Found: r.Value, Known: true}
 	}
 	return history.Stamp{}, answerError(code, r)
 }
 
-// Transact makes a transaction, written as Jepsen does, and returns it with what was read.
+// Transact executes a transaction in Jepsen's notation, and returns it with the values that it read.
 func (c *Client) Transact(ctx context.Context, txn string) (string, history.Stamp, error) {
 	var r Reply
 	code, err := c.Do(ctx, http.MethodPost, "/txn", Request{Value: txn}, &r)
@@ -110,32 +111,32 @@ func (c *Client) Transact(ctx context.Context, txn string) (string, history.Stam
 	case code != http.StatusOK:
 		return "", at, answerError(code, r)
 	case r.Value == nil:
-		return "", at, errors.New("the answer to a transaction does not say what came of it")
+		return "", at, errors.New("the response to a transaction has no result")
 	}
 	return *r.Value, at, nil
 }
 
 func keyPath(key string) string { return "/kv/" + url.PathEscape(key) }
 
-// answerError turns an answer that is neither yes nor no into an error.
+// answerError converts an unexpected status to an error.
 func answerError(code int, r Reply) error {
 	err := fmt.Errorf("%d: %s", code, r.Error)
 	switch code {
 	case http.StatusServiceUnavailable:
-		// Proof: the node says so only of a request that it neither put into its own log nor
-		// sent to another node, and that it has forgotten since.
+		// Proof: a node sends this status only after dropping a request that it neither logged nor forwarded.
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	case http.StatusBadRequest:
-		// Proof: the body was refused before anything was made of it.
+		// Proof: the node rejected the body before acting on it.
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	}
 	return err
 }
 
-// maxAnswer bounds what a node can make us read.
+// maxAnswer limits the size of a response.
 const maxAnswer = 1 << 20
 
-// Do makes one request, and decodes the answer. An error wraps [harness.ErrNotApplied] if nothing was sent.
+// Do sends one request and decodes the response into answer. The error wraps [harness.ErrNotApplied] if nothing was
+// sent.
 func (c *Client) Do(ctx context.Context, method, path string, body, answer any) (code int, err error) {
 	var content io.Reader
 	if body != nil {
@@ -157,6 +158,6 @@ func (c *Client) Do(ctx context.Context, method, path string, body, answer any) 
 	if err := json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(answer); err != nil {
 		return 0, fmt.Errorf("answer of %s %s: %w", method, path, err)
 	}
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)) // so that the connection is used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)) // drain it, so that the connection is reused
 	return response.StatusCode, nil
 }

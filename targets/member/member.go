@@ -1,7 +1,9 @@
-// Package member runs small protocols as members of a cluster. The protocol is a [Core], which has no I/O, clock or
-// goroutines, so that a whole cluster of them can run in a simulation ([Network]). [Serve] runs one for real:
-// messages go over TCP, clients call by HTTP (package kvhttp), and what the core must remember is on disk before
-// anything else is done.
+// Package member runs a small protocol as a cluster member, for the targets bully and paxos. It is not meant for users,
+// and remains exported only for compatibility.
+//
+// The protocol is a [Core], a state machine without I/O, clocks or goroutines. [Network] simulates a cluster of cores.
+// [Serve] runs one as a real process: it exchanges messages over TCP, serves clients over HTTP (package kvhttp), and
+// persists the core's state before it sends anything.
 package member
 
 import (
@@ -9,29 +11,29 @@ import (
 	"time"
 )
 
-// Core is what a member does. It is told of one thing at a time, and returns what is to be done about it.
+// A Core is the state machine of one member. It handles one event at a time and returns the effects to carry out.
 type Core interface {
-	// Tick tells it that some time has passed: the same for all ticks.
+	// Tick advances the logical clock by one tick.
 	Tick() Effects
-	// Receive takes a message of another member.
+	// Receive handles a message from another member.
 	Receive(from string, message json.RawMessage) Effects
-	// Request takes the request of a client. Its answer is among the effects of this or of any later call, or never comes.
+	// Request handles a client's request. The answer may be in the effects of this call or a later one, or never come.
 	Request(r Request) Effects
-	// Status tells how it is.
+	// Status returns the member's current state.
 	Status() Status
 }
 
-// Effects are what a core wants done, in this order.
+// Effects are the outputs of a core, to be carried out in the order of the fields.
 type Effects struct {
-	// Remember replaces what is on the member's disk, before anything below is done; nil leaves it as it is.
+	// Remember, if not nil, replaces the member's persistent state. It is synced before the other effects.
 	Remember json.RawMessage
 	Send     []Message
 	Answers  []Answer
-	// Leads is the number of the term that the member has begun to lead; 0 if it has not.
+	// Leads is the term that the member has just started to lead, or 0.
 	Leads uint64
 }
 
-// And adds what another call wants done after these.
+// And returns e followed by the effects of a later call.
 func (e Effects) And(more Effects) Effects {
 	if more.Remember != nil {
 		e.Remember = more.Remember
@@ -43,31 +45,31 @@ func (e Effects) And(more Effects) Effects {
 	return e
 }
 
-// Message is for another member.
+// A Message is addressed to another member.
 type Message struct {
 	To   string          `json:"to"`
 	Body json.RawMessage `json:"body"`
 }
 
-// To makes a message of anything that marshals.
+// To returns a message with body encoded as JSON. It panics if body cannot be encoded.
 func To(member string, body any) Message {
 	b, err := json.Marshal(body)
 	if err != nil {
-		panic(err) // a core's own structs of plain fields
+		panic(err) // cores send only structs of plain fields
 	}
 	return Message{To: member, Body: b}
 }
 
-// Request is what a client asks.
+// A Request is a client's operation.
 type Request struct {
 	ID  uint64
 	Op  Op
 	Key string
-	// Value is to be written, and Old is what it replaces, of a cas.
+	// Value is the value to write, and Old is the value that a CAS expects.
 	Value, Old string
 }
 
-// Op is what is asked.
+// Op is the type of an operation.
 type Op string
 
 // The operations.
@@ -77,47 +79,48 @@ const (
 	CAS Op = "cas"
 )
 
-// Answer is what a client is answered.
+// An Answer is the response to the request with the same ID.
 type Answer struct {
 	ID      uint64
 	Outcome Outcome
-	// Value is what the key holds, of a get, or held, of a cas that did not match; nil is nothing.
+	// Value is the value found by a get or a failed CAS, or nil if the key is absent.
 	Value *string
-	// Why says why it was refused.
+	// Why is the reason for a refusal or an unknown outcome.
 	Why string
 }
 
-// Outcome is what became of a request.
+// Outcome is the result of a request.
 type Outcome string
 
-// The outcomes.
+// The outcomes. InDoubt means that the request may or may not take effect.
 const (
 	OK       Outcome = "ok"
-	Mismatch Outcome = "mismatch" // of a cas: the key holds another value
-	Refused  Outcome = "refused"  // it has not happened, and never will
+	Mismatch Outcome = "mismatch" // a CAS found another value
+	Refused  Outcome = "refused"  // the request did not and never will take effect
 	InDoubt  Outcome = "in doubt"
 )
 
-// Status is how a member is.
+// Status is the state that a member reports.
 type Status struct {
 	ID     string `json:"id"`
 	Role   string `json:"role"` // "leader", "follower", ...
 	Term   uint64 `json:"term"`
 	Leader string `json:"leader,omitempty"`
-	// Applied is how many changes it has made, and Hash what came of them, if the protocol promises that members agree.
+	// Applied counts the applied changes, and Hash is a digest of the result. Only protocols that promise agreement set
+	// them.
 	Applied uint64 `json:"applied,omitempty"`
 	Hash    string `json:"hash,omitempty"`
 }
 
-// Config is a member of a cluster.
+// Config configures one member.
 type Config struct {
 	ID string
-	// Peers are where all members listen for each other, by name; Client is where this one listens for clients.
+	// Peers maps each member to its address for other members. Client is this member's address for clients.
 	Peers  map[string]string
 	Client string
 	Dir    string
-	// Tick is how often the core is told that time has passed.
+	// Tick is the interval between calls of [Core.Tick].
 	Tick time.Duration
-	// RequestTimeout is after how long a request that was not answered is in doubt.
+	// RequestTimeout is the time after which an unanswered request is reported as indeterminate.
 	RequestTimeout time.Duration
 }

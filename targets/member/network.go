@@ -7,11 +7,10 @@ import (
 	"slices"
 )
 
-// Network is a cluster of cores in one goroutine, with a clock of its own. Messages take a while, get lost, and
-// overtake each other, as a seed decides. Callers cut links, and stop and start members. With the same seed and the
-// same calls, the same happens.
+// Network simulates a cluster of cores in one goroutine, on a logical clock. It delays, drops and reorders messages at
+// random, and the caller cuts links and restarts members. It is deterministic for a given seed and sequence of calls.
 type Network struct {
-	// Loss is the share of messages that are lost, and Slow for how many ticks one is under way at the most.
+	// Loss is the probability that a message is dropped, and Slow is the maximum delay in ticks.
 	Loss float64
 	Slow int
 
@@ -22,13 +21,13 @@ type Network struct {
 	cut     map[[2]string]bool
 	flying  []flight
 	now     int
-	// Led are the terms that members said that they lead, in order.
+	// Led records each start of a leadership, in order.
 	Led []Lead
-	// Answers are what clients were answered, by request.
+	// Answers holds the responses to clients, by request ID.
 	Answers map[uint64]Answer
 }
 
-// Lead says that a member has begun to lead.
+// A Lead records that a member became leader.
 type Lead struct {
 	At   int // ticks
 	Node string
@@ -46,7 +45,7 @@ type flight struct {
 	body     json.RawMessage
 }
 
-// NewNetwork returns a cluster of members that begin, and begin again, by begin.
+// NewNetwork starts a cluster. It calls begin to create a member's core at every start and restart.
 func NewNetwork(seed uint64, names []string, begin func(id string, remembered json.RawMessage) Core) *Network {
 	n := &Network{
 		Slow: 2, rand: rand.New(rand.NewPCG(seed, 0)), begin: begin, members: map[string]*simulated{}, names: names,
@@ -59,20 +58,20 @@ func NewNetwork(seed uint64, names []string, begin func(id string, remembered js
 	return n
 }
 
-// Core returns a member, or nil if it is down.
+// Core returns a member's core, or nil if the member is down.
 func (n *Network) Core(name string) Core { return n.members[name].core }
 
 // Now returns how many ticks have passed.
 func (n *Network) Now() int { return n.now }
 
-// Start begins a member, with what it remembers.
+// Start starts a stopped member from its persistent state.
 func (n *Network) Start(name string) {
 	if m := n.members[name]; m.core == nil {
 		m.core = n.begin(name, m.remembered)
 	}
 }
 
-// Stop ends a member: what it does not remember is gone.
+// Stop crashes a member. Only its persistent state survives.
 func (n *Network) Stop(name string) { n.members[name].core = nil }
 
 // Cut cuts the links between two groups, both ways.
@@ -84,7 +83,7 @@ func (n *Network) Cut(a, b []string) {
 	}
 }
 
-// Heal mends all links, and starts all members.
+// Heal restores all links and starts all members.
 func (n *Network) Heal() {
 	clear(n.cut)
 	for _, name := range n.names {
@@ -92,14 +91,14 @@ func (n *Network) Heal() {
 	}
 }
 
-// Request lets a client ask a member. One that is down does not answer.
+// Request sends a client's request to a member. A member that is down ignores it.
 func (n *Network) Request(name string, r Request) {
 	if m := n.members[name]; m.core != nil {
 		n.do(name, m.core.Request(r))
 	}
 }
 
-// Run lets some ticks pass.
+// Run advances the simulation by a number of ticks.
 func (n *Network) Run(ticks int) {
 	for range ticks {
 		n.now++
@@ -112,7 +111,7 @@ func (n *Network) Run(ticks int) {
 	}
 }
 
-// deliver delivers what has arrived by now.
+// deliver delivers the messages that are due, in random order.
 func (n *Network) deliver() {
 	due := slices.DeleteFunc(slices.Clone(n.flying), func(f flight) bool { return f.due > n.now })
 	n.flying = slices.DeleteFunc(n.flying, func(f flight) bool { return f.due <= n.now })
@@ -120,7 +119,7 @@ func (n *Network) deliver() {
 	for _, f := range due {
 		m := n.members[f.to]
 		if m == nil {
-			panic(fmt.Sprintf("%s sends to %s, which is no member", f.from, f.to))
+			panic(fmt.Sprintf("%s sends to %s, which is not a member", f.from, f.to))
 		}
 		if m.core != nil && !n.cut[[2]string{f.from, f.to}] {
 			n.do(f.to, m.core.Receive(f.from, f.body))

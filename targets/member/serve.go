@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -16,13 +15,14 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/targets/internal/kvserver"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
-// memory is the name of the file with what a core remembers.
+// memory is the name of the file that holds a core's persistent state.
 const memory = "memory.json"
 
-// Remembered returns what a member's core remembered last; nil if it never did.
+// Remembered returns the persistent state stored in dir, or nil if there is none.
 func Remembered(dir string) (json.RawMessage, error) {
 	b, err := os.ReadFile(filepath.Join(dir, memory))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -31,7 +31,7 @@ func Remembered(dir string) (json.RawMessage, error) {
 	return b, err
 }
 
-// Serve runs a member until ctx ends. It logs to say; that it leads is one line, with the term.
+// Serve runs a member until ctx is done. It logs to say, including one line for each term that it leads.
 func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	own, err := clock.Own()
 	if err != nil {
@@ -49,7 +49,7 @@ func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	m := &running{
 		Config: c, core: core, clock: own, say: say, ctx: ctx, fail: cancel, events: make(chan func() Effects),
-		// An answer to a request of the process before this one is for nobody.
+		// Start at the current time, so that a late answer to a previous process matches no request.
 		next: uint64(time.Now().UnixNano()), waiting: map[uint64]chan Answer{}, out: newOutbox(ctx, c),
 	}
 	server := &http.Server{Handler: m.handler(), ReadHeaderTimeout: 10 * time.Second}
@@ -62,7 +62,7 @@ func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	err = server.Serve(clients)
 	cause := context.Cause(ctx)
 	stop()
-	_, _ = peers.Close(), server.Close() // whichever of them is open still
+	_, _ = peers.Close(), server.Close() // either may be closed already
 	cancel(nil)
 	wait.Wait()
 	switch {
@@ -74,11 +74,11 @@ func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	return err
 }
 
-// running is a member at work. One goroutine owns the core.
+// running is a live member. Only the goroutine in loop touches the core.
 type running struct {
 	Config
 	core   Core
-	clock  *clock.Clock // which it goes by; nil is the machine's
+	clock  *clock.Clock // nil means the system clock
 	say    *slog.Logger
 	ctx    context.Context
 	fail   context.CancelCauseFunc
@@ -90,7 +90,7 @@ type running struct {
 	waiting map[uint64]chan Answer
 }
 
-// loop tells the core of everything, one after the other, and does what it wants done.
+// loop feeds events to the core and carries out their effects.
 func (m *running) loop() {
 	tick := m.clock.NewTicker(m.Tick)
 	defer tick.Stop()
@@ -106,21 +106,20 @@ func (m *running) loop() {
 			e = event()
 		}
 		if err := m.do(m.more(e)); err != nil {
-			m.fail(err) // what it could not remember, it must not act upon
+			m.fail(err) // the member must not act on state that it could not persist
 			return
 		}
 	}
 }
 
-// mostAtOnce is how many events are told before what they changed is put on disk, once for all of them: a disk is much
-// slower than a core.
-const mostAtOnce = 256
+// maxBatch is the maximum number of events that share one sync, which is much slower than the core.
+const maxBatch = 256
 
-// more tells the core of what else has come meanwhile.
+// more handles the events that are already queued, and adds their effects to e.
 func (m *running) more(e Effects) Effects {
-	for range mostAtOnce {
+	for range maxBatch {
 		if e.Leads > 0 {
-			return e // each election is said
+			return e // a batch can report only one election
 		}
 		select {
 		case event := <-m.events:
@@ -132,7 +131,7 @@ func (m *running) more(e Effects) Effects {
 	return e
 }
 
-// tell hands something to the core, unless ctx ends first.
+// tell passes an event to the loop. It reports false if ctx is done or the member stops first.
 func (m *running) tell(ctx context.Context, event func() Effects) bool {
 	select {
 	case m.events <- event:
@@ -159,14 +158,14 @@ func (m *running) do(e Effects) error {
 	defer m.mu.Unlock()
 	for _, a := range e.Answers {
 		if waits := m.waiting[a.ID]; waits != nil {
-			waits <- a // it has room for one, and gets one
+			waits <- a // never blocks: the channel has room for its only answer
 			delete(m.waiting, a.ID)
 		}
 	}
 	return nil
 }
 
-// remember replaces the file with what the core remembers: it is there whole, or as it was.
+// remember atomically replaces the persistent state.
 func remember(dir string, what json.RawMessage) error {
 	next := filepath.Join(dir, memory+".next")
 	f, err := os.Create(next)
@@ -187,7 +186,7 @@ func remember(dir string, what json.RawMessage) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// ask makes a request of a client, and waits for its answer.
+// ask submits a client's request and waits for the answer.
 func (m *running) ask(ctx context.Context, r Request) Answer {
 	ctx, cancel := context.WithTimeout(ctx, m.RequestTimeout)
 	defer cancel()
@@ -204,11 +203,11 @@ func (m *running) ask(ctx context.Context, r Request) Answer {
 	}()
 	if !m.tell(ctx, func() Effects {
 		if ctx.Err() != nil {
-			return Effects{} // nobody waits any more: who has much to do must not do what is for nobody
+			return Effects{} // the client has given up, so shed the load
 		}
 		return m.core.Request(r)
 	}) {
-		return Answer{Outcome: Refused, Why: "the member is stopping, or has too much to do"}
+		return Answer{Outcome: Refused, Why: "the member is stopping or overloaded"}
 	}
 	select {
 	case a := <-answer:
@@ -219,51 +218,27 @@ func (m *running) ask(ctx context.Context, r Request) Answer {
 	return Answer{Outcome: InDoubt, Why: "no answer in time: the request may or may not take effect"}
 }
 
-// maxBody bounds what a client can make a member read.
-const maxBody = 1 << 20
-
 func (m *running) handler() http.Handler {
-	mux := http.NewServeMux()
-	change := func(op Op) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			var body kvhttp.Request
-			if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&body); err != nil {
-				reply(w, http.StatusBadRequest, kvhttp.Reply{Error: "body: " + err.Error()})
-				return
-			}
-			m.answer(w, r, Request{Op: op, Key: r.PathValue("key"), Value: body.Value, Old: body.Old})
-		}
-	}
-	mux.HandleFunc("GET /kv/{key}", func(w http.ResponseWriter, r *http.Request) {
-		m.answer(w, r, Request{Op: Get, Key: r.PathValue("key")})
-	})
-	mux.HandleFunc("PUT /kv/{key}", change(Put))
-	mux.HandleFunc("POST /kv/{key}/cas", change(CAS))
+	mux := kvserver.NewMux(kvserver.JSON, m.serve, kvserver.Get, kvserver.Put, kvserver.CAS)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, r *http.Request) {
 		status := make(chan Status, 1)
 		if m.tell(r.Context(), func() Effects { status <- m.core.Status(); return Effects{} }) {
-			reply(w, http.StatusOK, <-status)
+			kvserver.WriteJSON(w, http.StatusOK, <-status)
 			return
 		}
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "the member is stopping, or has too much to do"})
+		kvserver.JSON.Encode(w, kvserver.Refused("the member is stopping or overloaded"))
 	})
 	return mux
 }
 
-func (m *running) answer(w http.ResponseWriter, r *http.Request, request Request) {
-	a := m.ask(r.Context(), request)
-	code := map[Outcome]int{
-		OK: http.StatusOK, Mismatch: http.StatusConflict, Refused: http.StatusServiceUnavailable,
-		InDoubt: http.StatusGatewayTimeout,
-	}[a.Outcome]
-	if request.Op == Get && a.Outcome == OK && a.Value == nil {
-		code = http.StatusNotFound
+func (m *running) serve(ctx context.Context, r kvserver.Request) kvserver.Response {
+	a := m.ask(ctx, Request{Op: Op(r.Op), Key: r.Key, Value: r.Value, Old: r.Old})
+	switch a.Outcome {
+	case OK, Mismatch:
+		ok := a.Outcome == OK && (r.Op != kvserver.Get || a.Value != nil)
+		return kvserver.Result(r.Op, ok, kvhttp.Reply{Value: a.Value, Error: a.Why})
+	case Refused:
+		return kvserver.Refused(a.Why)
 	}
-	reply(w, code, kvhttp.Reply{Value: a.Value, Error: a.Why})
-}
-
-func reply(w http.ResponseWriter, code int, body any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(body) // whoever has hung up wants no answer
+	return kvserver.Indeterminate(a.Why)
 }

@@ -2,7 +2,6 @@ package member
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -24,19 +23,19 @@ const (
 	portClient = "client"
 )
 
-// TickTime is how often a member looks at the time.
+// TickTime is the interval of a member's logical clock.
 const TickTime = 10 * time.Millisecond
 
-// Target launches members that run a core, by a command of sunder itself.
+// Target launches members of a protocol by running a subcommand of sunder itself.
 type Target struct {
-	// Command is the name of that command, and Args are arguments beside what the placement says.
+	// Command is the subcommand, and Args are its arguments in addition to those derived from the placement.
 	Command string
 	Args    []string
-	// Warning is what the protocol does not promise; empty if it promises all that is asked of it.
+	// Warning describes the guarantees that the protocol lacks, if any.
 	Warning string
 	Times   history.Timing
-	Judges  []string // checkers
-	// Leaderless says that no member leads: each serves whatever it is asked.
+	Judges  []string // the names of additional checkers
+	// Leaderless marks a protocol in which every member serves requests and none leads.
 	Leaderless bool
 }
 
@@ -125,7 +124,7 @@ func (*Target) Claim(line []byte) (term uint64, ok bool) {
 	return said.Term, true
 }
 
-// Command is a member as the flags of its command describe it.
+// Command holds the flags of a member's subcommand.
 type Command struct {
 	config Config
 	peers  string
@@ -139,15 +138,15 @@ func Options(f *flag.FlagSet) *Command {
 	f.StringVar(&c.peers, "peers", "", "all members, as n1=host:port,n2=host:port,...; this one listens on its own")
 	f.StringVar(&c.config.Client, "client", "", "where to listen for clients")
 	f.StringVar(&c.config.Dir, "dir", "", "data directory")
-	f.Uint64Var(&c.seed, "seed", 0, "seed of what is drawn, such as timeouts")
+	f.Uint64Var(&c.seed, "seed", 0, "seed for random choices, such as timeouts")
 	return c
 }
 
-// Begin makes the core of a member, which begins, or begins again with what it remembers.
+// Begin creates a member's core. After a restart, remembered is its persistent state.
 type Begin func(id string, members []string, seed uint64, remembered json.RawMessage) (Core, error)
 
-// Role returns the command that runs one member of a protocol. declare may declare flags for the protocol, and
-// returns a function that says how the core of a member begins.
+// Role returns the subcommand that runs one member of a protocol. The function declare adds the protocol's flags, and
+// returns a function that is called after they are parsed.
 func Role(name, protocol string, declare func(*flag.FlagSet) func() (Begin, error)) *harness.Role {
 	return &harness.Role{
 		Name: name, About: "Run one member of " + protocol,
@@ -165,7 +164,7 @@ debug it. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}
 	}
 }
 
-// Serve runs a member until ctx ends, or the controller that started it. It logs to say.
+// Serve runs a member until ctx is done or the harness that started it exits. It logs to say.
 func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
 	config := c.config
 	config.Peers = map[string]string{}
@@ -179,7 +178,7 @@ func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
 		names = append(names, name)
 	}
 	if _, ok := config.Peers[config.ID]; !ok {
-		return fmt.Errorf("--id: %q is none of --peers", cmp.Or(config.ID, "nobody"))
+		return fmt.Errorf("--id: %q is not in --peers", config.ID)
 	}
 	remembered, err := Remembered(config.Dir)
 	if err != nil {
@@ -187,7 +186,7 @@ func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
 	}
 	core, err := begin(config.ID, names, c.seed, remembered)
 	if err != nil {
-		return fmt.Errorf("what %s remembers: %w", config.ID, err)
+		return fmt.Errorf("restore the state of %s: %w", config.ID, err)
 	}
 	if ctx, err = harness.Watchdog(ctx); err != nil {
 		return err

@@ -23,8 +23,8 @@ func TestClaims(t *testing.T) {
 func TestMembersThatCannotBe(t *testing.T) {
 	for want, spoil := range map[string]func(*Command){
 		"is not of the form n1=host:port": func(c *Command) { c.peers = "n1" },
-		`--id: "n7" is none of --peers`:   func(c *Command) { c.config.ID = "n7" },
-		"what n1 remembers: oh":           func(*Command) {},
+		`--id: "n7" is not in --peers`:    func(c *Command) { c.config.ID = "n7" },
+		"restore the state of n1: oh":     func(*Command) {},
 	} {
 		c := Options(flag.NewFlagSet("", flag.ContinueOnError))
 		c.config.ID, c.peers, c.config.Dir = "n1", "n1=127.0.0.1:0", t.TempDir()

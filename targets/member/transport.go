@@ -10,20 +10,20 @@ import (
 	"time"
 )
 
-// envelope is a line of a connection between members, which carries messages one way: from who dialled.
+// An envelope is one line on a connection between members. Messages flow only from the member that dialled.
 type envelope struct {
 	From string          `json:"from"`
 	Body json.RawMessage `json:"body"`
 }
 
-// maxLine bounds what another member can make this one read.
+// maxLine limits the size of a message.
 const maxLine = 16 << 20
 
-// greeting is what a member sends once to each member that connects to it. Without it, a proxy in between might
-// accept a connection for a member that is not up yet, and lose what is sent over it.
+// greeting is sent once on each accepted connection. Without it, a proxy could accept a connection for a member that is
+// not up yet, and lose the messages sent on it.
 const greeting = '\n'
 
-// accept takes the messages of other members until the listener is closed.
+// accept receives messages from other members until the listener is closed.
 func (m *running) accept(l net.Listener) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -43,7 +43,7 @@ func (m *running) accept(l net.Listener) {
 			for lines.Scan() {
 				var e envelope
 				if json.Unmarshal(lines.Bytes(), &e) != nil {
-					return // it begins anew by another connection
+					return // the sender will reconnect
 				}
 				if !m.tell(m.ctx, func() Effects { return m.core.Receive(e.From, e.Body) }) {
 					return
@@ -53,7 +53,7 @@ func (m *running) accept(l net.Listener) {
 	}
 }
 
-// outbox sends messages to other members. What cannot be sent now is lost: protocols send again.
+// An outbox sends messages to other members. It drops those that it cannot send, because protocols retransmit.
 type outbox struct {
 	ctx    context.Context
 	self   string
@@ -61,7 +61,7 @@ type outbox struct {
 	peers  map[string]string
 }
 
-// outboxRoom is how many messages wait for one member at the most.
+// outboxRoom is the length of the queue for each member.
 const outboxRoom = 4096
 
 func newOutbox(ctx context.Context, c Config) *outbox {
@@ -77,7 +77,7 @@ func newOutbox(ctx context.Context, c Config) *outbox {
 func (o *outbox) send(m Message) {
 	select {
 	case o.queues[m.To] <- m.Body:
-	default: // nobody of that name, or it is not heard of
+	default: // the member is unknown or its queue is full
 	}
 }
 
@@ -90,8 +90,7 @@ func (o *outbox) run() {
 	wait.Wait()
 }
 
-// How long a member waits for a connection, for a message to be taken, and before it dials again, and for how long it
-// keeps a message for one that cannot be reached.
+// Timeouts of the transport. A message for an unreachable member is dropped after keptFor.
 const (
 	dialTimeout  = 200 * time.Millisecond
 	keptFor      = time.Second
@@ -99,21 +98,21 @@ const (
 	dialAgain    = 50 * time.Millisecond
 )
 
-// dial returns a connection to a member that has greeted.
+// dial connects to a member and waits for its greeting.
 func (o *outbox) dial(addr string) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	conn, err := dialer.DialContext(o.ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(dialTimeout)) // a socket has deadlines
+	_ = conn.SetReadDeadline(time.Now().Add(dialTimeout)) // TCP connections support deadlines
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil
 }
 
-// carry sends what is queued for one member, over one connection after the other.
+// carry sends the queued messages to one member, reconnecting as needed.
 func (o *outbox) carry(addr string, queue chan json.RawMessage) {
 	var conn net.Conn
 	defer func() {
@@ -141,11 +140,11 @@ func (o *outbox) carry(addr string, queue chan json.RawMessage) {
 			}
 		}
 		if conn == nil {
-			continue // it is lost
+			continue // drop the message
 		}
 		line, err := json.Marshal(envelope{From: o.self, Body: body})
 		if err == nil {
-			_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // a socket has deadlines
+			_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // TCP connections support deadlines
 			_, err = conn.Write(append(line, '\n'))
 		}
 		if err != nil {

@@ -1,7 +1,9 @@
-// Package maelstrom runs a program that was written for Maelstrom as a member of a cluster. Such a program reads
-// messages from its standard input and writes them to its standard output. In Maelstrom, one process is the network
-// for all nodes. Here, each node has a bridge beside it, which carries its messages to the bridges of the others over
-// TCP, so that links can be cut as in any other system. The bridge also turns HTTP requests of clients into messages.
+// Package maelstrom runs a program written for Maelstrom as a cluster member. It is not meant for users, who describe
+// such a program in a file of package described, and remains exported only for compatibility.
+//
+// The program exchanges messages on its standard input and output. In Maelstrom, one process routes them for all nodes.
+// Here each node has a bridge that forwards them to the other bridges over TCP, so that links can be cut as in any
+// other system. The bridge also converts clients' HTTP requests to messages.
 package maelstrom
 
 import (
@@ -27,10 +29,10 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Config is what a bridge is told.
+// Config configures a bridge.
 type Config struct {
 	Node    string            // n1, n2 and so on
-	Peers   map[string]string // all nodes and where they listen for each other, as host:port; this one too
+	Peers   map[string]string // the host:port of every node's bridge, including this one
 	Client  string            // where to listen for clients
 	Command []string          // the program, and its arguments
 }
@@ -38,31 +40,30 @@ type Config struct {
 // maxLine bounds one message.
 const maxLine = 1 << 20
 
-// bridge is one beside a program.
+// A bridge connects one program to the network.
 type bridge struct {
 	Config
 	log    *slog.Logger
-	input  chan []byte            // lines for the program
-	queues map[string]chan []byte // lines for the others, by node
+	input  chan []byte            // messages for the program
+	queues map[string]chan []byte // messages for other nodes, by node
 	ready  chan struct{}          // closed once the program has answered init
 
 	mu      sync.Mutex
-	clients int // connections so far
+	clients int // the number of client names issued
 	born    int64
 	waiting map[call]chan body
 }
 
-// call is one that waits for its answer.
+// A call identifies a client's pending request.
 type call struct {
 	client string
 	id     int
 }
 
-// queued is how many messages wait for a link, at most. What is more is lost, as a network may lose it.
+// queued is the length of each queue. Further messages are dropped, as a network might drop them.
 const queued = 1024
 
-// Serve runs the program until it ends, or ctx does. What the program writes to its standard error goes to say, and
-// what the bridge has to say too.
+// Serve runs the program until it exits or ctx is done. The program's standard error and the bridge's log go to say.
 func Serve(ctx context.Context, c Config, say io.Writer) error {
 	if len(c.Command) == 0 {
 		return errors.New("there is no program to run")
@@ -101,8 +102,8 @@ func Serve(ctx context.Context, c Config, say io.Writer) error {
 			group.Go(func() error { return b.carry(ctx, addr, queue) })
 		}
 	}
-	server := &http.Server{Handler: b.api(), ReadHeaderTimeout: 10 * time.Second, ConnContext: b.named}
-	group.Go(func() error { return b.play(ctx, say) })
+	server := &http.Server{Handler: b.api(), ReadHeaderTimeout: 10 * time.Second, ConnContext: b.withSession}
+	group.Go(func() error { return b.runProgram(ctx, say) })
 	group.Go(func() error { return b.accept(ctx, peers) })
 	group.Go(func() error { return b.initialize(ctx) })
 	group.Go(func() error { return server.Serve(clients) })
@@ -116,18 +117,16 @@ func Serve(ctx context.Context, c Config, say io.Writer) error {
 // number returns 3 for n3.
 func number(node string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(node, "n"))
-	if err != nil || n < 1 || n >= mostNodes {
-		return 0, fmt.Errorf("%q is no node: n1, n2 and so on are", node)
+	if err != nil || n < 1 || n >= maxNodes {
+		return 0, fmt.Errorf("invalid node name %q: use n1, n2 and so on", node)
 	}
 	return n, nil
 }
 
-// play runs the program, with what is to go in and what comes out.
-func (b *bridge) play(ctx context.Context, say io.Writer) error {
-	cmd := exec.CommandContext(
-		ctx,
-		b.Command[0],
-		b.Command[1:]...) // in our process group: what happens to it happens to both
+// runProgram runs the program, feeds its input and routes its output.
+func (b *bridge) runProgram(ctx context.Context, say io.Writer) error {
+	// The program shares the bridge's process group, so a fault hits both.
+	cmd := exec.CommandContext(ctx, b.Command[0], b.Command[1:]...)
 	cmd.Stderr, cmd.WaitDelay = say, time.Second
 	input, err := cmd.StdinPipe()
 	if err != nil {
@@ -150,7 +149,7 @@ func (b *bridge) play(ctx context.Context, say io.Writer) error {
 				return
 			case text := <-b.input:
 				if _, err := input.Write(text); err != nil {
-					return // it has ended, or will be told to
+					return // the program has exited or is being stopped
 				}
 			}
 		}
@@ -162,7 +161,7 @@ func (b *bridge) play(ctx context.Context, say io.Writer) error {
 	}
 	stop()
 	if err = lines.Err(); err != nil {
-		err = errors.Join(fmt.Errorf("what it writes cannot be read: %w", err), cmd.Process.Kill()) // or it would wait for us
+		err = errors.Join(fmt.Errorf("read its output: %w", err), cmd.Process.Kill()) // or it would block on its output
 	}
 	err = errors.Join(err, cmd.Wait())
 	feeder.Wait()
@@ -172,7 +171,7 @@ func (b *bridge) play(ctx context.Context, say io.Writer) error {
 	return fmt.Errorf("the program has ended: %w", cmp.Or(err, errors.New("exit status 0")))
 }
 
-// route takes a message to where it is to go: to the program, to another node, to a client of this node or of another.
+// route delivers a message to the program, another node, or a client of any node.
 func (b *bridge) route(text []byte) {
 	m, head, err := parse(text)
 	if err != nil {
@@ -198,11 +197,11 @@ func (b *bridge) route(text []byte) {
 	}
 	select {
 	case queue <- text:
-	default: // full: lost
+	default: // the queue is full: drop the message
 	}
 }
 
-// refuse answers a call of one of Maelstrom's own services, such as lin-kv, of which there are none here.
+// refuse rejects a call to one of Maelstrom's built-in services, such as lin-kv, which sunder does not provide.
 func (b *bridge) refuse(m message, asked head) {
 	b.log.Error("there is no such node", "dest", m.Dest)
 	text, err := line(m.Dest, b.Node, body{
@@ -211,12 +210,12 @@ func (b *bridge) refuse(m message, asked head) {
 	if err == nil && asked.MsgID != 0 {
 		select {
 		case b.input <- text:
-		default: // full: lost
+		default: // the queue is full: drop the message
 		}
 	}
 }
 
-// carry takes messages to another node. Those that cannot be delivered are lost.
+// carry sends messages to another node, and drops those that it cannot deliver.
 func (b *bridge) carry(ctx context.Context, addr string, queue <-chan []byte) error {
 	const patience = 100 * time.Millisecond // between two attempts to connect
 	var conn net.Conn
@@ -248,7 +247,7 @@ func (b *bridge) carry(ctx context.Context, addr string, queue <-chan []byte) er
 			}
 			conn, gone = fresh, watch(fresh)
 			unblock()
-			unblock = context.AfterFunc(ctx, func() { fresh.Close() }) // a link that is cut may hold a write up
+			unblock = context.AfterFunc(ctx, func() { fresh.Close() }) // a write can block on a cut link
 		}
 		if conn == nil {
 			continue
@@ -260,7 +259,7 @@ func (b *bridge) carry(ctx context.Context, addr string, queue <-chan []byte) er
 	}
 }
 
-// watch returns a channel that is closed when the other side ends a connection, on which it never writes.
+// watch returns a channel that is closed when the peer closes conn. The peer never writes to it.
 func watch(conn net.Conn) <-chan struct{} {
 	gone := make(chan struct{})
 	go func() {
@@ -270,7 +269,7 @@ func watch(conn net.Conn) <-chan struct{} {
 	return gone
 }
 
-// accept takes in what other nodes send.
+// accept receives messages from other nodes.
 func (b *bridge) accept(ctx context.Context, l net.Listener) error {
 	var open sync.WaitGroup
 	defer open.Wait()
@@ -295,7 +294,7 @@ func (b *bridge) accept(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// initialize tells the program who it is, as Maelstrom does before anything else.
+// initialize sends Maelstrom's init message, which tells the program its name and its peers.
 func (b *bridge) initialize(ctx context.Context) error {
 	client := b.newClient()
 	nodes := slices.SortedFunc(maps.Keys(b.Peers), func(x, y string) int { return byNumber(x) - byNumber(y) })
@@ -314,7 +313,7 @@ func (b *bridge) initialize(ctx context.Context) error {
 func byNumber(node string) int {
 	n, err := number(node)
 	if err != nil {
-		return mostNodes // one that is wrong is refused where it is told who it is
+		return maxNodes // that node's own bridge rejects the invalid name
 	}
 	return n
 }

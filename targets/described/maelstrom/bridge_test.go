@@ -22,14 +22,14 @@ import (
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "node" {
-		play(os.Args[2])
+		runProgram(os.Args[2])
 		return
 	}
 	goleak.VerifyTestMain(m)
 }
 
 // play is a node: a key that is the number of another node is read there; what is written has the errors that it names.
-func play(mode string) {
+func runProgram(mode string) {
 	fmt.Fprintln(os.Stderr, "a word to the log")
 	var self string
 	write := func(dest, format string, args ...any) {
@@ -201,7 +201,7 @@ func TestLinesThatAreTooLong(t *testing.T) {
 		return code == 200
 	}, 10*time.Second, 10*time.Millisecond)
 	_, _ = request(t, 5*time.Second, "GET", "http://"+clients["n1"]+"/kv/82", "")
-	require.ErrorContains(t, wait(), "what it writes cannot be read")
+	require.ErrorContains(t, wait(), "read its output")
 }
 
 func TestAProgramThatRefusesInit(t *testing.T) {
@@ -213,7 +213,7 @@ func TestWrongConfigs(t *testing.T) {
 	for want, c := range map[string]Config{
 		"no program to run":                 {Node: "n1", Peers: map[string]string{"n1": ""}},
 		"n4 is not among the nodes [n1 n2]": {Node: "n4", Peers: map[string]string{"n1": "", "n2": ""}, Command: []string{"x"}},
-		`"one" is no node`:                  {Node: "one", Command: []string{"x"}},
+		`invalid node name "one"`:           {Node: "one", Command: []string{"x"}},
 	} {
 		require.ErrorContains(t, Serve(t.Context(), c, io.Discard), want)
 	}

@@ -3,19 +3,23 @@ package maelstrom
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/sunder-dev/sunder/targets/internal/kvserver"
+	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
-// mostNodes is more than there are: a client's name says in its last digits whose it is.
-const mostNodes = 1000
+// maxNodes bounds node numbers, because the last three digits of a client's name identify its node.
+const maxNodes = 1000
 
-// newClient makes a name for a client, in Maelstrom's form of c and a number. It is another one in each life of the
-// bridge, as programs may remember which calls of a client they have seen.
+// newClient returns a new client name in Maelstrom's format, "c" and a number. Names differ after a restart, because
+// programs may deduplicate requests by client.
 func (b *bridge) newClient() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -23,7 +27,7 @@ func (b *bridge) newClient() string {
 	return fmt.Sprintf("c%d%06d%03d", b.born, b.clients, byNumber(b.Node))
 }
 
-// ownerOf returns the node whose client has a name.
+// ownerOf returns the node that the named client is connected to.
 func ownerOf(name string) (node string, ok bool) {
 	digits, ok := strings.CutPrefix(name, "c")
 	if !ok || len(digits) < 3 {
@@ -33,7 +37,7 @@ func ownerOf(name string) (node string, ok bool) {
 	return fmt.Sprintf("n%d", n), err == nil
 }
 
-// ask sends one call of a client to the program, and waits for its answer.
+// ask sends a client's request to the program and waits for the reply.
 func (b *bridge) ask(ctx context.Context, client string, id int, asked body) (body, error) {
 	asked.MsgID = id
 	text, err := line(client, b.Node, asked)
@@ -62,37 +66,37 @@ func (b *bridge) ask(ctx context.Context, client string, id int, asked body) (bo
 	}
 }
 
-// reply hands an answer to the call that waits for it, if one does still.
+// reply delivers a reply to its request, if that is still waiting.
 func (b *bridge) reply(c call, text json.RawMessage) {
 	var said body
 	if err := json.Unmarshal(text, &said); err != nil {
 		b.log.Error("an answer that cannot be read", "err", err, "answer", fmt.Sprintf("%.200q", text))
-		return // the call stays in doubt
+		return // the outcome stays unknown
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if answer, ok := b.waiting[c]; ok {
-		delete(b.waiting, c) // a second answer is nobody's
+		delete(b.waiting, c) // ignore duplicate replies
 		answer <- said
 	}
 }
 
-// person is the client that a connection is.
-type person struct {
+// A session is the Maelstrom client that represents one HTTP connection.
+type session struct {
 	name  string
-	calls int // so far; a connection has one call open at a time
+	calls int // the last message ID; a connection has one open request at a time
 }
 
-type personKey struct{}
+type sessionKey struct{}
 
-// named gives a connection its client.
-func (b *bridge) named(ctx context.Context, _ net.Conn) context.Context {
-	return context.WithValue(ctx, personKey{}, &person{name: b.newClient()})
+// withSession attaches a new session to a connection's context.
+func (b *bridge) withSession(ctx context.Context, _ net.Conn) context.Context {
+	return context.WithValue(ctx, sessionKey{}, &session{name: b.newClient()})
 }
 
-// api is what clients call. Keys and values are JSON.
+// api returns the handler for clients.
 func (b *bridge) api() http.Handler {
-	mux := http.NewServeMux()
+	mux := kvserver.NewMux(rawFormat, b.serve, kvserver.Get, kvserver.Put, kvserver.CAS, kvserver.Txn)
 	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, _ *http.Request) {
 		select {
 		case <-b.ready:
@@ -100,61 +104,75 @@ func (b *bridge) api() http.Handler {
 			http.Error(w, "the program has not answered init", http.StatusServiceUnavailable)
 		}
 	})
-	mux.HandleFunc("GET /kv/{key}", func(w http.ResponseWriter, r *http.Request) { b.serve(w, r, "read") })
-	mux.HandleFunc("PUT /kv/{key}", func(w http.ResponseWriter, r *http.Request) { b.serve(w, r, "write") })
-	mux.HandleFunc("POST /kv/{key}", func(w http.ResponseWriter, r *http.Request) { b.serve(w, r, "cas") })
-	mux.HandleFunc("POST /txn", func(w http.ResponseWriter, r *http.Request) { b.serve(w, r, "txn") })
 	return mux
 }
 
-// serve makes a message of a request, and an answer of the message that comes back.
-func (b *bridge) serve(w http.ResponseWriter, r *http.Request, op string) {
-	asked := body{Type: op, Key: json.RawMessage(r.PathValue("key"))}
-	if op == "txn" {
-		asked.Key = nil
-	}
-	text, err := io.ReadAll(io.LimitReader(r.Body, maxLine))
-	switch op {
-	case "write":
-		asked.Value = text
-	case "txn":
-		asked.Txn = text
-	case "cas":
-		var change struct{ From, To json.RawMessage }
-		if err == nil {
+// rawFormat passes keys and values as bare JSON, the way Maelstrom's messages hold them, and errors as plain text.
+var rawFormat = kvserver.Format{
+	CASPath: "/kv/{key}",
+	Decode: func(body io.Reader, r *kvserver.Request) error {
+		text, err := io.ReadAll(body)
+		r.Value = string(text)
+		if err == nil && r.Op == kvserver.CAS {
+			var change struct{ From, To json.RawMessage }
 			err = json.Unmarshal(text, &change)
+			r.Old, r.Value = string(change.From), string(change.To)
 		}
-		asked.From, asked.To = change.From, change.To
-	}
-	if err != nil || asked.Key != nil && !json.Valid(asked.Key) || asked.Txn != nil && !json.Valid(asked.Txn) {
-		http.Error(w, fmt.Sprintf("keys and values are JSON: %v", err), http.StatusServiceUnavailable) // nothing was sent
-		return
-	}
-	client := r.Context().Value(personKey{}).(*person)
+		if err != nil || r.Op == kvserver.Txn && !json.Valid(text) || r.Op != kvserver.Txn && !json.Valid([]byte(r.Key)) {
+			return errors.Join(errors.New("keys and values are JSON"), err)
+		}
+		return nil
+	},
+	Encode: func(w http.ResponseWriter, r kvserver.Response) {
+		switch {
+		case r.Code == http.StatusBadRequest: // the client treats only 503 as a definite failure
+			http.Error(w, r.Error, http.StatusServiceUnavailable)
+		case r.Error != "":
+			http.Error(w, r.Error, r.Code)
+		case r.Value != nil:
+			_, _ = io.WriteString(w, *r.Value) // fails only if the client is gone
+		default:
+			w.WriteHeader(r.Code)
+		}
+	},
+}
+
+// serve sends a request to the program as a message, and converts its reply.
+func (b *bridge) serve(ctx context.Context, r kvserver.Request) kvserver.Response {
+	key, value := json.RawMessage(r.Key), json.RawMessage(r.Value)
+	asked := map[kvserver.Op]body{
+		kvserver.Get: {Type: "read", Key: key},
+		kvserver.Put: {Type: "write", Key: key, Value: value},
+		kvserver.CAS: {Type: "cas", Key: key, From: json.RawMessage(r.Old), To: value},
+		kvserver.Txn: {Type: "txn", Txn: value},
+	}[r.Op]
+	client := ctx.Value(sessionKey{}).(*session)
 	client.calls++
-	said, err := b.ask(r.Context(), client.name, client.calls, asked)
+	said, err := b.ask(ctx, client.name, client.calls, asked)
+	read, failed := r.Op == kvserver.Get, said.Type == "error"
 	switch {
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusGatewayTimeout)
-	case said.Type == "error" && op == "read" && said.Code == codeKeyDoesNotExist:
-		w.WriteHeader(http.StatusNotFound)
-	case said.Type == "error" && op == "cas" && (said.Code == codePreconditionFailed || said.Code == codeKeyDoesNotExist):
-		w.WriteHeader(http.StatusConflict)
-	case said.Type == "error" && definite[said.Code]:
-		http.Error(w, fmt.Sprintf("error %d: %s", said.Code, said.Text), http.StatusServiceUnavailable)
-	case said.Type == "error":
-		http.Error(w, fmt.Sprintf("error %d: %s", said.Code, said.Text), http.StatusGatewayTimeout)
-	case said.Type != op+"_ok":
-		http.Error(w, fmt.Sprintf("the program answered a %s with %.40q", op, said.Type), http.StatusBadGateway)
-	case op == "read" && len(said.Value) == 0:
-		http.Error(w, "the program answered a read without a value", http.StatusBadGateway)
-	case op == "read" && string(said.Value) == "null": // as some programs say that there is no such key
-		w.WriteHeader(http.StatusNotFound)
-	case op == "txn" && len(said.Txn) == 0:
-		http.Error(w, "the program answered a txn without one", http.StatusBadGateway)
-	case op == "txn":
-		_, _ = w.Write(said.Txn) // as below
-	case op == "read":
-		_, _ = w.Write(said.Value) // if the client is gone, nobody misses it
+		return kvserver.Indeterminate(err.Error())
+	case failed && said.Code == codeKeyDoesNotExist && (read || r.Op == kvserver.CAS),
+		failed && said.Code == codePreconditionFailed && r.Op == kvserver.CAS:
+		return kvserver.Result(r.Op, false, kvhttp.Reply{})
+	case failed && definite[said.Code]:
+		return kvserver.Refused(fmt.Sprintf("error %d: %s", said.Code, said.Text))
+	case failed:
+		return kvserver.Indeterminate(fmt.Sprintf("error %d: %s", said.Code, said.Text))
+	case said.Type != asked.Type+"_ok":
+		why := fmt.Sprintf("the program answered a %s with %.40q", asked.Type, said.Type)
+		return kvserver.Error(http.StatusBadGateway, why)
+	case read && len(said.Value) == 0:
+		return kvserver.Error(http.StatusBadGateway, "the program answered a read without a value")
+	case read && string(said.Value) == "null": // some programs report an absent key this way
+		return kvserver.Result(r.Op, false, kvhttp.Reply{})
+	case read:
+		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Value))})
+	case r.Op == kvserver.Txn && len(said.Txn) == 0:
+		return kvserver.Error(http.StatusBadGateway, "the program answered a txn without one")
+	case r.Op == kvserver.Txn:
+		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Txn))})
 	}
+	return kvserver.Response{Code: http.StatusOK}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Command is the subcommand as which a program is a bridge.
+// Command is the subcommand that runs a bridge.
 const Command = "maelstromd"
 
-// Options declares the flags of a bridge. What they say is known once they are parsed; the arguments are the program's.
+// Options declares the flags of a bridge. Call config after parsing them, with the program and its arguments.
 func Options(f *flag.FlagSet) (config func(arguments []string) (Config, error)) {
 	var c Config
 	var peers string
@@ -31,21 +31,21 @@ func Options(f *flag.FlagSet) (config func(arguments []string) (Config, error)) 
 			c.Peers[name] = addr
 		}
 		if len(arguments) == 0 {
-			return c, errors.New("the program is missing: after --")
+			return c, errors.New("the program is missing: name it after --")
 		}
 		return c, nil
 	}
 }
 
-// ServeIfNode makes the program that calls it a bridge, if it was started as one, and does not return then. Tests of
-// programs for Maelstrom call it first of all, in TestMain.
+// ServeIfNode runs a bridge and never returns if the process was started as one. Tests of Maelstrom programs call it
+// first in TestMain.
 func ServeIfNode() {
 	if len(os.Args) < 2 || os.Args[1] != Command || os.Getenv(harness.WatchdogEnv) == "" {
 		return
 	}
 	set := flag.NewFlagSet(Command, flag.ExitOnError)
 	config := Options(set)
-	_ = set.Parse(os.Args[2:]) // it exits
+	_ = set.Parse(os.Args[2:]) // exits on an error
 	c, err := config(set.Args())
 	if err == nil {
 		err = Serve(context.Background(), c, os.Stderr)

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Bug is a planted mistake. Each is one switch at the place where the right code stands, off
-// unless chosen; they are the ground truth that the checkers are measured against.
+// Bug names a planted bug. Each is a switch beside the correct code, off by default. Planted bugs are the ground truth
+// against which the checkers are measured.
 type Bug string
 
-// The planted bugs of the core. Package node adds those that concern disk and client API.
+// The planted bugs of the protocol. Package node has those of storage and the client API.
 const (
-	// QuorumMinusOne takes N/2 nodes for a majority.
+	// QuorumMinusOne treats N/2 nodes as a majority.
 	QuorumMinusOne Bug = "quorum-minus-one"
 	// ForgetVote loses votedFor when a node restarts (§5.2 demands it on stable storage).
 	ForgetVote Bug = "forget-vote"
@@ -21,22 +21,21 @@ const (
 	TwoVotes Bug = "two-votes"
 	// VoteStaleLog leaves out the up-to-date check of §5.4.1.
 	VoteStaleLog Bug = "vote-stale-log"
-	// CommitOldTerm commits entries of former terms by counting replicas (§5.4.2, Figure 8). A
-	// leader that believes in this has no use for the no-op entry at the start of its term,
-	// nor for waiting until an entry of its own term is committed before it serves reads.
+	// CommitOldTerm commits entries of earlier terms by counting replicas (§5.4.2, Figure 8). Such a leader also skips
+	// the no-op entry at the start of its term, and serves reads before it has committed an entry of its own term.
 	CommitOldTerm Bug = "commit-old-term"
 	// StaleRead serves reads from the local state of whichever node is asked.
 	StaleRead Bug = "stale-read"
-	// LeaseRead serves reads from a leader's local state while it heard from a quorum within
-	// an election timeout, counted in its own ticks: a process that was paused counts none.
+	// LeaseRead serves reads locally if the leader heard from a quorum within an election timeout. The leader counts
+	// that time in its own ticks, which stop while it is paused.
 	LeaseRead Bug = "lease-read"
-	// NoStepDown lets a leader ignore that others are in a higher term.
+	// NoStepDown makes a leader ignore higher terms.
 	NoStepDown Bug = "no-step-down"
 	// CandidateVotesForOthers counts a candidate's own vote, and lets it vote for another candidate too.
 	CandidateVotesForOthers Bug = "candidate-votes-for-others"
-	// PreVoteElects takes a majority of pre-votes, which promise nothing, for an election.
+	// PreVoteElects treats a majority of pre-votes, which are not binding, as a won election.
 	PreVoteElects Bug = "pre-vote-elects"
-	// VotesCountedTwice counts a voter's vote each time that it comes.
+	// VotesCountedTwice counts a duplicated vote again.
 	VotesCountedTwice Bug = "votes-counted-twice"
 	// VoteTermOnly compares the last terms of logs and not their lengths; VoteIndexOnly does the opposite; LastTermOff
 	// compares the terms of the entries before the last ones.
@@ -47,41 +46,41 @@ const (
 	EarlyRead Bug = "early-read"
 	// ReadUnconfirmed serves a leader's reads without asking a quorum whether it still leads.
 	ReadUnconfirmed Bug = "read-unconfirmed"
-	// ReadIndexIgnored lets a follower take its own commit index for that which the leader told.
+	// ReadIndexIgnored makes a follower wait for its own commit index instead of the leader's read index.
 	ReadIndexIgnored Bug = "read-index-ignored"
-	// FollowerLeaseRead lets a follower that hears its leader serve reads by itself.
+	// FollowerLeaseRead lets a follower in contact with its leader serve reads locally.
 	FollowerLeaseRead Bug = "follower-lease-read"
-	// HeartbeatCommitsUnmatched tells followers the commit index, whether or not their logs are known to agree so far.
+	// HeartbeatCommitsUnmatched sends the commit index to followers whose logs are not known to match up to it.
 	HeartbeatCommitsUnmatched Bug = "heartbeat-commits-unmatched"
 	// MatchOnSend counts entries as replicated once they are sent.
 	MatchOnSend Bug = "match-on-send"
-	// CommitByTwo commits what the leader and one more have, whatever the size of the cluster.
+	// CommitByTwo commits an entry once two nodes have it, whatever the size of the cluster.
 	CommitByTwo Bug = "commit-by-two"
-	// AppendUnchecked leaves out the term of the consistency check of AppendEntries.
+	// AppendUnchecked omits the term from the consistency check of AppendEntries.
 	AppendUnchecked Bug = "append-unchecked"
-	// StaleAppendTruncates cuts the log behind the entries of every AppendEntries.
+	// StaleAppendTruncates truncates the log after the entries of every AppendEntries, even a stale one.
 	StaleAppendTruncates Bug = "stale-append-truncates"
-	// OldLeaderObeyed takes in what a leader of a former term sends.
+	// OldLeaderObeyed accepts entries from a leader of an earlier term.
 	OldLeaderObeyed Bug = "old-leader-obeyed"
-	// RestartCommitsAll takes all that is in the log at the start for committed.
+	// RestartCommitsAll treats the whole log as committed after a restart.
 	RestartCommitsAll Bug = "restart-commits-all"
 	// ElectionCommitsAll resets a new leader's commit index to the end of its log.
 	ElectionCommitsAll Bug = "election-commits-all"
-	// HeartbeatResetsVote frees a follower's vote with each heartbeat.
+	// HeartbeatResetsVote clears a follower's vote on each heartbeat.
 	HeartbeatResetsVote Bug = "heartbeat-resets-vote"
-	// AckNotAppended acknowledges entries that the follower has not appended, as it has others at their indexes.
+	// AckNotAppended acknowledges entries but keeps the follower's conflicting ones.
 	AckNotAppended Bug = "ack-not-appended"
 	// NextSkipsEntry advances a follower's next index, and the match index with it, by one entry too many.
 	NextSkipsEntry Bug = "next-skips-entry"
-	// ChangesOverlap begins a change of members before the one before it is committed.
+	// ChangesOverlap starts a membership change before the previous one is committed.
 	ChangesOverlap Bug = "changes-overlap"
-	// ChangeBeforeNoop begins a change of members before the leader has committed an entry of its own term.
+	// ChangeBeforeNoop starts a membership change before the leader has committed an entry of its own term.
 	ChangeBeforeNoop Bug = "change-before-noop"
-	// ChangeNotRolledBack keeps a change of members in force when another leader's entries replace it.
+	// ChangeNotRolledBack keeps a membership change in force after another leader overwrites its entry.
 	ChangeNotRolledBack Bug = "change-not-rolled-back"
-	// LearnersCount counts what learners have as replicated.
+	// LearnersCount counts learners toward quorums.
 	LearnersCount Bug = "learners-count"
-	// SnapshotOverNewer installs every snapshot that comes, and drops a log that is further.
+	// SnapshotOverNewer installs every snapshot, even if that discards a newer log.
 	SnapshotOverNewer Bug = "snapshot-over-newer"
 )
 
@@ -98,7 +97,7 @@ func (b Bugs) String() string {
 	return strings.Join(words, ",")
 }
 
-// ParseBugs reads names separated by commas; each must be one of known.
+// ParseBugs parses a comma-separated list of names, each of which must be in known.
 func ParseBugs(list string, known []Bug) (Bugs, error) {
 	bugs := Bugs{}
 	for name := range strings.SplitSeq(list, ",") {

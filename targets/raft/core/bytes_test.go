@@ -25,8 +25,8 @@ func TestMessagesAreBoundedByBytes(t *testing.T) {
 	weights := map[ID]int{}
 	for _, m := range c.mail {
 		if m.Type == Append {
-			weights[m.To] += weight(m.Entries)
-			require.True(t, weight(m.Entries) <= 1000 || len(m.Entries) == 1)
+			weights[m.To] += sizeOf(m.Entries)
+			require.True(t, sizeOf(m.Entries) <= 1000 || len(m.Entries) == 1)
 		}
 	}
 	for _, id := range []ID{2, 3} {
@@ -55,7 +55,7 @@ func TestCompactionIsBoundedByBytes(t *testing.T) {
 	require.Equal(t, 5*(100+entryOverhead), l.bytes)
 	l.replace([]Entry{{Index: 9, Term: 2, Data: make([]byte, 10)}})
 	require.Equal(t, 3*(100+entryOverhead)+10+entryOverhead, l.bytes)
-	require.Equal(t, l.bytes, weight(l.entries))
+	require.Equal(t, l.bytes, sizeOf(l.entries))
 }
 
 // A heartbeat of a former term that comes late, from the life of a leader before it was started again, confirms no

@@ -1,12 +1,12 @@
-// Package core is the consensus of the built-in Raft, after "In Search of an Understandable
-// Consensus Algorithm" (Ongaro and Ousterhout, 2014; section numbers refer to its extended
-// version) with additions of Ongaro's thesis: changes of members, one server at a time (§4.1),
-// pre-vote (§9.6), leaders that step down without contact to a quorum (§6.2, "check quorum"), and
-// leaders that hand over (§3.10).
+// Package core is the consensus protocol of the built-in Raft. It is not meant for users, who simulate Raft with
+// package sim, and remains exported only for compatibility.
 //
-// It is pure: no I/O, no clock, no goroutine. Time is [Raft.Tick], the network is [Raft.Step],
-// and everything that has to be done outside comes out of [Raft.Ready], in an order that the
-// caller must keep.
+// It follows "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, 2014; section numbers refer
+// to the extended version). From Ongaro's thesis it adds single-server membership changes (§4.1), pre-vote (§9.6),
+// check-quorum (§6.2) and leadership transfer (§3.10).
+//
+// The package has no I/O, clocks or goroutines. The caller supplies time through [Raft.Tick] and messages through
+// [Raft.Step], and carries out the output of [Raft.Ready] in order.
 package core
 
 import (
@@ -16,11 +16,10 @@ import (
 	"slices"
 )
 
-// Role is what a node is in its term.
+// Role is a node's role in its current term.
 type Role uint8
 
-// The roles of §5.1, and the pre-candidate that asks whether an election could be won before it
-// disturbs anybody with a new term.
+// The roles of §5.1. A pre-candidate checks that it could win an election before it increments its term.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -33,21 +32,20 @@ func (r Role) String() string {
 	return [...]string{"follower", "pre-candidate", "candidate", "leader"}[r]
 }
 
-// Config is what a node must know from the start.
+// Config configures a node.
 type Config struct {
 	ID ID
-	// Peers are the voters before the first entry of the log, the same for all nodes. One that joins later is not among
-	// them: it learns from the log who is.
+	// Peers are the initial voters, and must be the same on all nodes. A server that joins later is not among them, and
+	// learns the membership from the log.
 	Peers []ID
-	// HeartbeatTicks is the interval of a leader's heartbeats. An election starts after
-	// ElectionTicks to 2*ElectionTicks-1 ticks without one, drawn anew each time (§5.2).
+	// HeartbeatTicks is the interval between a leader's heartbeats. The election timeout is chosen at random each time,
+	// from ElectionTicks to 2*ElectionTicks-1 (§5.2).
 	HeartbeatTicks, ElectionTicks int
-	// MaxEntries bounds the entries of one Append, and MaxBytes their size; a single entry is sent whatever its size. A
-	// follower has at most maxInflight Appends under way, with at most maxInflightBytes times MaxBytes in them.
-	// MaxEntries must be at least 1; if MaxBytes is 0, sizes are not bounded.
+	// MaxEntries (at least 1) and MaxBytes (0 for no limit) limit one Append, although a single entry may exceed
+	// MaxBytes. At most maxInflight Appends and maxInflightBytes*MaxBytes bytes are in flight to a follower.
 	MaxEntries, MaxBytes int
-	// PreVote asks before campaigning; CheckQuorum makes a leader step down after
-	// ElectionTicks without contact to a quorum.
+	// PreVote enables the pre-vote phase. CheckQuorum makes a leader step down after ElectionTicks without contact with
+	// a quorum.
 	PreVote, CheckQuorum bool
 	Rand                 *rand.Rand
 	Bugs                 Bugs
@@ -58,15 +56,12 @@ func (c *Config) validate() error {
 	case c.ID == None:
 		return errors.New("raft: a node's ID must not be 0")
 	case len(c.Peers) == 0:
-		return errors.New("raft: there must be voters at first")
+		return errors.New("raft: Peers must not be empty")
 	case c.ID.Incarnation() == 0 && !slices.Contains(c.Peers, c.ID):
 		return fmt.Errorf("raft: %v is not among its peers %v", c.ID, c.Peers)
 	case c.HeartbeatTicks < 1 || c.ElectionTicks <= c.HeartbeatTicks:
-		return fmt.Errorf(
-			"raft: heartbeat %d and election timeout %d ticks: want 1 <= heartbeat < election",
-			c.HeartbeatTicks,
-			c.ElectionTicks,
-		)
+		return fmt.Errorf("raft: heartbeat %d and election timeout %d ticks: want 1 <= heartbeat < election",
+			c.HeartbeatTicks, c.ElectionTicks)
 	case c.MaxEntries < 1:
 		return errors.New("raft: MaxEntries must be at least 1")
 	case c.Rand == nil:
@@ -75,7 +70,7 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// Stored is what a node finds on stable storage when it starts.
+// Stored is the content of a node's stable storage at startup.
 type Stored struct {
 	HardState HardState
 	Snapshot  Snapshot
@@ -91,31 +86,31 @@ type Raft struct {
 	leader ID
 	log    raftLog
 
-	clock   int // ticks since the start
-	elapsed int // ticks since the leader was heard or the election began
-	timeout int // of this election, in ticks
-	votes   map[ID]bool
-	again   int // votes that came again, which only a planted bug counts
+	clock          int // ticks since the start
+	elapsed        int // ticks since the leader was heard or the election began
+	timeout        int // the randomized election timeout, in ticks
+	votes          map[ID]bool
+	duplicateVotes int // duplicate votes, for the bug VotesCountedTwice
 
-	heartbeat int // ticks since the last heartbeat, or request for votes, went out
+	heartbeat int // ticks since the last heartbeat or vote request was sent
 
-	// Of a candidate: the leader asked for it.
+	// disrupt is set on a candidate whose election is a leadership transfer.
 	disrupt bool
-	// Of a leader.
+	// Leader state.
 	progress      map[ID]*progress
 	reads         reads
-	transferee    ID  // who leadership is being handed over to
-	transferUntil int // tick by which that is given up
+	transferee    ID  // the recipient of a leadership transfer
+	transferUntil int // the tick at which the transfer is abandoned
 
 	snapshot  func() Snapshot
 	messages  []Message
 	readies   []ReadState
 	installed *Snapshot
-	saved     HardState // as last handed out
+	saved     HardState // as last returned by Ready
 }
 
-// New returns a node that starts from what was stored. The function snapshot returns the newest
-// snapshot that the node has stored, for followers that lag behind the log.
+// New returns a node that starts from its stored state. The function snapshot returns the latest stored snapshot, which
+// is sent to followers that need compacted entries.
 func New(cfg Config, s Stored, snapshot func() Snapshot) (*Raft, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -131,7 +126,7 @@ func New(cfg Config, s Stored, snapshot func() Snapshot) (*Raft, error) {
 	}
 	r.log.sticky = cfg.Bugs[ChangeNotRolledBack]
 	r.log.drop(s.Snapshot)
-	r.log.entries, r.log.bytes = s.Entries, weight(s.Entries)
+	r.log.entries, r.log.bytes = s.Entries, sizeOf(s.Entries)
 	r.log.handed = r.log.lastIndex()
 	r.log.note(s.Entries)
 	if cfg.Bugs[ForgetVote] {
@@ -152,12 +147,12 @@ type Status struct {
 	Vote, Leader                    ID
 	FirstIndex, LastIndex, LastTerm uint64
 	Committed, Applied              uint64
-	// Members are those by the log, committed or not, and ChangedAt is the index from which on they are.
+	// Members is the latest membership in the log, committed or not, and ChangedAt is the index of its entry.
 	Members   Members
 	ChangedAt uint64
 }
 
-// Status returns the state as it is now.
+// Status returns the current state.
 func (r *Raft) Status() Status {
 	return Status{
 		ID: r.cfg.ID, Role: r.role, Term: r.Term, Vote: r.Vote, Leader: r.leader,
@@ -175,7 +170,7 @@ func (r *Raft) Entry(i uint64) (Entry, bool) {
 	return r.log.entries[i-r.log.firstIndex()], true
 }
 
-// Snapshot returns the snapshot of a state of the application at index i, or false if the log does not hold that entry.
+// Snapshot wraps the application's state at index i in a snapshot. It reports false if the log lacks that entry.
 func (r *Raft) Snapshot(i uint64, data []byte) (Snapshot, bool) {
 	e, ok := r.Entry(i)
 	if !ok {
@@ -184,15 +179,15 @@ func (r *Raft) Snapshot(i uint64, data []byte) (Snapshot, bool) {
 	return Snapshot{Index: i, Term: e.Term, Data: data, Members: r.log.membersAt(i)}, true
 }
 
-// Compact tells the log that a snapshot at s is stored. Up to keep entries before it stay, and no more than keepBytes
-// of them if that is not 0, for followers that are only a little behind.
+// Compact discards the entries that the stored snapshot s covers. For followers that lag slightly, it retains up to
+// keep of them, limited to keepBytes unless that is 0.
 func (r *Raft) Compact(s Snapshot, keep uint64, keepBytes int) {
 	if s.Index > r.log.base {
 		r.log.compact(s, keep, keepBytes)
 	}
 }
 
-// LogBytes is what the entries weigh that are in memory.
+// LogBytes returns the size of the entries in memory.
 func (r *Raft) LogBytes() int { return r.log.bytes }
 
 // quorum is the size of a majority of the voters.
@@ -209,18 +204,18 @@ func (r *Raft) become(role Role, leader ID) {
 	r.role, r.leader = role, leader
 	r.elapsed, r.heartbeat = 0, 0
 	r.timeout = r.cfg.ElectionTicks + r.cfg.Rand.IntN(r.cfg.ElectionTicks)
-	r.votes, r.again, r.progress = nil, 0, nil
+	r.votes, r.duplicateVotes, r.progress = nil, 0, nil
 	r.disrupt, r.transferee = false, None
 	r.reads.reset()
 }
 
-// enter moves to a higher term as a follower (Figure 2, "all servers").
-func (r *Raft) enter(term uint64, leader ID) {
+// enterTerm moves to a higher term as a follower (Figure 2, "all servers").
+func (r *Raft) enterTerm(term uint64, leader ID) {
 	r.Term, r.Vote = term, None
 	r.become(Follower, leader)
 }
 
-// Tick lets one unit of time pass.
+// Tick advances the logical clock by one tick.
 func (r *Raft) Tick() {
 	r.clock++
 	r.elapsed++
@@ -238,13 +233,13 @@ func (r *Raft) Tick() {
 	case r.role == Leader && r.heartbeat >= r.cfg.HeartbeatTicks:
 		r.broadcastHeartbeat()
 	case r.role != Follower && r.role != Leader && r.heartbeat >= r.cfg.HeartbeatTicks:
-		r.solicit()
+		r.requestVotes()
 	}
 }
 
-// Step takes in a message from another node. Replies and consequences come out of [Raft.Ready].
+// Step handles a message from another node. [Raft.Ready] returns the results.
 func (r *Raft) Step(m Message) {
-	// Whether the sender is a member does not matter: who knows less of the log than others may not know who is (§4.1).
+	// The sender need not be a known member, because this node's log may lack the latest membership (§4.1).
 	if m.From == None || m.From == r.cfg.ID || m.To != r.cfg.ID {
 		return
 	}
@@ -255,8 +250,7 @@ func (r *Raft) Step(m Message) {
 		}
 	case m.Term < r.Term && r.cfg.Bugs[OldLeaderObeyed] && m.Type == Append:
 	case m.Term < r.Term:
-		// Tell the sender that its term is over. This also unblocks a leader whose
-		// followers went ahead of it.
+		// Tell the sender that its term is stale, so that a leader whose followers have moved on steps down.
 		if t := m.Type.reply(); t != 0 && m.Type != ReadIndex {
 			r.send(Message{Type: t, To: m.From, Reject: true, Index: m.Index, Read: m.Read})
 		}
@@ -285,37 +279,36 @@ func (r *Raft) Step(m Message) {
 	}
 }
 
-// stepHigherTerm adopts the term of a message that is ahead of us, and says whether the message
-// is to be handled.
+// stepHigherTerm adopts a message's higher term where appropriate, and reports whether to handle the message.
 func (r *Raft) stepHigherTerm(m Message) bool {
 	switch {
 	case (m.Type == PreVote || m.Type == Vote) && !m.Disrupt && r.hearsLeader():
-		// A node that hears its leader neither votes nor adopts the term: servers that were
-		// cut off cannot disturb a cluster that works (§6, last paragraphs; thesis §4.2.3).
+		// A node in contact with its leader ignores vote requests, so that a server that was partitioned away cannot
+		// disrupt a working cluster (end of §6; thesis §4.2.3).
 		return false
 	case m.Type == PreVote, m.Type == PreVoteReply && !m.Reject:
-		// The term is the one that would be campaigned in; nobody is in it yet.
+		// A pre-vote carries a prospective term, which no node has entered yet.
 		return true
 	case r.role == Leader && r.cfg.Bugs[NoStepDown]:
-		return m.Type == HeartbeatReply // takes them for answers in its own term, and obeys nobody
+		return m.Type == HeartbeatReply // counts replies as its own term's, and ignores everything else
 	}
 	leader := None
 	if m.Type == Append || m.Type == Heartbeat || m.Type == Install {
 		leader = m.From
 	}
-	r.enter(m.Term, leader)
+	r.enterTerm(m.Term, leader)
 	return true
 }
 
-// hearsLeader says whether a leader was heard within the minimum election timeout.
+// hearsLeader reports whether a leader was heard from within the minimum election timeout.
 func (r *Raft) hearsLeader() bool {
 	return r.cfg.CheckQuorum && (r.role == Leader || (r.leader != None && r.elapsed < r.cfg.ElectionTicks))
 }
 
-// handleFromLeader accepts the sender as the leader of this term and does what it says.
+// handleFromLeader accepts the sender as this term's leader and handles its message.
 func (r *Raft) handleFromLeader(m Message) {
 	if r.role == Leader {
-		return // a second leader of one term: only a planted bug can bring it here
+		return // two leaders in one term: only a planted bug causes this
 	}
 	if r.role != Follower || r.leader != m.From {
 		r.become(Follower, m.From)
@@ -344,8 +337,8 @@ func (r *Raft) send(m Message) {
 	r.messages = append(r.messages, m)
 }
 
-// others returns all members but this node, in order, which must not depend on anything.
+// others returns the other members in sorted order, which keeps the node deterministic.
 func (r *Raft) others() []ID { return without(r.log.members().all(), r.cfg.ID) }
 
-// otherVoters returns those of them that vote.
+// otherVoters returns the other voters.
 func (r *Raft) otherVoters() []ID { return without(r.log.members().Voters, r.cfg.ID) }

@@ -1,16 +1,16 @@
 package core
 
-// campaign starts an election, or a pre-election that first asks whether one could be won.
+// campaign starts an election, or its pre-vote phase if that is enabled.
 func (r *Raft) campaign() {
 	if r.cfg.PreVote {
 		r.become(PreCandidate, None)
-		r.canvass()
+		r.startVote()
 		return
 	}
 	r.elect(false)
 }
 
-// elect starts an election in a new term (§5.2), which the leader may have asked for.
+// elect starts an election in a new term (§5.2). The flag disrupt marks a leadership transfer.
 func (r *Raft) elect(disrupt bool) {
 	r.Term++
 	r.become(Candidate, None)
@@ -19,19 +19,19 @@ func (r *Raft) elect(disrupt bool) {
 	if r.cfg.Bugs[CandidateVotesForOthers] {
 		r.Vote = None
 	}
-	r.canvass()
+	r.startVote()
 }
 
-// canvass asks all others for their votes and counts one's own.
-func (r *Raft) canvass() {
+// startVote counts this node's own vote and requests the others.
+func (r *Raft) startVote() {
 	r.votes = map[ID]bool{r.cfg.ID: true}
-	r.solicit()
+	r.requestVotes()
 	r.tally()
 }
 
-// solicit asks those for their votes who have not answered yet. Requests are repeated until they
-// are answered (§5.1): a voter may have been down.
-func (r *Raft) solicit() {
+// requestVotes asks the voters that have not replied yet. Requests are retried (§5.1), because a voter may have been
+// down.
+func (r *Raft) requestVotes() {
 	r.heartbeat = 0
 	m := Message{Type: Vote, Term: r.Term, Index: r.log.lastIndex(), LogTerm: r.electionTerm(), Disrupt: r.disrupt}
 	if r.role == PreCandidate {
@@ -46,19 +46,19 @@ func (r *Raft) solicit() {
 }
 
 func (r *Raft) handleVote(m Message) {
-	// One vote a term, first come first served (§5.2). A pre-vote promises nothing and may be
-	// given to many, but not against a leader that is there.
+	// One vote per term, first come first served (§5.2). A pre-vote is not binding, so it may go to several candidates,
+	// but not against a known leader.
 	free := r.Vote == m.From || (r.Vote == None && r.leader == None) || (m.Type == PreVote && m.Term > r.Term)
 	switch {
 	case r.cfg.Bugs[TwoVotes]:
 		free = r.role != Leader
 	case r.cfg.Bugs[HeartbeatResetsVote]:
-		free = free || r.Vote == None // as in Figure 2, which does not ask whether a leader is known
+		free = free || r.Vote == None // as in Figure 2, which ignores whether a leader is known
 	}
 	grant := free && r.upToDate(m.Index, m.LogTerm)
 	reply := Message{Type: m.Type.reply(), To: m.From, Reject: !grant}
 	if grant {
-		reply.Term = m.Term // of the campaign, which for a pre-vote is not ours
+		reply.Term = m.Term // for a pre-vote, this is not our term
 		if m.Type == Vote {
 			r.Vote = m.From
 			r.elapsed = 0
@@ -67,8 +67,7 @@ func (r *Raft) handleVote(m Message) {
 	r.send(reply)
 }
 
-// upToDate says whether a log that ends with the given entry may lead this node (§5.4.1): its
-// last term is higher, or it is the same and the log is not shorter.
+// upToDate reports whether a log that ends with the given entry is at least as up to date as this one (§5.4.1).
 func (r *Raft) upToDate(index, term uint64) bool {
 	if r.cfg.Bugs[VoteStaleLog] {
 		return true
@@ -100,14 +99,14 @@ func (r *Raft) handleVoteReply(m Message) {
 	if _, voted := r.votes[m.From]; !voted {
 		r.votes[m.From] = !m.Reject
 	} else if r.cfg.Bugs[VotesCountedTwice] && !m.Reject {
-		r.again++
+		r.duplicateVotes++
 	}
 	r.tally()
 }
 
-// tally counts the votes and draws the consequence, if there is one yet.
+// tally counts the votes, and changes the role once the election is decided.
 func (r *Raft) tally() {
-	granted, rejected := r.again, 0
+	granted, rejected := r.duplicateVotes, 0
 	for _, id := range r.log.members().Voters {
 		if yes, voted := r.votes[id]; yes {
 			granted++
@@ -118,23 +117,23 @@ func (r *Raft) tally() {
 	switch {
 	case granted >= r.quorum() && r.role == PreCandidate && r.cfg.Bugs[PreVoteElects]:
 		r.Term, r.Vote = r.Term+1, r.cfg.ID
-		r.lead()
+		r.becomeLeader()
 	case granted >= r.quorum() && r.role == PreCandidate:
 		r.elect(false)
 	case granted >= r.quorum():
-		r.lead()
+		r.becomeLeader()
 	case rejected >= r.quorum():
 		r.become(Follower, None)
 	}
 }
 
-// lead begins the leadership of this term.
-func (r *Raft) lead() {
+// becomeLeader starts leading the current term.
+func (r *Raft) becomeLeader() {
 	r.become(Leader, r.cfg.ID)
 	if r.cfg.Bugs[ElectionCommitsAll] {
 		r.commitTo(r.log.lastIndex())
 	}
-	r.progress = map[ID]*progress{r.cfg.ID: r.stranger()}
+	r.progress = map[ID]*progress{r.cfg.ID: r.newProgress()}
 	r.reconfigure()
 	r.progress[r.cfg.ID].match = r.log.lastIndex()
 	if !r.cfg.Bugs[CommitOldTerm] {
@@ -143,6 +142,6 @@ func (r *Raft) lead() {
 	r.commit()
 	r.broadcastHeartbeat()
 	for _, id := range r.others() {
-		r.sendAppend(id) // even if there is nothing new: it finds out where the follower stands
+		r.sendAppend(id) // even an empty one finds out where the follower's log ends
 	}
 }

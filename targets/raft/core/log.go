@@ -5,34 +5,33 @@ import (
 	"slices"
 )
 
-// raftLog is the log in memory: the entries after a base, which stands for all that is compacted.
+// raftLog is the in-memory log: the entries after base, the last compacted index.
 type raftLog struct {
 	base, baseTerm uint64  // index and term of the last compacted entry
 	entries        []Entry // entries[i].Index == base+1+i
 	committed      uint64  // highest index known to be committed
-	handed         uint64  // highest index handed out to be stored
-	applied        uint64  // highest index handed out to be applied
-	bytes          int     // what the entries weigh
-	// configs are the members at the base, and after each entry that changes them.
+	handed         uint64  // highest index returned by Ready for storing
+	applied        uint64  // highest index returned by Ready for applying
+	bytes          int     // the size of the entries
+	// configs holds the membership at base, and after each entry that changes it.
 	configs []config
-	sticky  bool // planted bug change-not-rolled-back: they stay in force when their entries are cut off
+	sticky  bool // the bug ChangeNotRolledBack: truncation keeps configs
 }
 
-// config says who the members are from an index on.
+// A config is the membership from an index on.
 type config struct {
 	index   uint64
 	members Members
 }
 
-// members are those of the last entry that changes them, whether or not it is committed, and changedAt is its index, or
-// the base.
+// members returns the latest membership, committed or not. changedAt returns the index of its entry, or base.
 func (l *raftLog) members() Members  { return l.configs[len(l.configs)-1].members }
 func (l *raftLog) changedAt() uint64 { return l.configs[len(l.configs)-1].index }
 
 // membersAt returns the members as of index i, which is not before the base.
 func (l *raftLog) membersAt(i uint64) Members { return l.since(i)[0] }
 
-// since returns the members as of index i, and all that they become after it.
+// since returns the membership as of index i, followed by all later ones.
 func (l *raftLog) since(i uint64) (all []Members) {
 	for n, c := range l.configs {
 		if n+1 == len(l.configs) || l.configs[n+1].index > i {
@@ -42,7 +41,7 @@ func (l *raftLog) since(i uint64) (all []Members) {
 	return all
 }
 
-// note takes note of the changes of members in entries that were added, and forget undoes those behind index i.
+// note records the membership changes in new entries. forget undoes those after index i.
 func (l *raftLog) note(entries []Entry) {
 	for _, e := range entries {
 		if e.Members != nil {
@@ -62,11 +61,11 @@ func (l *raftLog) forget(i uint64) {
 	l.configs = slices.Clip(l.configs[:keep])
 }
 
-// entryOverhead is what an entry weighs without its data.
+// entryOverhead is the size of an entry without its data.
 const entryOverhead = 64
 
-// weight is what entries take in memory, and about what they take in a message.
-func weight(entries []Entry) (bytes int) {
+// sizeOf returns the size of entries in memory, which approximates their size in a message.
+func sizeOf(entries []Entry) (bytes int) {
 	for i := range entries {
 		bytes += entryOverhead + len(entries[i].Data)
 	}
@@ -97,29 +96,26 @@ func (l *raftLog) mustTerm(i uint64) uint64 {
 	return t
 }
 
-// matches says whether the log has an entry of the given term at index i (Log Matching).
+// matches reports whether the log has an entry of the given term at index i (Log Matching).
 func (l *raftLog) matches(i, term uint64) bool {
 	t, ok := l.term(i)
 	return ok && t == term
 }
 
-// slice returns the entries from low up to high, without high. The caller must not change them;
-// appending to them copies.
+// slice returns the entries in [low, high). The caller must not modify them, but may append to the slice.
 func (l *raftLog) slice(low, high uint64) []Entry {
 	first := l.firstIndex()
 	return l.entries[low-first : high-first : high-first]
 }
 
-// add appends at the end.
 func (l *raftLog) add(e Entry) {
 	l.entries = append(l.entries, e)
 	l.bytes += entryOverhead + len(e.Data)
 	l.note([]Entry{e})
 }
 
-// replace puts entries in their places and drops whatever conflicts with them and follows
-// (Figure 2, AppendEntries 3 and 4). Entries that are there already stay: a message that was
-// overtaken by a later one must not cut the log short.
+// replace appends entries, first truncating the log at any conflict (Figure 2, AppendEntries 3 and 4). Matching entries
+// stay, because a reordered, stale message must not shorten the log.
 func (l *raftLog) replace(entries []Entry) {
 	for i, e := range entries {
 		if l.matches(e.Index, e.Term) || e.Index <= l.base {
@@ -133,7 +129,7 @@ func (l *raftLog) replace(entries []Entry) {
 	}
 }
 
-// drop begins anew after a snapshot.
+// drop resets the log to an empty one that follows a snapshot.
 func (l *raftLog) drop(s Snapshot) {
 	*l = raftLog{
 		base: s.Index, baseTerm: s.Term, committed: s.Index, handed: s.Index, applied: s.Index,
@@ -146,13 +142,13 @@ func (l *raftLog) truncate(i uint64) {
 	if i < l.base || i >= l.lastIndex() {
 		return
 	}
-	l.bytes -= weight(l.slice(i+1, l.lastIndex()+1))
+	l.bytes -= sizeOf(l.slice(i+1, l.lastIndex()+1))
 	l.entries, l.handed = l.slice(l.firstIndex(), i+1), min(l.handed, i)
 	l.forget(i)
 }
 
-// compact makes s the base of the log, but keeps up to keep entries before it, and keepBytes of them at the most if
-// that is not 0. If the log does not hold the entry of s, nothing of it is worth keeping.
+// compact discards the entries up to s, except for the last keep of them, limited to keepBytes unless that is 0. If the
+// log lacks the entry of s, it discards everything.
 func (l *raftLog) compact(s Snapshot, keep uint64, keepBytes int) {
 	if !l.matches(s.Index, s.Term) {
 		l.drop(s)
@@ -160,22 +156,21 @@ func (l *raftLog) compact(s Snapshot, keep uint64, keepBytes int) {
 	}
 	base := s.Index
 	for bytes := 0; base > l.base && s.Index-base < keep; base-- {
-		if bytes += weight(l.slice(base, base+1)); keepBytes > 0 && bytes > keepBytes {
+		if bytes += sizeOf(l.slice(base, base+1)); keepBytes > 0 && bytes > keepBytes {
 			break
 		}
 	}
-	tail := append([]Entry(nil), l.slice(base+1, l.lastIndex()+1)...) // lets go of the rest
+	tail := append([]Entry(nil), l.slice(base+1, l.lastIndex()+1)...) // copy, to free the compacted entries
 	first := config{base, l.membersAt(base)}
 	for len(l.configs) > 0 && l.configs[0].index <= base {
 		l.configs = l.configs[1:]
 	}
 	l.configs = append([]config{first}, l.configs...)
-	l.base, l.baseTerm, l.entries, l.bytes = base, l.mustTerm(base), tail, weight(tail)
+	l.base, l.baseTerm, l.entries, l.bytes = base, l.mustTerm(base), tail, sizeOf(tail)
 }
 
-// conflict returns the highest index up to i whose term is not above term: above it, a log whose
-// entry at i has that term cannot agree with this one (the optimisation at the end of §5.3). The
-// result is below the base if no entry that is still here will do.
+// conflict returns the highest index up to i whose entry has at most the given term. A log with that term at i cannot
+// match this one beyond it (the optimization at the end of §5.3). The result is below base if no entry qualifies.
 func (l *raftLog) conflict(i, term uint64) uint64 {
 	i = min(i, l.lastIndex())
 	for i >= l.base && i > 0 && l.mustTerm(i) > term {

@@ -16,8 +16,8 @@ func TestChangesOfMembers(t *testing.T) {
 	}{
 		{Change{AddLearner, 3}, "[n1 n2] and [n3] learn", ""},
 		{Change{AddLearner, 3}, "[n1 n2] and [n3] learn", ""},
-		{Change{AddLearner, second}, "", "n2 stands where n2.1 is to come"},
-		{Change{Promote, 4}, "", "n4 is no learner"},
+		{Change{AddLearner, second}, "", "n2 must be removed before n2.1 is added"},
+		{Change{Promote, 4}, "", "n4 is not a learner"},
 		{Change{Promote, 3}, "[n1 n2 n3]", ""},
 		{Change{Promote, 3}, "[n1 n2 n3]", ""},
 		{Change{Remove, 2}, "[n1 n3]", ""},

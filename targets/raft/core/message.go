@@ -2,9 +2,9 @@ package core
 
 import "fmt"
 
-// ID identifies a server: its place in the cluster, from 1, and how many servers have stood at that place before. A
-// new server has an empty disk, so what its predecessor promised or acknowledged must not count as its own word. None
-// is no server.
+// ID identifies a server by its place, a slot in the cluster numbered from 1, and its incarnation, the number of its
+// predecessors in that slot. A replacement starts with an empty disk, so it needs a new ID: its predecessor's votes and
+// acknowledgements must not count as its own.
 type ID uint64
 
 // None is the zero ID: no vote, no known leader.
@@ -12,16 +12,16 @@ const None ID = 0
 
 const placeBits = 16
 
-// NewID returns the ID of the server at a place where incarnation servers have stood before.
+// NewID returns the ID for a slot and an incarnation.
 func NewID(place uint16, incarnation int) ID { return ID(place) | ID(incarnation)<<placeBits }
 
-// Place returns the first server that stood where this one does, whose name is that of the place.
+// Place returns the server's slot, as the ID of its first incarnation.
 func (id ID) Place() ID { return id & (1<<placeBits - 1) }
 
-// Incarnation is how many servers have stood there before.
+// Incarnation returns the number of the server's predecessors in its slot.
 func (id ID) Incarnation() int { return int(id >> placeBits) }
 
-// String returns the ID as servers are named in logs: n1, n2 and so on, and n1.1 for the second one at the place of n1.
+// String returns the server's name in logs: n1, n2 and so on, and n1.1 for the first replacement of n1.
 func (id ID) String() string {
 	if id.Incarnation() > 0 {
 		return fmt.Sprintf("n%d.%d", uint64(id.Place()), id.Incarnation())
@@ -29,29 +29,28 @@ func (id ID) String() string {
 	return fmt.Sprintf("n%d", uint64(id))
 }
 
-// Entry is one record of the replicated log: a command, or a change of members. One without either is a no-op.
+// An Entry is one record of the replicated log: a command, a membership change, or a no-op if it has neither.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
-	Members     *Members // from this entry on, or nil
+	Members     *Members // the new membership, or nil
 }
 
-// HardState is what must be on stable storage before a message leaves (Figure 2, "persistent
-// state"); the log is the rest of it.
+// HardState is the state that, along with the log, must be persisted before any message is sent (Figure 2).
 type HardState struct {
 	Term uint64
 	Vote ID
 }
 
-// Snapshot is the state of the application after the entry at Index, which has the given Term. Members are those at
-// that index, or nobody at index 0.
+// A Snapshot is the application's state and the membership after the entry at Index and Term. Members is empty at index
+// 0.
 type Snapshot struct {
 	Index, Term uint64
 	Data        []byte
 	Members     Members
 }
 
-// MessageType says what a message asks or answers.
+// MessageType is the type of a [Message].
 type MessageType uint8
 
 // The messages. PreVote is the thesis' §9.6; Append and Heartbeat are AppendEntries with and
@@ -87,7 +86,7 @@ func (t MessageType) String() string {
 	return messageNames[t]
 }
 
-// Message is what nodes send to each other. Which fields mean something depends on the type.
+// A Message is a request or reply between nodes. Its type determines which fields are set.
 type Message struct {
 	Type     MessageType
 	From, To ID
@@ -99,15 +98,14 @@ type Message struct {
 	Entries        []Entry
 	Commit         uint64
 	Reject         bool
-	Disrupt        bool   // Vote: it is asked for by the leader, so that those vote too who hear it
+	Disrupt        bool   // Vote: a leadership transfer, so even nodes in contact with the leader vote
 	Hint           uint64 // rejected AppendReply: no entry after Hint, of term LogTerm, can match
-	// Read is the round of reads that a Heartbeat confirms, echoed by its reply, or the id of
-	// a request in ReadIndex and its reply.
+	// Read is the read round in a Heartbeat and its reply, or the request ID in a ReadIndex and its reply.
 	Read     uint64
 	Snapshot *Snapshot
 }
 
-// reply says how a request is answered; zero for messages that are replies themselves.
+// reply returns the type of the reply to a request, or 0 if it has none.
 func (t MessageType) reply() MessageType {
 	switch t {
 	case PreVote, Vote, Append, Heartbeat, ReadIndex:

@@ -2,9 +2,9 @@ package core
 
 import "slices"
 
-// Linearizable reads without writing to the log (§8; thesis §6.4, "ReadIndex"): the leader notes
-// its commit index, makes sure by a round of heartbeats that it is still the leader, and whoever
-// asked waits until that index is applied and then reads its own state.
+// Linearizable reads do not write to the log (§8; thesis §6.4, "ReadIndex"). The leader records its commit index and
+// confirms its leadership with a round of heartbeats. The requesting node then waits until it has applied that index,
+// and reads its local state.
 
 // ReadState says that the read with the given ID may be served once Index is applied.
 type ReadState struct {
@@ -14,24 +14,23 @@ type ReadState struct {
 
 // reads are a leader's reads that are not confirmed yet.
 type reads struct {
-	round   uint64 // of the heartbeats that were last sent for reads; never decreases
-	early   []read // came before an entry of this term was committed
-	waiting []read // for an answer of a quorum to a heartbeat of their round, in order of rounds
-	fresh   bool   // some of waiting need a heartbeat that is not sent yet
+	round   uint64 // the last round of heartbeats sent for reads; never decreases
+	early   []read // waiting for the first commit of this term
+	waiting []read // waiting for a quorum to acknowledge their round, in order of rounds
+	fresh   bool   // some reads in waiting need a round that has not been sent
 }
 
 type read struct {
 	from      ID
 	id        uint64
 	index     uint64
-	confirmed uint64 // by the answers to this round
+	confirmed uint64 // the round that confirms it
 }
 
 func (q *reads) reset() { *q = reads{round: q.round} }
 
-// Read asks for a linearizable read. Its [ReadState] comes out of [Raft.Ready], now or later; it
-// never comes if the leader is lost on the way, and the caller must then ask again. It returns
-// false if there is no leader to ask.
+// Read requests a linearizable read, and reports false if there is no known leader. [Raft.Ready] later returns its
+// [ReadState], unless the leader is lost meanwhile; the caller must then retry.
 func (r *Raft) Read(id uint64) bool {
 	switch {
 	case r.cfg.Bugs[StaleRead], r.cfg.Bugs[FollowerLeaseRead] && r.leader != None && r.elapsed < r.cfg.HeartbeatTicks:
@@ -53,8 +52,8 @@ func (r *Raft) handleReadIndex(m Message) {
 }
 
 func (r *Raft) addRead(q read) {
-	// A new leader knows the commit index only once an entry of its own term is committed
-	// (etcd served stale reads for want of this, etcd-io/etcd#12762).
+	// A new leader knows the commit index only once an entry of its own term is committed. Without this check, etcd
+	// served stale reads (etcd-io/etcd#12762).
 	if !r.committedThisTerm() && !r.cfg.Bugs[CommitOldTerm] && !r.cfg.Bugs[EarlyRead] {
 		r.reads.early = append(r.reads.early, q)
 		return
@@ -71,7 +70,7 @@ func (r *Raft) addRead(q read) {
 
 func (r *Raft) committedThisTerm() bool { return r.log.matches(r.log.committed, r.Term) }
 
-// promoteReads lets the reads go on that waited for the first commit of the term.
+// promoteReads releases the reads that waited for the first commit of the term.
 func (r *Raft) promoteReads() {
 	if !r.committedThisTerm() {
 		return
@@ -97,7 +96,7 @@ func (r *Raft) startReads() {
 // confirmReads serves the reads whose round a quorum has answered.
 func (r *Raft) confirmReads() {
 	r.progress[r.cfg.ID].read = r.reads.round
-	confirmed := r.quorumth(func(p *progress) uint64 { return p.read })
+	confirmed := r.quorumValue(func(p *progress) uint64 { return p.read })
 	n := 0
 	for n < len(r.reads.waiting) && r.reads.waiting[n].confirmed <= confirmed {
 		r.serve(r.reads.waiting[n])

@@ -1,34 +1,32 @@
 package core
 
-// Ready is what has to be done outside. The order is the contract: store HardState, Snapshot and
-// Entries durably, all of them; then send Messages; then apply Committed and serve Reads. A node
-// that dies in between has promised nothing that it did not store.
+// Ready is the work that the caller must carry out, in this order: persist HardState, Snapshot and Entries; send
+// Messages; apply Committed; serve Reads. A node that crashes in between has then acknowledged nothing that it did not
+// persist.
 type Ready struct {
 	HardState *HardState // nil if unchanged
 	// Snapshot from the leader, or nil. It replaces the application's state and the whole log.
 	Snapshot *Snapshot
-	// Entries to store. The first may come before the end of the stored log: then everything
-	// from its index on is replaced.
+	// Entries are to be stored. They replace any stored entries from the first one's index on.
 	Entries   []Entry
 	Messages  []Message
 	Committed []Entry
 	Reads     []ReadState
 }
 
-// Empty says that there is nothing to do.
+// Empty reports whether there is nothing to do.
 func (r *Ready) Empty() bool {
 	return r.HardState == nil && r.Snapshot == nil && len(r.Entries) == 0 && len(r.Messages) == 0 &&
 		len(r.Committed) == 0 &&
 		len(r.Reads) == 0
 }
 
-// Ready hands out everything that is to be done, once: the caller must do it all before the next
-// call of any method.
+// Ready returns the pending work exactly once. The caller must finish it before calling any other method.
 func (r *Raft) Ready() Ready {
 	if r.role == Leader {
 		r.startReads()
 		for _, id := range r.others() {
-			r.sendAppends(id) // all that was proposed since the last time, in one message
+			r.sendAppends(id) // batches everything proposed since the last call
 		}
 		r.retire()
 	}

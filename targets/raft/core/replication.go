@@ -2,17 +2,17 @@ package core
 
 import "slices"
 
-// progress is what a leader knows of one follower.
+// progress is a leader's view of one follower.
 type progress struct {
 	match, next uint64
-	// probing: next is a guess, and one Append at a time looks for the place where the logs
-	// agree. Otherwise Appends are sent without waiting for answers, up to maxInflight.
+	// While probing, next is a guess, and the leader sends one Append at a time to find where the logs match. Otherwise
+	// it pipelines up to maxInflight Appends.
 	probing    bool
-	inflight   int   // Appends under way
-	weights    []int // of those, the oldest first
-	bytes      int   // the sum of them
-	installing bool  // a snapshot is under way, and nothing else
-	advanced   int   // the tick at which something was last sent into silence, or acknowledged
+	inflight   int   // the number of Appends in flight
+	sizes      []int // their sizes, oldest first
+	bytes      int   // the sum of sizes
+	installing bool  // a snapshot is in flight, which blocks Appends
+	advanced   int   // the tick of the last reply, or of the last send with nothing in flight
 	heard      int   // the tick at which the follower was last heard from
 	read       uint64
 }
@@ -20,29 +20,28 @@ type progress struct {
 const (
 	maxInflight      = 64
 	maxInflightBytes = 16 // times MaxBytes
-	// installPatience is how many heartbeat intervals a follower gets to take in a snapshot
-	// before it is sent again.
+	// installPatience is the number of heartbeat intervals after which an unacknowledged snapshot is resent.
 	installPatience = 20
 )
 
-// probe makes a guess at where the follower's log agrees, and starts anew from there.
+// probe restarts replication from a guessed index.
 func (p *progress) probe(next uint64) {
 	p.next, p.probing, p.inflight, p.installing = max(next, p.match+1), true, 0, false
-	p.weights, p.bytes = nil, 0
+	p.sizes, p.bytes = nil, 0
 }
 
-// sent notes that an Append is under way, and answered that one was acknowledged: answers come in order, or not at all.
+// sent records an Append in flight, and answered removes the oldest. Replies arrive in order or not at all.
 func (p *progress) sent(bytes int) {
 	p.inflight++
-	p.weights = append(p.weights, bytes)
+	p.sizes = append(p.sizes, bytes)
 	p.bytes += bytes
 }
 
 func (p *progress) answered() {
 	p.inflight = max(0, p.inflight-1)
-	if len(p.weights) > 0 {
-		p.bytes -= p.weights[0]
-		p.weights = p.weights[1:]
+	if len(p.sizes) > 0 {
+		p.bytes -= p.sizes[0]
+		p.sizes = p.sizes[1:]
 	}
 }
 
@@ -57,8 +56,8 @@ func (p *progress) window() int {
 	}
 }
 
-// Propose appends data to the log if this node leads, and does not hand leadership over, and returns where. The entry
-// is committed once it comes out of [Raft.Ready] with the same index and term.
+// Propose appends data to the log and returns its position. It reports false unless this node leads and is not
+// transferring leadership. The entry is committed once [Raft.Ready] returns it with the same index and term.
 func (r *Raft) Propose(data []byte) (index, term uint64, ok bool) {
 	if r.role != Leader || r.transferee != None {
 		return 0, 0, false
@@ -68,28 +67,27 @@ func (r *Raft) Propose(data []byte) (index, term uint64, ok bool) {
 	return r.log.lastIndex(), r.Term, true
 }
 
-// append gives an entry its place at the end of the log.
+// append adds an entry of the current term to the leader's log.
 func (r *Raft) append(e Entry) {
 	e.Index, e.Term = r.log.lastIndex()+1, r.Term
 	r.log.add(e)
 	if e.Members != nil {
 		r.reconfigure()
 	}
-	// The leader counts itself before the entry is stored. That is sound because nothing that
-	// depends on it leaves before: Ready's order is store, send, apply.
+	// The leader counts itself before the entry is stored. That is safe, because the caller of Ready stores entries
+	// before it sends or applies anything.
 	r.progress[r.cfg.ID].match = r.log.lastIndex()
 }
 
-// sendAppends sends what the follower lacks, as far as its window goes.
+// sendAppends sends the entries that the follower lacks, until its window is full.
 func (r *Raft) sendAppends(id ID) {
-	room := r.cfg.MaxBytes * maxInflightBytes // 0: any amount
+	room := r.cfg.MaxBytes * maxInflightBytes // 0 means no limit
 	for p := r.progress[id]; p.next <= r.log.lastIndex() && p.inflight < p.window() && (room == 0 || p.bytes < room); {
 		r.sendAppend(id)
 	}
 }
 
-// sendAppend sends one Append from next on, empty if there is nothing, or the snapshot if the
-// log no longer reaches back that far.
+// sendAppend sends one possibly empty Append from next on, or the snapshot if those entries are compacted.
 func (r *Raft) sendAppend(id ID) {
 	p := r.progress[id]
 	if p.inflight == 0 {
@@ -108,14 +106,14 @@ func (r *Raft) sendAppend(id ID) {
 	if r.cfg.MaxBytes > 0 {
 		bytes := 0
 		for i := p.next; i < high; i++ {
-			if bytes += weight(r.log.slice(i, i+1)); bytes > r.cfg.MaxBytes {
+			if bytes += sizeOf(r.log.slice(i, i+1)); bytes > r.cfg.MaxBytes {
 				high = max(i, p.next+1)
 				break
 			}
 		}
 	}
 	entries := slices.Clone(r.log.slice(p.next, high))
-	p.sent(weight(entries))
+	p.sent(sizeOf(entries))
 	r.send(Message{Type: Append, To: id, Index: prev, LogTerm: prevTerm, Entries: entries, Commit: r.log.committed})
 	if !p.probing {
 		p.next = high
@@ -128,7 +126,7 @@ func (r *Raft) sendAppend(id ID) {
 
 func (r *Raft) handleAppend(m Message) {
 	if m.Index < r.log.base {
-		// What it starts from is compacted and therefore committed: say how far that is.
+		// The preceding entry is compacted, and therefore committed. Reply with the commit index.
 		r.send(Message{Type: AppendReply, To: m.From, Index: r.log.committed})
 		return
 	}
@@ -158,7 +156,7 @@ func (r *Raft) handleInstall(m Message) {
 		r.installed = &s
 	case s.Index <= r.log.committed:
 	case r.log.matches(s.Index, s.Term):
-		// The entries are all here: the snapshot only says that they are committed (§7).
+		// The log already has the entries, so the snapshot only shows that they are committed (§7).
 		r.commitTo(s.Index)
 	default:
 		r.log.compact(s, 0, 0)
@@ -176,17 +174,17 @@ func (r *Raft) handleAppendReply(m Message) {
 	p.answered()
 	bugs := r.cfg.Bugs
 	if m.Reject && (bugs[MatchOnSend] || bugs[StaleAppendTruncates] || bugs[AckNotAppended] || bugs[NextSkipsEntry]) {
-		p.match = 0 // or it would never find out where the follower stands
+		p.match = 0 // these bugs overestimate match, which would block probing forever
 	}
 	if !m.Reject && bugs[NextSkipsEntry] {
 		m.Index++
 	}
 	switch {
 	case m.Reject && (m.Index <= p.match || (p.probing && m.Index != p.next-1)):
-		// An old answer: the follower has come further since.
+		// The rejection is stale.
 	case m.Reject:
-		// Both sides step back over whole terms: the follower to Hint, and we from there to
-		// where our own term is not above its.
+		// Both sides skip whole terms: the follower back to Hint, and the leader from there to its last entry whose
+		// term is not above the follower's.
 		p.probe(r.log.conflict(m.Hint, m.LogTerm) + 1)
 		r.sendAppend(m.From)
 	case m.Index >= p.match:
@@ -203,10 +201,10 @@ func (r *Raft) handleAppendReply(m Message) {
 	}
 }
 
-// commit advances the commit index to what a quorum has, if that is an entry of this term: only
-// those are committed by counting replicas (§5.4.2).
+// commit advances the commit index to the highest entry on a quorum, if that entry is from the current term. Only those
+// may be committed by counting replicas (§5.4.2).
 func (r *Raft) commit() {
-	index := r.quorumth(func(p *progress) uint64 { return p.match })
+	index := r.quorumValue(func(p *progress) uint64 { return p.match })
 	if r.cfg.Bugs[CommitByTwo] && len(r.log.members().Voters) > 1 {
 		index = r.secondMatch()
 	}
@@ -218,12 +216,11 @@ func (r *Raft) commit() {
 	}
 	r.commitTo(index)
 	r.promoteReads()
-	// Followers learn of it at once: those that wait for their own clients' commands need not
-	// wait for the next heartbeat.
+	// Announce the commit now, so that clients of followers need not wait for the next heartbeat.
 	r.broadcastHeartbeat()
 }
 
-// secondMatch is what the leader and one more have, which is a quorum of three only.
+// secondMatch returns the highest index on two nodes, for the bug CommitByTwo.
 func (r *Raft) secondMatch() uint64 {
 	var most, second uint64
 	for _, id := range r.log.members().Voters {
@@ -237,30 +234,30 @@ func (r *Raft) commitTo(index uint64) {
 	r.log.committed = max(r.log.committed, min(index, r.log.lastIndex()))
 }
 
-// quorumth returns the highest figure that a quorum of voters has reached. The leader need not be one of them (§4.2.2).
-func (r *Raft) quorumth(figure func(*progress) uint64) uint64 {
+// quorumValue returns the highest value that a quorum of voters has reached. The leader need not be a voter (§4.2.2).
+func (r *Raft) quorumValue(value func(*progress) uint64) uint64 {
 	counted := r.log.members().Voters
 	if r.cfg.Bugs[LearnersCount] {
 		counted = r.log.members().all()
 	}
-	figures := make([]uint64, 0, len(counted))
+	values := make([]uint64, 0, len(counted))
 	for _, id := range counted {
-		figures = append(figures, figure(r.progress[id]))
+		values = append(values, value(r.progress[id]))
 	}
-	slices.Sort(figures)
-	return figures[len(figures)-r.quorum()]
+	slices.Sort(values)
+	return values[len(values)-r.quorum()]
 }
 
-// quorumAge returns for how many ticks a leader has not heard from a quorum.
+// quorumAge returns the ticks since the leader last heard from a quorum.
 func (r *Raft) quorumAge() int {
 	r.progress[r.cfg.ID].heard = r.clock
-	return r.clock - int(r.quorumth(func(p *progress) uint64 { return uint64(p.heard) }))
+	return r.clock - int(r.quorumValue(func(p *progress) uint64 { return uint64(p.heard) }))
 }
 
 func (r *Raft) broadcastHeartbeat() {
 	r.heartbeat = 0
 	for _, id := range r.others() {
-		// No further than the follower's log is known to agree with ours.
+		// A follower may commit only as far as its log is known to match.
 		commit := min(r.log.committed, r.progress[id].match)
 		if r.cfg.Bugs[HeartbeatCommitsUnmatched] {
 			commit = r.log.committed
@@ -270,8 +267,8 @@ func (r *Raft) broadcastHeartbeat() {
 }
 
 func (r *Raft) handleHeartbeatReply(m Message) {
-	// What was refused is a heartbeat of a former term, perhaps one that this node sent before it was started again: its
-	// round of reads is of another count, and must not confirm any of today's.
+	// A rejection answers a heartbeat of an earlier term, perhaps from before a restart. Its read round is from another
+	// sequence, and must not confirm current reads.
 	p := r.progress[m.From]
 	if r.role != Leader || p == nil || m.Reject && !r.cfg.Bugs[NoStepDown] {
 		return
@@ -281,19 +278,17 @@ func (r *Raft) handleHeartbeatReply(m Message) {
 		p.read = m.Read
 		r.confirmReads()
 	}
-	// A follower that answers heartbeats, but for some time acknowledged nothing of what was
-	// sent to it, has lost it: look again where it stands.
+	// A follower that answers heartbeats but has acknowledged no Append for a while has lost them, so probe again.
 	patience := r.cfg.HeartbeatTicks
 	if p.installing {
 		patience *= installPatience
 	}
-	// What is lacking may not be under way any more either, for all that inflight says: answers to
-	// what was sent twice count twice.
+	// Check match too: inflight can undercount, because duplicated replies decrement it twice.
 	lacks := p.installing || p.inflight > 0 || p.match < r.log.lastIndex()
 	if lacks && r.clock-p.advanced > patience {
 		next := p.match + 1
 		if p.probing {
-			next = p.next // a guess that was not answered is as good as before
+			next = p.next // an unanswered probe is still the best guess
 		}
 		p.probe(next)
 		p.advanced = r.clock

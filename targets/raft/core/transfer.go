@@ -1,8 +1,8 @@
 package core
 
-// Transfer begins to hand leadership over, and returns to whom: the voter with the most entries among those heard
-// from lately. It returns None if this node does not lead, or has heard from nobody (thesis §3.10). This node takes
-// no proposals until the transfer is over, which takes an election timeout at most.
+// Transfer starts a leadership transfer (thesis §3.10) and returns its recipient: the recently active voter with the
+// longest matching log. It returns None if this node does not lead or has no such voter. The node refuses proposals
+// during the transfer, for at most an election timeout.
 func (r *Raft) Transfer() ID {
 	if r.role != Leader || r.transferee != None {
 		return r.transferee
@@ -18,17 +18,17 @@ func (r *Raft) Transfer() ID {
 	return r.transferee
 }
 
-// handOver lets the one that leadership is to be handed over to stand for election at once, if it has all entries.
+// handOver tells the transfer's recipient to start an election, once it has all entries.
 func (r *Raft) handOver() {
 	if r.transferee != None && r.progress[r.transferee].match == r.log.lastIndex() {
 		r.send(Message{Type: TimeoutNow, To: r.transferee})
 	}
 }
 
-// handleTimeoutNow starts an election without waiting for a timeout. No pre-vote asks whether it can be won, and those
-// who hear the leader vote all the same: it is the leader that asks for it.
+// handleTimeoutNow starts an election immediately. Because the leader requested it, it skips the pre-vote, and nodes in
+// contact with the leader vote too.
 func (r *Raft) handleTimeoutNow() {
-	if r.role != Leader && r.mayLead() { // a second leader of one term: only a planted bug can bring it here
+	if r.role != Leader && r.mayLead() { // only a planted bug sends this to a leader
 		r.elect(true)
 	}
 }

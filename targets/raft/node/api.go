@@ -2,71 +2,65 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
-	"unicode/utf8"
 
+	"github.com/sunder-dev/sunder/targets/internal/kvserver"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// The client API is HTTP and JSON, at every node alike; followers forward to the leader.
-//
-//	GET    /kv/{key}                          -> 200 Reply, 404 Reply
-//	PUT    /kv/{key}     {"value": "v"}       -> 200 Reply
-//	POST   /kv/{key}/cas {"old", "value"}     -> 200 Reply, 409 Reply with the value that is there
-//	DELETE /kv/{key}                          -> 200 Reply, 404 Reply
-//	POST   /txn          {"value": "[...]"}   -> 200 Reply with the transaction and what it read (txn.go)
-//	GET    /status                            -> 200 Status
-//	POST   /transfer                          -> 200 once another node leads, 409 if this one does not lead
-//	POST   /snapshot                          -> 200 once the node has stored a snapshot, and dropped the log before it
-//	PUT    /members/{id}                      -> 200 once it is a learner, or a voter
-//	POST   /members/{id}/promote              -> 200 once it is a voter
-//	DELETE /members/{id}                      -> 200 once it is no member; 409 for these three if nothing came of it,
-//	                                             such as that this node does not lead
-//
-// 503 says that the request was never handed to a leader and so has not happened; 504 says that
-// nobody knows.
-
-// Status is the body of an answer to /status.
+// Status is the response to GET /status.
 type Status struct {
 	ID     string `json:"id"`
 	Role   string `json:"role"`
 	Term   uint64 `json:"term"`
-	Leader string `json:"leader,omitempty"` // its place
-	// Voters and Learners are the members, committed or not.
+	Leader string `json:"leader,omitempty"` // the node name, without the incarnation
+	// Voters and Learners are the latest membership, which may be uncommitted.
 	Voters    []string `json:"voters"`
 	Learners  []string `json:"learners,omitempty"`
 	LastIndex uint64   `json:"last_index"`
 	Commit    uint64   `json:"commit"`
 	Applied   uint64   `json:"applied"`
-	// Hash is of the state after the entry at Applied.
+	// Hash is the digest of the state at the index Applied.
 	Hash uint64 `json:"hash,string"`
 }
 
-// maxBody bounds what a client can make a node read.
-const maxBody = 1 << 20
+const stopping = "the node is stopping"
 
+// handler serves the API of package kvhttp on every node; followers forward writes to the leader. It adds:
+//
+//	DELETE /kv/{key}              -> 200 Reply, 404 Reply
+//	GET    /status                -> 200 Status
+//	POST   /transfer              -> 200 once another node leads
+//	POST   /snapshot              -> 200 once the node has stored a snapshot and compacted its log
+//	PUT    /members/{id}          -> 200 once it is a learner or a voter
+//	POST   /members/{id}/promote  -> 200 once it is a voter
+//	DELETE /members/{id}          -> 200 once it is removed
+//
+// A transfer or membership change returns 409 if it was refused, for example because this node does not lead.
 func (n *node) handler() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /kv/{key}", n.handleGet)
-	mux.HandleFunc("PUT /kv/{key}", func(w http.ResponseWriter, r *http.Request) { n.handleChange(w, r, opPut) })
-	mux.HandleFunc("POST /kv/{key}/cas", func(w http.ResponseWriter, r *http.Request) { n.handleChange(w, r, opCAS) })
-	mux.HandleFunc("DELETE /kv/{key}", func(w http.ResponseWriter, r *http.Request) { n.handleChange(w, r, opDelete) })
-	mux.HandleFunc("POST /txn", n.handleTxn)
+	mux := kvserver.NewMux(kvserver.JSON, n.serve, kvserver.Get, kvserver.Put, kvserver.CAS, kvserver.Delete, kvserver.Txn)
 	mux.HandleFunc("GET /status", n.handleStatus)
-	mux.HandleFunc("POST /transfer", n.handleTransfer)
-	mux.HandleFunc("POST /snapshot", n.handleSnapshot)
-	mux.HandleFunc("PUT /members/{id}", n.handleMembers(core.AddLearner))
-	mux.HandleFunc("POST /members/{id}/promote", n.handleMembers(core.Promote))
-	mux.HandleFunc("DELETE /members/{id}", n.handleMembers(core.Remove))
+	for route, serve := range map[string]func(ctx context.Context, member string) kvserver.Response{
+		"POST /transfer":             n.transfer,
+		"POST /snapshot":             n.requestSnapshot,
+		"PUT /members/{id}":          n.changeMembers(core.AddLearner),
+		"POST /members/{id}/promote": n.changeMembers(core.Promote),
+		"DELETE /members/{id}":       n.changeMembers(core.Remove),
+	} {
+		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
+			ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
+			defer cancel()
+			kvserver.JSON.Encode(w, serve(ctx, r.PathValue("id")))
+		})
+	}
 	return mux
 }
 
-// status is what the node says of itself. The loop calls it once all is stored: what a node told and has forgotten
-// after a power failure would look like a broken promise.
+// status must be called only after the state is persisted. Otherwise a power failure could undo a reported term or
+// index, which would look like a safety violation.
 func (n *node) status() Status {
 	s := n.raft.Status()
 	out := Status{
@@ -91,48 +85,41 @@ func (n *node) handleStatus(w http.ResponseWriter, _ *http.Request) {
 	n.do(func() { n.polls = append(n.polls, status) })
 	select {
 	case s := <-status:
-		reply(w, http.StatusOK, s)
+		kvserver.WriteJSON(w, http.StatusOK, s)
 	case <-n.ctx.Done():
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "the node is stopping"})
+		kvserver.JSON.Encode(w, kvserver.Refused(stopping))
 	}
 }
 
-// handleTransfer hands leadership over, and answers once another node leads: 409 if this one did not lead.
-func (n *node) handleTransfer(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
-	defer cancel()
+func (n *node) transfer(ctx context.Context, _ string) kvserver.Response {
 	to := make(chan core.ID, 1)
 	n.do(func() { to <- n.raft.Transfer() })
 	select {
 	case id := <-to:
 		if id == core.None {
-			reply(w, http.StatusConflict, kvhttp.Reply{Error: "it does not lead, or hears nobody"})
-			return
+			return kvserver.Error(http.StatusConflict, "it does not lead, or has no responsive follower")
 		}
 	case <-n.ctx.Done():
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "the node is stopping"})
-		return
+		return kvserver.Refused(stopping)
 	}
-	n.await(ctx, w, func(s core.Status) bool { return s.Leader != core.None && s.Leader != s.ID })
+	return n.await(ctx, func(s core.Status) bool { return s.Leader != core.None && s.Leader != s.ID })
 }
 
-func (n *node) handleSnapshot(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
-	defer cancel()
+func (n *node) requestSnapshot(ctx context.Context, _ string) kvserver.Response {
 	taken := make(chan struct{})
 	n.do(func() { n.asked = append(n.asked, taken) })
 	select {
 	case <-taken:
-		reply(w, http.StatusOK, kvhttp.Reply{})
+		return kvserver.Response{Code: http.StatusOK}
 	case <-ctx.Done():
-		reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "no snapshot was taken in time"})
+		return kvserver.Indeterminate("no snapshot was taken in time")
 	case <-n.ctx.Done():
-		reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is stopping"})
+		return kvserver.Indeterminate(stopping)
 	}
 }
 
-// await answers 200 as soon as the node's state is as asked for, and 504 if it is not in time.
-func (n *node) await(ctx context.Context, w http.ResponseWriter, is func(core.Status) bool) {
+// await polls the node's state until it satisfies done.
+func (n *node) await(ctx context.Context, done func(core.Status) bool) kvserver.Response {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -140,45 +127,49 @@ func (n *node) await(ctx context.Context, w http.ResponseWriter, is func(core.St
 		n.do(func() { status <- n.raft.Status() })
 		select {
 		case s := <-status:
-			if is(s) {
-				reply(w, http.StatusOK, kvhttp.Reply{})
-				return
+			if done(s) {
+				return kvserver.Response{Code: http.StatusOK}
 			}
 		case <-n.ctx.Done():
-			reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is stopping"})
-			return
+			return kvserver.Indeterminate(stopping)
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "it did not come about in time"})
-			return
+			return kvserver.Indeterminate("the change did not complete in time")
 		}
 	}
 }
 
-func (n *node) handleGet(w http.ResponseWriter, r *http.Request) {
-	n.read(w, r, r.PathValue("key"), nil)
+// serve executes a key-value operation.
+func (n *node) serve(ctx context.Context, r kvserver.Request) kvserver.Response {
+	ctx, cancel := context.WithTimeout(ctx, n.cfg.RequestTimeout)
+	defer cancel()
+	switch r.Op {
+	case kvserver.Get:
+		return n.read(ctx, r.Key, nil)
+	case kvserver.Txn:
+		steps, err := parseTxn(r.Value)
+		if err != nil {
+			return kvserver.Error(http.StatusBadRequest, "transaction: "+err.Error())
+		}
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.f != stepRead }) {
+			return n.read(ctx, "", steps)
+		}
+	}
+	return n.change(ctx, command{Op: operation(r.Op), Key: r.Key, Value: r.Value, Old: r.Old})
 }
 
-// read answers with what a key holds, or with a transaction that only reads.
-func (n *node) read(w http.ResponseWriter, r *http.Request, key string, txn []step) {
-	ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
-	defer cancel()
+// read serves a key, or a read-only transaction if txn is not nil.
+func (n *node) read(ctx context.Context, key string, txn []step) kvserver.Response {
 	requests := make(chan *readRequest, 1)
 	var id uint64
 	n.do(func() {
 		var read *readRequest
-		if n.cfg.Bugs[ReadCache] {
-			if c, ok := n.cache[key]; ok && txn == nil && time.Since(c.at) < cacheLife {
-				read = &readRequest{answer: make(chan answer, 1)}
-				read.answer <- answer{outcome: outcome{Done: true, Value: c.value}}
-				requests <- read
-				return
-			}
-		}
-		id, read = n.requests.addRead(key, txn)
-		if n.raft.Read(id) {
+		if c, ok := n.cache[key]; n.cfg.Bugs[ReadCache] && ok && txn == nil && time.Since(c.at) < cacheLife {
+			read = &readRequest{answer: make(chan answer, 1)}
+			read.answer <- answer{outcome: outcome{Done: true, Value: c.value}}
+		} else if id, read = n.requests.addRead(key, txn); n.raft.Read(id) {
 			read.asked = time.Now()
 		}
 		requests <- read
@@ -187,75 +178,25 @@ func (n *node) read(w http.ResponseWriter, r *http.Request, key string, txn []st
 	select {
 	case read = <-requests:
 	case <-n.ctx.Done():
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "the node is stopping"})
-		return
+		return kvserver.Refused(stopping)
 	}
 	select {
 	case a := <-read.answer:
-		code := http.StatusOK
-		if a.outcome.Value == nil {
-			code = http.StatusNotFound
-		}
-		reply(w, code, kvhttp.Reply{Value: a.outcome.Value, Index: a.index})
+		return kvserver.Result(kvserver.Get, a.outcome.Value != nil, kvhttp.Reply{Value: a.outcome.Value, Index: a.index})
 	case <-ctx.Done():
 		n.do(func() { delete(n.requests.reads, id) })
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "no leader confirmed the read in time"})
+		return kvserver.Refused("no leader confirmed the read in time")
 	case <-n.ctx.Done():
-		reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "the node is stopping"})
+		return kvserver.Refused(stopping)
 	}
 }
 
-// body reads the body of a request, or refuses it.
-func body(w http.ResponseWriter, r *http.Request) (content kvhttp.Request, ok bool) {
-	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&content); err != nil {
-		reply(w, http.StatusBadRequest, kvhttp.Reply{Error: "body: " + err.Error()})
-		return content, false
-	}
-	return content, true
-}
-
-func (n *node) handleTxn(w http.ResponseWriter, r *http.Request) {
-	asked, ok := body(w, r)
-	if !ok {
-		return
-	}
-	steps, err := parseTxn(asked.Value)
-	switch {
-	case err != nil:
-		reply(w, http.StatusBadRequest, kvhttp.Reply{Error: "transaction: " + err.Error()})
-	case slices.ContainsFunc(steps, func(s step) bool { return s.f != stepRead }):
-		n.change(w, r, command{Op: opTxn, Value: asked.Value})
-	default:
-		n.read(w, r, "", steps)
-	}
-}
-
-func (n *node) handleChange(w http.ResponseWriter, r *http.Request, op operation) {
-	c := command{Op: op, Key: r.PathValue("key")}
-	if !utf8.ValidString(c.Key) {
-		reply(w, http.StatusBadRequest, kvhttp.Reply{Error: "the key is not UTF-8"}) // nor would it survive JSON
-		return
-	}
-	if op != opDelete {
-		asked, ok := body(w, r)
-		if !ok {
-			return
-		}
-		c.Value, c.Old = asked.Value, asked.Old
-	}
-	n.change(w, r, c)
-}
-
-// change has a command replicated, and answers with what it did.
-func (n *node) change(w http.ResponseWriter, r *http.Request, c command) {
-	ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
-	defer cancel()
+// change replicates a command and waits for its outcome.
+func (n *node) change(ctx context.Context, c command) kvserver.Response {
 	changes := make(chan *change, 1)
 	n.do(func() {
 		if ctx.Err() != nil {
-			return // nobody waits any more
+			return // the client has given up
 		}
 		c := c
 		if n.cfg.Bugs[CASComparesEarly] && c.Op == opCAS {
@@ -268,47 +209,32 @@ func (n *node) change(w http.ResponseWriter, r *http.Request, c command) {
 			n.log.Error("request dropped", "err", err)
 			return
 		}
-		changes <- p // before it can be answered
+		changes <- p // before submit, which may answer it
 		n.submit(p)
 	})
 	var p *change
 	select {
 	case p = <-changes:
 	case <-ctx.Done():
-		reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is busy"})
-		return
+		return kvserver.Indeterminate("the node is busy")
 	case <-n.ctx.Done():
-		reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is stopping"})
-		return
+		return kvserver.Indeterminate(stopping)
 	}
 	select {
 	case a := <-p.answer:
 		if a.refused {
-			reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "leadership was lost"})
-			return
+			return kvserver.Refused("leadership was lost")
 		}
-		reply(w, code(c.Op, a.outcome), kvhttp.Reply{Value: a.outcome.Value, Index: a.index})
+		return kvserver.Result(kvserver.Op(c.Op), a.outcome.Done, kvhttp.Reply{Value: a.outcome.Value, Index: a.index})
 	case <-ctx.Done():
-		n.giveUp(w, p)
+		return n.giveUp(p)
 	case <-n.ctx.Done():
-		reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is stopping"})
+		return kvserver.Indeterminate(stopping)
 	}
 }
 
-func code(op operation, out outcome) int {
-	switch {
-	case out.Done:
-		return http.StatusOK
-	case op == opCAS:
-		return http.StatusConflict
-	default:
-		return http.StatusNotFound
-	}
-}
-
-// giveUp ends a change that got no answer in time. Only one that was never sent to any leader,
-// this node included, is known not to have happened.
-func (n *node) giveUp(w http.ResponseWriter, p *change) {
+// giveUp ends a write that timed out. It has certainly failed only if it was never proposed or forwarded.
+func (n *node) giveUp(p *change) kvserver.Response {
 	unsent := make(chan bool, 1)
 	n.do(func() {
 		n.requests.drop(p)
@@ -317,16 +243,9 @@ func (n *node) giveUp(w http.ResponseWriter, p *change) {
 	select {
 	case never := <-unsent:
 		if never {
-			reply(w, http.StatusServiceUnavailable, kvhttp.Reply{Error: "there was no leader to hand the request to"})
-			return
+			return kvserver.Refused("there was no leader to hand the request to")
 		}
 	case <-n.ctx.Done():
 	}
-	reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "no answer in time: the request may or may not take effect"})
-}
-
-func reply(w http.ResponseWriter, code int, body any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(body) // the client may be gone, and that is its business
+	return kvserver.Indeterminate("no answer in time: the request may or may not take effect")
 }

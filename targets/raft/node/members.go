@@ -8,29 +8,25 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/targets/internal/kvserver"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// handleMembers answers a request for a change of members, which only a leader takes.
-func (n *node) handleMembers(kind core.ChangeKind) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		id, err := ParseID(r.PathValue("id"))
+// changeMembers returns the handler for a membership change, which only the leader accepts.
+func (n *node) changeMembers(kind core.ChangeKind) func(context.Context, string) kvserver.Response {
+	return func(ctx context.Context, member string) kvserver.Response {
+		id, err := ParseID(member)
 		if err != nil {
-			reply(w, http.StatusBadRequest, kvhttp.Reply{Error: err.Error()})
-			return
+			return kvserver.Error(http.StatusBadRequest, err.Error())
 		}
 		if n.cfg.Peers[id.Place()] == "" {
-			reply(w, http.StatusBadRequest, kvhttp.Reply{Error: fmt.Sprintf("%v: there is no such place", id)})
-			return
+			return kvserver.Error(http.StatusBadRequest, fmt.Sprintf("%v is not among the peers", id.Place()))
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
-		defer cancel()
 		refused := make(chan error, 1)
 		var term uint64
 		n.do(func() {
 			if ctx.Err() != nil {
-				refused <- errors.New("it came too late") // nobody waits any more
+				refused <- errors.New("the request expired before it was handled")
 				return
 			}
 			term = n.raft.Term
@@ -39,23 +35,21 @@ func (n *node) handleMembers(kind core.ChangeKind) http.HandlerFunc {
 		select {
 		case err := <-refused:
 			if err != nil {
-				reply(w, http.StatusConflict, kvhttp.Reply{Error: err.Error()})
-				return
+				return kvserver.Error(http.StatusConflict, err.Error())
 			}
 		case <-n.ctx.Done():
-			reply(w, http.StatusGatewayTimeout, kvhttp.Reply{Error: "the node is stopping"})
-			return
+			return kvserver.Indeterminate(stopping)
 		}
-		// Whatever else this leader has put into its log meanwhile: once it is committed, so is this. One that retires has
-		// committed it.
-		n.await(ctx, w, func(s core.Status) bool {
-			return s.Term == term && s.ChangedAt <= s.Committed && in(kind, id, s.Members)
+		// If the leader has appended a later change, committing that one commits this one too. A leader that removes
+		// itself steps down only after the commit.
+		return n.await(ctx, func(s core.Status) bool {
+			return s.Term == term && s.ChangedAt <= s.Committed && applied(kind, id, s.Members)
 		})
 	}
 }
 
-// in says whether a change has been made.
-func in(kind core.ChangeKind, id core.ID, m core.Members) bool {
+// applied reports whether m reflects a change.
+func applied(kind core.ChangeKind, id core.ID, m core.Members) bool {
 	switch kind {
 	case core.AddLearner:
 		return m.Learns(id) || m.Votes(id)
@@ -74,7 +68,7 @@ func names(ids []core.ID) []string {
 	return list
 }
 
-// ParseID reads a server's name as [core.ID] writes it.
+// ParseID parses a server's name in the format of [core.ID.String].
 func ParseID(name string) (core.ID, error) {
 	place, incarnation, _ := strings.Cut(strings.TrimPrefix(name, "n"), ".")
 	p, err := strconv.ParseUint(place, 10, 16)
@@ -84,10 +78,7 @@ func ParseID(name string) (core.ID, error) {
 	}
 	id := core.NewID(uint16(p), int(i))
 	if err != nil || p == 0 || id.String() != name {
-		return core.None, fmt.Errorf(
-			"node %q: nodes are named n1, n2 and so on, and n1.1 is the second at the place of n1",
-			name,
-		)
+		return core.None, fmt.Errorf("node %q: nodes are named n1, n2 and so on, and n1.1 replaces n1", name)
 	}
 	return id, nil
 }

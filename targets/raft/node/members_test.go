@@ -66,9 +66,9 @@ func TestChangesOfMembersAreRefused(t *testing.T) {
 		says string
 	}{
 		"DELETE /members/n1":         {409, "n1 is the last voter"},
-		"PUT /members/n1.1":          {409, "n1 stands where n1.1 is to come"},
-		"POST /members/n1.1/promote": {409, "n1.1 is no learner"},
-		"PUT /members/n2":            {400, "no such place"},
+		"PUT /members/n1.1":          {409, "n1 must be removed before n1.1 is added"},
+		"POST /members/n1.1/promote": {409, "n1.1 is not a learner"},
+		"PUT /members/n2":            {400, "n2 is not among the peers"},
 		"PUT /members/x":             {400, `node "x"`},
 	} {
 		var method, where string

@@ -1,5 +1,5 @@
-// Package node runs a member of the built-in Raft as a process: the consensus of package core,
-// made durable by a write-ahead log, talking TCP to its peers and HTTP to its clients.
+// Package node runs a member of the built-in Raft as a process. It adds a write-ahead log, a TCP transport and an HTTP
+// API to package core. It is not meant for users, and remains exported only for compatibility.
 package node
 
 import (
@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,9 +20,9 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// The planted bugs of the node, beside those of package core.
+// The planted bugs of the node. Package core has those of the protocol.
 const (
-	// AckBeforeFsync answers while the entry still sits in the process's own buffer.
+	// AckBeforeFsync responds while the entry is still in the process's write buffer.
 	AckBeforeFsync core.Bug = "ack-before-fsync"
 	// AckBeforeCommit answers as soon as the leader has the entry in its own log.
 	AckBeforeCommit core.Bug = "ack-before-commit"
@@ -28,35 +30,36 @@ const (
 	CASUnchecked core.Bug = "cas-unchecked"
 	// ApplyTwice applies a command again when it was proposed again.
 	ApplyTwice core.Bug = "apply-twice"
-	// TermAndVoteApart stores a term at once, and the vote that was cast in it with the next record.
+	// TermAndVoteApart persists a new term at once, but its vote only with the next record.
 	TermAndVoteApart core.Bug = "term-and-vote-apart"
-	// SkipFsync leaves what it has written to the operating system.
+	// SkipFsync writes the log but never syncs it.
 	SkipFsync core.Bug = "skip-fsync"
-	// NamesNotSynced leaves the name of a log that was compacted to the operating system.
+	// NamesNotSynced does not sync the directory after renaming a compacted log.
 	NamesNotSynced core.Bug = "names-not-synced"
 	// FlushLate writes the log to disk twenty times a second.
 	FlushLate core.Bug = "flush-late"
-	// ReplayDropsLast loses the last entry of the log at the start.
+	// ReplayDropsLast loses the last log entry on restart.
 	ReplayDropsLast core.Bug = "replay-drops-last"
 	// TornRecordAccepted replays records of the log without verifying their checksums.
 	TornRecordAccepted core.Bug = "torn-record-accepted"
-	// ResendAfterReconnect begins each connection with the last command that was forwarded to the peer, as a new one.
+	// ResendAfterReconnect resends the last forwarded command on each new connection, as a new command.
 	ResendAfterReconnect core.Bug = "resend-after-reconnect"
 	// CompactForgetsVote starts a new log file without term and vote.
 	CompactForgetsVote core.Bug = "compact-forgets-vote"
-	// SnapshotBehind stores, as the state at an index, one of some time before.
+	// SnapshotBehind stores an older state than the snapshot's index claims.
 	SnapshotBehind core.Bug = "snapshot-behind-its-index"
 	// SnapshotLosesSessions leaves the clients' sessions out of snapshots.
 	SnapshotLosesSessions core.Bug = "snapshot-loses-sessions"
-	// SessionsExpireEarly forgets sessions while their commands may still come again; SessionsExpireByClock forgets them
-	// by each node's own clock.
+	// SessionsExpireEarly expires sessions while their commands may still be retried. SessionsExpireByClock expires
+	// them by each node's local clock.
 	SessionsExpireEarly   core.Bug = "sessions-expire-early"
 	SessionsExpireByClock core.Bug = "sessions-expire-by-clock"
-	// RetryIsNew proposes a command again as another one.
+	// RetryIsNew proposes a retried command as a new one.
 	RetryIsNew core.Bug = "retry-is-new"
-	// AnswerAnySerial takes the answer to any command of a session for that to the one which waits.
+	// AnswerAnySerial answers a pending command with the result of any command in its session.
 	AnswerAnySerial core.Bug = "answer-any-serial"
-	// AckOnStepDown answers yes to what waits when a leader steps down, and NoOnStepDown answers no.
+	// When a leader steps down, AckOnStepDown reports success for its pending requests, and NoOnStepDown reports
+	// failure.
 	AckOnStepDown core.Bug = "ack-on-step-down"
 	NoOnStepDown  core.Bug = "no-on-step-down"
 	// AckOnForward answers once a command was forwarded to the leader.
@@ -65,35 +68,35 @@ const (
 	ReadBeforeApply core.Bug = "read-before-apply"
 	// DirtyRead serves reads from entries that are not committed.
 	DirtyRead core.Bug = "dirty-read"
-	// CASComparesEarly compares when a request comes in, and sets when it is applied.
+	// CASComparesEarly compares when a request arrives, but writes when it is applied.
 	CASComparesEarly core.Bug = "cas-compares-early"
-	// ReadCache serves a key that was read a moment ago from memory.
+	// ReadCache serves recently read keys from a local cache.
 	ReadCache core.Bug = "read-cache"
 )
 
-// Config is what a node must know from the start.
+// Config configures a node.
 type Config struct {
 	ID core.ID
-	// Peers maps each place in the cluster to the address of the server there; this node listens at its own. The first
-	// servers at these places are the first members of the cluster.
+	// Peers maps each slot in the cluster (see [core.ID.Place]) to its server's address. This node listens on its own.
+	// The first incarnations of the slots are the initial members.
 	Peers  map[core.ID]string
 	Client string // where to listen for clients
 	Dir    string // for the log and the snapshot
 
 	Heartbeat, ElectionTimeout time.Duration // elections start after 1 to 2 times ElectionTimeout
-	RequestTimeout             time.Duration // after which a client is told that its request is in doubt
+	RequestTimeout             time.Duration // after this, a request is reported as indeterminate
 	SnapshotEvery              uint64        // entries between snapshots
 	SnapshotKeep               uint64        // entries kept in the log behind a snapshot
-	SnapshotBytes              int           // what the log may weigh before a snapshot is taken sooner
-	MaxEntries, MaxBytes       int           // in one message
+	SnapshotBytes              int           // the log size that triggers an early snapshot
+	MaxEntries, MaxBytes       int           // per message
 	PreVote, CheckQuorum       bool
 	Seed                       uint64
-	Vary                       bool // draw settings of the protocol anew at each start
+	Vary                       bool // randomize the protocol's settings at each start
 	Bugs                       core.Bugs
-	Clock                      *clock.Clock // which the protocol goes by; nil is the machine's
+	Clock                      *clock.Clock // the protocol's clock; nil means the system clock
 }
 
-// DefaultConfig returns the paper's timeouts (§9.3) and this implementation's habits.
+// DefaultConfig returns the Raft paper's timeouts (§9.3) and defaults for the other settings.
 func DefaultConfig() Config {
 	return Config{
 		Heartbeat:       50 * time.Millisecond,
@@ -123,40 +126,35 @@ func (c *Config) validate() error {
 	case c.Dir == "":
 		return errors.New("node: no data directory")
 	case c.tick() < time.Millisecond:
-		return fmt.Errorf(
-			"node: a heartbeat of %v is too short: at least %v",
-			c.Heartbeat,
-			ticksPerHeartbeat*time.Millisecond,
-		)
+		return fmt.Errorf("node: heartbeat %v must be at least %v", c.Heartbeat, ticksPerHeartbeat*time.Millisecond)
 	case c.ElectionTimeout <= c.Heartbeat:
 		return fmt.Errorf("node: election timeout %v must be longer than the heartbeat %v", c.ElectionTimeout, c.Heartbeat)
 	case c.RequestTimeout <= 0:
 		return errors.New("node: the request timeout must be positive")
 	case c.SnapshotEvery == 0:
-		return errors.New("node: snapshots every 0 entries")
+		return errors.New("node: the number of entries between snapshots must be positive")
 	case c.SnapshotBytes <= 0 || c.MaxBytes <= 0:
-		return errors.New("node: the bytes of a log and of a message must be bounded")
+		return errors.New("node: the size limits of the log and of messages must be positive")
 	}
 	return nil
 }
 
-// node is a running member. All of its state belongs to one goroutine, the loop; others reach
-// it by sending it functions to call.
+// A node is a running member. Only the goroutine in loop touches its state; others send it functions to call.
 type node struct {
 	cfg       Config
 	log       *slog.Logger
 	raft      *core.Raft
 	wal       *wal
 	store     *store
-	snapshot  core.Snapshot // the newest that is stored
+	snapshot  core.Snapshot // the latest stored snapshot
 	transport *transport
 	events    chan func()
 	ctx       context.Context
 
 	requests requests
-	asked    []chan<- struct{} // closed once a snapshot has been taken, or there was nothing to take
-	polls    []chan<- Status   // answered once all that the node knows is stored
-	image    []byte            // of the state, which only a planted bug keeps
+	asked    []chan<- struct{} // snapshot requests, each closed once the snapshot is up to date
+	polls    []chan<- Status   // status requests, answered once the state is persisted
+	image    []byte            // a stale copy of the state, for the bug SnapshotBehind
 	cache    map[string]cached
 	role     core.Role // as last logged
 	term     uint64
@@ -203,19 +201,8 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger) (err error) {
 	var running sync.WaitGroup
 	running.Go(func() { n.transport.run(ctx, peers) })
 	running.Go(func() { _ = api.Serve(clients) })
-	n.log.Info(
-		"serving",
-		"peer",
-		cfg.Peers[cfg.ID.Place()],
-		"client",
-		cfg.Client,
-		"bugs",
-		cfg.Bugs.String(),
-		"term",
-		n.raft.Term,
-		"settings",
-		cfg.settings(),
-	)
+	n.log.Info("serving", "peer", cfg.Peers[cfg.ID.Place()], "client", cfg.Client, "bugs", cfg.Bugs.String(), "term",
+		n.raft.Term, "settings", cfg.settings())
 
 	err = n.loop()
 	stop()
@@ -234,17 +221,14 @@ func (n *node) open() error {
 	if err := n.store.restore(stored.Snapshot.Data); err != nil {
 		return err
 	}
-	peers := make([]core.ID, 0, len(n.cfg.Peers))
-	for id := range n.cfg.Peers {
-		peers = append(peers, id)
-	}
+	peers := slices.Collect(maps.Keys(n.cfg.Peers))
 	n.raft, err = core.New(core.Config{
 		ID: n.cfg.ID, Peers: peers, HeartbeatTicks: ticksPerHeartbeat,
 		ElectionTicks: int(n.cfg.ElectionTimeout / n.cfg.tick()), MaxEntries: n.cfg.MaxEntries, MaxBytes: n.cfg.MaxBytes,
 		PreVote: n.cfg.PreVote, CheckQuorum: n.cfg.CheckQuorum,
 		Rand: rand.New(rand.NewPCG(n.cfg.Seed, uint64(n.cfg.ID))), Bugs: n.cfg.Bugs,
 	}, stored, func() core.Snapshot { return n.snapshot })
-	n.term, n.vote = stored.HardState.Term, stored.HardState.Vote // which was told in a former life
+	n.term, n.vote = stored.HardState.Term, stored.HardState.Vote // the previous process has already logged them
 	return err
 }
 
@@ -264,7 +248,7 @@ func (n *node) loop() error {
 		case f := <-n.events:
 			f()
 			n.noteRole()
-			// Whatever else is there goes into the same sync of the log.
+			// Batch the queued events into one sync of the log.
 			for more := true; more; {
 				select {
 				case f := <-n.events:
@@ -282,7 +266,7 @@ func (n *node) loop() error {
 	}
 }
 
-// do has f called by the loop; it reports false if the node is stopping.
+// do schedules f on the loop. It reports false if the node is stopping.
 func (n *node) do(f func()) bool {
 	select {
 	case n.events <- f:
@@ -292,7 +276,7 @@ func (n *node) do(f func()) bool {
 	}
 }
 
-// receive takes in a frame from a peer.
+// receive handles a frame from a peer.
 func (n *node) receive(kind byte, content []byte) {
 	if kind == frameForward {
 		n.do(func() { n.raft.Propose(content) })
@@ -306,7 +290,7 @@ func (n *node) receive(kind byte, content []byte) {
 	n.do(func() { n.raft.Step(m) })
 }
 
-// process does what the core hands out, in the order that it demands: store, send, apply.
+// process carries out the core's output in the required order: persist, send, apply.
 func (n *node) process() error {
 	for {
 		rd := n.raft.Ready()
@@ -355,7 +339,7 @@ func (n *node) process() error {
 	}
 }
 
-// apply applies a committed entry and answers whoever waits for it at this node.
+// apply applies a committed entry and answers its client, if that is waiting at this node.
 func (n *node) apply(e core.Entry) {
 	if e.Members != nil {
 		n.log.Info("members changed", "index", e.Index, "members", e.Members.String())
@@ -366,7 +350,7 @@ func (n *node) apply(e core.Entry) {
 	}
 	var c command
 	if err := json.Unmarshal(e.Data, &c); err != nil {
-		n.log.Error("entry skipped: it is no command", "index", e.Index, "err", err)
+		n.log.Error("entry skipped: invalid command", "index", e.Index, "err", err)
 		n.store.Applied = e.Index
 		return
 	}
@@ -395,7 +379,7 @@ func (n *node) takeSnapshot() error {
 	}
 	s, ok := n.raft.Snapshot(n.store.Applied, data)
 	if !ok {
-		return nil // only a planted bug truncates what is applied
+		return nil // only a planted bug truncates applied entries
 	}
 	var after []core.Entry
 	for i := s.Index + 1; i <= n.raft.Status().LastIndex; i++ {
@@ -411,8 +395,7 @@ func (n *node) takeSnapshot() error {
 	return nil
 }
 
-// noteRole logs each change of role, term or leader as one line. "became leader" is the line
-// that the harness reads as this node's claim to its term.
+// noteRole logs each change of role, term or leader. The harness parses "became leader" to check election safety.
 func (n *node) noteRole() {
 	s := n.raft.Status()
 	if s.Vote != core.None && s.Vote != s.ID && (s.Vote != n.vote || s.Term != n.term) {
@@ -433,7 +416,7 @@ func (n *node) noteRole() {
 	n.log.Info("became "+s.Role.String(), attrs...)
 }
 
-// cached is a value that was read, and when, for a planted bug.
+// cached is an entry in the cache of the bug ReadCache.
 type cached struct {
 	value *string
 	at    time.Time
@@ -441,7 +424,7 @@ type cached struct {
 
 const cacheLife = 50 * time.Millisecond
 
-// found returns what a read finds in this node's state.
+// found evaluates a read against this node's state.
 func (n *node) found(r *readRequest) *string {
 	if r.txn == nil {
 		return n.get(r.key)

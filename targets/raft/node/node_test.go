@@ -251,13 +251,13 @@ func TestConfigIsValidated(t *testing.T) {
 	good.ID, good.Peers, good.Client, good.Dir = 1, map[core.ID]string{1: "127.0.0.1:0"}, "127.0.0.1:0", t.TempDir()
 	require.NoError(t, good.validate())
 	for want, spoil := range map[string]func(*Config){
-		"own address":      func(c *Config) { c.ID = 2 },
-		"for clients":      func(c *Config) { c.Client = "" },
-		"data directory":   func(c *Config) { c.Dir = "" },
-		"too short":        func(c *Config) { c.Heartbeat = time.Millisecond },
-		"election timeout": func(c *Config) { c.ElectionTimeout = c.Heartbeat },
-		"request timeout":  func(c *Config) { c.RequestTimeout = 0 },
-		"every 0 entries":  func(c *Config) { c.SnapshotEvery = 0 },
+		"own address":          func(c *Config) { c.ID = 2 },
+		"for clients":          func(c *Config) { c.Client = "" },
+		"data directory":       func(c *Config) { c.Dir = "" },
+		"must be at least 5ms": func(c *Config) { c.Heartbeat = time.Millisecond },
+		"election timeout":     func(c *Config) { c.ElectionTimeout = c.Heartbeat },
+		"request timeout":      func(c *Config) { c.RequestTimeout = 0 },
+		"between snapshots":    func(c *Config) { c.SnapshotEvery = 0 },
 	} {
 		cfg := good
 		spoil(&cfg)

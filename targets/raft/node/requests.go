@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -9,47 +10,47 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// requests are the clients' requests that wait for an answer at this node. A change is answered
-// when this node applies it, wherever it was proposed; a read when its index is applied.
+// requests holds the client requests pending at this node. A write is answered when this node applies it, wherever it
+// was proposed. A read is answered when its read index is applied.
 type requests struct {
 	changes map[uint64]*change // by session
 	reads   map[uint64]*readRequest
 	nextID  uint64
-	idle    []lane
+	idle    []idleSession
 	bugs    core.Bugs
 }
 
-// lane is a session that is not in use. A session serves one change at a time; one whose change
-// was left in doubt is never used again.
-type lane struct{ session, serial uint64 }
+// An idleSession is a client session that can be reused. A session serves one write at a time, and is abandoned if a
+// write's outcome is unknown.
+type idleSession struct{ session, serial uint64 }
 
 type change struct {
 	command
 	data   []byte
-	sent   time.Time // when it was last proposed or forwarded; zero: never
-	ledIn  uint64    // the term in which this node itself put it into its log; 0: none
+	sent   time.Time // when it was last proposed or forwarded; zero if never
+	ledIn  uint64    // the term in which this node appended it as leader, or 0
 	answer chan answer
 }
 
 type readRequest struct {
 	key       string
-	txn       []step // in place of a key, a transaction that only reads
+	txn       []step // a read-only transaction, instead of key
 	asked     time.Time
 	confirmed bool
 	index     uint64
 	answer    chan answer
 }
 
-// answer is what a client is told.
+// An answer is the result of a request.
 type answer struct {
 	outcome outcome
 	index   uint64
-	refused bool // it is said that it did not happen, which only a planted bug says of what was sent
+	refused bool // reported as failed although it was sent, which only a planted bug does
 }
 
 func newRequests() requests {
-	// The numbers must not repeat after a restart, when answers to the former process may
-	// still be on their way. This is identity, not chance, so it is not seeded.
+	// IDs must not repeat after a restart, because responses to the previous process may still be in flight. They are
+	// therefore not derived from the seed.
 	return requests{changes: map[uint64]*change{}, reads: map[uint64]*readRequest{}, nextID: rand.Uint64()}
 }
 
@@ -59,7 +60,7 @@ func (q *requests) id() uint64 {
 }
 
 func (q *requests) addChange(c command) (*change, error) {
-	l := lane{session: q.id()}
+	l := idleSession{session: q.id()}
 	if n := len(q.idle); n > 0 {
 		l, q.idle = q.idle[n-1], q.idle[:n-1]
 	}
@@ -73,7 +74,7 @@ func (q *requests) addChange(c command) (*change, error) {
 	return p, nil
 }
 
-// answer tells the client of a change, if it waits here, what the change did.
+// answer delivers the outcome of a command to its client, if that is waiting at this node.
 func (q *requests) answer(c command, index uint64, out outcome) {
 	p, ok := q.changes[c.Session]
 	if !ok || p.Serial != c.Serial && !q.bugs[AnswerAnySerial] {
@@ -81,7 +82,7 @@ func (q *requests) answer(c command, index uint64, out outcome) {
 	}
 	p.answer <- answer{outcome: out, index: index}
 	delete(q.changes, c.Session)
-	q.idle = append(q.idle, lane{c.Session, c.Serial})
+	q.idle = append(q.idle, idleSession{c.Session, c.Serial})
 }
 
 func (q *requests) addRead(key string, txn []step) (uint64, *readRequest) {
@@ -107,8 +108,8 @@ func (q *requests) serveReads(applied uint64, found func(*readRequest) *string) 
 	}
 }
 
-// leadershipLost answers, with planted bugs only, the changes that this node put into its log in a term that it led:
-// whether they happen is for the next leader to decide.
+// leadershipLost implements the bugs AckOnStepDown and NoOnStepDown. A correct node leaves the writes of its term
+// pending, because the next leader decides whether they commit.
 func (q *requests) leadershipLost(term uint64) {
 	if !q.bugs[AckOnStepDown] && !q.bugs[NoOnStepDown] {
 		return
@@ -121,15 +122,15 @@ func (q *requests) leadershipLost(term uint64) {
 	}
 }
 
-// renew makes another command of a change that waits, which only a planted bug does.
+// renew moves a pending write to a new session, for the bug RetryIsNew.
 func (q *requests) renew(p *change) {
 	delete(q.changes, p.Session)
 	p.Session, p.Serial = q.id(), 1
-	p.data, _ = json.Marshal(p.command) // strings and numbers
+	p.data, _ = json.Marshal(p.command) // plain data always marshals
 	q.changes[p.Session] = p
 }
 
-// renewed returns an encoded command in a session of its own, which only a planted bug asks for.
+// renewed moves an encoded command to a new session, for the bug ResendAfterReconnect.
 func renewed(data []byte) []byte {
 	var c command
 	_ = json.Unmarshal(data, &c) // this node encoded it
@@ -138,14 +139,14 @@ func renewed(data []byte) []byte {
 	return data
 }
 
-// drop forgets a change that nobody waits for any more, and its session with it.
+// drop forgets a write whose client has given up, along with its session.
 func (q *requests) drop(p *change) {
-	if q.changes[p.Session] == p { // not if it was answered and its session serves another
+	if q.changes[p.Session] == p { // if it was answered, the session may already serve another write
 		delete(q.changes, p.Session)
 	}
 }
 
-// submit proposes a change here or forwards it to the leader, whoever that is now.
+// submit proposes a write, or forwards it to the current leader.
 func (n *node) submit(p *change) {
 	if n.cfg.Bugs[RetryIsNew] && !p.sent.IsZero() {
 		n.requests.renew(p)
@@ -158,7 +159,7 @@ func (n *node) submit(p *change) {
 		n.requests.answer(p.command, index, n.store.guess(p.command))
 	case led:
 		p.sent, p.ledIn = time.Now(), n.raft.Term
-	case leader == n.cfg.ID: // it hands leadership over, and takes nothing for a moment
+	case leader == n.cfg.ID: // it is transferring leadership and accepts no proposals
 	case leader != core.None:
 		p.sent = time.Now()
 		n.transport.send(leader, frameForward, p.data)
@@ -168,29 +169,20 @@ func (n *node) submit(p *change) {
 	}
 }
 
-// resubmit tries again what found no leader, or a leader that was lost since. A change may thus
-// be proposed twice; its session and serial see to it that it is applied once.
+// resubmit retries the requests that found no leader or may have been lost with one. A write may thus be proposed
+// twice, but its session and serial number ensure that it is applied once.
 func (n *node) resubmit() {
 	patience := 2 * n.cfg.ElectionTimeout
-	for _, session := range sortedKeys(n.requests.changes) {
+	for _, session := range slices.Sorted(maps.Keys(n.requests.changes)) {
 		p := n.requests.changes[session]
-		kept := n.raft.Status().Role == core.Leader && p.ledIn == n.raft.Term // it cannot be lost
+		kept := n.raft.Status().Role == core.Leader && p.ledIn == n.raft.Term // it is still in this leader's log
 		if !kept && time.Since(p.sent) > patience {
 			n.submit(p)
 		}
 	}
-	for _, id := range sortedKeys(n.requests.reads) {
+	for _, id := range slices.Sorted(maps.Keys(n.requests.reads)) {
 		if r := n.requests.reads[id]; !r.confirmed && time.Since(r.asked) > patience && n.raft.Read(id) {
 			r.asked = time.Now()
 		}
 	}
-}
-
-func sortedKeys[V any](m map[uint64]V) []uint64 {
-	keys := make([]uint64, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

@@ -10,49 +10,48 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// operation is what a command does to a key.
+// operation is the type of a command.
 type operation string
 
 const (
 	opPut    operation = "put"
 	opCAS    operation = "cas"
 	opDelete operation = "delete"
-	opTxn    operation = "txn" // the value is a transaction, and so is what it did
+	opTxn    operation = "txn" // the value and the result are transactions
 )
 
-// command is the content of a log entry: one change, and who asked for it. Session and Serial
-// make it safe to propose it twice (§8; thesis §6.3).
+// A command is the payload of a log entry. Session and Serial make it safe to propose twice (Raft §8; thesis §6.3).
 type command struct {
 	Op      operation `json:"op"`
 	Key     string    `json:"key"`
 	Value   string    `json:"value,omitempty"`
-	Old     string    `json:"old,omitempty"` // cas: the value that must be there
+	Old     string    `json:"old,omitempty"` // the value that a cas expects
 	Session uint64    `json:"session"`
 	Serial  uint64    `json:"serial"`
 }
 
-// outcome is what a command did.
+// An outcome is the result of a command.
 type outcome struct {
-	// Done is false if a cas found another value, or a delete none.
+	// Done is false if a cas found another value, or a delete found no key.
 	Done bool `json:"done"`
-	// Value is the value that was there before, if there was one.
+	// Value is the previous value, if any.
 	Value *string `json:"value,omitempty"`
 }
 
-// session remembers the last command of a client, so that its repetition is answered, not applied.
+// A session remembers a client's last command, so that a duplicate is answered without being applied again.
 type session struct {
 	Serial  uint64  `json:"serial"`
 	Index   uint64  `json:"index"` // at which it was applied
 	Outcome outcome `json:"outcome"`
 
-	heard time.Time // for a planted bug: by this node's own clock
+	heard time.Time // local time, for the bug SessionsExpireByClock
 }
 
-// sessionLife is after how many log entries an unused session is forgotten. A repetition comes
-// within a request's timeout, which no cluster can fill with that many entries.
+// sessionLife is the number of log entries after which an idle session expires. Duplicates arrive within a request's
+// timeout, and no cluster commits this many entries in that time.
 const sessionLife = 1_000_000
 
-// How long sessions live with planted bugs.
+// The lifetimes of sessions under planted bugs.
 const (
 	sessionEarly = 64 // log entries
 	sessionClock = 250 * time.Millisecond
@@ -64,8 +63,8 @@ type store struct {
 	Values   map[string]string   `json:"values"`
 	Sessions map[uint64]*session `json:"sessions"`
 	Applied  uint64              `json:"applied"`
-	// Hash is the sum of the hashes of all changes so far, each with its log index. A hash of the present values would
-	// forget that two nodes have diverged as soon as the key is overwritten.
+	// Hash sums the hashes of all changes so far, each with its log index. A hash of only the current values would hide
+	// a divergence as soon as the key is overwritten.
 	Hash uint64 `json:"hash"`
 
 	bugs core.Bugs
@@ -83,8 +82,8 @@ func (s *store) get(key string) *string {
 	return nil
 }
 
-// apply applies the command at a log index. It returns what the command did, and at which index: one that comes again
-// has done it before.
+// apply applies the command at a log index. It returns the outcome and the index at which the command took effect,
+// which is an earlier one for a duplicate.
 func (s *store) apply(index uint64, c command, unchecked bool) (outcome, uint64) {
 	s.Applied = index
 	last := s.Sessions[c.Session]
@@ -120,7 +119,7 @@ func (s *store) change(c command, unchecked bool) outcome {
 	case opTxn:
 		steps, err := parseTxn(c.Value)
 		if err != nil {
-			return outcome{} // no node proposes it
+			return outcome{} // unreachable: transactions are validated before they are proposed
 		}
 		done, changed := s.transact(steps)
 		for key, value := range changed {
@@ -136,7 +135,7 @@ func (s *store) change(c command, unchecked bool) outcome {
 	return out
 }
 
-// guess is what a command would do to the present state, which only a planted bug answers with.
+// guess predicts a command's outcome from the current state, for the bug AckBeforeCommit.
 func (s *store) guess(c command) outcome {
 	before := s.get(c.Key)
 	if c.Op == opTxn {
@@ -162,8 +161,7 @@ func (s *store) forgetSessions(index uint64) {
 	}
 }
 
-// hashOf hashes a pair that the current entry changes. The key's length separates it from the value, so that no two
-// pairs look the same.
+// hashOf hashes a key and value that the current entry changes. The key's length makes the encoding unambiguous.
 func (s *store) hashOf(key, value string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(strconv.FormatUint(s.Applied, 10) + ":" + strconv.Itoa(len(key)) + ":" + key + value))
@@ -178,7 +176,7 @@ func (s *store) snapshot() ([]byte, error) {
 	return json.Marshal(&whole)
 }
 
-// restore replaces the state by that of a snapshot; empty data is the empty state.
+// restore replaces the state with a snapshot's. Empty data is the empty state.
 func (s *store) restore(data []byte) error {
 	next := newStore()
 	next.bugs = s.bugs

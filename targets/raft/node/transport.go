@@ -23,11 +23,11 @@ const (
 	queueBytes   = 32 << 20
 )
 
-// transport moves frames between nodes, at most once each. What cannot be sent at once is
-// dropped: the protocol copes with loss, and old messages are worth nothing.
+// A transport delivers frames between nodes at most once. It drops frames that it cannot send promptly, because Raft
+// tolerates loss and old messages are useless.
 type transport struct {
 	self   core.ID
-	peers  map[core.ID]*peer               // by place
+	peers  map[core.ID]*peer               // by slot
 	accept func(kind byte, content []byte) // called from many goroutines
 	log    *slog.Logger
 	wait   sync.WaitGroup
@@ -45,18 +45,13 @@ type peer struct {
 	queue  chan frame
 	queued atomic.Int64 // bytes
 
-	forwarded []byte // the last command, which only a planted bug keeps
+	forwarded []byte // the last forwarded command, for the bug ResendAfterReconnect
 }
 
-// took notes that a frame has left the queue.
-func (p *peer) took(f frame) { p.queued.Add(-int64(len(f.content))) }
+// dequeued records that a frame has left the queue.
+func (p *peer) dequeued(f frame) { p.queued.Add(-int64(len(f.content))) }
 
-func newTransport(
-	self core.ID,
-	addrs map[core.ID]string,
-	accept func(kind byte, content []byte),
-	log *slog.Logger,
-) *transport {
+func newTransport(self core.ID, addrs map[core.ID]string, accept func(byte, []byte), log *slog.Logger) *transport {
 	t := &transport{self: self, peers: map[core.ID]*peer{}, accept: accept, log: log}
 	for id, addr := range addrs {
 		if id != self.Place() {
@@ -66,7 +61,7 @@ func newTransport(
 	return t
 }
 
-// run serves until ctx ends, and returns when nothing of it is left.
+// run serves until ctx is done, and waits for all its goroutines.
 func (t *transport) run(ctx context.Context, listener net.Listener) {
 	stop := context.AfterFunc(ctx, func() { listener.Close() })
 	defer stop()
@@ -85,20 +80,20 @@ func (t *transport) run(ctx context.Context, listener net.Listener) {
 	t.wait.Wait()
 }
 
-// send queues a frame for a node, or drops it if too many wait already, or too much.
+// send queues a frame for a node, or drops it if the queue has too many frames or bytes.
 func (t *transport) send(to core.ID, kind byte, content []byte) {
 	p, ok := t.peers[to.Place()]
 	if !ok {
 		return
 	}
 	if waiting := p.queued.Add(int64(len(content))); waiting > queueBytes && waiting > int64(len(content)) {
-		p.took(frame{kind, content})
+		p.dequeued(frame{kind, content})
 		return
 	}
 	select {
 	case p.queue <- frame{kind, content}:
 	default:
-		p.took(frame{kind, content})
+		p.dequeued(frame{kind, content})
 	}
 }
 
@@ -106,7 +101,7 @@ func (t *transport) dialLoop(ctx context.Context, p *peer) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	for ctx.Err() == nil {
 		if conn, err := dialer.DialContext(ctx, "tcp", p.addr); err == nil {
-			p.drain() // written for a connection that is gone
+			p.drain() // these frames were meant for the previous connection
 			err := t.transmit(ctx, p, conn)
 			conn.Close()
 			if ctx.Err() == nil {
@@ -124,7 +119,7 @@ func (p *peer) drain() {
 	for {
 		select {
 		case f := <-p.queue:
-			p.took(f)
+			p.dequeued(f)
 		default:
 			return
 		}
@@ -136,7 +131,7 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	broken := make(chan struct{})
-	t.wait.Go(func() { // nothing is ever received here: the read ends when the peer is gone
+	t.wait.Go(func() { // the peer never writes, so the read returns when the connection ends
 		defer close(broken)
 		_, _ = conn.Read(make([]byte, 1))
 	})
@@ -160,11 +155,11 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 		case <-broken:
 			return errors.New("closed by the peer")
 		case next = <-p.queue:
-			p.took(next)
+			p.dequeued(next)
 		case <-ping.C:
 		}
 		for more := true; more; {
-			// For each frame: what has piled up may take longer in all.
+			// Set the deadline per frame, because a backlog may take longer in total.
 			if err := conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 				return err
 			}
@@ -176,7 +171,7 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 			}
 			select {
 			case next = <-p.queue:
-				p.took(next)
+				p.dequeued(next)
 			default:
 				more = false
 			}
@@ -187,7 +182,7 @@ func (t *transport) transmit(ctx context.Context, p *peer, conn net.Conn) error 
 	}
 }
 
-// receive hands on the frames of one connection until it breaks.
+// receive delivers the frames of one connection until it breaks.
 func (t *transport) receive(ctx context.Context, conn net.Conn) {
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()

@@ -8,9 +8,8 @@ import (
 	"strings"
 )
 
-// step is one operation of a transaction, as Jepsen and Maelstrom write them: ["r",1,null] reads a key, ["w",1,7] sets
-// it, and ["append",1,7] puts a value at the end of the list that it holds. All steps of a transaction are done at
-// once, each after what the one before has done.
+// A step is one operation of a transaction, in the notation of Jepsen and Maelstrom: ["r",1,null] reads a key,
+// ["w",1,7] sets it, and ["append",1,7] appends to its list. A transaction's steps are applied in order and atomically.
 type step struct {
 	f          string
 	key, value json.RawMessage
@@ -35,20 +34,21 @@ func parseTxn(text string) ([]step, error) {
 	steps := make([]step, len(parts))
 	for i, p := range parts {
 		if len(p) != 3 {
-			return nil, errors.New("a step has a name, a key and a value")
+			return nil, errors.New("a step must have a name, a key and a value")
 		}
 		if err := json.Unmarshal(p[0], &steps[i].f); err != nil {
 			return nil, err
 		}
 		steps[i].key, steps[i].value = p[1], p[2]
 		if f := steps[i].f; f != stepRead && f != stepWrite && f != stepAppend {
-			return nil, fmt.Errorf("there is no step %q: %s, %s and %s are", f, stepRead, stepWrite, stepAppend)
+			return nil, fmt.Errorf("unknown step %q; known are %s, %s and %s", f, stepRead, stepWrite, stepAppend)
 		}
 	}
 	return steps, nil
 }
 
-// transact returns a transaction with what it reads in the present state, and what it changes. Keys hold JSON.
+// transact evaluates a transaction without applying it. It returns the transaction with its reads filled in, and the
+// resulting writes. Values are JSON.
 func (s *store) transact(steps []step) (done string, changed map[string]string) {
 	changed = map[string]string{}
 	words := make([]string, len(steps))

@@ -15,9 +15,9 @@ import (
 // startsName is a file that counts how often a node was started.
 const startsName = "starts"
 
-// vary draws the settings of the protocol anew, from the seed and from how often the node was started before. None of
-// them may matter to what a cluster promises, and each hides some bugs and shows others. Nodes that were started
-// equally often are set alike.
+// vary randomizes the protocol's settings from the seed and the node's number of starts. None of them may affect the
+// cluster's guarantees, but each hides some bugs and exposes others. Nodes with equal numbers of starts get equal
+// settings.
 func (c *Config) vary() error {
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (c *Config) vary() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	starts, _ := strconv.Atoi(strings.TrimSpace(string(text))) // a file that was cut short is that of a first start
+	starts, _ := strconv.Atoi(strings.TrimSpace(string(text))) // a truncated file counts as a first start
 	if err := os.WriteFile(path, []byte(strconv.Itoa(starts+1)), 0o644); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (c *Config) vary() error {
 	return nil
 }
 
-// settings are what a node says of itself as it starts.
+// settings describes the configuration for the startup log.
 func (c *Config) settings() string {
 	return fmt.Sprintf(
 		"heartbeat %v, election timeout %v, pre-vote %v, check-quorum %v, snapshot every %d entries, keep %d",

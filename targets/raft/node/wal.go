@@ -14,20 +14,20 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// wal is a node's stable storage: a write-ahead log of records and, beside it, one snapshot.
+// wal is a node's stable storage: a write-ahead log and one snapshot file.
 //
-// A record is its length (4 bytes), the CRC-32C of what follows (4 bytes), its type (1 byte) and
-// its content. A record that does not check is where a crash tore the last write: it was never
-// synced, so nothing was promised on it, and the file is cut there.
+// A record consists of its length (4 bytes), the CRC-32C of the rest (4 bytes), its type (1 byte) and its content. An
+// invalid record marks a write torn by a crash. It was never synced, so never acknowledged, and the log is truncated
+// there.
 type wal struct {
 	dir     string
 	file    *os.File
 	buffer  *bufio.Writer
 	bugs    core.Bugs
-	lazy    bool // planted bug ack-before-fsync: leave it all in the buffer
+	lazy    bool // planted bugs: leave writes in the buffer
 	records int
 
-	// Of planted bugs.
+	// State for planted bugs.
 	saved   core.HardState
 	owed    *core.HardState // not written yet
 	flushed time.Time
@@ -37,14 +37,14 @@ const (
 	recordHardState = iota + 1
 	recordEntry
 	recordBase   // index and term of the snapshot that the entries follow
-	recordChange // an entry that changes the members, which are its data
+	recordChange // a membership change, with the members as its data
 )
 
 const (
 	walName      = "wal"
 	snapshotName = "snapshot"
 	recordHeader = 8
-	// lazyBuffer is how much ack-before-fsync keeps in the process: more than a run writes.
+	// lazyBuffer is the buffer size under AckBeforeFsync, which is more than a run writes.
 	lazyBuffer = 16 << 20
 )
 
@@ -92,7 +92,7 @@ func (w *wal) newBuffer() *bufio.Writer {
 	return bufio.NewWriterSize(w.file, 64<<10)
 }
 
-// replay reads all records that check into stored and returns where they end.
+// replay reads all valid records into stored, and returns the offset after the last.
 func (w *wal) replay(stored *core.Stored) (end int64, err error) {
 	r := bufio.NewReader(w.file)
 	for {
@@ -138,7 +138,7 @@ func (w *wal) readRecord(r io.Reader) (kind byte, content []byte, err error) {
 	return body[0], body[1:], nil
 }
 
-// restore applies one record. Later records replace what earlier ones said of the same index.
+// restore applies one record. A later entry replaces an earlier one with the same index.
 func restore(stored *core.Stored, kind byte, content []byte) error {
 	switch kind {
 	case recordHardState:
@@ -174,9 +174,8 @@ func restore(stored *core.Stored, kind byte, content []byte) error {
 			e.Data, e.Members = nil, &members
 		}
 		if e.Index <= stored.Snapshot.Index {
-			// The snapshot is newer than this part of the log: a crash came between storing
-			// it and starting a new log. The record still says that nothing after it was
-			// there at its time, and what is dropped may have been replaced meanwhile.
+			// The snapshot covers this entry: a crash came between storing it and starting a new log. The record still
+			// truncates the log, because the entries after it may since have been overwritten.
 			stored.Entries = nil
 			return nil
 		}
@@ -191,7 +190,7 @@ func restore(stored *core.Stored, kind byte, content []byte) error {
 	return nil
 }
 
-// cut drops what comes after end and goes on writing there.
+// cut truncates the log at end and continues writing there.
 func (w *wal) cut(end int64) error {
 	if err := w.file.Truncate(end); err != nil {
 		return err
@@ -202,7 +201,7 @@ func (w *wal) cut(end int64) error {
 	return w.file.Sync()
 }
 
-// save makes a hard state and entries durable: when it returns, they outlast a crash.
+// save persists a hard state and entries. They are durable when it returns.
 func (w *wal) save(hard *core.HardState, entries []core.Entry) error {
 	if hard == nil && len(entries) == 0 {
 		return nil
@@ -223,10 +222,10 @@ func (w *wal) save(hard *core.HardState, entries []core.Entry) error {
 	return w.sync()
 }
 
-// flushInterval is that of the planted bug flush-late.
+// flushInterval is the interval of the bug FlushLate.
 const flushInterval = 50 * time.Millisecond
 
-// apart returns what is to be stored of term and vote by a node that stores the vote with the next record.
+// apart implements the bug TermAndVoteApart. It returns the hard state to write now, and defers the vote.
 func (w *wal) apart(hard *core.HardState) *core.HardState {
 	if w.owed != nil {
 		w.write(recordHardState, w.owed.Term, uint64(w.owed.Vote), nil)
@@ -258,7 +257,7 @@ func (w *wal) writeEntry(e core.Entry) {
 	w.write(recordEntry, e.Index, e.Term, e.Data)
 }
 
-// write puts a record of two numbers and data into the buffer, whose errors stick until Flush.
+// write buffers a record of two numbers and data. The buffer reports any error on Flush.
 func (w *wal) write(kind byte, a, b uint64, data []byte) {
 	body := make([]byte, recordHeader, recordHeader+17+len(data))
 	body = append(body, kind)
@@ -271,8 +270,8 @@ func (w *wal) write(kind byte, a, b uint64, data []byte) {
 	w.records++
 }
 
-// compact stores s as the snapshot and starts a new log after it with the given state. A crash
-// in between leaves a snapshot that is newer than the log's beginning, which replay allows.
+// compact stores the snapshot s and starts a new log after it. A crash in between leaves a snapshot that overlaps the
+// old log, which replay tolerates.
 func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry) error {
 	if err := writeSnapshot(filepath.Join(w.dir, snapshotName), s); err != nil {
 		return fmt.Errorf("store snapshot at index %d: %w", s.Index, err)
@@ -309,7 +308,7 @@ func (w *wal) close() error {
 	return errors.Join(w.sync(), w.file.Close())
 }
 
-// readSnapshot reads the snapshot file; no file is the empty snapshot.
+// readSnapshot reads the snapshot file. A missing file is the empty snapshot.
 func readSnapshot(path string) (core.Snapshot, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -320,7 +319,7 @@ func readSnapshot(path string) (core.Snapshot, error) {
 	}
 	const head = 20
 	if len(data) < head || crc32.Checksum(data[4:], castagnoli) != binary.BigEndian.Uint32(data) {
-		// It was synced before it got its name: this is damage, not a torn write.
+		// The file was synced before it was renamed, so this is corruption and not a torn write.
 		return core.Snapshot{}, fmt.Errorf("%s: the checksum is wrong", path)
 	}
 	d := reader{b: data[head:]}
@@ -328,12 +327,12 @@ func readSnapshot(path string) (core.Snapshot, error) {
 		Index: binary.BigEndian.Uint64(data[4:]), Term: binary.BigEndian.Uint64(data[12:]), Members: d.members(), Data: d.b,
 	}
 	if d.bad {
-		return core.Snapshot{}, fmt.Errorf("%s: it does not say who the members are", path)
+		return core.Snapshot{}, fmt.Errorf("%s: the list of members is malformed", path)
 	}
 	return s, nil
 }
 
-// decodeMembers reads what appendMembers wrote, and nothing else.
+// decodeMembers decodes the output of appendMembers, and rejects trailing bytes.
 func decodeMembers(b []byte) (core.Members, error) {
 	d := reader{b: b}
 	m := d.members()
@@ -366,7 +365,7 @@ func writeSnapshot(path string, s core.Snapshot) error {
 	return syncDir(filepath.Dir(path))
 }
 
-// syncDir makes the names in a directory durable.
+// syncDir makes a directory's entries durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

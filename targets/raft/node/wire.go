@@ -10,16 +10,16 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// On the wire, a connection carries frames one way: from the node that dialled. A frame is its
-// length (4 bytes), its kind (1 byte) and its content.
+// A connection carries frames in one direction, from the node that dialled. A frame consists of its length (4 bytes),
+// its kind (1 byte) and its content.
 const (
-	frameHello   = iota + 1 // the ID of the node that dialled, first on each connection: for captures
-	framePing               // nothing: it keeps idle links warm, so that a cut link is seen to be cut
+	frameHello   = iota + 1 // the sender's ID, sent first to label packet captures
+	framePing               // keeps traffic on idle links, so that a cut can be observed
 	frameMessage            // a core.Message
 	frameForward            // a command for the leader to propose
 )
 
-// maxFrame bounds what a peer, or a damaged file, can make a node allocate.
+// maxFrame limits the allocation that a peer or a corrupt file can cause.
 const maxFrame = 256 << 20
 
 var errFrame = errors.New("malformed frame")
@@ -87,8 +87,7 @@ func encodeMessage(m core.Message) []byte {
 	return b
 }
 
-// appendMembers writes the members of a cluster, in messages and on disk: the number of voters and their IDs, then the
-// learners likewise.
+// appendMembers encodes a membership for messages and storage: the count and IDs of the voters, then of the learners.
 func appendMembers(b []byte, m core.Members) []byte {
 	for _, ids := range [][]core.ID{m.Voters, m.Learners} {
 		b = binary.AppendUvarint(b, uint64(len(ids)))
@@ -134,7 +133,7 @@ func decodeMessage(b []byte) (core.Message, error) {
 	return m, nil
 }
 
-// wellFormed says whether a message is one that a core could have sent.
+// wellFormed reports whether a core could have sent the message.
 func wellFormed(m core.Message) bool {
 	if m.Type < core.PreVote || m.Type > core.TimeoutNow || (m.Type == core.Install) != (m.Snapshot != nil) {
 		return false
@@ -147,7 +146,7 @@ func wellFormed(m core.Message) bool {
 	return true
 }
 
-// reader takes numbers and blobs off a frame, and remembers if it ran out.
+// A reader decodes numbers and blobs from a frame. It sets bad if the frame is too short.
 type reader struct {
 	b   []byte
 	bad bool
