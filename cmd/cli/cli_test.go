@@ -90,7 +90,7 @@ func TestBadUsage(t *testing.T) {
 		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use tolerate or fail"},
 		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is not a signature`},
 		"twice":            {[]string{"run", "--target", "etcd@v3.6.16,v3.6.16"}, "names a version twice"},
-		"too far":          {[]string{"run", "--target", "etcd@v3.4.30,v3.6.16"}, "v3.4.30 and v3.6.16 do not fit together"},
+		"too far":          {[]string{"run", "--target", "etcd@v3.4.30,v3.6.16"}, "a cluster of v3.4.30 cannot run v3.6.16"},
 		"kept versions":    {[]string{"run", "--target", "etcd@v3.5.35,v3.6.16", "--fleet", "docker"}, "target etcd needs node.relaunch, which fleet docker does not have; use --fleet netns"},
 		"one version":      {[]string{"run", "--target", "etcd", "--nemesis", "version"}, "nemesis version needs version.mix, which target etcd does not have"},
 		"one site":         {[]string{"run", "--sites", "3"}, "there must be two or more sites with 3 nodes in total"},

@@ -1,5 +1,6 @@
-// Package bully is the Bully algorithm as a target. Its members run `sunder bullyd`, a command of sunder itself.
-// Under partitions it has two leaders, by design. The package also has the invitation algorithm of the same paper.
+// Package bully is the target for a built-in store that elects its leader with the Bully algorithm, or with the
+// invitation algorithm of the same paper. A partition gives it two leaders, by design. Its constructor [New] is meant
+// for users. Members run the subcommand `sunder bullyd`.
 package bully
 
 import (
@@ -16,7 +17,7 @@ import (
 // Command is the name of the command that runs a member.
 const Command = "bullyd"
 
-// Entry is Bully in a catalogue.
+// Entry returns the catalogue entry of the Bully store.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About: "a built-in store that elects by the Bully algorithm; partitions give it two leaders, by design",
@@ -38,9 +39,9 @@ func Entry() harness.TargetEntry {
 	}
 }
 
-// The rules by which members elect.
+// The election algorithms, which are the values of --rules.
 const (
-	RulesBully      = "bully"      // the highest that is alive leads
+	RulesBully      = "bully"      // the highest-numbered live member leads
 	RulesInvitation = "invitation" // members that reach each other form a group; groups that meet merge
 )
 
@@ -48,8 +49,8 @@ func declare(flags *flag.FlagSet) *string {
 	return flags.String("rules", RulesBully, "election algorithm: bully or invitation")
 }
 
-// New returns the target. Its terms are no more than numbers of elections, so that one leader a term promises nothing:
-// what it is trusted with is that one member leads at a time.
+// New returns the target for an election algorithm. Its terms only number the elections and fence nothing, so it is
+// checked for one leader at a time instead of one per term.
 func New(rules string) (*member.Target, error) {
 	if _, err := Begin(rules); err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ func New(rules string) (*member.Target, error) {
 	}, nil
 }
 
-// Begin returns what makes the core of a member that elects by some rules.
+// Begin returns the constructor of a member's core for an election algorithm.
 func Begin(rules string) (member.Begin, error) {
 	switch rules {
 	case RulesBully:

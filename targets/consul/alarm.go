@@ -10,14 +10,14 @@ import (
 // aboutTheLog matches the lines that [Target.Alarm] reads.
 var aboutTheLog = regexp.MustCompile(`verification checksum FAILED|clearing log suffix|"last-index"`)
 
-// indexRange is a part of Raft's log, with both ends.
+// An indexRange is an inclusive range of Raft log indexes.
 type indexRange struct{ from, to uint64 }
 
-// Alarm implements [harness.Alarmer]: a server's log does not match the leader's checksum of it.
+// Alarm implements [harness.Alarmer]. It reports a server whose log does not match the leader's checksum.
 //
-// The verifier keeps a running checksum, which it does not correct when Raft truncates the log or skips to a snapshot
-// (raft-wal v0.4.1, verifier/store.go). That server then reports a corruption that is none, and if it leads, so do all
-// others. So a failure counts only for a part of the log in which neither has happened on any server.
+// The verifier does not correct its running checksum when Raft truncates the log or installs a snapshot (raft-wal
+// v0.4.1, verifier/store.go). That server then reports a false corruption, and if it leads, so do all others. A failure
+// therefore counts only for a range of the log in which no server has done either.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	var said struct {
 		Message              string `json:"@message"`

@@ -5,15 +5,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// The modules that planted bugs are in.
+// The modules that contain the planted bugs.
 const (
 	consulModule = "github.com/hashicorp/consul"
 	raftModule   = "github.com/hashicorp/raft"
 	walModule    = "github.com/hashicorp/raft-wal"
 )
 
-// Bugs are the bugs that can be planted in Consul, each after one that it had, or that its protocol warns of. The run
-// that is to find them is one with default settings, unless the bug is in something that only another workload uses.
+// Bugs returns the bugs that can be planted in Consul. Each is modelled on a past Consul bug or a known pitfall of
+// Raft. A default run should find each, unless its Hunt field names the workload that it needs.
 func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{

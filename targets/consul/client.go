@@ -19,7 +19,7 @@ import (
 // Client talks to one server.
 type Client struct {
 	base     string
-	read     string // query of reads
+	read     string // the query string that selects the consistency of reads
 	http     *http.Client
 	sessions *sessionIDs // shared by all clients: any of them may renew a lease
 }
@@ -33,8 +33,8 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	return c, nil
 }
 
-// newHTTP returns a client of one connection. Go's transport sends a request again only if not a byte
-// of it was written, or if it is a GET.
+// newHTTP returns a client that keeps one connection. Go's transport resends a request only if it is a GET or none of
+// it was written.
 func newHTTP() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		MaxIdleConnsPerHost: 1, DisableCompression: true, ExpectContinueTimeout: time.Second,
@@ -48,11 +48,11 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// entry is a key as Consul tells of it.
+// An entry is a key as Consul's API returns it.
 type entry struct {
 	Key, Session                               string
 	CreateIndex, ModifyIndex, LockIndex, Flags uint64
-	Value                                      []byte // of base64
+	Value                                      []byte // base64 in JSON
 }
 
 func path(key string) string { return "/v1/kv/" + url.PathEscape(key) }
@@ -61,7 +61,7 @@ func path(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	var entries []entry
 	_, err := get(ctx, c.http, c.base, path(key)+c.read, &entries)
-	at := history.Stamp{} // the index that it tells of is that of the key, and of no use to compare keys
+	at := history.Stamp{} // no revision: the response's index belongs to the key, and does not order different keys
 	if err != nil || len(entries) == 0 {
 		return nil, at, err
 	}
@@ -70,8 +70,7 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	return &value, at, nil
 }
 
-// Await waits until a key is not what it was any more, by a blocking query. It reports false if that ended for no such
-// reason.
+// Await makes a blocking query, and reports whether the key changed after version.
 func (c *Client) Await(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (woken bool, err error) {
@@ -92,7 +91,7 @@ func (c *Client) AwaitValue(
 	return &value, history.Stamp{Version: index}, nil
 }
 
-// readQuery returns the options of a read. It blocks until its index is above the given one, unless that is 0.
+// readQuery returns the parameters of a read. With a nonzero index, the read blocks until its index is higher.
 func (c *Client) readQuery(index uint64, patience time.Duration) url.Values {
 	query := url.Values{}
 	if index > 0 {
@@ -111,17 +110,16 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	return history.Stamp{}, err
 }
 
-// CompareAndSet sets a key if it holds old. Consul compares indices, not values: the key is read, and
-// set if nobody has written to it since. No two writes have the same index, so what is set had the
-// value that was read.
+// CompareAndSet sets a key if it holds old. Consul compares indexes, not values, so this reads the key and then writes
+// it if its index is unchanged. Each write has a unique index, so the value is then unchanged too.
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:
-		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was asked but to read
+		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
 	case now == nil || *now != old:
 		if c.read != "?"+string(Consistent) {
-			// It may have been old when the call was made; only that nothing was set is certain.
+			// The read may be stale, so it proves no mismatch, only that nothing was written.
 			return at, fmt.Errorf("%s holds another value, by a read that may be stale: %w", key, harness.ErrNotApplied)
 		}
 		// Proof: a linearizable read, within the call, saw another value.
@@ -129,14 +127,14 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	}
 	set, err := c.put(ctx, path(key)+"?cas="+strconv.FormatUint(at.Version, 10), value)
 	if err == nil && !set {
-		// Proof: the server compared the index, and comparing was all that it did. It says nothing of
-		// the value: the same one may have been written again.
+		// Proof: the comparison of indexes failed. That is no mismatch of values, because the same value may have been
+		// written again.
 		return history.Stamp{}, fmt.Errorf("%s was written to in between: %w", key, harness.ErrNotApplied)
 	}
 	return history.Stamp{}, err
 }
 
-// put makes one PUT and returns what it was answered: true or false.
+// put sends a PUT and parses its boolean response.
 func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
 	said, err := c.send(ctx, path, value)
 	if err != nil {
@@ -145,7 +143,7 @@ func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
 	return strconv.ParseBool(strings.TrimSpace(string(said)))
 }
 
-// send makes one PUT and returns what it was answered.
+// send sends a PUT and returns the response body.
 func (c *Client) send(ctx context.Context, path, body string) ([]byte, error) {
 	return c.request(ctx, http.MethodPut, path, body)
 }
@@ -155,14 +153,14 @@ func (c *Client) request(ctx context.Context, method, path, body string) ([]byte
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
 	}
-	if len(body) > maxValueBytes { // or the server closes the connection on the body, and its answer is lost
+	if len(body) > maxValueBytes { // otherwise the server closes the connection mid-body, and its response is lost
 		r.Header.Set("Expect", "100-continue")
 	}
 	said, _, err := do(c.http, r)
 	return said, err
 }
 
-// get reads JSON. A key that is not there leaves answer as it is.
+// get decodes a JSON response into answer, which it leaves unchanged for a missing key.
 func get(ctx context.Context, c *http.Client, addr, path string, answer any) (index uint64, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+path, nil)
 	if err != nil {
@@ -178,10 +176,10 @@ func get(ctx context.Context, c *http.Client, addr, path string, answer any) (in
 	return index, nil
 }
 
-// maxAnswer bounds what a server can make us read.
+// maxAnswer limits the size of a response.
 const maxAnswer = 64 << 20
 
-// do makes one request. It returns nil for what is not found.
+// do sends one request. It returns a nil body for a missing key.
 func do(c *http.Client, r *http.Request) (said []byte, index uint64, err error) {
 	response, err := harness.DoHTTP(c, r)
 	if err != nil {
@@ -203,5 +201,5 @@ func do(c *http.Client, r *http.Request) (said []byte, index uint64, err error) 
 	case response.StatusCode == http.StatusNotFound && r.Method == http.MethodGet && index > 0:
 		return nil, index, nil
 	}
-	return nil, 0, judge(response.StatusCode, strings.TrimSpace(string(said)))
+	return nil, 0, classify(response.StatusCode, strings.TrimSpace(string(said)))
 }

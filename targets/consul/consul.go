@@ -1,5 +1,5 @@
-// Package consul is Consul's key-value store as a target: how to launch a server, and a client that
-// talks to one server and never tries again.
+// Package consul is the target for Consul's key-value store. It launches servers, and has a client that talks to one
+// server and never retries. Its constructor [New] is meant for users.
 package consul
 
 import (
@@ -34,10 +34,10 @@ const (
 	portHTTP   = "client"
 )
 
-// program is where the official images, and ours, have Consul.
+// program is the path of Consul in the official images and in sunder's.
 const program = "/bin/consul"
 
-// DefaultVersion is what is tested if no version is named.
+// DefaultVersion is the version tested unless another is named.
 const DefaultVersion = "v1.21.0"
 
 // oldest is the first version that can be tested.
@@ -46,7 +46,7 @@ const oldest = "v1.16.0"
 // firstPreVote is the first series that may have hashicorp/raft 1.7, which added pre-votes.
 const firstPreVote = "v1.20.0"
 
-// Entry is Consul in a catalogue.
+// Entry returns the catalogue entry of Consul.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About:     "Consul's key-value store; consul@v1.16.3 picks a version",
@@ -77,11 +77,11 @@ func Entry() harness.TargetEntry {
 	}
 }
 
-// Recipe says how a version of the server is built.
+// Recipe returns the instructions for building a version of the server.
 func Recipe(version string) programs.Recipe {
 	r := programs.Recipe{
 		Name: "consul", Version: version, Module: consulModule, Package: consulModule, Path: program, Clock: true,
-		// Its go.mod replaces this one, and has a requirement that nobody else can resolve.
+		// Consul requires a version of this module that resolves only through a replace directive in its own go.mod.
 		Replace: map[string]string{"github.com/hashicorp/consul-awsauth": "v0.0.0-20220713182709-05ac1c5c2706"},
 	}
 	if semver.Compare(version, "v1.16.3") > 0 {
@@ -90,36 +90,36 @@ func Recipe(version string) programs.Recipe {
 	return r
 }
 
-// Consistency is that of reads, by the names of Consul's documentation.
+// Consistency is a consistency mode for reads, as named in Consul's documentation.
 type Consistency string
 
-// The consistencies of reads.
+// The consistency modes.
 const (
 	// Consistent reads are linearizable: the leader makes sure that it still leads.
 	Consistent Consistency = "consistent"
 	// Default reads trust the leader's lease. They may be stale while leadership changes.
 	Default Consistency = "default"
-	// Stale reads are answered from the state of the server that is asked.
+	// Stale reads are answered from the local state of any server.
 	Stale Consistency = "stale"
 )
 
 // Target launches servers of a Consul cluster.
 type Target struct {
 	Consistency Consistency
-	// LockDelay is for how long nobody can acquire a lock whose session was lost.
+	// LockDelay is how long a lock stays unavailable after its holder's session is lost.
 	LockDelay time.Duration
-	// Others are versions that servers may be restarted as.
+	// Others are the versions with which servers may be restarted.
 	Others []string
-	// Flags are passed to the agent, beside what the placement says.
+	// Flags are passed to the agent in addition to those derived from the placement.
 	Flags []string
 
 	version string
-	env     []string // of servers
+	env     []string // the servers' environment
 	status  *http.Client
 
 	mu    sync.Mutex
-	names map[string]string // of servers, by the address that Raft knows them by, as far as is known
-	// removed are the ids of servers that were removed, by the node's name.
+	names map[string]string // the known node names, by Raft address
+	// removed holds the ID of the last removed server, by node name.
 	removed map[string]string
 	// rewritten are the parts of the log that some server has truncated, or has replaced with a snapshot.
 	rewritten []indexRange
@@ -127,7 +127,7 @@ type Target struct {
 	sessions sessionIDs
 }
 
-// New returns a target with the given consistency of reads; empty is [Consistent].
+// New returns a target for a version of Consul and a consistency mode, which defaults to [Consistent].
 func New(version string, c Consistency, flags []string) (*Target, error) {
 	if err := checkVersion(version); err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 	}, nil
 }
 
-// checkVersion says why a version cannot be tested.
+// checkVersion returns an error if a version cannot be tested.
 func checkVersion(version string) error {
 	switch {
 	case semver.Canonical(version) != version || !semver.IsValid(version):
@@ -156,7 +156,7 @@ func checkVersion(version string) error {
 	return nil
 }
 
-// Close ends the connections that servers were asked on.
+// Close closes the connections for status and maintenance calls.
 func (t *Target) Close() error {
 	t.status.CloseIdleConnections()
 	return nil
@@ -174,9 +174,9 @@ func (t *Target) Caveat() string {
 	}
 }
 
-// Timing implements [harness.Timed]. With a raft_multiplier of 1, a server holds the leader for lost after a second to
-// two without a heartbeat (raft v1.7.0 config.go, HeartbeatTimeout), and heartbeats are a tenth to a fifth of it apart
-// (replication.go:397). Flags may say something else; then it is not known.
+// Timing implements [harness.Timed]. With a raft_multiplier of 1, a server starts an election after one to two seconds
+// without a heartbeat (raft v1.7.0 config.go, HeartbeatTimeout), and heartbeats are 100 to 200 ms apart
+// (replication.go:397). The timing is unknown if Flags may have changed it.
 func (t *Target) Timing() history.Timing {
 	for _, flag := range t.Flags {
 		if strings.Contains(flag, "raft") || strings.HasPrefix(strings.TrimLeft(flag, "-"), "config") {
@@ -189,9 +189,9 @@ func (t *Target) Timing() history.Timing {
 // Ports implements [harness.Target].
 func (t *Target) Ports() []string { return []string{portRPC, portGossip, portHTTP} }
 
-// settings let a cluster survive that several servers are down at a time, take snapshots in a short
-// run, verify their logs, and elect as fast as Consul can. With dead servers cleaned up by autopilot, rolling kills
-// can lose the quorum for good (consul issue 8118).
+// settings make a cluster survive several servers being down at once, take snapshots during a short run, verify its
+// logs, and elect as fast as Consul allows. Autopilot's cleanup of dead servers is off, because rolling kills could
+// otherwise lose the quorum permanently (consul issue 8118).
 const settings = `
 performance { raft_multiplier = 1 }
 autopilot {
@@ -259,7 +259,7 @@ func nodeID(name string, incarnation int) string {
 }
 
 func hostOf(addr string) string {
-	host, _, _ := net.SplitHostPort(addr) // what a fleet gives is an address
+	host, _, _ := net.SplitHostPort(addr) // a fleet's addresses are well-formed
 	return host
 }
 
@@ -293,17 +293,17 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	return said.Term, true
 }
 
-// tells are what hashicorp/raft logs of elections and snapshots (raft.go; in lower case since v1.3).
-var tells = map[string]string{
+// logEvents maps hashicorp/raft's log messages to protocol events (raft.go; in lower case since v1.3).
+var logEvents = map[string]string{
 	"entering candidate state":  history.ToldCandidate,
 	"entering follower state":   history.ToldFollower,
 	"installed remote snapshot": history.ToldInstalledSnapshot,
 }
 
 // Tells implements [harness.Teller].
-func (t *Target) Tells() []string { return slices.Sorted(maps.Values(tells)) }
+func (t *Target) Tells() []string { return slices.Sorted(maps.Values(logEvents)) }
 
-// Tell implements [harness.Teller]. Who votes for whom, hashicorp/raft does not log.
+// Tell implements [harness.Teller]. hashicorp/raft does not log votes.
 func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	var said struct {
 		Message string `json:"@message"`
@@ -313,11 +313,11 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	if json.Unmarshal(line, &said) != nil || !strings.HasSuffix(said.Module, ".raft") {
 		return told, false
 	}
-	told = history.Told{What: tells[strings.ToLower(said.Message)], Term: said.Term}
+	told = history.Told{What: logEvents[strings.ToLower(said.Message)], Term: said.Term}
 	switch {
 	case said.Message == "pre-vote successful, starting election":
 		told.What = history.ToldCandidate
-	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, with a term that may never be
+	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
 		return history.Told{}, false
 	}
 	return told, told.What != ""
@@ -329,8 +329,8 @@ func (t *Target) preVotes() bool {
 	return has(t.version) || slices.ContainsFunc(t.Others, has)
 }
 
-// self is what an agent says of itself, as far as it matters here.
-type self struct {
+// agentSelf has the relevant fields of the response to /v1/agent/self.
+type agentSelf struct {
 	Config struct{ Version string }
 	Member struct {
 		Addr string
@@ -367,7 +367,7 @@ func (t *Target) Can() []harness.Capability {
 	return can
 }
 
-// Needs implements [harness.Needer]: members tell each other where they are, so that each has one address for all.
+// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
 func (t *Target) Needs() []harness.Capability {
 	needs := []harness.Capability{harness.NodeAddress, harness.NodeProgram}
 	if len(t.Others) > 0 {
@@ -378,7 +378,7 @@ func (t *Target) Needs() []harness.Capability {
 
 // Checkers implements [harness.Judged].
 func (t *Target) Checkers() []string {
-	if t.Consistency == Stale { // what is left of the promise is judged, too: a server does not forget
+	if t.Consistency == Stale { // stale reads are still monotonic on each server
 		return []string{"state", "leader", "session"}
 	}
 	return []string{"state", "leader"}
@@ -389,10 +389,10 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return harness.KnowsLeader(ctx, t, n)
 }
 
-// Status implements [harness.Reporter]. The answer is vague: Raft's Stats reads state and term one after
-// the other, so a leader that steps down in between says that it leads the term of its successor.
+// Status implements [harness.Reporter]. It is marked Vague because Raft's Stats does not read state and term
+// atomically: a leader that steps down in between appears to lead its successor's term.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	var s self
+	var s agentSelf
 	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s); err != nil {
 		return history.Status{}, err
 	}
@@ -413,13 +413,13 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 
 // VersionOf implements [harness.VersionTeller].
 func (t *Target) VersionOf(ctx context.Context, n harness.Node) (string, error) {
-	var s self
+	var s agentSelf
 	_, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s)
 	return "v" + s.Config.Version, err
 }
 
-// name learns the name of a server by its address and returns that of another one: the address until
-// it has been asked itself, and empty if there is none.
+// name records the node name for the address self, and returns the node name for the address other. It returns other
+// itself if that server has not been seen yet.
 func (t *Target) name(self, name, other string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -44,7 +44,7 @@ func TestWhichAnswersAreProofs(t *testing.T) {
 		{502, "No cluster leader", false},
 		{503, "", false},
 	} {
-		require.Equal(t, c.proof, errors.Is(judge(c.code, c.message), harness.ErrNotApplied), "%d %s", c.code, c.message)
+		require.Equal(t, c.proof, errors.Is(classify(c.code, c.message), harness.ErrNotApplied), "%d %s", c.code, c.message)
 	}
 	for _, o := range proofs {
 		require.Greater(t, len(o.why), 20, o.message)
@@ -160,7 +160,7 @@ func TestStatusAndHash(t *testing.T) {
 	require.Equal(t, uint64(12), h.Revision)
 	require.Contains(t, h.Sum, "of 1 keys")
 	_, err = target.Hash(t.Context(), n, 3)
-	require.ErrorContains(t, err, "not that of the server itself")
+	require.ErrorContains(t, err, "is not local: the server has applied only")
 	_, err = target.Hash(t.Context(), n, 3)
 	require.Error(t, err)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Hash implements [harness.Hasher] by a hash of all keys, with their indices, flags and locks, as the server itself has
-// them now. Consul cannot tell of the past.
+// Hash implements [harness.Hasher] over the server's local keys, with their indexes, flags and locks. Consul keeps no
+// history, so the revision is ignored.
 func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
 	var entries []entry
 	index, err := t.local(ctx, n, "/v1/kv/?recurse&stale", &entries)
@@ -49,11 +49,11 @@ func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash,
 	}, nil
 }
 
-// hashMembers hashes Raft's configuration. A server reports the newest one in its log, committed or not, so that counts
-// only while all of its log is committed. The figures of one answer are not of one moment, hence the second answer.
+// hashMembers hashes Raft's configuration. A server reports its latest one, committed or not, so the whole log must be
+// committed. The fields of one response are not read atomically, so a second one confirms that the log did not grow.
 func (t *Target) hashMembers(ctx context.Context, n harness.Node) (history.Hash, error) {
-	var before, after self
-	for _, s := range []*self{&before, &after} {
+	var before, after agentSelf
+	for _, s := range []*agentSelf{&before, &after} {
 		if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", s); err != nil {
 			return history.Hash{}, err
 		}
@@ -61,9 +61,9 @@ func (t *Target) hashMembers(ctx context.Context, n harness.Node) (history.Hash,
 	raft := before.Stats.Raft
 	index, err := strconv.ParseUint(raft.CommitIndex, 10, 64)
 	if err != nil || raft.LastLogIndex != raft.CommitIndex || after.Stats.Raft.LastLogIndex != raft.CommitIndex {
-		return history.Hash{}, fmt.Errorf("the log goes on after commit index %q", raft.CommitIndex)
+		return history.Hash{}, fmt.Errorf("the log has entries after commit index %q", raft.CommitIndex)
 	}
-	// Each server bootstraps with the members in an order of its own. The text is "[{Suffrage:Voter ID:...} {...}]".
+	// Each server bootstraps with the members in a different order. The text is "[{Suffrage:Voter ID:...} {...}]".
 	members := strings.Split(strings.Trim(raft.Configuration, "[{}]"), "} {")
 	slices.Sort(members)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", members))
@@ -76,13 +76,13 @@ func (t *Target) local(ctx context.Context, n harness.Node, path string, answer 
 	if err != nil {
 		return 0, err
 	}
-	// A server that has heard nothing from the leader since it started answers with what the leader says.
-	var s self
+	// A server that has not heard from the leader since it started forwards even stale reads.
+	var s agentSelf
 	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s); err != nil {
 		return 0, err
 	}
 	if applied, err := strconv.ParseUint(s.Stats.Raft.AppliedIndex, 10, 64); err != nil || applied < index {
-		return 0, fmt.Errorf("the state at index %d is not that of the server itself, which has applied %q", index,
+		return 0, fmt.Errorf("the state at index %d is not local: the server has applied only %q", index,
 			s.Stats.Raft.AppliedIndex)
 	}
 	return index, nil

@@ -50,5 +50,5 @@ func TestHashParts(t *testing.T) {
 	require.NotEqual(t, first[0].Sum, other[0].Sum)
 	require.NotEqual(t, first[1].Sum, other[1].Sum)
 	_, err = parts("release", "[{ID:a} {ID:b}]", 41)
-	require.ErrorContains(t, err, "the log goes on")
+	require.ErrorContains(t, err, "the log has entries after commit index")
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// sessionNode is the catalog node that the workloads' sessions belong to. A session ends when its node is deregistered,
-// whatever its TTL, and a new leader deregisters the servers that gossip has not told it about. It leaves a node
-// without a serf check alone (agent/consul/leader.go, reconcileReaped).
+// sessionNode is the catalog node that owns the workloads' sessions. A session ends when its node is deregistered,
+// whatever its TTL, and a new leader deregisters servers that it has not yet seen in gossip. It ignores a node without
+// a serf check, such as this one (agent/consul/leader.go, reconcileReaped).
 const sessionNode = "sunder-leases"
 
 // sessionRequest is the request for a session. It uses no health checks, so that only its TTL or a client ends it.
@@ -60,8 +60,8 @@ func (s *sessionIDs) forget(l leaseName) {
 	delete(s.ids, l)
 }
 
-// Grant sets a key, if no session holds it, by a session of its own. That is lost between its TTL and twice its TTL
-// after it was renewed last, as Consul documents.
+// Grant creates a session and acquires the key with it, unless another session holds the key. Consul documents that a
+// session expires between one and two TTLs after its last renewal.
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
 	id, err := c.createSession(ctx, sessionRequest{TTL: ttl.String(), Behavior: "delete", LockDelay: "0s"})
 	if err != nil {
@@ -72,10 +72,10 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	set, err := c.put(ctx, path(key)+"?acquire="+url.QueryEscape(id), strconv.FormatUint(value, 10))
 	switch {
 	case err != nil && isInvalidSession(err):
-		// Proof: it is said when nothing is set (kvs_endpoint.go, state/kvs.go).
+		// Proof: this error comes before any write (kvs_endpoint.go, state/kvs.go).
 		err = harness.Refusal{Reason: history.Gone}
 	case err == nil && !set:
-		// Proof: another session holds the key, and finding that was all that was done. The session holds nothing.
+		// Proof: another session holds the key, so nothing was written. The new session stays unused.
 		err = harness.Refusal{Reason: history.Taken}
 	case err == nil:
 		return ttl, nil
@@ -111,8 +111,8 @@ func (c *Client) createSession(ctx context.Context, s sessionRequest) (string, e
 	return made.ID, nil
 }
 
-// KeepAlive renews the session of a lease by its remembered ID. Consul does not confirm leadership for a renewal, and a
-// consistent read before it would hide that. Only the ID of a lease that another process was granted is read.
+// KeepAlive renews a lease's session by its remembered ID. Consul does not confirm leadership for a renewal, and a
+// preceding consistent read would hide that. The ID is therefore read only for a lease that another process created.
 func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
 	session, ok := c.sessions.get(leaseName{key, value})
 	if !ok {
@@ -141,7 +141,7 @@ func (c *Client) Revoke(ctx context.Context, key string, value uint64) error {
 	return err
 }
 
-// session returns the session that holds a key with a value. Its errors are proofs: it only reads.
+// session returns the session that holds a key with the given value. It only reads, so its errors are definite.
 func (c *Client) session(ctx context.Context, key string, value uint64) (string, error) {
 	var entries []struct {
 		Session string
@@ -156,7 +156,7 @@ func (c *Client) session(ctx context.Context, key string, value uint64) (string,
 	return entries[0].Session, nil
 }
 
-// isNoSession reports whether an error says that there is no such session: so says the leader, which has looked.
+// isNoSession reports whether err is the leader's response for an unknown session.
 func isNoSession(err error) bool { return strings.Contains(err.Error(), "Session id '") }
 
 // isInvalidSession reports whether an error says that a lock was refused because its session does not exist.

@@ -15,9 +15,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Locker implements [harness.Locking] by Consul's own client, as users do: a session that is renewed, and a key that is
-// acquired with it (api.Lock). A client talks to one server, as those of Consul do to the agent beside them, and waits
-// for its answers without a limit: that is the client's default.
+// Locker implements [harness.Locking] the way applications do, with api.Lock from Consul's client: a renewed session
+// that acquires a key. As with a local agent, the client talks to one server, and by default it has no timeout.
 func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
 	link := &closableTransport{}
 	c, err := api.NewClient(&api.Config{
@@ -29,8 +28,8 @@ func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Lo
 	return &locker{client: c, link: link, ttl: ttl, delay: t.LockDelay}, nil
 }
 
-// DefaultLockDelay is for how long nobody can acquire a lock whose session was lost, so that the former holder learns
-// of it first. Consul's own default, 15 s, is a large part of a run.
+// DefaultLockDelay is how long a lock stays unavailable after its holder's session is lost, so that the holder finds
+// out first. Consul's own default of 15 s would take up much of a run.
 const DefaultLockDelay = time.Second
 
 // locker makes a session for each lock that it acquires.
@@ -40,7 +39,7 @@ type locker struct {
 	ttl, delay time.Duration
 }
 
-// lockWait is how long one look at a lock that another client holds waits for a change.
+// lockWait is the timeout of each blocking query for a lock that another client holds.
 const lockWait = 500 * time.Millisecond
 
 // Acquire implements [harness.Locker]. The token is the lock's LockIndex, which grows each time that it is acquired.
@@ -62,7 +61,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	query := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	pair, _, err := l.client.KV().Get(name, query)
 	if err == nil && (pair == nil || pair.Session == "" || string(pair.Value) != mine) {
-		err = errors.New("it is lost already, and the token is another holder's")
+		err = errors.New("the lock was lost before its token could be read")
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("token of %s: %w", name, err), lock.Unlock())
@@ -70,8 +69,8 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	return &tenure{lock: lock, token: pair.LockIndex, lost: lost}, nil
 }
 
-// Close implements [harness.Locker]: sessions that are renewed no more end by themselves. Consul's client renews the
-// session of a lock until it is unlocked, so Close cuts the client off.
+// Close implements [harness.Locker] by letting the sessions expire. Consul's client renews a session until its lock is
+// released, so Close disconnects the client.
 func (l *locker) Close(context.Context) error {
 	l.link.closed.Store(true)
 	l.link.CloseIdleConnections()
@@ -92,7 +91,7 @@ func (t *closableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.Transport.RoundTrip(r)
 }
 
-// tenure is a key that is acquired.
+// A tenure is a held lock.
 type tenure struct {
 	lock  *api.Lock
 	token uint64

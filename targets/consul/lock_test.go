@@ -66,7 +66,7 @@ func TestTheTokenIsOurs(t *testing.T) {
 		require.NoError(t, err)
 		held, err := l.Acquire(t.Context(), "a")
 		if stolen {
-			require.ErrorContains(t, err, "the token is another holder's")
+			require.ErrorContains(t, err, "the lock was lost before its token could be read")
 			continue
 		}
 		require.NoError(t, err)

@@ -10,15 +10,15 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// peer is a server that Raft counts with, as Consul tells of it.
+// A peer is a server in Raft's configuration, as Consul's API returns it.
 type peer struct {
 	ID      string
 	Address string
 	Voter   bool
 }
 
-// RemoveMember implements [harness.Membered], as 'consul operator raft remove-peer' does it, by the server's id: a
-// request that is delivered late must not remove the one that comes in its place.
+// RemoveMember implements [harness.Membered] like 'consul operator raft remove-peer'. It uses the server's ID, so that
+// a delayed request cannot remove the replacement.
 func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	known, err := t.peer(ctx, asked, m)
 	if err != nil {
@@ -32,8 +32,8 @@ func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness
 		t.forget(known.ID, m)
 		return nil
 	}
-	// The leader also reports a configuration that is not committed yet, and that may be lost with the leader
-	// (hashicorp/raft, GetConfiguration). If an entry after it is committed, so is the configuration.
+	// The leader also reports an uncommitted configuration, which may be lost with it (hashicorp/raft,
+	// GetConfiguration). Committing a later entry commits the configuration too.
 	if err := t.operate(ctx, http.MethodDelete, asked, "/v1/kv/sunder/nothing"); err != nil {
 		return fmt.Errorf("remove %s: %w", m.Name, err)
 	}
@@ -43,10 +43,10 @@ func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness
 	return err
 }
 
-// AddMember implements [harness.Membered]: there is nothing to ask for. The leader adds a server that joins by gossip.
+// AddMember implements [harness.Membered]. It does nothing, because the leader adds any server that joins by gossip.
 func (t *Target) AddMember(context.Context, harness.Node, harness.Member) error { return nil }
 
-// PromoteMember implements [harness.Membered]: the leader promotes a server that has been healthy for a while.
+// PromoteMember implements [harness.Membered]. It only checks, because the leader promotes healthy servers by itself.
 func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	known, err := t.peer(ctx, asked, m)
 	switch {
@@ -60,7 +60,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 	return nil
 }
 
-// forget notes that a server was removed, and forgotten tells whether one was.
+// forget records that a server was removed, and forgotten reports whether one was.
 func (t *Target) forget(id string, m harness.Member) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -73,7 +73,7 @@ func (t *Target) forgotten(id string, m harness.Member) bool {
 	return t.removed[m.Name] == id
 }
 
-// peer asks the leader, by way of a server, for the server at an address among those of Raft; nil if there is none.
+// peer returns the Raft peer at m's address, or nil. The asked server forwards the query to the leader.
 func (t *Target) peer(ctx context.Context, asked harness.Node, m harness.Member) (*peer, error) {
 	var said struct{ Servers []peer }
 	if _, err := get(ctx, t.status, asked.Addr(portHTTP), "/v1/operator/raft/configuration", &said); err != nil {

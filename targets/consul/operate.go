@@ -10,22 +10,22 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Operate implements [harness.Operated], as 'consul operator raft transfer-leader' and 'consul snapshot save' do it.
+// Operate implements [harness.Operated] like 'consul operator raft transfer-leader' and 'consul snapshot save'.
 func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
 	switch what {
-	case harness.MoveLeader: // a follower would ask the leader
+	case harness.MoveLeader: // a follower forwards it to the leader
 		return t.operate(ctx, http.MethodPost, n, "/v1/operator/raft/transfer-leader")
 	case harness.SaveSnapshot:
 		err := t.operate(ctx, http.MethodGet, n, "/v1/snapshot?stale")
-		if err != nil { // nothing is changed by it: an error means that there is none
+		if err != nil { // a snapshot changes nothing, so any error is a definite failure
 			err = fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 		}
 		return err
 	}
-	return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was asked
+	return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
 }
 
-// operate makes one request and reads the answer to its end, whatever is in it.
+// operate sends one request and discards the response body.
 func (t *Target) operate(ctx context.Context, method string, n harness.Node, path string) error {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+n.Addr(portHTTP)+path, nil)
 	if err != nil {
@@ -37,7 +37,7 @@ func (t *Target) operate(ctx context.Context, method string, n harness.Node, pat
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		said, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // what there is
+		said, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // a partial body will do for the error
 		err := fmt.Errorf("%s: %q", response.Status, said)
 		if response.StatusCode == http.StatusNotFound || response.StatusCode == http.StatusMethodNotAllowed {
 			return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // versions before 1.15 do not have it
@@ -45,7 +45,7 @@ func (t *Target) operate(ctx context.Context, method string, n harness.Node, pat
 		return err
 	}
 	if _, err := io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)); err != nil {
-		return errors.New("the answer ended before its end: " + err.Error())
+		return errors.New("the response was truncated: " + err.Error())
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ const (
 	maxTxnOps     = 128
 )
 
-// Tree sends a request of the workload tree.
+// Tree sends a request of the tree workload, with its keys under root.
 func (c *Client) Tree(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
 	switch op := r.Ops[0]; {
 	case r.Txn:
@@ -44,7 +44,7 @@ func (c *Client) Tree(ctx context.Context, root string, r kvtree.Request) (a kvt
 	return a, err
 }
 
-// relative returns an entry as the history has it.
+// relative converts an entry for the history, with its key relative to root.
 func (e entry) relative(root string) kvtree.Entry {
 	return kvtree.Entry{
 		Key: strings.TrimPrefix(e.Key, root), Value: string(e.Value), Flags: e.Flags, Session: e.Session,
@@ -177,15 +177,15 @@ func (c *Client) treeSession(ctx context.Context, op kvtree.Op, flaw kvtree.Flaw
 	return kvtree.Answer{Session: id}, err
 }
 
-// destroyAndConfirm ends a session. Consul acknowledges that without a quorum if the leader does not find the session,
-// which a deposed or a new leader may not. So the outcome is known only once a consistent read finds no session.
+// destroyAndConfirm ends a session. A leader that does not find the session acknowledges without a quorum, and a
+// deposed or new leader may miss it. The outcome is therefore known only once a consistent read finds no session.
 func (c *Client) destroyAndConfirm(ctx context.Context, id string) error {
 	if _, err := c.send(ctx, "/v1/session/destroy/"+url.PathEscape(id), ""); err != nil {
 		return err
 	}
 	var left []struct{ ID string }
 	if _, err := get(ctx, c.http, c.base, "/v1/session/info/"+url.PathEscape(id)+"?consistent", &left); err != nil {
-		return errors.New("confirm the end of a session: " + err.Error()) // not wrapped: it proves nothing of the write
+		return errors.New("confirm the end of a session: " + err.Error()) // not wrapped, because the write may have applied
 	}
 	if len(left) > 0 {
 		return errors.New("the session still exists after its destruction was acknowledged")

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// operation is one of a transaction, as /v1/txn takes it.
+// An operation is one element of a request to /v1/txn.
 type operation struct{ KV kvOperation }
 
 type kvOperation struct {
@@ -25,7 +25,7 @@ type kvOperation struct {
 	Session   string `json:",omitempty"`
 }
 
-// ReadAll returns what keys hold at one moment.
+// ReadAll reads several keys atomically.
 func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
 	var ops []operation
 	for _, key := range keys {
@@ -45,8 +45,7 @@ func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 	return held, newest(said), nil
 }
 
-// newest is the newest version among the results of a transaction: what it made, or was there when it read. The API
-// tells of no revision of the whole store here.
+// newest returns the highest version among a transaction's results. The API reports no store-wide revision here.
 func newest(results []struct{ KV entry }) (at history.Stamp) {
 	for _, r := range results {
 		at.Version = max(at.Version, r.KV.ModifyIndex)
@@ -54,7 +53,7 @@ func newest(results []struct{ KV entry }) (at history.Stamp) {
 	return at
 }
 
-// WriteAll sets keys if all that was read has not changed since.
+// WriteAll sets keys atomically if none of the keys in read has changed.
 func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
 	var ops []operation
 	for _, kv := range read {
@@ -79,7 +78,7 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 	return newest(said), err
 }
 
-// txn makes a transaction. All of it is done, or nothing.
+// txn executes an atomic transaction.
 func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]struct{ KV entry }, error) {
 	body, err := json.Marshal(ops)
 	if err != nil {
@@ -88,7 +87,7 @@ func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]stru
 	said, err := c.send(ctx, "/v1/txn"+query, string(body))
 	switch {
 	case err != nil && strings.HasPrefix(err.Error(), fmt.Sprint(http.StatusConflict)):
-		// Proof: an operation of it failed, and it was rolled back (txn_endpoint.go).
+		// Proof: an operation failed and the transaction was rolled back (txn_endpoint.go).
 		return nil, harness.Refusal{Reason: history.Conflict}
 	case err != nil:
 		return nil, err

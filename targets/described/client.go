@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Client calls one member by HTTP. It never retries, and follows no redirect: that would be a call to another member.
+// Client calls one member over HTTP. It never retries and follows no redirects, which would call another member.
 type Client struct {
 	description Description
 	base        string
@@ -24,9 +24,8 @@ type Client struct {
 }
 
 func newClient(d Description, addr string) *Client {
-	// One connection, kept: a process has one call open at a time. Go's transport sends a request again only if not a byte
-	// of it was written, or if it is a GET, which only reads are. What HTTP_PROXY says does not matter: traffic goes to
-	// members alone.
+	// One connection suffices, because a client makes one call at a time. Go's transport resends a request only if none
+	// of it was written or it is a GET, and only reads use GET. HTTP_PROXY is ignored, so traffic goes only to members.
 	transport := &http.Transport{MaxIdleConnsPerHost: 1, DisableCompression: true}
 	return &Client{d, "http://" + addr, transport, http.Client{
 		Transport:     transport,
@@ -50,13 +49,13 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	case slices.Contains(r.Absent, code):
 		return nil, history.Stamp{}, nil
 	case !slices.Contains(r.OK, code):
-		return nil, history.Stamp{}, verdict(r, code, body)
+		return nil, history.Stamp{}, statusError(r, code, body)
 	case r.Value == "":
-		return found(string(body)), history.Stamp{}, nil
+		return normalize(string(body)), history.Stamp{}, nil
 	}
-	value, err := at(body, r.Value)
+	value, err := jsonAt(body, r.Value)
 	if value != nil {
-		value = found(*value)
+		value = normalize(*value)
 	}
 	return value, history.Stamp{}, err
 }
@@ -66,7 +65,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	r := c.description.Write
 	code, body, err := c.ask(ctx, r, Call{Key: key, Value: value})
 	if err == nil && !slices.Contains(r.OK, code) {
-		err = verdict(r, code, body)
+		err = statusError(r, code, body)
 	}
 	return history.Stamp{}, err
 }
@@ -81,18 +80,18 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	switch {
 	case err != nil:
 	case slices.Contains(r.Mismatch, code):
-		err = harness.Refusal{Reason: history.Mismatch} // as the description says
+		err = harness.Refusal{Reason: history.Mismatch} // the description defines this status as a mismatch
 	case !slices.Contains(r.OK, code):
-		err = verdict(*r, code, body)
+		err = statusError(*r, code, body)
 	}
 	return history.Stamp{}, err
 }
 
-// verdict makes an error of an answer that is no yes.
-func verdict(r Request, code int, body []byte) error {
+// statusError converts an unsuccessful status to an error.
+func statusError(r Request, code int, body []byte) error {
 	err := fmt.Errorf("%d: %s", code, shortened(bytes.TrimSpace(body)))
 	if slices.Contains(r.Failed, code) {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // as the description says
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the description defines this status as a definite failure
 	}
 	return err
 }
@@ -107,7 +106,7 @@ func (c *Client) ask(ctx context.Context, r Request, call Call) (code int, answe
 	return c.do(ctx, r.Method, path, body)
 }
 
-// maxAnswer bounds what a member can make us read.
+// maxAnswer limits the size of a response.
 const maxAnswer = 1 << 20
 
 func (c *Client) do(ctx context.Context, method, path, body string) (code int, answer []byte, err error) {

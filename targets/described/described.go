@@ -1,6 +1,7 @@
-// Package described is a target that a YAML file describes: which program a member is, how it is started, and how
-// clients call it: by HTTP, by a driver program, or, if it was written for Maelstrom, by that one's messages. A system
-// in any language is tested so, without a line of Go.
+// Package described tests a system in any language from a YAML file, without Go code. It is meant for users.
+//
+// The file names the program of a member, says how to start it, and says how clients call it: over HTTP, through a
+// driver program, or with Maelstrom's messages. [Read] loads the file and [New] turns it into a target.
 package described
 
 import (
@@ -23,80 +24,83 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
-// Description is what a file says of a system.
+// A Description is the content of a target's YAML file.
 type Description struct {
-	// Name is what runs call it; that of the file if it is empty.
+	// Name is the target's name in runs. It defaults to the file's name.
 	Name string `yaml:"name"`
 	// Program is a path, relative to the file if it has a slash, or the name of a program on PATH.
 	Program string `yaml:"program"`
 	// Arguments are templates over [Member].
 	Arguments   []string          `yaml:"arguments"`
 	Environment map[string]string `yaml:"environment"`
-	// Files are written below the member's data directory before each start, by their paths there: templates, too.
+	// Files maps paths in the member's data directory to templates. They are written before each start.
 	Files map[string]string `yaml:"files"`
-	// Ports are what a member listens on: the first is where members talk to each other, and "client" is where clients
-	// call. Nothing said is peer and client.
+	// Ports names the ports that a member listens on. Members use the first among themselves, and clients use "client".
+	// The default is "peer" and "client".
 	Ports []string `yaml:"ports"`
-	// SameAddresses says that all members must see a member at the same address, as those must that tell each other
-	// addresses: such a system is run in network namespaces, and not behind proxies.
+	// SameAddresses requires every member to have one address for all its peers, as systems do that exchange addresses.
+	// Such a system runs in network namespaces, not behind proxies.
 	SameAddresses bool `yaml:"same_addresses"`
-	// Ready is the path that a member answers with status 200 once it serves. If it is empty, a member counts as serving
-	// once it accepts connections.
+	// Ready is the HTTP path that returns status 200 once a member serves. If it is empty, a member is ready once it
+	// accepts connections.
 	Ready string `yaml:"ready"`
-	// ReadyLog is a regular expression for the line that a member logs, at each start, once it serves.
+	// ReadyLog is a regular expression for the line that a member logs once it serves, after every start.
 	ReadyLog string `yaml:"ready_log"`
-	// Volatile says that members keep nothing on disk, so that they are not killed.
+	// Volatile marks members that keep nothing on disk and therefore must not be killed.
 	Volatile bool `yaml:"volatile"`
-	// Driver is a program that calls members, if Read and Write do not say how.
+	// Driver is a program that calls members. It is an alternative to Read, Write and CAS.
 	Driver *Driver `yaml:"driver"`
-	// Maelstrom names the workload that the program was written for, if it was written for Maelstrom: lin-kv,
-	// txn-list-append or txn-rw-register.
+	// Maelstrom is the workload of a program written for Maelstrom: lin-kv, txn-list-append or txn-rw-register.
 	Maelstrom string  `yaml:"maelstrom"`
 	Read      Request `yaml:"read"`
 	Write     Request `yaml:"write"`
-	// CAS sets a key if it holds a value; nil if the system cannot do that.
+	// CAS is the compare-and-set request, or nil if the system has none.
 	CAS    *Request `yaml:"cas"`
 	Status *Status  `yaml:"status"`
-	// Claim is a regular expression for the line that a member logs when it becomes leader. Its group is the term.
+	// Claim is a regular expression for the line that a member logs when it becomes leader. Its one group captures the
+	// term.
 	Claim string `yaml:"claim"`
-	// SingleLeader says that the system relies on one leader at a time, whatever the terms: nobody refuses a deposed one.
+	// SingleLeader marks a system that does not fence deposed leaders, so two leaders at once are an error even in
+	// different terms.
 	SingleLeader bool `yaml:"single_leader"`
 
-	dir             string // of the file
+	dir             string // the file's directory
 	claim, readyLog *regexp.Regexp
 }
 
-// Request is how a client asks for one operation. Path and Body are templates over [Call].
+// Request describes the HTTP request for one operation. Path and Body are templates over [Call].
 type Request struct {
 	Method string `yaml:"method"`
 	Path   string `yaml:"path"`
 	Body   string `yaml:"body"`
-	// Value is where in a JSON answer the value is, such as "node.value"; if it is empty, it is the whole answer.
+	// Value is the path of the value in a JSON response, such as "node.value". If it is empty, the whole body is the
+	// value.
 	Value string `yaml:"value"`
-	// OK lists the statuses that mean success; if it is empty, that is 200. Absent, of a read, means that there is no
-	// such key. Mismatch, of a cas, means that the key holds another value. Failed means that nothing was done, and
-	// nothing will be. Any other status leaves the operation in doubt.
+	// These lists classify status codes. OK means success, and defaults to 200. Absent means that a read found no key.
+	// Mismatch means that a CAS found another value. Failed means that the request did not and never will take effect.
+	// Any other status leaves the outcome unknown.
 	OK       []int `yaml:"ok"`
 	Absent   []int `yaml:"absent"`
 	Mismatch []int `yaml:"mismatch"`
 	Failed   []int `yaml:"failed"`
 }
 
-// Status is where a member says in JSON how it fares. Role, Term and Leader are where in the answer they are.
+// Status describes a member's JSON status endpoint. Role, Term and Leader are paths in the response.
 type Status struct {
 	Path string `yaml:"path"`
-	// Role is of interest if it is "leader", in any case. If it is empty, the leader is who says so of itself.
+	// Role locates a string that is "leader", in any letter case, on the leader. If Role is empty, a member leads if it
+	// names itself as the leader.
 	Role   string `yaml:"role"`
 	Term   string `yaml:"term"`   // a number
 	Leader string `yaml:"leader"` // the name of a node, or null
-	// Exact says that role and term are of one moment, so that a leader's status is a claim to its term.
+	// Exact promises that role and term are read atomically, so that a leader's status proves that it led that term.
 	Exact bool `yaml:"exact"`
 }
 
-// mostDrivers is how many clients default runs have that are processes of an interpreter each.
-const mostDrivers = 12
+// maxDrivers limits the clients of a default run with a driver, because each client is a process.
+const maxDrivers = 12
 
-// workloads are those that default runs draw one of; nil leaves it to the command line.
+// workloads returns the workloads that a default run chooses from, or nil for the command line's default.
 func (d *Description) workloads() []string {
 	if made, ok := transacts[d.Maelstrom]; ok {
 		return []string{made.workload}
@@ -106,12 +110,12 @@ func (d *Description) workloads() []string {
 
 func (d *Description) mostClients() int {
 	if d.Driver != nil {
-		return mostDrivers
+		return maxDrivers
 	}
 	return 0
 }
 
-// Entry returns the entry of the system that a file describes.
+// Entry reads a description and returns the target's name and catalogue entry.
 func Entry(path string) (name string, e harness.TargetEntry, err error) {
 	d, err := Read(path)
 	if err != nil {
@@ -126,7 +130,7 @@ func Entry(path string) (name string, e harness.TargetEntry, err error) {
 	}, nil
 }
 
-// Read reads a file.
+// Read reads and validates a description.
 func Read(path string) (*Description, error) {
 	text, err := yamlfile.Read(path)
 	if err != nil {
@@ -135,7 +139,7 @@ func Read(path string) (*Description, error) {
 	return Parse(path, text)
 }
 
-// Parse reads the text of a file. An error says in which line and column what is wrong.
+// Parse validates the text of the description at path. Errors include the line and column.
 func Parse(path string, text []byte) (*Description, error) {
 	text, err := yamlfile.Check(path, text)
 	if err != nil {
@@ -159,15 +163,15 @@ func Parse(path string, text []byte) (*Description, error) {
 		d.checkRequests, d.checkExpressions,
 	} {
 		if field, err := check(); err != nil {
-			return nil, place(path, text, field, err)
+			return nil, withPosition(path, text, field, err)
 		}
 	}
 	return d, nil
 }
 
-// place says where in the file something is wrong.
-func place(path string, text []byte, field string, err error) error {
-	for here := field; here != ""; { // or where it is missing
+// withPosition adds the position of a field in the file to err.
+func withPosition(path string, text []byte, field string, err error) error {
+	for here := field; here != ""; { // for a missing field, use its nearest parent
 		if line, column := yamlfile.Locate(text, here); line > 0 {
 			return fmt.Errorf("%s:%d:%d: %s: %w", path, line, column, field, err)
 		}
@@ -176,22 +180,22 @@ func place(path string, text []byte, field string, err error) error {
 	return fmt.Errorf("%s: %s: %w", path, field, err)
 }
 
-// checkCalls checks that it is said in one way how clients call.
+// checkCalls checks that the description has exactly one way for clients to call members.
 func (d *Description) checkCalls() (field string, err error) {
 	byHTTP := d.Read.Method != "" || d.Write.Method != "" || d.CAS != nil
 	switch {
 	case d.Driver != nil && d.Maelstrom != "":
 		return "maelstrom", errors.New("a program for Maelstrom needs no driver")
 	case byHTTP && d.Driver != nil:
-		return "driver", errors.New("either it calls members, or read, write and cas say how they are called by HTTP")
+		return "driver", errors.New("use either a driver or the HTTP requests read, write and cas")
 	case byHTTP && d.Maelstrom != "":
-		return "maelstrom", errors.New("a program for Maelstrom is called by its messages; read, write and cas are of HTTP")
+		return "maelstrom", errors.New("a program for Maelstrom cannot have the HTTP requests read, write and cas")
 	case d.Maelstrom != "" && d.Status != nil:
-		return "status", errors.New("a program for Maelstrom does not say how it fares")
+		return "status", errors.New("a program for Maelstrom has no status")
 	case d.Maelstrom != "" && d.Ready != "":
 		return "ready", errors.New("a program for Maelstrom is ready once it has answered init")
 	case d.Maelstrom != "" && d.Maelstrom != linKV && transacts[d.Maelstrom].workload == "":
-		return "maelstrom", fmt.Errorf("%q: the workloads that there are for such programs are %s, %s and %s", d.Maelstrom,
+		return "maelstrom", fmt.Errorf("unknown workload %q; known are %s, %s and %s", d.Maelstrom,
 			linKV, txnListAppend, txnRWRegister)
 	case d.Driver == nil:
 		return "", nil
@@ -202,21 +206,21 @@ func (d *Description) checkCalls() (field string, err error) {
 	}
 	for i, op := range d.Driver.Operations {
 		if !slices.Contains(known, op) {
-			return fmt.Sprintf("driver.operations[%d]", i), fmt.Errorf("%q is none of %s", op, strings.Join(known, ", "))
+			return fmt.Sprintf("driver.operations[%d]", i), fmt.Errorf("%q is not one of %s", op, strings.Join(known, ", "))
 		}
 	}
 	for _, op := range []string{opRead, opWrite} {
 		if !d.Driver.understands(op) {
-			return "driver.operations", fmt.Errorf("%s must be among them", op)
+			return "driver.operations", fmt.Errorf("the list must include %s", op)
 		}
 	}
 	if d.Status != nil && d.Driver.understands(opStatus) {
-		return "status", errors.New("either it says where the status is by HTTP, or the driver tells it")
+		return "status", errors.New("use either an HTTP status or the driver's status operation")
 	}
 	return "", nil
 }
 
-// requests are those that there are, by field.
+// requests returns the HTTP requests, by field name.
 func (d *Description) requests() map[string]*Request {
 	if d.Driver != nil {
 		return nil
@@ -233,32 +237,31 @@ var nameForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 func (d *Description) checkNames() (field string, err error) {
 	switch {
 	case !nameForm.MatchString(d.Name):
-		return "name", fmt.Errorf("%q: letters, digits, points and dashes make a name", d.Name)
+		return "name", fmt.Errorf("invalid name %q: use letters, digits, dots and dashes", d.Name)
 	case !slices.Contains(d.Ports, portClient):
-		return "ports", fmt.Errorf("there must be one named %s, which clients call", portClient)
+		return "ports", fmt.Errorf("a port named %s is required for clients", portClient)
 	case len(slices.Compact(slices.Sorted(slices.Values(d.Ports)))) < len(d.Ports):
-		return "ports", errors.New("there is a name twice")
+		return "ports", errors.New("a name is listed twice")
 	}
 	for i, port := range d.Ports {
 		if !nameForm.MatchString(port) {
-			return fmt.Sprintf("ports[%d]", i), fmt.Errorf("%q: letters, digits, points and dashes make a name", port)
+			return fmt.Sprintf("ports[%d]", i), fmt.Errorf("invalid name %q: use letters, digits, dots and dashes", port)
 		}
 	}
 	return "", nil
 }
 
-// findPrograms makes the programs' paths absolute, so that a run that is repeated elsewhere in the file system finds
-// them.
+// findPrograms makes the programs' paths absolute, so that a run can be repeated from another directory.
 func (d *Description) findPrograms(dir string) (field string, err error) {
 	d.dir = dir
 	if d.Program == "" {
-		return "program", errors.New("it must say which program a member is")
+		return "program", errors.New("the program of a member is required")
 	}
 	if d.Program, err = findProgram(dir, d.Program); err != nil || d.Driver == nil {
 		return "program", err
 	}
 	if d.Driver.Program == "" {
-		return "driver.program", errors.New("it must say which program calls members")
+		return "driver.program", errors.New("the program of the driver is required")
 	}
 	d.Driver.Program, err = findProgram(dir, d.Driver.Program)
 	return "driver.program", err
@@ -282,12 +285,12 @@ func findProgram(dir, name string) (path string, err error) {
 	return name, err
 }
 
-// mostMembers is more than anybody runs, so that a template which counts on some members is no mistake of the file.
-const mostMembers = 100
+// maxMembers exceeds any real cluster, so that a template that indexes the members passes validation.
+const maxMembers = 100
 
-// checkTemplates fills all templates for a cluster that is nowhere.
+// checkTemplates executes all templates with placeholder data.
 func (d *Description) checkTemplates() (field string, err error) {
-	if field, err = d.fillMember(mostMembers); err != nil {
+	if field, err = d.fillMember(maxMembers); err != nil {
 		return field, err
 	}
 	requests := d.requests()
@@ -315,7 +318,7 @@ func (d *Description) checkTemplates() (field string, err error) {
 	return "", nil
 }
 
-// fillMember fills the templates of a member of a cluster of so many.
+// fillMember executes a member's templates for a cluster of the given size.
 func (d *Description) fillMember(nodes int) (field string, err error) {
 	place := harness.Placement{Node: "n1", DataDir: "/data"}
 	for _, name := range harness.NodeNames(nodes) {
@@ -338,16 +341,16 @@ func (d *Description) fillMember(nodes int) (field string, err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Files)) {
 		if !filepath.IsLocal(name) {
-			return "files", fmt.Errorf("%q: it is to be a path below the data directory", name)
+			return "files", fmt.Errorf("%q must be a path inside the data directory", name)
 		}
 		if _, err := fill(d.Files[name], m); err != nil {
-			return "files", fmt.Errorf("%s: %w", name, err) // a path of YAML cannot name it
+			return "files", fmt.Errorf("%s: %w", name, err) // a YAML path cannot express the file name
 		}
 	}
 	return "", nil
 }
 
-// resent are the methods that Go's transport, too, sends again when a connection breaks.
+// resent lists the methods that proxies and Go's transport may resend when a connection breaks.
 var resent = []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace}
 
 func (d *Description) checkRequests() (field string, err error) {
@@ -363,8 +366,8 @@ func (d *Description) checkRequests() (field string, err error) {
 		case !strings.HasPrefix(r.Path, "/"):
 			return name + ".path", fmt.Errorf("%q does not begin with a slash", r.Path)
 		case name != "read" && slices.Contains(resent, r.Method):
-			return name + ".method", fmt.Errorf("a %s may be sent twice by what is on the way, as HTTP says that it changes "+
-				"nothing; a member that changes something upon it cannot be tested by it", r.Method)
+			return name + ".method", fmt.Errorf("HTTP allows a %s to be sent twice, "+
+				"so it must not change anything; use PUT or POST", r.Method)
 		case name != "read" && len(r.Absent) > 0:
 			return name + ".absent", errors.New("only a read can find nothing")
 		case name != "read" && r.Value != "":
@@ -372,13 +375,13 @@ func (d *Description) checkRequests() (field string, err error) {
 		case name != "cas" && len(r.Mismatch) > 0:
 			return name + ".mismatch", errors.New("only a cas compares")
 		case name == "cas" && len(r.Mismatch) == 0:
-			return name, errors.New("mismatch must have the statuses that say that the key holds another value")
+			return name, errors.New("mismatch must list the statuses of a failed comparison")
 		}
 		seen := map[int]bool{}
 		for _, code := range slices.Concat(r.OK, r.Absent, r.Mismatch, r.Failed) {
 			switch {
 			case code < 100 || code > 599:
-				return name, fmt.Errorf("%d is no status of HTTP", code)
+				return name, fmt.Errorf("%d is not an HTTP status", code)
 			case seen[code]:
 				return name, fmt.Errorf("%d has two meanings", code)
 			}
@@ -392,12 +395,12 @@ func (d *Description) checkRequests() (field string, err error) {
 	}
 	switch s := d.Status; {
 	case s == nil && d.SingleLeader && !d.Driver.understands(opStatus):
-		return "single_leader", errors.New("nobody says who leads: it takes status, or a driver that understands it")
+		return "single_leader", errors.New("it needs status, or a driver with the status operation")
 	case s == nil:
 	case s.Path == "" || s.Leader == "":
-		return "status", errors.New("path, and where in the answer the leader is, must be said")
+		return "status", errors.New("path and leader are required")
 	case s.Exact && (s.Role == "" || s.Term == ""):
-		return "status.exact", errors.New("without role and term, there is nothing that could be exact")
+		return "status.exact", errors.New("it needs role and term")
 	}
 	return "", nil
 }
@@ -420,7 +423,7 @@ func (d *Description) checkExpressions() (field string, err error) {
 	}
 	form, err := regexp.Compile(d.Claim)
 	if err == nil && form.NumSubexp() != 1 {
-		err = fmt.Errorf("it has %d groups; one is the term", form.NumSubexp())
+		err = fmt.Errorf("it needs exactly one group, for the term, and has %d", form.NumSubexp())
 	}
 	d.claim = form
 	return "claim", err

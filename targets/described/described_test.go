@@ -39,7 +39,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{"program: sh", "program: nothing-like-this", "db.yaml:2:10: program: exec: \"nothing-like-this\""},
 		{"program: sh", "program: ./nothing", "db.yaml:2:10: program: stat"},
 		{"program: sh", "program: /tmp", "db.yaml:2:10: program: /tmp is not a program"},
-		{"program: sh", "", "db.yaml: program: it must say which program a member is"},
+		{"program: sh", "", "db.yaml: program: the program of a member is required"},
 		{"{{.Node}}", "{{.Name}}", "db.yaml:3:19: arguments[1]: there is no .Name here; there are .Addrs, .DataDir, .Dir, .Index, .Members"},
 		{"{{.Node}}", "{{.Node", "db.yaml:3:19: arguments[1]: "},
 		{"{{.Node}}", "{{range .Members}}", "db.yaml:3:19: arguments[1]: it ends within {{range}}, {{if}} or {{with}}"},
@@ -47,28 +47,28 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{`.Addr \"client\"`, `.Addr \"http\"`, `there is no port "http"; ports are client, peer`},
 		{"{{.Number}}", "{{.Member}}", "db.yaml:4:20: environment.WHO: "},
 		{"{{.DataDir}}", "{{.Data}}", "db.yaml:5:8: files: db.conf: there is no .Data here"},
-		{"db.conf", "/etc/db.conf", `db.yaml:5:8: files: "/etc/db.conf": it is to be a path below the data directory`},
-		{"[peer, client]", "[peer, http]", "db.yaml:6:8: ports: there must be one named client"},
-		{"[peer, client]", "[client, client]", "db.yaml:6:8: ports: there is a name twice"},
+		{"db.conf", "/etc/db.conf", `db.yaml:5:8: files: "/etc/db.conf" must be a path inside the data directory`},
+		{"[peer, client]", "[peer, http]", "db.yaml:6:8: ports: a port named client is required"},
+		{"[peer, client]", "[client, client]", "db.yaml:6:8: ports: a name is listed twice"},
 		{"[peer, client]", "[client, 'a b']", "db.yaml:6:17: ports[1]: "},
 		{"ready: /ready", "ready: ready", "db.yaml:7:8: ready: \"ready\" does not begin with a slash"},
 		{`GET, path: "/{{.Key}}"`, `GET, path: "{{.Key}}"`, "db.yaml:8:27: read.path: "},
 		{"method: GET, ", "", "db.yaml:8:7: read.method: it is missing"},
 		{"absent: [404]", "mismatch: [404]", "only a cas compares"},
-		{"method: PUT", "method: GET", "db.yaml:9:17: write.method: a GET may be sent twice"},
-		{"leader: leader}", "leader: leader, exact: true, role: role}", "status.exact: without role and term"},
+		{"method: PUT", "method: GET", "db.yaml:9:17: write.method: HTTP allows a GET to be sent twice"},
+		{"leader: leader}", "leader: leader, exact: true, role: role}", "status.exact: it needs role and term"},
 		{"failed: [503]", "absent: [503]", "only a read can find nothing"},
 		{"failed: [503]", "value: v", "only a read has a value"},
 		{"failed: [503]", "failed: [200]", "write: 200 has two meanings"},
-		{"failed: [503]", "failed: [5030]", "5030 is no status of HTTP"},
+		{"failed: [503]", "failed: [5030]", "5030 is not an HTTP status"},
 		{"{{json .Value}}", "{{jsn .Value}}", "write.body: "},
 		{"path: /status, leader: leader}", "path: /status, leader: leader}\nsingle_leader: maybe", "single_leader"},
-		{", mismatch: [409]", "", "cas: mismatch must have the statuses"},
-		{"path: /status, ", "", "status: path, and where"},
+		{", mismatch: [409]", "", "cas: mismatch must list the statuses"},
+		{"path: /status, ", "", "status: path and leader are required"},
 		{`leads (\d+)`, `leads (\d+`, "db.yaml:12:8: claim: error parsing regexp"},
-		{`leads (\d+)`, `leads \d+`, "db.yaml:12:8: claim: it has 0 groups; one is the term"},
-		{"claim: ", "maelstrom: lin-kv\nclaim: ", "db.yaml:12:12: maelstrom: a program for Maelstrom is called by its messages"},
-		{"claim: ", "driver: {program: sh}\nclaim: ", "db.yaml:12:9: driver: either it calls members"},
+		{`leads (\d+)`, `leads \d+`, "db.yaml:12:8: claim: it needs exactly one group, for the term, and has 0"},
+		{"claim: ", "maelstrom: lin-kv\nclaim: ", "db.yaml:12:12: maelstrom: a program for Maelstrom cannot have the HTTP requests"},
+		{"claim: ", "driver: {program: sh}\nclaim: ", "db.yaml:12:9: driver: use either a driver or the HTTP requests"},
 		{"claim: ", "ready_log: '('\nclaim: ", "db.yaml:12:12: ready_log: error parsing regexp"},
 	} {
 		require.Contains(t, whole, c.line)
@@ -78,12 +78,12 @@ func TestDescriptionsAreChecked(t *testing.T) {
 	const driven = "program: sh\ndriver:\n  program: sh\n  arguments: ['{{.Node}}']\n  operations: [read, write]\n"
 	for _, c := range []struct{ line, spoiled, want string }{
 		{"  program: sh", "  program: ./nowhere", "db.yaml:3:12: driver.program: stat"},
-		{"  program: sh\n", "", "driver.program: it must say which program calls"},
+		{"  program: sh\n", "", "driver.program: the program of the driver is required"},
 		{"{{.Node}}", "{{.Self}}", "db.yaml:4:15: driver.arguments[0]: "},
 		{"{{.Node}}", `{{.Addr "http"}}`, `there is no port "http"`},
-		{"write]", "update]", `driver.operations[1]: "update" is none of read, write, cas, status`},
-		{", write]", "]", "db.yaml:5:15: driver.operations: write must be among them"},
-		{"write]", "write, status]\nstatus: {path: /, leader: l}", "db.yaml:6:9: status: either it says where"},
+		{"write]", "update]", `driver.operations[1]: "update" is not one of read, write, cas, status`},
+		{", write]", "]", "db.yaml:5:15: driver.operations: the list must include write"},
+		{"write]", "write, status]\nstatus: {path: /, leader: l}", "db.yaml:6:9: status: use either an HTTP status or"},
 		{"driver:", "maelstrom: lin-kv\ndriver:", "db.yaml:2:12: maelstrom: a program for Maelstrom needs no driver"},
 	} {
 		_, err := Parse("x/db.yaml", []byte(driven))
@@ -98,9 +98,9 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 	_, err = Parse("x/db.yaml", []byte("program: sh\nmaelstrom: g-set\n"))
-	require.ErrorContains(t, err, `db.yaml:2:12: maelstrom: "g-set": the workloads that there are`)
+	require.ErrorContains(t, err, `db.yaml:2:12: maelstrom: unknown workload "g-set"; known are`)
 	_, err = Parse("x/db.yaml", nil)
-	require.ErrorContains(t, err, "x/db.yaml: program: it must say")
+	require.ErrorContains(t, err, "x/db.yaml: program: the program of a member is required")
 	_, err = Read("nowhere.yaml")
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
@@ -121,7 +121,7 @@ func TestEntries(t *testing.T) {
 func TestSingleLeader(t *testing.T) {
 	const text = "program: sh\nread: {method: GET, path: /}\nwrite: {method: PUT, path: /}\nsingle_leader: true\n"
 	_, err := Parse("x/db.yaml", []byte(text))
-	require.ErrorContains(t, err, "db.yaml:4:16: single_leader: nobody says who leads")
+	require.ErrorContains(t, err, "db.yaml:4:16: single_leader: it needs status, or a driver")
 	d, err := Parse("x/db.yaml", []byte(text+"status: {path: /, leader: l}\n"))
 	require.NoError(t, err)
 	target, err := New(*d)

@@ -21,30 +21,30 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// driven is a process of a driver.
+// driven is a running driver process.
 type driven struct {
-	name  string
-	of    *Driver
-	cmd   *exec.Cmd
-	input *os.File
-	ready chan struct{} // closed once it can be called
-	lines chan []byte   // closed when there are no more
-	quit  chan struct{}
-	gone  chan struct{} // closed when the process has ended, and all that it said is known
-	said  lastWords
-	id    int
-	owes  bool // the answer to its last call
-	end   func() error
-	home  *drivers
-	where string
+	name    string
+	of      *Driver
+	cmd     *exec.Cmd
+	input   *os.File
+	ready   chan struct{} // closed once it accepts calls
+	lines   chan []byte   // closed at the end of its output
+	quit    chan struct{}
+	gone    chan struct{} // closed when the process has exited and its standard error is collected
+	said    tailBuffer
+	id      int
+	pending bool // its last call is unanswered
+	end     func() error
+	home    *drivers
+	where   string
 }
 
-// drive starts a process that calls a member.
+// drive starts a driver process for a member.
 func (d *Description) drive(n harness.Node) (*driven, error) {
 	door := Door{n.Name(), d.dir, n.Addr}
 	cmd := exec.Command(d.Driver.Program)
 	for _, text := range d.Driver.Arguments {
-		cmd.Args = append(cmd.Args, filled(text, door))
+		cmd.Args = append(cmd.Args, mustFill(text, door))
 	}
 	theirs, input, err := os.Pipe()
 	if err != nil {
@@ -59,7 +59,7 @@ func (d *Description) drive(n harness.Node) (*driven, error) {
 		ready: make(chan struct{}), lines: make(chan []byte), quit: make(chan struct{}), gone: make(chan struct{}),
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = theirs, ours, &p.said, time.Second
-	thread := process.NewThread() // with which it ends, if we do
+	thread := process.NewThread() // the driver dies with this thread, and so with sunder
 	err = thread.Start(cmd)
 	err = errors.Join(err, theirs.Close(), ours.Close())
 	if err != nil {
@@ -70,14 +70,14 @@ func (d *Description) drive(n harness.Node) (*driven, error) {
 	reading.Go(func() { p.read(output) })
 	reading.Go(func() {
 		defer close(p.gone)
-		_ = cmd.Wait() // its last words say more
+		_ = cmd.Wait() // its standard error is more informative than the exit status
 	})
 	p.end = sync.OnceValue(func() error {
 		close(p.quit)
 		var err error
-		if !p.hasEnded() { // or its number may be another's
+		if !p.hasEnded() { // after its exit, the PID may be reused
 			if err = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); errors.Is(err, syscall.ESRCH) {
-				err = nil // it ended by itself
+				err = nil // it has exited by itself
 			}
 		}
 		<-p.gone
@@ -89,7 +89,7 @@ func (d *Description) drive(n harness.Node) (*driven, error) {
 	return p, nil
 }
 
-// read passes on the lines of the output, but for the first.
+// read checks the ready line and forwards the remaining lines of output.
 func (p *driven) read(output io.Reader) {
 	defer close(p.lines)
 	lines := bufio.NewScanner(output)
@@ -100,7 +100,7 @@ func (p *driven) read(output io.Reader) {
 	var hello driverReply
 	if err := json.Unmarshal(lines.Bytes(), &hello); err != nil || hello.Type != "ready" {
 		_, _ = fmt.Fprintf(&p.said, "its first line must be {\"type\": \"ready\"}, and is %q", shortened(lines.Bytes()))
-		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // whoever waits for it sees it end
+		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // unblocks the callers that wait for it
 		return
 	}
 	close(p.ready)
@@ -122,26 +122,26 @@ func (p *driven) hasEnded() bool {
 	}
 }
 
-// Close lets the process wait for another client, or ends it.
+// Close returns the process to the pool, or kills it if a call is unanswered.
 func (p *driven) Close() error {
-	if p.owes {
+	if p.pending {
 		return p.end()
 	}
 	return p.home.put(p)
 }
 
-// ask makes one call. One that is not answered in time may happen still: the process is of no more use then.
+// ask makes one call. After a timeout the call may still take effect, so the process cannot be reused.
 func (p *driven) ask(ctx context.Context, call driverCall) (driverReply, error) {
 	p.id++
 	call.ID = p.id
 	if deadline, ok := ctx.Deadline(); ok {
-		call.TimeoutMS = max(1, time.Until(deadline).Milliseconds()*9/10) // so that it can say itself that it took too long
+		call.TimeoutMS = max(1, time.Until(deadline).Milliseconds()*9/10) // leaves it time to report a timeout
 	}
 	line, err := json.Marshal(call)
 	if err != nil {
 		return driverReply{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
 	}
-	p.owes = true
+	p.pending = true
 	if _, err := p.input.Write(append(line, '\n')); err != nil {
 		return driverReply{}, p.ended()
 	}
@@ -162,17 +162,17 @@ func (p *driven) ask(ctx context.Context, call driverCall) (driverReply, error) 
 			case reply.ID < 1:
 				return driverReply{}, fmt.Errorf("%s answered without the id of the call: %q", p.name, shortened(line))
 			case reply.ID < call.ID:
-				continue // an answer to a call that was given up
+				continue // a late answer to an abandoned call
 			case reply.ID > call.ID:
-				return driverReply{}, fmt.Errorf("%s answered call %d, and was asked no more than %d", p.name, reply.ID, call.ID)
+				return driverReply{}, fmt.Errorf("%s answered call %d, but the last call was %d", p.name, reply.ID, call.ID)
 			}
-			p.owes = false
+			p.pending = false
 			return reply, reply.check(call.Op)
 		}
 	}
 }
 
-// ended says that the process is no more, or has closed its output, and what it said at last.
+// ended returns the error for a process that has exited or closed its output, with the end of its standard error.
 func (p *driven) ended() error {
 	select {
 	case <-p.gone:
@@ -191,11 +191,11 @@ func (p *driven) Read(ctx context.Context, key string) (*string, history.Stamp, 
 		return nil, history.Stamp{}, err
 	}
 	if reply.Value == nil {
-		return nil, history.Stamp{}, errors.New("the driver answered a read without a value; null is nothing")
+		return nil, history.Stamp{}, errors.New("the driver answered a read without a value; use null for an absent key")
 	}
-	value, err := at([]byte(`{"value":`+string(reply.Value)+`}`), "value")
+	value, err := jsonAt([]byte(`{"value":`+string(reply.Value)+`}`), "value")
 	if value != nil {
-		value = found(*value)
+		value = normalize(*value)
 	}
 	return value, history.Stamp{}, err
 }
@@ -219,23 +219,23 @@ func (p *driven) CompareAndSet(ctx context.Context, key, old, value string) (his
 // shortened returns the start of a program's output, for an error message.
 func shortened(text []byte) string { return foreign.Printable(string(text), 200) }
 
-// lastWords keeps the end of what is written to it.
-type lastWords struct {
+// A tailBuffer keeps the last bytes written to it.
+type tailBuffer struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-const mostWords = 400
+const maxTail = 400
 
-func (l *lastWords) Write(p []byte) (int, error) {
+func (l *tailBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.text = append(l.text, p[max(0, len(p)-mostWords):]...)
-	l.text = l.text[max(0, len(l.text)-mostWords):]
+	l.text = append(l.text, p[max(0, len(p)-maxTail):]...)
+	l.text = l.text[max(0, len(l.text)-maxTail):]
 	return len(p), nil
 }
 
-func (l *lastWords) String() string {
+func (l *tailBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.TrimSpace(foreign.Printable(string(l.text), len(l.text)))

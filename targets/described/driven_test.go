@@ -21,7 +21,7 @@ func TestBrokenDrivers(t *testing.T) {
 		"loud":   `its first line must be {"type": "ready"}, and is "Welcome!"`,
 	} {
 		target := driverOf(t, mode)
-		for range mostDriverEnds {
+		for range maxDriverExits {
 			err := target.Ready(t.Context(), node{addr: member.Addr().String()})
 			require.ErrorContains(t, err, want)
 			require.NotErrorIs(t, err, harness.ErrHopeless, "it may be that the member takes no calls yet")
@@ -31,11 +31,11 @@ func TestBrokenDrivers(t *testing.T) {
 }
 
 func TestLastWords(t *testing.T) {
-	var l lastWords
+	var l tailBuffer
 	for range 100 {
 		_, err := io.WriteString(&l, "word after word\n")
 		require.NoError(t, err)
 	}
-	require.LessOrEqual(t, len(l.String()), mostWords)
+	require.LessOrEqual(t, len(l.String()), maxTail)
 	require.True(t, strings.HasSuffix(l.String(), "word after word"))
 }

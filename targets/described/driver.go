@@ -10,16 +10,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Driver is a program that calls members in whatever way they understand. Each of its processes is one client of one
-// member at a time. It writes a line of type ready to its standard output once it takes calls. Then it reads one
-// [driverCall] per line from its standard input, and answers each with one [driverReply] per line. It exits when its
-// input ends. What it writes to its standard error is shown when it fails.
+// A Driver is a program that calls members in their own protocol. Each driver process acts as one client of one member.
+// It prints {"type": "ready"} once it accepts calls. It then reads one JSON call per line from its standard input,
+// prints one JSON reply per line, and exits when its input ends. Its standard error is shown if it fails.
 type Driver struct {
 	// Program is a path, relative to the file if it has a slash, or the name of a program on PATH.
 	Program string `yaml:"program"`
 	// Arguments are templates over [Door].
 	Arguments []string `yaml:"arguments"`
-	// Operations are what it understands of read, write, cas and status; read and write if nothing is said.
+	// Operations lists the supported operations: read, write, cas and status. The default is read and write.
 	Operations []string `yaml:"operations"`
 }
 
@@ -31,10 +30,10 @@ const (
 	opStatus = "status"
 )
 
-// Door is what the templates of a driver's arguments are about: where one member is called.
+// Door is the data for the templates of a driver's arguments. It identifies the member to call.
 type Door struct {
 	Node string // n1, n2 and so on
-	Dir  string // that of the file
+	Dir  string // the directory of the description
 
 	addr func(port string) string
 }
@@ -47,46 +46,46 @@ func (d Door) Addr(port string) (string, error) {
 	return "", fmt.Errorf("there is no port %q", port)
 }
 
-// understands reports whether a driver knows an operation.
+// understands reports whether the driver supports an operation.
 func (d *Driver) understands(op string) bool { return d != nil && slices.Contains(d.Operations, op) }
 
-// driverCall is what a driver reads.
+// A driverCall is one line of a driver's input.
 type driverCall struct {
-	ID    int     `json:"id"` // of the process, from 1
+	ID    int     `json:"id"` // counts from 1 in each process
 	Op    string  `json:"op"` // read, write, cas, status
 	Key   string  `json:"key,omitempty"`
-	Value *string `json:"value,omitempty"` // of write and cas
-	Old   *string `json:"old,omitempty"`   // of cas
-	// TimeoutMS is for how many milliseconds an answer is waited for. A driver that has not answered by then is ended.
+	Value *string `json:"value,omitempty"` // write, cas
+	Old   *string `json:"old,omitempty"`   // cas
+	// TimeoutMS is the time that the driver has to reply. After that it is killed.
 	TimeoutMS int64 `json:"timeout_ms,omitempty"`
 }
 
-// driverReply is what a driver answers.
+// A driverReply is one line of a driver's output.
 type driverReply struct {
-	ID int `json:"id"` // that of the call
-	// Type is ok; fail, which is a claim of proof that nothing was done and nothing will be; info, if that is not known;
-	// mismatch, if the key of a cas holds another value. The first line that a driver writes is ready.
+	ID int `json:"id"` // the ID of the call
+	// Type is "ok", "fail" (the call certainly had no effect), "info" (the outcome is unknown), or "mismatch" (a CAS
+	// found another value). The first line has the type "ready".
 	Type  string `json:"type"`
-	Error string `json:"error"` // why it is fail or info
-	// Value is what a read found, as a string or a number; null is nothing.
+	Error string `json:"error"` // the reason for fail or info
+	// Value is the result of a read: a string, a number, or null for an absent key.
 	Value  json.RawMessage `json:"value"`
-	Leader string          `json:"leader"` // of a status: the name of a node; empty if the member knows none
+	Leader string          `json:"leader"` // status: the leader's node name, or empty if it is unknown
 	Role   string          `json:"role"`
 	Term   uint64          `json:"term"`
 }
 
-// check returns the error that a reply stands for.
+// check converts a reply to an error, or nil on success.
 func (r driverReply) check(op string) error {
 	said := shortened([]byte(r.Error))
 	switch {
 	case r.Type == "ok":
 		return nil
 	case r.Type == "fail":
-		return fmt.Errorf("%s: %w", said, harness.ErrNotApplied) // as the driver says
+		return fmt.Errorf("%s: %w", said, harness.ErrNotApplied) // the driver guarantees it
 	case r.Type == "info":
 		return errors.New(said)
 	case r.Type == "mismatch" && op == opCAS:
-		return harness.Refusal{Reason: history.Mismatch} // as the driver says
+		return harness.Refusal{Reason: history.Mismatch} // the driver guarantees it
 	}
-	return fmt.Errorf("the driver answered a %s with type %q, which means nothing", op, shortened([]byte(r.Type)))
+	return fmt.Errorf("the driver answered a %s with the invalid type %q", op, shortened([]byte(r.Type)))
 }

@@ -91,8 +91,8 @@ func TestWhatDriversProve(t *testing.T) {
 	require.NoError(t, err)
 	require.Nil(t, value)
 	for key, want := range map[string]string{
-		"without": "without a value", "list": "neither a string nor a number", "unknown": `type "okay", which means nothing`,
-		"typo": `unknown field "tpye"`, "nameless": "answered without the id of the call", "doubt": "reset", "early": "was asked no more than", "other": `a read with type "mismatch"`,
+		"without": "without a value", "list": "neither a string nor a number", "unknown": `the invalid type "okay"`,
+		"typo": `unknown field "tpye"`, "nameless": "answered without the id of the call", "doubt": "reset", "early": "but the last call was", "other": `a read with the invalid type "mismatch"`,
 	} {
 		c := clientOf(t, target)
 		_, _, err = c.Read(t.Context(), key)

@@ -10,16 +10,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// drivers are processes that wait for their next client. They are kept because an interpreter takes long to start,
-// and clients need another process often: when they call another member, and after each call in doubt. A process that
-// has not answered its last call is not kept.
+// drivers is a pool of idle driver processes. An interpreter starts slowly, and clients reconnect often: whenever they
+// switch members, and after each indeterminate call. A process with an unanswered call is not reused.
 type drivers struct {
 	mu     sync.Mutex
-	idle   map[string][]*driven // by where they call
+	idle   map[string][]*driven // by member and address
 	closed bool
 }
 
-// take returns a process that calls a member, once it is ready.
+// take returns a ready process for a member.
 func (d *drivers) take(ctx context.Context, of *Description, n harness.Node) (*driven, error) {
 	where := n.Name() + " " + n.Addr(portClient)
 	for {
@@ -43,12 +42,12 @@ func (d *drivers) take(ctx context.Context, of *Description, n harness.Node) (*d
 			return nil, errors.Join(p.ended(), p.end())
 		case <-ctx.Done():
 			err := fmt.Errorf("%s is not ready: %w", p.name, ctx.Err())
-			return nil, errors.Join(err, d.put(p)) // it will be for the next one
+			return nil, errors.Join(err, d.put(p)) // it may be ready for the next client
 		}
 	}
 }
 
-// waiting returns a process that has no client, if there is one.
+// waiting removes and returns an idle process, or nil if there is none.
 func (d *drivers) waiting(where string) *driven {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -60,7 +59,7 @@ func (d *drivers) waiting(where string) *driven {
 	return all[len(all)-1]
 }
 
-// put lets a process wait.
+// put returns a process to the pool.
 func (d *drivers) put(p *driven) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -74,7 +73,7 @@ func (d *drivers) put(p *driven) error {
 	return nil
 }
 
-// Close ends those that wait, and those that have clients still when these are closed.
+// Close kills the idle processes. Those in use are killed when their clients close them.
 func (d *drivers) Close() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -88,7 +87,7 @@ func (d *drivers) Close() (err error) {
 	return err
 }
 
-// statusByDriver asks a member by a driver.
+// statusByDriver gets a member's status through a driver.
 func (t *Target) statusByDriver(ctx context.Context, n harness.Node) (s history.Status, err error) {
 	p, err := t.drivers.take(ctx, &t.description, n)
 	if err != nil {
@@ -112,17 +111,17 @@ func (t *Target) statusByDriver(ctx context.Context, n harness.Node) (s history.
 	return s, err
 }
 
-// mostDriverEnds is how many drivers in a row may end before one was ready, as those do whose member is not there yet.
-const mostDriverEnds = 30
+// maxDriverExits is how many drivers in a row may exit before becoming ready. Some do while their member starts.
+const maxDriverExits = 30
 
-// tryDriver reports whether a driver can be had for a member.
+// tryDriver checks that a driver for the member becomes ready.
 func (t *Target) tryDriver(ctx context.Context, n harness.Node) error {
 	p, err := t.drivers.take(ctx, &t.description, n)
 	if err == nil {
-		t.driverEnds.Store(0)
+		t.driverExits.Store(0)
 		return p.Close()
 	}
-	if ctx.Err() == nil && t.driverEnds.Add(1) > mostDriverEnds {
+	if ctx.Err() == nil && t.driverExits.Add(1) > maxDriverExits {
 		err = fmt.Errorf("%w (%w)", err, harness.ErrHopeless)
 	}
 	return err

@@ -34,7 +34,7 @@ func FuzzAnswer(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		got, err := at(body, "a.b")
+		got, err := jsonAt(body, "a.b")
 		if err != nil {
 			return
 		}

@@ -13,14 +13,14 @@ import (
 	"github.com/sunder-dev/sunder/targets/described/maelstrom"
 )
 
-// The workloads of Maelstrom's for which programs are run.
+// The supported Maelstrom workloads.
 const (
 	linKV         = "lin-kv"          // linearizable reads, writes and compare-and-set
 	txnListAppend = "txn-list-append" // transactions that append to lists and read them
 	txnRWRegister = "txn-rw-register" // transactions that write registers and read them
 )
 
-// transacts are the workloads whose programs make transactions: what their clients can do, and our workload for them.
+// transacts maps each transactional Maelstrom workload to the clients' capability and sunder's matching workload.
 var transacts = map[string]struct {
 	can      harness.Capability
 	workload string
@@ -29,25 +29,25 @@ var transacts = map[string]struct {
 	txnRWRegister: {harness.TxnRegister, "wr"},
 }
 
-// transactions is how a bridge is asked for one.
+// transactions is the bridge's request for a transaction.
 var transactions = Request{
 	Method: http.MethodPost, Path: "/txn", Body: "{{.Value}}",
 	OK: []int{http.StatusOK}, Failed: []int{http.StatusServiceUnavailable},
 }
 
-// transacting is a client of a program that makes transactions itself.
+// transacting is a client of a program that executes transactions.
 type transacting struct{ *Client }
 
 // Transact implements [workloads.TransactingClient].
 func (c *transacting) Transact(ctx context.Context, txn string) (string, history.Stamp, error) {
 	code, body, err := c.ask(ctx, transactions, Call{Value: txn})
 	if err == nil && code != http.StatusOK {
-		err = verdict(transactions, code, body)
+		err = statusError(transactions, code, body)
 	}
 	return string(body), history.Stamp{}, err
 }
 
-// bridge makes the description of a program for Maelstrom that of a bridge beside it, which is called by HTTP.
+// bridge rewrites the description of a Maelstrom program so that it launches a bridge and calls it over HTTP.
 func (d *Description) bridge() (field string, err error) {
 	if d.Maelstrom == "" {
 		return "", nil
@@ -62,7 +62,7 @@ func (d *Description) bridge() (field string, err error) {
 		`--peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}={{$m.Addr "` + d.Ports[0] + `"}}{{end}}`,
 		`--client={{.Self.Addr "` + portClient + `"}}`,
 	}, command...)
-	d.Ready, d.Volatile = "/ready", true // of what they keep on disk, Maelstrom's nodes know nothing
+	d.Ready, d.Volatile = "/ready", true // Maelstrom's nodes have no persistent state
 	path, failed := "/kv/{{.Key}}", []int{http.StatusServiceUnavailable}
 	d.Read = Request{Method: http.MethodGet, Path: path, Absent: []int{http.StatusNotFound}, Failed: failed}
 	d.Write = Request{Method: http.MethodPut, Path: path, Body: "{{.Value}}", Failed: failed}
@@ -73,7 +73,7 @@ func (d *Description) bridge() (field string, err error) {
 	return "", nil
 }
 
-// numbering gives every key a number: programs for Maelstrom expect numbers.
+// numbering maps keys to integers, because Maelstrom programs expect numeric keys.
 type numbering struct {
 	mu  sync.Mutex
 	all map[string]int
@@ -93,7 +93,7 @@ func (n *numbering) of(key string) string {
 	return strconv.Itoa(number)
 }
 
-// numbered is a client that calls keys by their numbers.
+// numbered is a client that replaces keys with their numbers.
 type numbered struct {
 	*Client
 	keys *numbering

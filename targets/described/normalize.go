@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// found returns the value that a store has sent, or nil if it is nothing. Clients write whole numbers, and stores send
-// them back in many forms: 7, "7", 7.0. Where there is no key, many send an empty text, or null. What is none of that
-// is returned as it is: nobody has written it.
-func found(text string) *string {
+// normalize returns a store's value in canonical form, or nil for an absent key. Clients write integers, which stores
+// return as 7, "7" or 7.0, and many return an empty string or null for an absent key. Anything else is returned
+// unchanged, so that the checker reports a value that was never written.
+func normalize(text string) *string {
 	text = strings.TrimSpace(text)
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()

@@ -12,9 +12,9 @@ func TestFound(t *testing.T) {
 		"7": "7", "7\r\n": "7", `"7"`: "7", `"7"` + "\n": "7", "7.0": "7", `"7.00"`: "7", "-7": "-7",
 		"7.5": "7.5", "7 8": "7 8", `"null"`: "null", "[7]": "[7]", "x.0": "x.0", "7.": "7.", "<html>": "<html>",
 	} {
-		require.Equal(t, want, *found(text), text)
+		require.Equal(t, want, *normalize(text), text)
 	}
 	for _, nothing := range []string{"", "\n", "null", "null\n", `""`} {
-		require.Nil(t, found(nothing), "%q", nothing)
+		require.Nil(t, normalize(nothing), "%q", nothing)
 	}
 }

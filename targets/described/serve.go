@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// Bridges for Maelstrom and the clients of the workloads lock and election are processes of the running program. A
-// test binary becomes one here, before any test starts, so that a test of a described target needs no TestMain.
+// Maelstrom bridges and the clients of the lock and election workloads are child processes of the running program. A
+// test binary takes on these roles here, before any test starts, so that tests of a described target need no TestMain.
 func init() {
 	if !testing.Testing() {
 		return
@@ -23,11 +23,11 @@ func init() {
 	}
 }
 
-// descriptionEnv names the environment variable that passes an [encodedTarget] to a companion.
+// descriptionEnv is the environment variable that passes an [encodedTarget] to a client process.
 const descriptionEnv = "SUNDER_DESCRIPTION"
 
-// encodedTarget is what a client in another process needs of a target. The file would not do, because a test may change
-// the description after reading it.
+// An encodedTarget passes a target to a client process. Passing the file is not enough, because a test may change the
+// description after reading it.
 type encodedTarget struct {
 	Description Description
 	Dir         string
@@ -41,7 +41,7 @@ func (t *Target) CompanionEnv() []string {
 	}
 	d := t.description
 	d.Arguments, d.Environment, d.Files = nil, nil, nil                // only members need them, and they can be large
-	text, _ := json.Marshal(encodedTarget{Description: d, Dir: d.dir}) // strings and numbers
+	text, _ := json.Marshal(encodedTarget{Description: d, Dir: d.dir}) // plain data always marshals
 	return []string{descriptionEnv + "=" + string(text)}
 }
 

@@ -21,16 +21,16 @@ import (
 
 const portClient = "client"
 
-// Target launches what a file describes. What its members say of themselves decides which of the types below it is.
+// Target is a described system. [New] wraps it in other types if its members report a status or log their elections.
 type Target struct {
 	description Description
 	flags       []string
 	keys        numbering
 	drivers     drivers
-	driverEnds  atomic.Int32 // in a row, before one was ready
+	driverExits atomic.Int32 // consecutive drivers that exited before becoming ready
 }
 
-// New returns the target that a description, as [Parse] returns it, is of. Its members have some more arguments.
+// New returns the target for a description from [Parse] or [Read]. It appends flags to each member's arguments.
 func New(d Description, flags ...string) (harness.Target, error) {
 	if d.dir == "" {
 		return nil, errors.New("the description has not been checked; described.Parse does that")
@@ -39,7 +39,7 @@ func New(d Description, flags ...string) (harness.Target, error) {
 	tells := d.Status != nil || d.Driver.understands(opStatus)
 	switch {
 	case tells && d.claim != nil:
-		return &outspoken{&reporting{t}}, nil
+		return &claimingReporter{&reporting{t}}, nil
 	case tells:
 		return &reporting{t}, nil
 	case d.claim != nil:
@@ -48,13 +48,13 @@ func New(d Description, flags ...string) (harness.Target, error) {
 	return t, nil
 }
 
-// Close ends the drivers that no client has.
+// Close stops the idle driver processes.
 func (t *Target) Close() error { return t.drivers.Close() }
 
-// MostClients is how many clients there should be: 0 is as many as it takes.
+// MostClients returns the recommended maximum number of clients, or 0 for no limit.
 func (t *Target) MostClients() int { return t.description.mostClients() }
 
-// Name is what runs call it.
+// Name returns the target's name in runs.
 func (t *Target) Name() string { return t.description.Name }
 
 // Ports implements [harness.Target].
@@ -88,7 +88,7 @@ func (t *Target) Advice(c harness.Capability) string {
 	case c == harness.NodeKill && t.description.Volatile:
 		return "its file says that it is volatile"
 	case c == harness.Leader:
-		return "its file has neither status nor claim, which say who leads"
+		return "its file has neither status nor claim, which identify the leader"
 	}
 	return ""
 }
@@ -123,7 +123,7 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	d, m := t.description, t.description.member(p)
 	spec := harness.NodeSpec{Name: p.Node, Command: []string{d.Program}, DataDir: p.DataDir}
 	for _, text := range d.Arguments {
-		for part := range strings.SplitSeq(filled(text, m), nextArgument) {
+		for part := range strings.SplitSeq(mustFill(text, m), nextArgument) {
 			if part != "" || !strings.Contains(text, "next") {
 				spec.Command = append(spec.Command, part)
 			}
@@ -131,27 +131,27 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	}
 	spec.Command = append(spec.Command, t.flags...)
 	for _, name := range slices.Sorted(maps.Keys(d.Environment)) {
-		spec.Env = append(spec.Env, name+"="+filled(d.Environment[name], m))
+		spec.Env = append(spec.Env, name+"="+mustFill(d.Environment[name], m))
 	}
 	if len(d.Files) > 0 {
 		spec.Files = make(map[string]string)
 	}
 	for name, text := range d.Files {
-		spec.Files[name] = filled(text, m)
+		spec.Files[name] = mustFill(text, m)
 	}
 	return spec
 }
 
-// filled fills a template that was filled before.
-func filled[D Member | Door](text string, data D) string {
+// mustFill executes a template that has already been validated.
+func mustFill[D Member | Door](text string, data D) string {
 	all, err := fill(text, data)
 	if err != nil {
-		panic(fmt.Sprintf("a template that was checked: %v", err))
+		panic(fmt.Sprintf("a validated template failed: %v", err))
 	}
 	return all
 }
 
-// Fits implements [harness.Sized]: templates may count on some members.
+// Fits implements [harness.Sized]. Templates that index the members need a minimum cluster size.
 func (t *Target) Fits(nodes int) error {
 	if field, err := t.description.fillMember(nodes); err != nil {
 		return fmt.Errorf("%s cannot have %d nodes: %s: %w", t.description.Name, nodes, field, err)
@@ -159,7 +159,7 @@ func (t *Target) Fits(nodes int) error {
 	return nil
 }
 
-// member is what templates are told of a placement.
+// member returns the template data for a placement.
 func (d *Description) member(p harness.Placement) Member {
 	m := Member{Node: p.Node, DataDir: p.DataDir, Dir: d.dir, Seed: p.Seed}
 	for i, other := range p.Members {
@@ -214,17 +214,17 @@ func (t *Target) Dial(ctx context.Context, n harness.Node) (harness.Client, erro
 	}
 }
 
-// claiming is a target whose members log when they become leader, and outspoken one whose members also say who leads.
+// The members of a claiming target log their elections. Those of a claimingReporter also report a status.
 type (
-	claiming  struct{ *Target }
-	outspoken struct{ *reporting }
+	claiming         struct{ *Target }
+	claimingReporter struct{ *reporting }
 )
 
 // Claim implements [harness.Witness].
 func (t *claiming) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
 
 // Claim implements [harness.Witness].
-func (t *outspoken) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
+func (t *claimingReporter) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
 
 func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
 	found := t.description.claim.FindSubmatch(line)
@@ -233,12 +233,12 @@ func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
 	}
 	term, err := strconv.ParseUint(string(found[1]), 10, 64)
 	if err != nil {
-		return 0, true // no term is 0: the history's reader names the claim, and the verdict is unknown
+		return 0, true // 0 is an invalid term, so the history's reader reports the claim and the verdict is unknown
 	}
 	return term, true
 }
 
-// reporting is a target whose members say who leads.
+// reporting is a target whose members report the leader in their status.
 type reporting struct{ *Target }
 
 // Can implements [harness.Target].
@@ -260,8 +260,8 @@ func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status,
 		return history.Status{}, err
 	}
 	s := history.Status{Vague: !where.Exact}
-	leader, err := at(body, where.Leader)
-	if err != nil && !errors.Is(err, errAbsent) { // a member that knows no leader may say nothing of one
+	leader, err := jsonAt(body, where.Leader)
+	if err != nil && !errors.Is(err, errAbsent) { // a member that knows no leader may omit the field
 		return s, err
 	}
 	if leader != nil {
@@ -271,7 +271,7 @@ func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status,
 	}
 	switch {
 	case where.Role != "":
-		role, err := at(body, where.Role)
+		role, err := jsonAt(body, where.Role)
 		if err != nil || role == nil {
 			return s, errors.Join(err, missing(role, where.Role))
 		}
@@ -282,7 +282,7 @@ func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status,
 		s.Role = "leader"
 	}
 	if where.Term != "" {
-		term, err := at(body, where.Term)
+		term, err := jsonAt(body, where.Term)
 		if err != nil || term == nil {
 			return s, errors.Join(err, missing(term, where.Term))
 		}
@@ -293,16 +293,16 @@ func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status,
 	return s, nil
 }
 
-// What members say of themselves is theirs, and goes to terminals and pages.
+// A member's status is untrusted text that reaches terminals and web pages, so it must match these patterns.
 var (
 	nodeForm = regexp.MustCompile(`^n[0-9]{1,5}$`)
 	roleForm = regexp.MustCompile(`^[a-z][a-z0-9_ -]{0,39}$`)
 )
 
-// nodeIn reads the name of a node, or none.
+// nodeIn validates a node name, which may be empty.
 func nodeIn(text string) (string, error) {
 	if text != "" && !nodeForm.MatchString(text) {
-		return "", fmt.Errorf("%.40q is no name of a node", text)
+		return "", fmt.Errorf("%.40q is not a node name", text)
 	}
 	return text, nil
 }
@@ -310,7 +310,7 @@ func nodeIn(text string) (string, error) {
 func roleIn(text string) (string, error) {
 	role := strings.ToLower(text)
 	if !roleForm.MatchString(role) {
-		return "", fmt.Errorf("%.40q is no role", text)
+		return "", fmt.Errorf("%.40q is not a role", text)
 	}
 	return role, nil
 }
@@ -322,16 +322,17 @@ func missing(found *string, path string) error {
 	return nil
 }
 
-// errAbsent says that there is nothing at a place.
+// errAbsent reports that a JSON path does not exist.
 var errAbsent = errors.New("the answer does not have it")
 
-// at returns what is at a place in a JSON document: a string, or a number as it is written; nil if it is null.
-func at(body []byte, path string) (*string, error) {
+// jsonAt returns the string or number at a dotted path in a JSON document, or nil for null. Numbers keep their original
+// spelling.
+func jsonAt(body []byte, path string) (*string, error) {
 	decoder := json.NewDecoder(strings.NewReader(string(body)))
 	decoder.UseNumber()
 	var now any
 	if err := decoder.Decode(&now); err != nil {
-		return nil, fmt.Errorf("the answer is no JSON: %w", err)
+		return nil, fmt.Errorf("the answer is not JSON: %w", err)
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("the answer is more than one JSON document")
@@ -352,7 +353,7 @@ func at(body []byte, path string) (*string, error) {
 	return value, nil
 }
 
-// scalar returns what is decoded as text, if it is a string or a number; nil if it is null.
+// scalar returns a decoded string or number as text, and null as nil. It reports false for other types.
 func scalar(decoded any) (text *string, ok bool) {
 	switch value := decoded.(type) {
 	case nil:

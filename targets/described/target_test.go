@@ -98,8 +98,8 @@ func TestWhatAStatusMaySay(t *testing.T) {
 		`{"role": "Leader", "term": 3, "leader": "n1"}`:                                            "",
 		`{"role": "follower", "term": 3}`:                                                          "",
 		`{"role": "follower", "term": 3, "leader": null}`:                                          "",
-		`{"role": "follower", "term": 3, "leader": "\u001b[31m` + strings.Repeat("x", 3000) + `"}`: "is no name of a node",
-		`{"role": "<b>", "term": 3, "leader": "n1"}`:                                               `"<b>" is no role`,
+		`{"role": "follower", "term": 3, "leader": "\u001b[31m` + strings.Repeat("x", 3000) + `"}`: "is not a node name",
+		`{"role": "<b>", "term": 3, "leader": "n1"}`:                                               `"<b>" is not a role`,
 		`{"role": "leader", "term": "x", "leader": "n1"}`:                                          "term: strconv",
 		`{"role": null, "term": 3, "leader": "n1"}`:                                                "role is null",
 	} {
@@ -120,22 +120,22 @@ func TestWhatAStatusMaySay(t *testing.T) {
 func TestPlacesInAnswers(t *testing.T) {
 	answer := `{"a": {"b": "x", "n": 12345678901234567890, "none": null, "list": []}}`
 	for path, want := range map[string]string{"a.b": "x", "a.n": "12345678901234567890"} {
-		got, err := at([]byte(answer), path)
+		got, err := jsonAt([]byte(answer), path)
 		require.NoError(t, err)
 		require.Equal(t, want, *got)
 	}
-	got, err := at([]byte(answer), "a.none")
+	got, err := jsonAt([]byte(answer), "a.none")
 	require.NoError(t, err)
 	require.Nil(t, got)
 	for path, want := range map[string]string{
 		"a.c": `a.c: no "c": the answer does not have it`, "a.b.c": "no object", "a.list": "neither a string nor a number", "a": "neither",
 	} {
-		_, err := at([]byte(answer), path)
+		_, err := jsonAt([]byte(answer), path)
 		require.ErrorContains(t, err, want)
 	}
-	_, err = at([]byte("<html>"), "a")
+	_, err = jsonAt([]byte("<html>"), "a")
 	require.ErrorContains(t, err, "no JSON")
-	_, err = at([]byte(`{} {}`), "a")
+	_, err = jsonAt([]byte(`{} {}`), "a")
 	require.ErrorContains(t, err, "more than one")
 }
 

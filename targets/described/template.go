@@ -12,20 +12,20 @@ import (
 	"text/template"
 )
 
-// Member is what the templates of arguments, environment and files are about.
+// Member is the data for the templates of a member's arguments, environment and files.
 type Member struct {
 	Node    string // n1, n2 and so on
 	Number  int    // 1, 2 and so on
 	Index   int    // 0, 1 and so on
-	DataDir string // is there again when the member is started again
-	Dir     string // that of the file
-	Members []Peer // all members, with the addresses at which this one reaches them; its own are to listen on
+	DataDir string // survives restarts
+	Dir     string // the directory of the description
+	Members []Peer // all members, at the addresses that this one uses for them; it listens on its own
 	Others  []Peer // all but this one
 	Self    Peer   // its own entry
 	Seed    uint64
 }
 
-// Peer is a member as another one sees it.
+// A Peer is a member with the addresses at which another member reaches it.
 type Peer struct {
 	Node   string
 	Number int
@@ -33,7 +33,7 @@ type Peer struct {
 	addr   map[string]string
 }
 
-// Addrs returns the addresses of one of the ports of all members, with commas between them.
+// Addrs returns the comma-separated addresses of all members for the named port.
 func (m Member) Addrs(port string) (string, error) {
 	var all []string
 	for _, p := range m.Members {
@@ -55,13 +55,13 @@ func (p Peer) Addr(port string) (string, error) {
 	return addr, nil
 }
 
-// Call is what the templates of requests are about. In a path, its fields are escaped.
+// Call is the data for the templates of requests. In a path, its fields are URL-escaped.
 type Call struct{ Key, Value, Old string }
 
-// nextArgument separates arguments that come from one template. No argument of a process can hold it.
+// nextArgument separates the arguments that one template produces. A real argument cannot contain NUL.
 const nextArgument = "\x00"
 
-// functions are what templates can call beside Go's own.
+// functions are available to templates in addition to Go's built-in ones.
 var functions = template.FuncMap{
 	"next": func() string { return nextArgument },
 	"json": func(text string) (string, error) {
@@ -70,7 +70,7 @@ var functions = template.FuncMap{
 	},
 }
 
-// fill fills a template.
+// fill executes a template.
 func fill[D Member | Call | Door](text string, data D) (string, error) {
 	t, err := template.New("").Funcs(functions).Parse(text)
 	if err != nil {
@@ -85,7 +85,7 @@ func fill[D Member | Call | Door](text string, data D) (string, error) {
 
 var unknownField = regexp.MustCompile(`can't evaluate field (\w+) in type described\.(\w+)`)
 
-// wrongTemplate says what is wrong with a template to somebody who knows no Go.
+// wrongTemplate rewrites a template error for readers who do not know Go.
 func wrongTemplate(err error, data any) error {
 	text := strings.TrimPrefix(err.Error(), "template: ")
 	if strings.HasSuffix(text, "unexpected EOF") {

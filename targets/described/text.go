@@ -8,8 +8,8 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-// decode decodes a checked text. Arguments, variables and bodies keep the form in which they were typed: the decoder
-// alone would turn 1.10 into "1.1" and 0022 into "18".
+// decode decodes validated YAML. Arguments, variables and bodies keep their original spelling: the decoder alone would
+// turn 1.10 into "1.1" and 0022 into "18".
 func decode(text []byte, d *Description) error {
 	file, err := parser.ParseBytes(text, 0)
 	if err != nil {
@@ -26,7 +26,7 @@ func decode(text []byte, d *Description) error {
 // anchors are the values of a document's anchors, by name.
 type anchors map[string]ast.Node
 
-// asTyped returns n with a string in place of each other scalar that will be decoded into a string of type t.
+// asTyped converts to strings the scalars in n that will be decoded into string fields of type t.
 func (a anchors) asTyped(n ast.Node, t reflect.Type) ast.Node {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()

@@ -5,14 +5,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// The modules that planted bugs are in, from etcd 3.6 on.
+// The modules that contain the planted bugs, as of etcd 3.6.
 const (
 	serverModule = "go.etcd.io/etcd/server/v3"
 	raftModule   = "go.etcd.io/raft/v3"
 )
 
-// Bugs are the bugs that can be planted in etcd, each after one that it had, or that its protocol warns of. The run
-// that is to find them is one with default settings, unless the bug is in something that only another workload uses.
+// Bugs returns the bugs that can be planted in etcd. Each is modelled on a past etcd bug or a known pitfall of Raft. A
+// default run should find each, unless its Hunt field names the workload that it needs.
 func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{

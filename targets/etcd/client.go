@@ -14,9 +14,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Client talks to one member, through the generated client of etcd's API. clientv3 is not used, because it has a
-// balancer, retries, and waits for a connection. By waiting, it turns a refused connection, which proves that nothing
-// was sent, into a timeout, which proves nothing.
+// Client talks to one member through etcd's generated gRPC client. It avoids clientv3, which balances, retries and
+// waits for a connection. That wait turns a refused connection, a definite failure, into a timeout with an unknown
+// outcome.
 type Client struct {
 	conn         *grpc.ClientConn
 	kv           etcdserverpb.KVClient
@@ -36,7 +36,7 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	}, nil
 }
 
-// reconnect is how soon a client tries again to connect to a member that was down.
+// reconnect makes a client reconnect quickly to a member that was down.
 var reconnect = grpc.ConnectParams{
 	Backoff: backoff.Config{
 		BaseDelay:  20 * time.Millisecond,
@@ -47,11 +47,11 @@ var reconnect = grpc.ConnectParams{
 	MinConnectTimeout: time.Second,
 }
 
-// maxAnswer bounds a message from a member. gRPC's default of 4 MiB is too little for a few large values.
+// maxAnswer limits a response. gRPC's default of 4 MiB is too small for a few large values.
 const maxAnswer = 256 << 20
 
-// dial returns a connection to one address. It makes one attempt at each call: a write that is sent
-// again may happen twice, and that would be our bug.
+// dial returns a connection that never retries a call. A resent write could be applied twice, which would look like a
+// bug in etcd.
 func dial(addr string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy(),
@@ -66,14 +66,14 @@ func (c *Client) Close() error { return c.conn.Close() }
 func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	r, err := c.kv.Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(key), Serializable: c.serializable})
 	if err != nil {
-		return nil, history.Stamp{}, judge(err)
+		return nil, history.Stamp{}, classify(err)
 	}
-	value, at := held(r.Header, r.Kvs)
+	value, at := valueOf(r.Header, r.Kvs)
 	return value, at, nil
 }
 
-// held is what a key holds, and since when, by an answer.
-func held(h *etcdserverpb.ResponseHeader, kvs []*mvccpb.KeyValue) (*string, history.Stamp) {
+// valueOf returns the value and version of the key in a response.
+func valueOf(h *etcdserverpb.ResponseHeader, kvs []*mvccpb.KeyValue) (*string, history.Stamp) {
 	at := stamp(h)
 	if len(kvs) == 0 {
 		return nil, at
@@ -87,7 +87,7 @@ func held(h *etcdserverpb.ResponseHeader, kvs []*mvccpb.KeyValue) (*string, hist
 func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	r, err := c.kv.Put(ctx, &etcdserverpb.PutRequest{Key: []byte(key), Value: []byte(value)})
 	if err != nil {
-		return history.Stamp{}, judge(err)
+		return history.Stamp{}, classify(err)
 	}
 	return written(r.Header), nil
 }
@@ -107,26 +107,25 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		}}},
 	})
 	if err != nil {
-		return history.Stamp{}, judge(err)
+		return history.Stamp{}, classify(err)
 	}
 	if !r.Succeeded {
-		// Proof: the transaction went through the log and was applied, and comparing was all it did.
-		// What the key held instead is of the same moment.
+		// Proof: the transaction was applied and its comparison failed. It read the actual value atomically.
 		if len(r.Responses) != 1 {
 			return stamp(r.Header), harness.Refusal{Reason: history.Mismatch}
 		}
-		value, at := held(r.Header, r.Responses[0].GetResponseRange().GetKvs())
+		value, at := valueOf(r.Header, r.Responses[0].GetResponseRange().GetKvs())
 		return at, harness.Refusal{Reason: history.Mismatch, Found: value, Known: true}
 	}
 	return written(r.Header), nil
 }
 
-// stamp is what every answer tells.
+// stamp returns the revision and term from a response header.
 func stamp(h *etcdserverpb.ResponseHeader) history.Stamp {
 	return history.Stamp{Revision: uint64(h.GetRevision()), Term: h.GetRaftTerm()}
 }
 
-// written is the stamp of a change: it has made the revision that the answer tells.
+// written returns the stamp of a write, whose version is the revision that it created.
 func written(h *etcdserverpb.ResponseHeader) history.Stamp {
 	s := stamp(h)
 	s.Version = s.Revision

@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// refusals are what etcd answers to operations that it does not do, although it serves: each is checked before anything
-// is changed (v3rpc/key.go; txn: checkTxn; lessor.go: Grant; processInternalRaftRequestOnce).
+// refusals maps the errors with which a healthy etcd rejects a request to their reasons. etcd checks each before it
+// changes anything (v3rpc/key.go; txn: checkTxn; lessor.go: Grant; processInternalRaftRequestOnce).
 var refusals = map[string]string{
 	"etcdserver: requested lease not found":                    history.NoLease,
 	"etcdserver: lease already exists":                         history.Taken,
@@ -29,45 +29,45 @@ var refusals = map[string]string{
 	"etcdserver: too large lease TTL":                mvcc.TTLTooLarge,
 }
 
-// refused says of an error whether it is an answer, and otherwise what [judge] says.
+// refused converts a known rejection to a [harness.Refusal], and passes other errors to [classify].
 func refused(err error) error {
 	for text, reason := range refusals {
 		if strings.Contains(err.Error(), text) {
 			return harness.Refusal{Reason: reason}
 		}
 	}
-	return judge(err)
+	return classify(err)
 }
 
-// outcome is what an error of etcd says of the change that was asked for.
+// An outcome records what an etcd error implies about the request.
 type outcome struct {
-	message string // or a part of it
-	proof   bool   // that the change has not happened, and will not
+	message string // a substring of the error
+	proof   bool   // the request did not and never will take effect
 	why     string
 }
 
-// outcomes are the errors that are known, by their messages: their codes differ between versions. What
-// is not among them is a maybe, and so is every error that comes from nowhere but time running out.
+// outcomes lists the known errors by message, because their codes differ between versions. Any other error, like any
+// plain timeout, leaves the outcome unknown.
 var outcomes = []outcome{
 	{
 		"transport: Error while dialing",
 		true,
-		"without a connection no byte of the request has left; a request on a connection that breaks has another error",
+		"nothing is sent without a connection; a connection that breaks later gives another error",
 	},
 	{
 		"error reading server preface",
 		true,
-		"the connection was never ready, and a request that waits for one has not left (grpc, http2_client.go)",
+		"the connection was never ready, so nothing was sent (grpc, http2_client.go)",
 	},
 	{
 		"while waiting for connections to become ready",
 		true,
-		"time ran out before there was a connection, and a request that waits for one has not left (grpc, picker_wrapper.go)",
+		"time ran out before there was a connection, so nothing was sent (grpc, picker_wrapper.go)",
 	},
 	{
 		"raft proposal dropped",
 		true,
-		"raft's Step says so before it appends or forwards anything: there was no leader, or it was about to resign",
+		"raft's Step returns it before it appends or forwards anything: there was no leader, or it was about to resign",
 	},
 	{"etcdserver: rpc not supported for learner", true, "checked before the call is made (v3rpc/interceptor.go)"},
 	{"etcdserver: too many requests", true, "checked before the proposal (processInternalRaftRequestOnce)"},
@@ -79,7 +79,7 @@ var outcomes = []outcome{
 	{
 		"etcdserver: mvcc: database space exceeded",
 		false,
-		"may be said after the change was made: quotaApplierV3 applies it and reports the lack of space all the same",
+		"quotaApplierV3 may apply the change and still report the lack of space",
 	},
 	{
 		"etcdserver: request timed out",
@@ -88,16 +88,16 @@ var outcomes = []outcome{
 			"connection lost'",
 	},
 	{"etcdserver: leader changed", false, "the proposal may be in the log of either leader"},
-	{"etcdserver: no leader", false, "said when a leader was lost, too"},
+	{"etcdserver: no leader", false, "also returned when the leader is lost after the proposal"},
 	{"etcdserver: server stopped", false, "it may have proposed before it stopped"},
-	{"etcdserver: corrupt cluster", false, "members may differ in whether they apply it, which is what corrupt means"},
+	{"etcdserver: corrupt cluster", false, "members may differ in whether they apply it"},
 	{"error reading from server", false, "the connection broke after the request was sent"},
 	{"transport is closing", false, "the connection broke, perhaps after the request was sent"},
 	{"context deadline exceeded", false, "the member may have proposed it, or may yet"},
 }
 
-// judge says of an error of the client whether it proves that nothing has happened.
-func judge(err error) error {
+// classify wraps err in [harness.ErrNotApplied] if it proves that the request had no effect.
+func classify(err error) error {
 	message := err.Error()
 	if s, ok := status.FromError(err); ok {
 		message = s.Message()

@@ -1,5 +1,5 @@
-// Package etcd is etcd as a target, versions 3.4 to 3.7: how to launch a member, and a client that
-// talks to one member and never tries again.
+// Package etcd is the target for etcd 3.4 to 3.7. It launches members, and has a client that talks to one member and
+// never retries. Its constructor [New] is meant for users.
 package etcd
 
 import (
@@ -32,13 +32,13 @@ const (
 	portClient = "client"
 )
 
-// program is where the official images, and ours, have etcd.
+// program is the path of etcd in the official images and in sunder's.
 const program = "/usr/local/bin/etcd"
 
-// DefaultVersion is what is tested if no version is named.
+// DefaultVersion is the version tested unless another is named.
 const DefaultVersion = "v3.7.5"
 
-// Recipe says how a version of the server is built.
+// Recipe returns the instructions for building a version of the server.
 func Recipe(version string) programs.Recipe {
 	return programs.Recipe{
 		Name: "etcd", Version: version, Module: serverModule, Package: serverModule,
@@ -46,7 +46,7 @@ func Recipe(version string) programs.Recipe {
 	}
 }
 
-// Entry is etcd in a catalogue.
+// Entry returns the catalogue entry of etcd.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About:   "etcd 3.4 to 3.7; etcd@v3.5.35 picks a version",
@@ -56,7 +56,7 @@ func Entry() harness.TargetEntry {
 		Shell: func(clients []string) string {
 			return "etcdctl --endpoints=" + strings.Join(clients, ",") + " endpoint status"
 		},
-		Draw:        draw,
+		Draw:        randomFlags,
 		Bugs:        Bugs(),
 		BugsVersion: "v3.6.16",
 		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
@@ -71,15 +71,15 @@ func Entry() harness.TargetEntry {
 				if t.env, err = harness.SwitchOn(Bugs(), c.Bugs); err != nil {
 					return nil, err
 				}
-				return t, t.mix(c.OtherVersions)
+				return t, t.setOthers(c.OtherVersions)
 			}
 		},
 	}
 }
 
-// draw draws timeouts that etcd documents as sane (an election of 5 to 50 heartbeats), and how often members take
-// snapshots: often enough that one which was down needs one, or hardly ever.
-func draw(r *rand.Rand) map[string]string {
+// randomFlags picks timeouts in etcd's documented range (an election timeout of 5 to 50 heartbeats) and a snapshot
+// interval. With a short interval, a restarted member needs a snapshot.
+func randomFlags(r *rand.Rand) map[string]string {
 	heartbeat := []int{30, 50, 100}[r.IntN(3)]
 	return map[string]string{
 		"heartbeat-interval": strconv.Itoa(heartbeat),
@@ -90,23 +90,23 @@ func draw(r *rand.Rand) map[string]string {
 
 // Target launches members of an etcd cluster.
 type Target struct {
-	// Version of the server, such as "v3.6.16"; it decides which flags there are.
+	// Version is the server's version, such as "v3.6.16". It determines the available flags.
 	Version string
-	// Serializable lets reads be answered from the state of the member that is asked, whether it
-	// is up to date or not. That is etcd's documented trade of consistency for speed.
+	// Serializable makes each member answer reads from its own, possibly stale state. This is etcd's documented trade
+	// of consistency for speed.
 	Serializable bool
-	// Others are versions that members may be restarted as.
+	// Others are the versions with which members may be restarted.
 	Others []string
-	// Flags are passed to etcd, beside what the placement says; the last one of a name counts.
+	// Flags are passed to etcd after those derived from the placement, and override them.
 	Flags []string
 
-	env     []string // of members
+	env     []string // the members' environment
 	mu      sync.Mutex
-	members map[uint64]string           // by id, as far as is known
-	conns   map[string]*grpc.ClientConn // for questions about members, by address
+	members map[uint64]string           // the known node names, by member ID
+	conns   map[string]*grpc.ClientConn // for status and maintenance calls, by address
 }
 
-// New returns a target that launches a version of etcd that it knows the flags of.
+// New returns a target for a supported version of etcd.
 func New(version string, serializable bool, flags []string) (*Target, error) {
 	if _, err := parse(version); err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (t *Target) Caveat() string {
 	return strings.Join(all, "; ")
 }
 
-// How members are set; a flag of the user's comes later and wins.
+// The default timeouts, which Flags can override.
 const (
 	heartbeatMs = 100
 	electionMs  = 1000
@@ -158,8 +158,7 @@ func (t *Target) Timing() history.Timing {
 // Ports implements [harness.Target].
 func (t *Target) Ports() []string { return []string{portPeer, portClient} }
 
-// Snapshots come every so many entries, and so many are kept behind one, so that a member that was
-// down for a second or two is sent a snapshot.
+// Snapshots are frequent and few entries are kept, so that a member that was down for a second or two needs a snapshot.
 const (
 	snapshotCount  = 1000
 	catchUpEntries = 100
@@ -196,7 +195,7 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 		"--election-timeout=" + strconv.Itoa(electionMs),
 		"--snapshot-count=" + strconv.Itoa(snapshotCount),
 	}
-	v, _ := parse(cmp.Or(p.Version, t.Version)) // New and mix have checked them
+	v, _ := parse(cmp.Or(p.Version, t.Version)) // New and setOthers have validated it
 	command = append(command, versionFlags(v)...)
 	// From v3.6 on, a member then panics if it breaks one of its own invariants (client/pkg/verify).
 	env := append([]string{"ETCD_VERIFY=assert"}, t.env...)
@@ -221,15 +220,15 @@ func (t *Target) LogKept() uint64 {
 			}
 		}
 	}
-	if v.minor >= 6 { // which compacts its log in memory more often than it saves a snapshot
+	if v.minor >= 6 { // these versions compact the in-memory log more often than they save a snapshot
 		every = min(every, memorySnapshotCount)
 	}
 	return every + kept
 }
 
-// versionFlags are the flags that not all versions have, or have under the same name. A check of the
-// initial state is not asked for, although there is one: a member that finds itself diverged would end
-// before anybody could see in what, and members that restart together wait for each other's answers.
+// versionFlags returns the flags whose existence or name depends on the version. It deliberately omits the initial
+// corruption check: a diverged member would exit before its state could be compared, and members that restart together
+// would wait for each other.
 func versionFlags(v version) []string {
 	var flags []string
 	if v.minor <= 4 {
@@ -238,7 +237,7 @@ func versionFlags(v version) []string {
 	if name := catchUpFlag(v); name != "" {
 		flags = append(flags, name+"="+strconv.Itoa(catchUpEntries))
 	}
-	switch { // periodic progress notifications, which etcd sends only every ten minutes
+	switch { // by default, etcd sends progress notifications only every ten minutes
 	case v.minor == 5:
 		flags = append(flags, "--experimental-watch-progress-notify-interval=250ms")
 	case v.minor > 5:
@@ -251,14 +250,14 @@ func versionFlags(v version) []string {
 	return append(flags, batch+strconv.Itoa(compactionBatch))
 }
 
-// compactionBatch is how many revisions a compaction handles between two commits. With etcd's 1000, the small stores of
-// a run would be compacted in one step, and no fault would find a compaction half done, as it would in production.
+// compactionBatch is the number of revisions that a compaction handles per commit. With etcd's default of 1000, a run's
+// small store would be compacted in one step, and no fault could interrupt a compaction as it can in production.
 const compactionBatch = 25
 
-// fixedCatchUp is how many entries versions keep behind a snapshot that cannot be told.
+// fixedCatchUp is the number of entries kept after a snapshot by versions that have no flag for it.
 const fixedCatchUp = 5000
 
-// catchUpFlag is the flag that says how much is kept behind a snapshot; empty if there is none.
+// catchUpFlag returns the flag for the number of entries kept after a snapshot, or "" if the version has none.
 func catchUpFlag(v version) string {
 	switch {
 	case v.minor <= 4, v.minor == 5 && v.patch < 14:
@@ -270,7 +269,7 @@ func catchUpFlag(v version) string {
 	}
 }
 
-// version is the 6 and the 5 of v3.6.5.
+// A version is a release of etcd 3: v3.6.5 has minor 6 and patch 5.
 type version struct{ minor, patch int }
 
 // The minor versions whose flags are known.
@@ -286,7 +285,7 @@ func parse(text string) (v version, err error) {
 	if m == nil {
 		return v, fmt.Errorf("etcd has no version %q; one is written like %s", text, DefaultVersion)
 	}
-	v.minor, _ = strconv.Atoi(m[1]) // digits, and few of them
+	v.minor, _ = strconv.Atoi(m[1]) // the pattern admits only short numbers
 	v.patch, _ = strconv.Atoi(m[2])
 	if v.minor < oldest || v.minor > newest {
 		return v, fmt.Errorf("etcd %s: versions 3.%d to 3.%d are known here", text, oldest, newest)
@@ -294,7 +293,7 @@ func parse(text string) (v version, err error) {
 	return v, nil
 }
 
-// became is what the raft of a member logs when it has won an election.
+// became matches the log message of a member that has won an election.
 var became = regexp.MustCompile(`^[0-9a-f]+ became leader at term (\d+)$`)
 
 // Claim implements [harness.Witness].
@@ -319,7 +318,7 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 
 var localID = regexp.MustCompile(`"local-member-id":"([0-9a-f]+)"`)
 
-// Alias implements [harness.Aliased]: members know each other by ids.
+// Alias implements [harness.Aliased]. Members refer to each other by ID.
 func (t *Target) Alias(line []byte) (alias string, ok bool) {
 	m := localID.FindSubmatch(line)
 	if m == nil {
@@ -328,13 +327,14 @@ func (t *Target) Alias(line []byte) (alias string, ok bool) {
 	return string(m[1]), true
 }
 
-// corruptions are what a member logs when it finds that its data are not those of the others, or cannot be
-// (server/etcdserver/corrupt.go, server/storage/wal).
+// corruptions matches the log messages about diverged or damaged data (server/etcdserver/corrupt.go,
+// server/storage/wal).
 var corruptions = regexp.MustCompile(`(?i)data corruption detected|found hash mismatch|crc mismatch|` +
 	`checkpoint hashes? (differ|mismatch)|compaction hash mismatch|hashes must match|found data inconsistency`)
 
-// Alarm implements [harness.Alarmer]: zap writes panics as lines of their own. A fatal line counts if the store writes
-// it, which then contradicts itself. Elsewhere, its cause may be the machine, such as a port in use or a full disk.
+// Alarm implements [harness.Alarmer] for panics, which zap logs as JSON lines, and for corruption. A fatal line counts
+// only if it comes from the store, where it means an inconsistency. Elsewhere its cause may be the machine, such as a
+// port in use or a full disk.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	if databaseAhead(line) {
 		return "failed assertion (database ahead of snapshot)", true
@@ -357,9 +357,9 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	return "", false
 }
 
-// tells are what the raft of a member, or what carries its messages, logs of elections and snapshots (raft/raft.go,
-// rafthttp/snapshot_sender.go). The part in parentheses, if there is one, is the term.
-var tells = []struct {
+// logEvents matches the log messages about elections and snapshots (raft/raft.go, rafthttp/snapshot_sender.go). A
+// pattern's group, if any, captures the term.
+var logEvents = []struct {
 	what string
 	text *regexp.Regexp
 }{
@@ -375,7 +375,7 @@ var tells = []struct {
 
 // Tells implements [harness.Teller].
 func (t *Target) Tells() (all []string) {
-	for _, one := range tells {
+	for _, one := range logEvents {
 		all = append(all, one.what)
 	}
 	return all
@@ -387,14 +387,14 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	if json.Unmarshal(line, &said) != nil {
 		return told, false
 	}
-	for _, one := range tells {
+	for _, one := range logEvents {
 		m := one.text.FindStringSubmatch(said.Msg)
 		if m == nil {
 			continue
 		}
 		told.What = one.what
 		if len(m) > 1 {
-			told.Term, _ = strconv.ParseUint(m[1], 10, 64) // digits; one that is too long is none
+			told.Term, _ = strconv.ParseUint(m[1], 10, 64) // fails only on overflow
 		}
 		return told, true
 	}
@@ -411,7 +411,7 @@ func (t *Target) Can() []harness.Capability {
 		harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact, harness.Clock, harness.TimeOfDay,
 		harness.Failpoints, harness.QuotaAlarm,
 	}
-	if v, err := parse(t.Version); err == nil && v.minor > 4 { // where a quorum says who is a member
+	if v, err := parse(t.Version); err == nil && v.minor > 4 { // older versions cannot list members linearizably
 		can = append(can, harness.ReplaceMember)
 	}
 	if len(t.Others) > 0 {
@@ -420,7 +420,7 @@ func (t *Target) Can() []harness.Capability {
 	return can
 }
 
-// Needs implements [harness.Needer]: members tell each other where they are, so that each has one address for all.
+// Needs implements [harness.Needer]. Members exchange addresses, so each needs one address that all peers can use.
 func (t *Target) Needs() []harness.Capability {
 	needs := []harness.Capability{harness.NodeAddress, harness.NodeProgram}
 	if len(t.Others) > 0 {
@@ -431,7 +431,7 @@ func (t *Target) Needs() []harness.Capability {
 
 // Checkers implements [harness.Judged].
 func (t *Target) Checkers() []string {
-	if t.Serializable { // what is left of the promise is judged, too
+	if t.Serializable { // serializable reads still have session guarantees
 		return []string{"state", "leader", "session"}
 	}
 	return []string{"state", "leader"}
@@ -442,11 +442,11 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return harness.KnowsLeader(ctx, t, n)
 }
 
-// Status implements [harness.Reporter]. The answer is vague: etcd reports a leader as soon as it knows of it, but the
-// term is that of the last entry that it has applied (server.go: setTerm in apply). So a new leader says for a while
-// that it leads the previous term.
+// Status implements [harness.Reporter]. It is marked Vague because role and term are not read atomically: etcd reports
+// a leader at once, but the term of the last applied entry (server.go: setTerm in apply). A new leader therefore
+// briefly appears to lead the previous term.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	c, err := t.asking(n)
+	c, err := t.maintenance(n)
 	if err != nil {
 		return history.Status{}, err
 	}
@@ -468,8 +468,8 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 	return status, nil
 }
 
-// name learns the name of a member by its id and returns the name of another one: an id until it has
-// been asked itself, and empty if there is none.
+// name records the node name of the member self, and returns the node name of other. It returns other's ID if that
+// member has not been seen yet, and "" for ID 0.
 func (t *Target) name(self uint64, name string, other uint64) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -484,13 +484,13 @@ func (t *Target) name(self uint64, name string, other uint64) string {
 	}
 }
 
-// asking returns what answers questions about a member.
-func (t *Target) asking(n harness.Node) (etcdserverpb.MaintenanceClient, error) {
+// maintenance returns a client of a member's maintenance API.
+func (t *Target) maintenance(n harness.Node) (etcdserverpb.MaintenanceClient, error) {
 	c, err := t.conn(n)
 	return etcdserverpb.NewMaintenanceClient(c), err
 }
 
-// conn returns the connection for questions about a member: one for the whole run.
+// conn returns the connection for status and maintenance calls to a member, which lasts for the whole run.
 func (t *Target) conn(n harness.Node) (*grpc.ClientConn, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -506,7 +506,7 @@ func (t *Target) conn(n harness.Node) (*grpc.ClientConn, error) {
 	return c, nil
 }
 
-// Close ends the connections that members were asked on.
+// Close closes the connections for status and maintenance calls.
 func (t *Target) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -54,7 +54,7 @@ func TestWhichErrorsAreProofs(t *testing.T) {
 		{context.Canceled, false},
 		{errors.New("something that nobody has seen yet"), false},
 	} {
-		judged := judge(c.err)
+		judged := classify(c.err)
 		require.ErrorIs(t, judged, c.err)
 		require.Equal(t, c.proof, errors.Is(judged, harness.ErrNotApplied), "%v", c.err)
 	}

@@ -13,12 +13,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// emptyStore stands for the hash of a store without keys. The hash that etcd reports then is not one of its state,
-// but of what the last compaction has not yet removed from the disk (kvHasher in storage/mvcc/hash.go, which skips
-// compacted revisions only if some key is left).
+// emptyStore replaces the hash of a store without keys. etcd's hash then covers whatever the last compaction has not
+// yet removed from disk (kvHasher in storage/mvcc/hash.go skips compacted revisions only if some key remains).
 const emptyStore = "empty"
 
-// Hash implements [harness.Hasher] by the hash of all keys and their history up to a revision.
+// Hash implements [harness.Hasher] with HashKV, which covers all keys and their history up to a revision.
 func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (history.Hash, error) {
 	conn, err := t.conn(n)
 	if err != nil {
@@ -36,7 +35,7 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (his
 	if err != nil {
 		return history.Hash{}, err
 	}
-	all := []byte{0} // as the first key and the last, it means every key
+	all := []byte{0} // as both ends of a range, it selects every key
 	keys, err := etcdserverpb.NewKVClient(conn).Range(ctx, &etcdserverpb.RangeRequest{
 		Key: all, RangeEnd: all, Revision: int64(revision), Serializable: true, CountOnly: true,
 	})
@@ -47,17 +46,17 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (his
 	if keys.Count == 0 {
 		sum = emptyStore
 	}
-	// The hash is of what was not compacted, so it says something only beside another of the same part.
+	// The hash covers only the revisions since the last compaction, so it is comparable only if Since is equal too.
 	return history.Hash{Revision: revision, Since: h.CompactRevision, Sum: sum}, nil
 }
 
 // HashesPast implements [harness.PastHasher]: HashKV takes any revision that is not compacted.
 func (t *Target) HashesPast() bool { return true }
 
-// HashParts implements [harness.PartHasher] for the IDs of leases, the members and the alarms. etcd has no past of
-// these, so a member must have applied all that it knows to be committed, and nothing more while it is asked.
+// HashParts implements [harness.PartHasher] for lease IDs, members and alarms. etcd keeps no history of these, so it
+// fails unless the member has applied all committed entries and commits no more during the call.
 //
-// The keys of a lease are in [Target.Hash], as each key has its lease. Its TTL can only be asked of the leader.
+// [Target.Hash] covers the keys of each lease. Only the leader knows a lease's TTL.
 func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash, error) {
 	conn, err := t.conn(n)
 	if err != nil {
@@ -82,7 +81,7 @@ func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash,
 	}
 	index := before.RaftAppliedIndex
 	if after.RaftIndex != index {
-		return nil, fmt.Errorf("it had applied index %d, and has committed %d", index, after.RaftIndex)
+		return nil, fmt.Errorf("the member is not idle: applied index %d, commit index %d", index, after.RaftIndex)
 	}
 	var leases, members []string
 	for _, l := range granted.Leases {
@@ -91,7 +90,7 @@ func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash,
 	for _, m := range list.Members {
 		members = append(members, fmt.Sprint(m.ID, m.IsLearner, m.PeerURLs))
 	}
-	// A status has the member's own alarms as text, among other errors. The Alarm call would add to the log.
+	// The status lists the member's local alarms among its errors. The Alarm call would append to the log instead.
 	var alarms []string
 	for _, text := range after.Errors {
 		if strings.Contains(text, "alarm:") {

@@ -115,5 +115,5 @@ func TestHashParts(t *testing.T) {
 		require.NotEqual(t, h.Sum, other[i].Sum, h.Part)
 	}
 	_, err = parts(&replica{committed: 10})
-	require.ErrorContains(t, err, "has committed 10")
+	require.ErrorContains(t, err, "commit index 10")
 }

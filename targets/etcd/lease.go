@@ -12,15 +12,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// leaseID returns the ID of the lease of a value. It is far above the IDs that the workload kv asks for.
+// leaseID returns the lease ID for a value. It is far above the IDs that the kv workload uses.
 func leaseID(value uint64) int64 { return 1<<48 + int64(value) }
 
-// Grant sets a key, if it is not there, under a lease of its own.
+// Grant creates a lease and sets the key under it, unless the key exists.
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
 	request := &etcdserverpb.LeaseGrantRequest{ID: leaseID(value), TTL: int64(ttl / time.Second)}
 	lease, err := c.lease.LeaseGrant(ctx, request)
 	if err != nil {
-		return 0, judge(err)
+		return 0, classify(err)
 	}
 	r, err := c.kv.Txn(ctx, &etcdserverpb.TxnRequest{
 		Compare: []*etcdserverpb.Compare{{
@@ -33,17 +33,17 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	})
 	switch {
 	case err != nil && isGone(err):
-		return 0, harness.Refusal{Reason: history.Gone} // Proof: what has no lease was not put
+		return 0, harness.Refusal{Reason: history.Gone} // Proof: a put without its lease is rejected
 	case err != nil:
-		return 0, judge(err)
+		return 0, classify(err)
 	case !r.Succeeded:
-		// Proof: the transaction was applied, and comparing was all it did. The lease has no key, and runs out.
+		// Proof: the transaction was applied and its comparison failed. The unused lease will expire.
 		return 0, harness.Refusal{Reason: history.Taken}
 	}
 	return time.Duration(lease.TTL) * time.Second, nil
 }
 
-// KeepAlive gives a lease its time again.
+// KeepAlive renews a lease.
 func (c *Client) KeepAlive(ctx context.Context, _ string, value uint64, _ time.Duration) (time.Duration, error) {
 	return c.renew(ctx, leaseID(value))
 }
@@ -52,19 +52,19 @@ func (c *Client) KeepAlive(ctx context.Context, _ string, value uint64, _ time.D
 func (c *Client) renew(ctx context.Context, id int64) (time.Duration, error) {
 	stream, err := c.lease.LeaseKeepAlive(ctx)
 	if err != nil {
-		return 0, judge(err)
+		return 0, classify(err)
 	}
 	if err := stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}); err != nil {
-		return 0, judge(err)
+		return 0, classify(err)
 	}
 	r, err := stream.Recv()
 	switch {
 	case err != nil:
-		return 0, judge(err)
+		return 0, classify(err)
 	case r.TTL <= 0:
-		return 0, harness.Refusal{Reason: history.Gone} // Proof: it says so of a lease that it does not find (v3rpc/lease.go)
+		return 0, harness.Refusal{Reason: history.Gone} // Proof: the lease was not found (v3rpc/lease.go)
 	}
-	_ = stream.CloseSend() // it was answered
+	_ = stream.CloseSend() // the response has already arrived
 	return time.Duration(r.TTL) * time.Second, nil
 }
 
@@ -77,7 +77,7 @@ func (c *Client) Revoke(ctx context.Context, _ string, value uint64) error {
 	case isGone(err):
 		return harness.Refusal{Reason: history.Gone}
 	}
-	return judge(err)
+	return classify(err)
 }
 
 // isGone reports whether an error says that there is no such lease.

@@ -13,9 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Locker implements [harness.Locking] by etcd's own client and its package concurrency, as users do: a session whose
-// lease is kept alive, Mutex and Election. The client knows all members and tries again by itself; what it does then is
-// part of what is tested.
+// Locker implements [harness.Locking] the way applications do, with a session, Mutex and Election from clientv3's
+// package concurrency. That client knows all members and retries, and its behaviour is part of the test.
 func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
 	var endpoints []string
 	for _, m := range members {
@@ -32,18 +31,18 @@ func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Lo
 	return &locker{client: client, cancel: cancel, ttl: ttl}, nil
 }
 
-// locker is a session. Its mutexes and elections are lost together.
+// A locker is one session. Its mutexes and elections are lost together.
 type locker struct {
 	client  *clientv3.Client
-	cancel  context.CancelFunc // of whatever the client does
+	cancel  context.CancelFunc // cancels all of the client's work
 	ttl     time.Duration
 	session *concurrency.Session
 }
 
-// cleanUpTime is how long the client may take, once a call is given up, to take back what it wrote for it.
+// cleanUpTime is how long the client may take to undo its writes after a call is cancelled.
 const cleanUpTime = 300 * time.Millisecond
 
-// within makes a call that ends with ctx, or a little later: concurrency cleans up without a limit of its own.
+// within makes a call that ends at most cleanUpTime after ctx. Package concurrency has no limit on its own cleanup.
 func (l *locker) within(ctx context.Context, call func(context.Context) error) error {
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(cleanUpTime, l.cancel) })()
 	if l.session == nil {
@@ -82,13 +81,13 @@ func (l *locker) Campaign(ctx context.Context, election, candidate string) (harn
 	return &tenure{token: uint64(e.Rev()), lost: l.session.Done(), release: e.Resign}, nil
 }
 
-// Close implements [harness.Locker]: the session's lease is kept alive no more.
+// Close implements [harness.Locker]. It stops renewing the session's lease.
 func (l *locker) Close(context.Context) error {
 	l.cancel()
 	return l.client.Close()
 }
 
-// tenure is a key with the session's lease; its token is the revision at which the key was created.
+// A tenure is a held lock or leadership. Its fencing token is the creation revision of its key.
 type tenure struct {
 	token   uint64
 	lost    <-chan struct{}

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// RemoveMember implements [harness.Membered], as 'etcdctl member remove' does it.
+// RemoveMember implements [harness.Membered] like 'etcdctl member remove'.
 func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	c, known, err := t.find(ctx, asked, m)
 	if err != nil || known == nil {
@@ -22,12 +22,12 @@ func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.members, known.ID) // it is nobody's by now
+	delete(t.members, known.ID) // the ID is never used again
 	return nil
 }
 
-// AddMember implements [harness.Membered]: as a learner, as etcd's documentation advises, so that one that cannot be
-// reached yet does not count.
+// AddMember implements [harness.Membered]. It adds a learner, as etcd's documentation advises, so that a member that is
+// not reachable yet does not count toward the quorum.
 func (t *Target) AddMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	c, known, err := t.find(ctx, asked, m)
 	if err != nil || known != nil {
@@ -47,7 +47,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 	case err != nil:
 		return err
 	case known == nil:
-		return errors.New("it is no member")
+		return errors.New("it is not a member")
 	case !known.IsLearner:
 		return nil
 	}
@@ -57,8 +57,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 	return nil
 }
 
-// find returns the member at an address as the cluster knows it; nil if there is none. A quorum answers,
-// from 3.5 on.
+// find returns the cluster's record of the member with m's peer address, or nil. From 3.5 on, the list is linearizable.
 func (t *Target) find(
 	ctx context.Context, asked harness.Node, m harness.Member,
 ) (etcdserverpb.ClusterClient, *etcdserverpb.Member, error) {

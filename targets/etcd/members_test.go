@@ -87,7 +87,7 @@ func TestMembers(t *testing.T) {
 		require.Len(t, r.members, 1)
 		require.NotContains(t, target.members, uint64(2), "leadership is not handed to it")
 	}
-	require.ErrorContains(t, target.PromoteMember(ctx, asked, n2), "it is no member")
+	require.ErrorContains(t, target.PromoteMember(ctx, asked, n2), "it is not a member")
 	for range 2 {
 		require.NoError(t, target.AddMember(ctx, asked, n2))
 		require.Len(t, r.members, 2)

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Do does one operation of etcd's API. A watch lasts until ctx ends, and what it was sent by then is its answer.
+// Do executes one operation of etcd's API. A watch runs until ctx is done, and returns what it has received.
 func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.Stamp, err error) {
 	var h *etcdserverpb.ResponseHeader
 	switch {
@@ -78,7 +78,7 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 	return r, stamp(h), nil
 }
 
-// timeToLive asks the leader about a lease. The revision of its answer says nothing about the rest of it.
+// timeToLive asks the leader about a lease. The response's revision is unrelated to its content, so it is dropped.
 func (c *Client) timeToLive(ctx context.Context, l mvcc.Lease) (r mvcc.Result, err error) {
 	answer, err := c.lease.LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: l.ID, Keys: l.Keys})
 	switch {
@@ -94,7 +94,7 @@ func (c *Client) timeToLive(ctx context.Context, l mvcc.Lease) (r mvcc.Result, e
 	return r, nil
 }
 
-// bounds are the ends of a span as etcd has them: a byte 0 stands for the end of all keys.
+// bounds returns a span's key and range end for a request. An end of "\x00" means no upper bound.
 func bounds(s mvcc.Span) (key, end []byte) {
 	if s.End == "" {
 		return []byte(s.Key), nil
@@ -240,7 +240,7 @@ func txnResult(a *etcdserverpb.TxnResponse) mvcc.Result {
 	return r
 }
 
-// ReadAll returns what keys hold at one moment.
+// ReadAll reads several keys atomically.
 func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
 	txn := &mvcc.Txn{}
 	for _, key := range keys {
@@ -259,7 +259,7 @@ func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 	return held, at, nil
 }
 
-// WriteAll sets keys if all that was read has not changed since.
+// WriteAll sets keys atomically if none of the keys in read has changed.
 func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
 	txn := &mvcc.Txn{}
 	for _, kv := range read {
@@ -270,7 +270,7 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 	}
 	r, at, err := c.Do(ctx, mvcc.Op{Txn: txn})
 	if err == nil && !r.Succeeded {
-		// Proof: the transaction was applied, and comparing was all it did.
+		// Proof: the transaction was applied and its comparison failed.
 		err = harness.Refusal{Reason: history.Conflict}
 	}
 	return at, err

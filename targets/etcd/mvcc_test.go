@@ -68,7 +68,7 @@ func TestCancelWatch(t *testing.T) {
 func TestWatchesEnd(t *testing.T) {
 	seen := &mvcc.Watched{}
 	(&Client{}).follow(t.Context(), &endless{}, &etcdserverpb.WatchResponse{Created: true}, mvcc.Watch{}, seen, time.Now())
-	require.Len(t, seen.Batches, mostWatched/2)
-	require.Equal(t, int64(mostWatched/2), seen.Batches[len(seen.Batches)-1].Revision)
+	require.Len(t, seen.Batches, maxWatched/2)
+	require.Equal(t, int64(maxWatched/2), seen.Batches[len(seen.Batches)-1].Revision)
 	require.Empty(t, seen.End)
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Operate implements [harness.Operated], as etcdctl does it.
+// Operate implements [harness.Operated] with the calls that etcdctl makes.
 func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
-	c, err := t.asking(n)
+	c, err := t.maintenance(n)
 	if err != nil {
 		return err
 	}
@@ -30,62 +30,60 @@ func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capab
 	case harness.Compact:
 		return t.compact(ctx, n, c)
 	default:
-		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was asked
+		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
 	}
 	if err != nil {
-		return judge(err)
+		return classify(err)
 	}
 	return nil
 }
 
-// moveLeader lets a member hand over to the next one by id. Only the leader can, and of who leads no other member's
-// word is taken.
+// moveLeader transfers leadership to the member with the next ID, if the called member itself reports that it leads.
 func (t *Target) moveLeader(ctx context.Context, c etcdserverpb.MaintenanceClient) error {
 	s, err := c.Status(ctx, &etcdserverpb.StatusRequest{})
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // it was not asked yet
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no transfer was requested
 	}
 	self := s.Header.MemberId
 	t.mu.Lock()
 	ids := slices.Sorted(maps.Keys(t.members))
 	t.mu.Unlock()
 	if s.Leader != self || len(ids) < 2 {
-		return fmt.Errorf("it does not lead, or knows nobody else: %w", harness.ErrNotApplied) // nor here
+		return fmt.Errorf("it does not lead, or no other member is known: %w", harness.ErrNotApplied) // nothing was requested
 	}
 	at, _ := slices.BinarySearch(ids, self)
 	_, err = c.MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: ids[(at+1)%len(ids)]})
 	switch {
 	case err == nil:
 		return nil
-	case strings.Contains(err.Error(), "not leader"): // it looks before it begins (v3rpc/maintenance.go: MoveLeader)
+	case strings.Contains(err.Error(), "not leader"): // checked before the transfer (v3rpc/maintenance.go: MoveLeader)
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	}
-	return judge(err)
+	return classify(err)
 }
 
-// compact lets the cluster forget what keys held before the newest revision that a member has applied, as Kubernetes
-// does every five minutes with what is older than that.
+// compact compacts the cluster's history up to the member's latest revision. Kubernetes does the same every five
+// minutes, with a revision of that age.
 func (t *Target) compact(ctx context.Context, n harness.Node, c etcdserverpb.MaintenanceClient) error {
 	s, err := c.Status(ctx, &etcdserverpb.StatusRequest{})
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // it was not asked yet
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no compaction was requested
 	}
 	conn, err := t.conn(n)
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nor here
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no compaction was requested
 	}
 	_, err = etcdserverpb.NewKVClient(conn).Compact(ctx, &etcdserverpb.CompactionRequest{Revision: s.Header.Revision})
 	switch {
 	case err == nil:
 		return nil
-	case strings.Contains(err.Error(), "has been compacted"): // another member was asked for as much before
+	case strings.Contains(err.Error(), "has been compacted"): // an earlier compaction covered this revision
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	}
-	return judge(err)
+	return classify(err)
 }
 
-// readSnapshot reads a snapshot to its end and throws it away. Nothing is changed by it: an error means that there is
-// none.
+// readSnapshot downloads a snapshot and discards it. That changes nothing, so any error is a definite failure.
 func readSnapshot(ctx context.Context, c etcdserverpb.MaintenanceClient) error {
 	stream, err := c.Snapshot(ctx, &etcdserverpb.SnapshotRequest{})
 	for err == nil {

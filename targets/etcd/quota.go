@@ -13,7 +13,7 @@ import (
 // database exceeds its quota. The cluster refuses puts and lease grants while any such alarm is raised; id tells the
 // alarms apart. It returns nil once the member has applied the change.
 func (t *Target) SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error {
-	c, err := t.asking(n)
+	c, err := t.maintenance(n)
 	if err != nil {
 		return err
 	}

@@ -99,12 +99,12 @@ var earlyExpiry = []string{
 	"kv/wrong-answer/early-expiry-in-handover",
 }
 
-// unequalIndices matches the assertion that the database is at the index of a snapshot, in the words of 3.6 and 3.7.
+// unequalIndices matches the failed assertion, in 3.6 and 3.7, that the database's index equals the snapshot's.
 var unequalIndices = regexp.MustCompile(`consistent_index(?:\((\d+)\) isn't equal to snapshot index \(|` +
 	` isn't equal to snapshot index\. details: map\[consistent_index:(\d+) snapshot_index:)(\d+)`)
 
-// databaseAhead reports whether a log line says that this assertion failed because the database is further on. That
-// loses nothing, unlike a database that is behind.
+// databaseAhead reports whether a log line shows that assertion failing with the database ahead of the snapshot. That
+// loses no data, unlike a database that is behind.
 func databaseAhead(line []byte) bool {
 	if !bytes.Contains(line, []byte("equal to snapshot index")) {
 		return false

@@ -9,9 +9,9 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// mix adds versions that members may be restarted as. Those of a cluster may be one minor version apart, and one that
-// is older than the cluster does not start (etcd's documentation, "Upgrading etcd clusters and applications").
-func (t *Target) mix(others []string) error {
+// setOthers sets the versions with which members may be restarted. Members may differ by one minor version, and one
+// that is older than the cluster does not start (etcd's documentation, "Upgrading etcd clusters and applications").
+func (t *Target) setOthers(others []string) error {
 	own, err := parse(t.Version)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func (t *Target) mix(others []string) error {
 			return err
 		}
 		if v.minor < own.minor || v.minor > own.minor+1 {
-			return fmt.Errorf("members of %s and %s do not fit together: the first is launched, and others may be of the same "+
+			return fmt.Errorf("a cluster of %s cannot run %s: other versions must have the same "+
 				"minor version or the next", t.Version, other)
 		}
 	}
@@ -32,7 +32,7 @@ func (t *Target) mix(others []string) error {
 
 // VersionOf implements [harness.VersionTeller].
 func (t *Target) VersionOf(ctx context.Context, n harness.Node) (string, error) {
-	c, err := t.asking(n)
+	c, err := t.maintenance(n)
 	if err != nil {
 		return "", err
 	}

@@ -16,11 +16,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// progressEvery is how often a watch that wants to know how far it is asks: as often as Kubernetes does while somebody
-// waits for its cache.
+// progressEvery is the interval between progress requests. Kubernetes uses the same while a read waits for its cache.
 const progressEvery = 100 * time.Millisecond
 
-// noWatch is the watch ID of a message to all watches of a stream, and of the refusal to create one.
+// noWatch is the watch ID of a broadcast to all watches of a stream, and of a rejected creation.
 const noWatch = -1
 
 // watchStream is a stream on which several goroutines may send.
@@ -50,7 +49,7 @@ func createRequest(w mvcc.Watch) *etcdserverpb.WatchRequest {
 	return &etcdserverpb.WatchRequest{RequestUnion: &etcdserverpb.WatchRequest_CreateRequest{CreateRequest: r}}
 }
 
-// watch is sent changes until ctx ends, or the member ends it. It fails only if it was never begun.
+// watch receives events until ctx is done or the member ends the watch. It fails only if the watch was never created.
 func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error) {
 	began := time.Now()
 	var requester sync.WaitGroup
@@ -59,23 +58,23 @@ func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error)
 	defer end()
 	opened, err := etcdserverpb.NewWatchClient(c.conn).Watch(ctx)
 	if err != nil {
-		return nil, judge(err)
+		return nil, classify(err)
 	}
 	stream := &watchStream{Watch_WatchClient: opened}
 	if err := stream.Send(createRequest(w)); err != nil {
-		return nil, judge(err)
+		return nil, classify(err)
 	}
 	first, err := stream.Recv()
 	switch {
 	case err != nil:
-		return nil, judge(err)
+		return nil, classify(err)
 	case strings.Contains(first.CancelReason, "watcher range is empty"):
 		return nil, harness.Refusal{Reason: mvcc.EmptyRange}
 	case !first.Created || first.Canceled && first.CompactRevision == 0:
 		return nil, fmt.Errorf("the watch was not begun: %s", first.CancelReason)
 	}
 	seen := &mvcc.Watched{Created: first.Header.GetRevision()}
-	// The events of the other watches on the stream are ignored. If a duplicate ID is accepted, ours come twice.
+	// Events for the stream's other watches are ignored. If etcd wrongly accepts a duplicate ID, ours arrive twice.
 	beside := mvcc.Watch{Span: w.Span, From: w.From, ID: w.ID}
 	for range w.Beside {
 		if stream.Send(createRequest(beside)) != nil {
@@ -106,8 +105,8 @@ func requestProgress(ctx context.Context, stream etcdserverpb.Watch_WatchClient)
 // linger is how long a client listens after its cancellation was confirmed.
 const linger = 50 * time.Millisecond
 
-// cancelWatch cancels a watch, and counts the events that follow the confirmation. It drops those that come before it:
-// etcd may already have forgotten the options of the watch. end closes the stream.
+// cancelWatch cancels a watch and counts the events that arrive after the confirmation. It drops earlier ones, because
+// etcd may already have forgotten the watch's options. The function end closes the stream.
 func cancelWatch(stream etcdserverpb.Watch_WatchClient, id int64, seen *mvcc.Watched, end func()) {
 	seen.End = "the client canceled it"
 	request := &etcdserverpb.WatchRequest_CancelRequest{CancelRequest: &etcdserverpb.WatchCancelRequest{WatchId: id}}
@@ -128,19 +127,19 @@ func cancelWatch(stream etcdserverpb.Watch_WatchClient, id int64, seen *mvcc.Wat
 	}
 }
 
-// slowly is how long a slow reader looks at each message.
-const slowly = 20 * time.Millisecond
+// slowReadDelay is the time that a slow reader spends on each message.
+const slowReadDelay = 20 * time.Millisecond
 
-// mostWatched is how many messages and changes a watch takes before it ends: all of them are one line of the history.
-const mostWatched = 50_000
+// maxWatched limits the messages and events of one watch, because they all go into one line of the history.
+const maxWatched = 50_000
 
-// follow takes what a watch is sent. It reports whether it stopped because the client is to cancel the watch.
+// follow records a watch's responses. It reports whether it stopped because the client should cancel the watch.
 func (c *Client) follow(
 	ctx context.Context, stream etcdserverpb.Watch_WatchClient, m *etcdserverpb.WatchResponse,
 	w mvcc.Watch, seen *mvcc.Watched, began time.Time,
 ) (cancel bool) {
 	ours := m.WatchId
-	for taken := 0; taken < mostWatched; {
+	for taken := 0; taken < maxWatched; {
 		switch {
 		case m.WatchId != ours && (m.WatchId != noWatch || m.Created): // about another watch
 		case m.CompactRevision > 0:
@@ -161,7 +160,7 @@ func (c *Client) follow(
 			select {
 			case <-ctx.Done():
 				return false
-			case <-time.After(slowly):
+			case <-time.After(slowReadDelay):
 			}
 		}
 		var err error

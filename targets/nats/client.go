@@ -16,24 +16,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The stream, and its subjects: one for each key, and one for what is written to know that a leader leads.
+// The stream has one subject per key, and one for the messages that confirm reads.
 const (
 	streamName = "sunder"
 	keys       = "kv."
 	confirmed  = "confirmed"
 )
 
-// Client talks to one server, which passes on what is for the leader of the stream.
+// Client talks to one server, which forwards to the stream's leader.
 type Client struct {
 	conn   *nats.Conn
 	js     jetstream.JetStream
-	stream jetstream.Stream // nil until something is read
+	stream jetstream.Stream // nil until the first read
 }
 
-// connect returns a connection to one server that is never made anew: what is sent again may happen twice.
+// connect returns a connection that never reconnects, because a resent message could be stored twice.
 func connect(addr string) (*nats.Conn, error) {
 	return nats.Connect("nats://"+addr, nats.NoReconnect(), nats.Timeout(time.Second), nats.IgnoreDiscoveredServers(),
-		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})) // calls say what is wrong
+		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})) // the calls return the errors
 }
 
 // Dial implements [harness.Target].
@@ -64,7 +64,7 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// makeStream makes the stream, with a replica on each server.
+// makeStream creates the stream, with a replica on each server.
 func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
 	servers, err := t.servers(ctx, n)
 	if err != nil {
@@ -82,9 +82,9 @@ func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
 	return err
 }
 
-// reachesLeader returns nil if a server passes messages on to the leader of the stream. A new leader subscribes to the
-// stream's subjects only after its election, and the other servers learn of that later still. The probe names another
-// stream, so that the leader rejects it and stores nothing.
+// reachesLeader checks that a server forwards messages to the stream's leader. A new leader subscribes to the stream's
+// subjects only after its election, and the other servers learn of that later still. The probe expects another stream,
+// so the leader rejects it and stores nothing.
 func reachesLeader(ctx context.Context, n harness.Node) error {
 	c, err := dial(n)
 	if err == nil {
@@ -100,18 +100,18 @@ func reachesLeader(ctx context.Context, n harness.Node) error {
 // errCodeOtherStream is the server's JSStreamNotMatchErr, for which the client library has no constant.
 const errCodeOtherStream jetstream.ErrorCode = 10060
 
-// subject is that of a key, whatever is in it: a point would begin another part of a subject.
+// subject returns a key's subject. It escapes dots, which separate the tokens of a subject.
 func subject(key string) string { return keys + strings.ReplaceAll(url.PathEscape(key), ".", "%2E") }
 
-// publish sends a message once, and returns its place in the stream.
+// publish sends a message once, and returns its sequence number in the stream.
 func (c *Client) publish(ctx context.Context, subject, text string, more ...jetstream.PublishOpt) (uint64, error) {
-	if c.conn.IsClosed() {
-		return 0, fmt.Errorf("%w: %w", nats.ErrConnectionClosed, harness.ErrNotApplied) // it says the same if it breaks later
+	if c.conn.IsClosed() { // Publish returns the same error if the connection breaks after sending
+		return 0, fmt.Errorf("%w: %w", nats.ErrConnectionClosed, harness.ErrNotApplied) // nothing was sent
 	}
 	ack, err := c.js.Publish(ctx, subject, []byte(text), append(more, jetstream.WithRetryAttempts(0))...)
 	switch {
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
-		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the server knew of nobody to give it to
+		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no server was subscribed to receive it
 	case err != nil:
 		return 0, err
 	}
@@ -119,8 +119,8 @@ func (c *Client) publish(ctx context.Context, subject, text string, more ...jets
 }
 
 // Read returns the value of a key, or nil if there is none. Any server that believes that it leads answers from its
-// own state, which may be old. So Read then publishes a message that is accepted only if the key has not changed
-// since. That takes a real leader, because a majority must store the message.
+// own, possibly stale state. Read therefore confirms the value by publishing a message that is accepted only if the key
+// is unchanged. Only a real leader can accept it, because a majority must store it.
 func (c *Client) Read(ctx context.Context, key string) (value *string, at history.Stamp, err error) {
 	if c.stream == nil {
 		if c.stream, err = c.js.Stream(ctx, streamName); err != nil {
@@ -149,9 +149,9 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	return history.Stamp{Version: at}, err
 }
 
-// refused reports whether a server rejected a message because the key has changed, or is about to change, or because
-// another read of the key is being confirmed. This is no proof that the message was not stored: every server that
-// believes that it leads gets the message, and answers.
+// refused reports whether a server rejected a message because the key has changed or is about to, or because another
+// read of it is being confirmed. The message may still have been stored: every server that believes that it leads
+// receives it and responds.
 func refused(err error) bool {
 	said := (*jetstream.APIError)(nil)
 	return errors.As(err, &said) && slices.Contains([]jetstream.ErrorCode{
@@ -159,7 +159,7 @@ func refused(err error) bool {
 	}, said.ErrorCode)
 }
 
-// wait lets others get on with a key, and reports false if ctx ended first.
+// wait backs off briefly, and reports false if ctx is done first.
 func wait(ctx context.Context) bool {
 	select {
 	case <-ctx.Done():
@@ -169,16 +169,15 @@ func wait(ctx context.Context) bool {
 	}
 }
 
-// CompareAndSet sets a key if it holds old. The stream accepts the message only if the key has not been written to
-// since it was read. So it is safe to send the message again, and the next message of the key in the stream shows
-// what happened.
+// CompareAndSet sets a key if it holds old. The stream accepts the message only if the key is unchanged since it was
+// read. Resending it is therefore safe, and the key's next message in the stream shows the outcome.
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:
-		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was asked but to read
+		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
 	case now == nil || *now != old:
-		return at, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true} // as a confirmed read says
+		return at, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true} // the read was confirmed
 	}
 	unchanged := jetstream.WithExpectLastSequencePerSubject(at.Version)
 	set, err := c.publish(ctx, subject(key), value, unchanged)
@@ -187,13 +186,13 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		switch {
 		case nextErr == nil && string(next.Data) == value:
 			return history.Stamp{Version: next.Sequence}, nil
-		case nextErr == nil: // proof: another message came after the one that was read, and ours can never come there
+		case nextErr == nil: // Proof: another message follows the one that was read, so ours can never be accepted
 			return history.Stamp{}, fmt.Errorf("%s was written to in between: %w", key, harness.ErrNotApplied)
 		case !errors.Is(nextErr, jetstream.ErrMsgNotFound) || !wait(ctx):
 			return history.Stamp{}, err
 		}
 		if set, err = c.publish(ctx, subject(key), value, unchanged); errors.Is(err, harness.ErrNotApplied) {
-			return history.Stamp{}, errors.New("nobody got the message, which was sent before") // that may yet be taken
+			return history.Stamp{}, errors.New("no server received the resent message") // the first may still apply
 		}
 	}
 	return history.Stamp{Version: set}, err

@@ -1,6 +1,8 @@
-// Package nats is NATS JetStream as a target: a stream with a subject for each key, whose last message is the key's
-// value, as in its key-value buckets. By default servers sync what they acknowledge every two minutes, so that a power
-// failure can lose it: NATS documents that, and --sync always is the control.
+// Package nats is the target for NATS JetStream. Its constructor [New] is meant for users.
+//
+// As in JetStream's key-value buckets, a stream has one subject per key, whose last message is the value. NATS
+// documents that servers sync only every two minutes by default, so a power failure can lose acknowledged writes. Use
+// --sync always for a control run.
 package nats
 
 import (
@@ -32,24 +34,24 @@ const (
 )
 
 const (
-	// program is where the official images, and ours, have the server.
+	// program is the path of the server in the official images and in sunder's.
 	program = "/nats-server"
-	// DefaultVersion is what is tested if no version is named.
+	// DefaultVersion is the version tested unless another is named.
 	DefaultVersion = "v2.15.3"
-	// oldest is the first version that tells about its elections (/raftz).
+	// oldest is the first version that reports its Raft state (/raftz).
 	oldest = "v2.11.0"
 )
 
-// Times of elections, which cannot be set (server/raft.go).
+// The election timing, which is not configurable (server/raft.go).
 const (
 	heartbeat = time.Second
-	election  = 4 * time.Second // at the least; up to 9 s
+	election  = 4 * time.Second // the minimum; the maximum is 9 s
 )
 
-// mostReplicas is how many servers have a stream at the most.
-const mostReplicas = 5
+// maxReplicas is JetStream's limit on the replicas of a stream.
+const maxReplicas = 5
 
-// Entry is NATS JetStream in a catalogue.
+// Entry returns the catalogue entry of NATS JetStream.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About: "NATS JetStream (nats@v2.12.1 picks a version); a power failure loses acknowledged writes " +
@@ -77,27 +79,27 @@ func Entry() harness.TargetEntry {
 
 // Target launches servers that have one stream.
 type Target struct {
-	// Sync is how often servers sync: "always", or a time; empty is their default.
+	// Sync is how often servers sync: "always", an interval, or empty for the server's default.
 	Sync string
 
 	monitor *http.Client
 }
 
-// New returns a target whose servers sync that often.
+// New returns a target for a version of the server and a value of [Target.Sync].
 func New(version, sync string) (*Target, error) {
 	if semver.Canonical(version) != version || semver.Compare(version, oldest) < 0 {
-		return nil, fmt.Errorf("nats %s: it must be %s or later, written like %s: older servers do not say who leads",
+		return nil, fmt.Errorf("nats %s: it must be %s or later, written like %s: older servers do not report the leader",
 			version, oldest, DefaultVersion)
 	}
 	if _, err := time.ParseDuration(sync); err != nil && sync != "" && sync != "always" {
-		return nil, fmt.Errorf("--sync %s: it is always, or a time such as 2m", sync)
+		return nil, fmt.Errorf("--sync %s: use always, or an interval such as 2m", sync)
 	}
 	return &Target{Sync: sync, monitor: &http.Client{Transport: &http.Transport{
 		MaxIdleConnsPerHost: 1, DialContext: (&net.Dialer{Timeout: time.Second}).DialContext,
 	}}}, nil
 }
 
-// Close ends the connections that servers were asked on.
+// Close closes the connections to the servers' monitoring ports.
 func (t *Target) Close() error {
 	t.monitor.CloseIdleConnections()
 	return nil
@@ -174,7 +176,7 @@ func (*Target) Can() []harness.Capability {
 	return []harness.Capability{harness.KV, harness.CAS, harness.Leader, harness.Clock, harness.TimeOfDay}
 }
 
-// Needs implements [harness.Needer]: servers tell each other where they are, so that each has one address for all.
+// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
 func (*Target) Needs() []harness.Capability {
 	return []harness.Capability{harness.NodeAddress, harness.NodeProgram}
 }
@@ -184,13 +186,13 @@ func (*Target) Checkers() []string { return []string{"leader", "state"} }
 
 // Fits implements [harness.Sized].
 func (*Target) Fits(nodes int) error {
-	if nodes < 3 || nodes > mostReplicas {
-		return fmt.Errorf("%d nodes: a stream is replicated by 3 to %d", nodes, mostReplicas)
+	if nodes < 3 || nodes > maxReplicas {
+		return fmt.Errorf("a replicated stream needs 3 to %d nodes, got %d", maxReplicas, nodes)
 	}
 	return nil
 }
 
-// group is the Raft group of a stream, as a server tells of it (/raftz).
+// A group is a server's view of a stream's Raft group (/raftz).
 type group struct {
 	ID, State, Leader        string
 	Size                     int
@@ -199,10 +201,10 @@ type group struct {
 	Peers                    map[string]struct{ Name string }
 }
 
-// account is the one that streams belong to where there are no others.
+// account is the default account, which owns the stream.
 const account = "$G"
 
-// group returns that of the one stream, or nil if the server knows of none.
+// group returns the stream's Raft group, or nil if the server knows none.
 func (t *Target) group(ctx context.Context, n harness.Node) (*group, error) {
 	var accounts map[string]map[string]group
 	if err := t.get(ctx, n, "/raftz?acc="+url.QueryEscape(account), &accounts); err != nil {
@@ -214,8 +216,8 @@ func (t *Target) group(ctx context.Context, n harness.Node) (*group, error) {
 	return nil, nil
 }
 
-// Hash implements [harness.Hasher] by what a server has in its own replica of the stream. All replicas have the same
-// messages up to a place in it, each with the time that the leader gave it.
+// Hash implements [harness.Hasher] with a summary of the server's local replica. Replicas at the same sequence number
+// have the same messages, with the timestamps that the leader assigned.
 func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
 	var said struct {
 		Accounts []struct {
@@ -245,10 +247,10 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Ha
 	return history.Hash{}, errors.New("it has no stream")
 }
 
-// maxAnswer bounds what a server can make us read.
+// maxAnswer limits the size of a response.
 const maxAnswer = 16 << 20
 
-// get asks a server's monitor.
+// get decodes a response from a server's monitoring port.
 func (t *Target) get(ctx context.Context, n harness.Node, path string, answer any) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Addr(portMonitor)+path, nil)
 	if err != nil {
@@ -265,8 +267,8 @@ func (t *Target) get(ctx context.Context, n harness.Node, path string, answer an
 	return json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(answer)
 }
 
-// Ready implements [harness.Target]: the server is in the group of the stream, and passes messages on to its leader.
-// The first that is asked makes the stream, once there are as many servers as it is to have.
+// Ready implements [harness.Target]. A server is ready once it is in the stream's group and forwards to its leader. If
+// the stream does not exist, Ready tries to create it, which succeeds once enough servers are up.
 func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	g, err := t.group(ctx, n)
 	switch {
@@ -282,8 +284,8 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return reachesLeader(ctx, n)
 }
 
-// Status implements [harness.Reporter]. Role and term are of the same moment: servers change and read them under one
-// lock (server/raft.go, monitor.go), so that who says that it leads claims the term.
+// Status implements [harness.Reporter]. Servers read role and term under one lock (server/raft.go, monitor.go), so a
+// leader's status proves that it led that term.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
 	g, err := t.group(ctx, n)
 	if err != nil {
@@ -301,7 +303,7 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 	return s, nil
 }
 
-// servers returns how many there are in the cluster, by the others that a server is to connect to.
+// servers returns the size of the cluster, from a server's configured routes.
 func (t *Target) servers(ctx context.Context, n harness.Node) (int, error) {
 	var said struct {
 		Cluster struct{ URLs []string }

@@ -37,7 +37,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	require.ErrorContains(t, err, "--sync is all that can be chosen")
 	require.NoError(t, flags.Parse([]string{"--sync", "often"}))
 	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion})
-	require.ErrorContains(t, err, "--sync often: it is always, or a time such as 2m")
+	require.ErrorContains(t, err, "--sync often: use always, or an interval such as 2m")
 }
 
 // Servers are told of each other, and to sync only if that was asked for.

@@ -1,6 +1,8 @@
-// Package paxos is Paxos as a target. Its members run `sunder paxosd`, a command of sunder itself. It is a log under
-// a leader (Multi-Paxos), in which the classic mistakes can be planted, or one instance for each key, without a
-// leader (single-decree).
+// Package paxos is the target for sunder's built-in Paxos. Its constructor [New] is meant for users. Members run the
+// subcommand `sunder paxosd`.
+//
+// It has two modes: Multi-Paxos, a replicated log with a leader in which classic bugs can be planted, and single-decree
+// Paxos, with one leaderless instance per key.
 package paxos
 
 import (
@@ -20,7 +22,7 @@ import (
 // Command is the name of the command that runs a member.
 const Command = "paxosd"
 
-// about says what each mistake is, and which checkers see it.
+// about has each bug's description and the checkers that detect it.
 var about = map[core.Bug][2]string{
 	core.ForgetPromise: {"a promise is lost when a member restarts", "state or linear"},
 	core.OwnValue:      {"a new leader proposes its own value instead of the accepted one", "state or linear"},
@@ -29,30 +31,31 @@ var about = map[core.Bug][2]string{
 	core.FewLearn:      {"a value counts as chosen with one acceptance less than a majority", "state or linear"},
 }
 
-// hunt is a run that is made to find mistakes of consensus: leaders change all the time.
-const hunt = "--nodes 3 --nemesis partition:halves@leader=400ms/200ms+kill@one=100ms/300ms --rate 500 --time-limit 30s"
+// reproduce has the flags of a run that exposes consensus bugs through constant leader changes.
+const reproduce = "--nodes 3 --nemesis partition:halves@leader=400ms/200ms+kill@one=100ms/300ms --rate 500 " +
+	"--time-limit 30s"
 
-// hunts are made for mistakes that it seldom finds.
-var hunts = map[core.Bug]string{
-	// A former leader must reach a member that has begun again before the new one does.
+// reproduceRare has specific flags for the bugs that reproduce seldom finds.
+var reproduceRare = map[core.Bug]string{
+	// A deposed leader must reach a restarted member before the new leader does.
 	core.ForgetPromise: "--nodes 3 --nemesis partition:isolate@leader=700ms/10ms+kill@one=50ms/660ms --rate 500 " +
 		"--min-rate 1 --time-limit 2m",
-	// Promises of two partitions must add up to a majority, which takes five members.
+	// Promises from two partitions must add up to a majority, which needs five members.
 	core.MixedQuorum: "--nodes 5 --nemesis partition:halves=1s/100ms --rate 500 --time-limit 30s",
 }
 
-// Bugs are those that can be planted.
+// Bugs returns the bugs that can be planted.
 func Bugs() (all []harness.Bug) {
 	for _, b := range core.Bugs() {
 		all = append(all, harness.Bug{
 			Name: "paxos-" + string(b), Layer: "core", Source: "Lamport, Paxos Made Simple, 2001",
-			About: about[b][0], Property: about[b][1], Hunt: cmp.Or(hunts[b], hunt),
+			About: about[b][0], Property: about[b][1], Hunt: cmp.Or(reproduceRare[b], reproduce),
 		})
 	}
 	return all
 }
 
-// Entry is Paxos in a catalogue.
+// Entry returns the catalogue entry of the built-in Paxos.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About: "a built-in Multi-Paxos with classic bugs to plant, or single-decree Paxos without a leader",
@@ -76,10 +79,10 @@ func Entry() harness.TargetEntry {
 	}
 }
 
-// What Paxos decides.
+// The modes, which are the values of --decrees.
 const (
-	Multi  = "multi"  // a log, under a leader
-	Single = "single" // each key by itself, without one
+	Multi  = "multi"  // a replicated log with a leader
+	Single = "single" // leaderless consensus on each key
 )
 
 func declare(flags *flag.FlagSet) *string {
@@ -87,7 +90,7 @@ func declare(flags *flag.FlagSet) *string {
 		"multi for a replicated log with a leader, or single for leaderless consensus on each key")
 }
 
-// New returns the target, with bugs planted.
+// New returns the target for a mode, [Multi] or [Single], with the named bugs planted.
 func New(decrees string, bugs ...string) (*member.Target, error) {
 	if _, err := Begin(decrees, strings.Join(bugs, ",")); err != nil {
 		return nil, err
@@ -106,7 +109,7 @@ func New(decrees string, bugs ...string) (*member.Target, error) {
 	return t, nil
 }
 
-// parse reads the names of bugs, separated by commas.
+// parse parses a comma-separated list of bugs.
 func parse(list string) (bugs []core.Bug, err error) {
 	if list == "" {
 		return nil, nil
@@ -121,7 +124,7 @@ func parse(list string) (bugs []core.Bug, err error) {
 	return bugs, nil
 }
 
-// Begin returns what makes the core of a member, with bugs, separated by commas.
+// Begin returns the constructor of a member's core, for a mode and a comma-separated list of bugs.
 func Begin(decrees, bugs string) (member.Begin, error) {
 	planted, err := parse(bugs)
 	switch {

@@ -5,8 +5,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// The properties of Raft's Figure 3, freshness of reads (§8), and progress once all is healed, that the simulation sees
-// broken.
+// The properties that the simulation checks: those of Raft's Figure 3, fresh reads (§8), and progress after healing.
 const (
 	electionSafety     = "Election Safety"
 	leaderAppendOnly   = "Leader Append-Only"
@@ -17,8 +16,8 @@ const (
 	progress           = "Progress"
 )
 
-// Bugs are the bugs that can be planted in the built-in Raft, by name. This is the one list of them: tests, the suite
-// that hunts them, the score and docs/reference/planted-bugs.md come from it.
+// Bugs returns the bugs that can be planted in the built-in Raft, sorted by name. The tests, the bugs suite, the score
+// and docs/reference/planted-bugs.md all derive from this list.
 func Bugs() []harness.Bug {
 	return []harness.Bug{
 		{
@@ -380,7 +379,7 @@ func Bugs() []harness.Bug {
 	}
 }
 
-// parseBugs reads the names of planted bugs, separated by commas.
+// parseBugs parses a comma-separated list of planted bugs.
 func parseBugs(list string) (core.Bugs, error) {
 	var known []core.Bug
 	for _, b := range Bugs() {

@@ -13,14 +13,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Entry is the built-in Raft in a catalogue.
+// Entry returns the catalogue entry of the built-in Raft.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About: "a built-in Raft with bugs to plant",
 		Self:  true,
 		Role:  role(),
 		Bugs:  Bugs(),
-		Draw:  draw,
+		Draw:  randomFlags,
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
 		New: func(*flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			return func(c harness.TargetConfig) (harness.Target, error) { return New(c.Flags, c.Bugs...) }
@@ -28,8 +28,8 @@ func Entry() harness.TargetEntry {
 	}
 }
 
-// draw draws an election timeout from short to long, of which all other times are shares, and lets nodes vary the rest.
-func draw(r *rand.Rand) map[string]string {
+// randomFlags randomizes the election timeout, scales the heartbeat to it, and lets the nodes vary the rest.
+func randomFlags(r *rand.Rand) map[string]string {
 	election := time.Duration(50 * math.Pow(2, r.Float64()) * float64(time.Millisecond)).Round(5 * time.Millisecond)
 	return map[string]string{
 		"election-timeout": election.String(),
@@ -38,7 +38,7 @@ func draw(r *rand.Rand) map[string]string {
 	}
 }
 
-// New returns a target whose nodes have the given flags of raftd, and the given bugs.
+// New returns a target whose nodes run with the given raftd flags and planted bugs.
 func New(flags map[string]string, bugs ...string) (*Target, error) {
 	set := flag.NewFlagSet("raftd", flag.ContinueOnError)
 	set.SetOutput(io.Discard)

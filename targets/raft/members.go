@@ -9,12 +9,12 @@ import (
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
-// RemoveMember implements [harness.Membered]. Only the leader agrees, once it is committed.
+// RemoveMember implements [harness.Membered]. Only the leader accepts it, and responds once it is committed.
 func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	return change(ctx, http.MethodDelete, asked, m, "")
 }
 
-// AddMember implements [harness.Membered]: as a learner (thesis §4.2.1).
+// AddMember implements [harness.Membered]. The member joins as a learner (thesis §4.2.1).
 func (t *Target) AddMember(ctx context.Context, asked harness.Node, m harness.Member) error {
 	return change(ctx, http.MethodPut, asked, m, "")
 }
@@ -24,7 +24,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 	return change(ctx, http.MethodPost, asked, m, "/promote")
 }
 
-// change asks one node for a change of members.
+// change requests a membership change from one node.
 func change(ctx context.Context, method string, asked harness.Node, m harness.Member, what string) error {
 	c := kvhttp.NewClient(asked.Addr(portClient))
 	defer c.Close()
@@ -36,7 +36,7 @@ func change(ctx context.Context, method string, asked harness.Node, m harness.Me
 	return err
 }
 
-// serverID names a server: its place, and which of those that stood there it is.
+// serverID returns the name of a server: its node name and, for a replacement, its incarnation.
 func serverID(name string, incarnation int) string {
 	if incarnation > 0 {
 		return fmt.Sprintf("%s.%d", name, incarnation)

@@ -1,5 +1,5 @@
-// Package raft is the built-in Raft as a target: how to launch `sunder raftd`, and a client for
-// its HTTP API.
+// Package raft is the target for sunder's built-in Raft, a key-value store in which bugs can be planted. It is meant
+// for users: call [ServeIfNode] first in main or TestMain, and create the target with [New].
 package raft
 
 import (
@@ -27,14 +27,14 @@ const (
 
 // Target launches nodes of the built-in Raft.
 type Target struct {
-	// Program is a program that has the command raftd. If it is empty, the program that the fleet names is used: on the
-	// local fleet, the one that is running. To have the command, a program must call [ServeIfNode] before anything else.
+	// Program is a binary with the subcommand raftd, which it gets by calling [ServeIfNode] first. If Program is empty,
+	// the fleet chooses; the local fleet uses the running binary.
 	Program string
-	// Flags are passed to raftd, beside what the placement says.
+	// Flags are passed to raftd in addition to those derived from the placement.
 	Flags []string
-	// Times is how Flags and raftd's defaults set the nodes.
+	// Times is the timing that results from Flags and raftd's defaults.
 	Times history.Timing
-	// Kept is how many entries of their logs the nodes keep at the most, by the same.
+	// Kept is the maximum length of a node's log under the same settings.
 	Kept uint64
 }
 
@@ -80,14 +80,14 @@ func (t *Target) Can() []harness.Capability {
 	}
 }
 
-// operations are where members are asked for what operators can ask of them.
+// operations maps each maintenance operation to its HTTP path.
 var operations = map[harness.Capability]string{harness.MoveLeader: "/transfer", harness.SaveSnapshot: "/snapshot"}
 
 // Operate implements [harness.Operated].
 func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
 	path, known := operations[what]
 	if !known {
-		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was asked
+		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
 	}
 	c := kvhttp.NewClient(n.Addr(portClient))
 	defer c.Close()
@@ -96,7 +96,7 @@ func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capab
 	switch {
 	case err != nil:
 		return err
-	case code == http.StatusConflict: // it looks before it begins
+	case code == http.StatusConflict: // the node refused before it started
 		return fmt.Errorf("%s: %w", answer.Error, harness.ErrNotApplied)
 	case code != http.StatusOK:
 		return fmt.Errorf("%s: %d: %s", what, code, answer.Error)
@@ -149,7 +149,7 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	return said.Term, true
 }
 
-// told are the messages of a node's log that say more than that it leads.
+// told maps log messages, other than "became leader", to protocol events.
 var told = map[string]string{
 	"became candidate":   history.ToldCandidate,
 	"became follower":    history.ToldFollower,

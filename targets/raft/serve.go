@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/node"
 )
 
-// Node is one node of the built-in Raft, as its flags describe it.
+// Node holds the flags of one node of the built-in Raft.
 type Node struct {
 	config          node.Config
 	id, peers, bugs string
@@ -31,26 +31,26 @@ func NodeOptions(f *flag.FlagSet) *Node {
 	f.StringVar(&cfg.Dir, "dir", "", "data directory")
 	f.DurationVar(&cfg.Heartbeat, "heartbeat", cfg.Heartbeat, "interval of a leader's heartbeats")
 	f.DurationVar(&cfg.ElectionTimeout, "election-timeout", cfg.ElectionTimeout,
-		"shortest election timeout; each is drawn between it and twice as long")
+		"shortest election timeout; each is random, up to twice as long")
 	f.DurationVar(&cfg.RequestTimeout, "request-timeout", cfg.RequestTimeout, "after how long a request is given up")
 	f.Uint64Var(&cfg.SnapshotEvery, "snapshot-every", cfg.SnapshotEvery, "log entries between snapshots")
 	f.Uint64Var(&cfg.SnapshotKeep, "snapshot-keep", cfg.SnapshotKeep,
 		"log entries kept behind a snapshot for followers that lag")
 	f.IntVar(&cfg.MaxEntries, "max-entries", cfg.MaxEntries, "log entries in one message, at most")
 	f.IntVar(&cfg.MaxBytes, "max-bytes", cfg.MaxBytes,
-		"bytes of entries in one message, at most; one entry is sent whatever it weighs")
+		"bytes of entries in one message, at most; a single entry may exceed it")
 	f.IntVar(&cfg.SnapshotBytes, "snapshot-bytes", cfg.SnapshotBytes,
-		"bytes that the log may weigh before a snapshot is taken sooner")
+		"log size in bytes that triggers an early snapshot")
 	f.BoolVar(&cfg.PreVote, "pre-vote", cfg.PreVote, "ask whether an election could be won before starting it")
 	f.BoolVar(&cfg.CheckQuorum, "check-quorum", cfg.CheckQuorum, "step down without contact to a quorum")
 	f.Uint64Var(&cfg.Seed, "seed", 0, "seed of the election timeouts")
 	f.BoolVar(&cfg.Vary, "vary", false,
-		"draw heartbeat, pre-vote, check-quorum, snapshots and message sizes anew at each start, from the seed")
+		"randomize heartbeat, pre-vote, check-quorum, snapshots and message sizes at each start, from the seed")
 	f.StringVar(&n.bugs, "bug", "", "planted bugs, separated by commas; see 'sunder list'")
 	return n
 }
 
-// Config returns what the flags say. Its errors are about them.
+// Config returns the configuration from the parsed flags. An error is a usage error.
 func (n *Node) Config() (c node.Config, err error) {
 	c = n.config
 	if c.Peers, err = parsePeers(n.peers); err != nil {
@@ -63,7 +63,7 @@ func (n *Node) Config() (c node.Config, err error) {
 	return c, err
 }
 
-// Serve runs a node until ctx ends, or the controller that started it. It logs to say.
+// Serve runs a node until ctx is done or the harness that started it exits. It logs to say.
 func Serve(ctx context.Context, c node.Config, say io.Writer) error {
 	ctx, err := harness.Watchdog(ctx)
 	if err != nil {
@@ -75,7 +75,7 @@ func Serve(ctx context.Context, c node.Config, say io.Writer) error {
 	return node.Run(ctx, c, slog.New(slog.NewJSONHandler(say, nil)))
 }
 
-// role is the command that runs a node.
+// role returns the subcommand that runs a node.
 func role() *harness.Role {
 	return &harness.Role{
 		Name: "raftd", About: "Run one node of the built-in Raft",
@@ -94,16 +94,15 @@ POST /kv/{key}/cas, GET /status.`,
 	}
 }
 
-// ServeIfNode runs a node, and does not return, if the program was started as one. Programs and tests that run the
-// built-in Raft call it before anything else, in main or in TestMain, because nodes are processes of the same
-// program.
+// ServeIfNode runs a node and never returns if the process was started as one. Nodes are child processes of the same
+// binary, so programs and tests that use the built-in Raft must call it first in main or TestMain.
 func ServeIfNode() {
 	if len(os.Args) < 2 || os.Args[1] != "raftd" || os.Getenv(harness.WatchdogEnv) == "" {
 		return
 	}
 	set := flag.NewFlagSet("raftd", flag.ExitOnError)
 	n := NodeOptions(set)
-	_ = set.Parse(os.Args[2:]) // it exits
+	_ = set.Parse(os.Args[2:]) // exits on an error
 	c, err := n.Config()
 	if err == nil {
 		err = Serve(context.Background(), c, os.Stderr)
@@ -124,7 +123,7 @@ func parsePeers(list string) (map[core.ID]string, error) {
 		}
 		id, err := node.ParseID(name)
 		if err == nil && id.Incarnation() > 0 {
-			err = fmt.Errorf("%v is not the first at its place", id)
+			err = fmt.Errorf("%v must not have an incarnation number", id)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--peers: %w", err)

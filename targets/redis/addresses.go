@@ -10,21 +10,21 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// addressBook translates the addresses that sentinels announce, which are those at which members reach each other. The
-// controller may reach members at others, such as ports that a container engine forwards.
+// An addressBook translates the addresses that sentinels announce, which members use among themselves. The harness may
+// need other addresses, such as ports that a container engine forwards.
 type addressBook struct {
 	mu      sync.Mutex
 	entries map[string]address // by announced address
 }
 
-// address is one port of a member as the controller sees it.
+// An address is one port of a member, as the harness reaches it.
 type address struct{ node, reachable string }
 
 // learn asks the server and the sentinel of a member where they listen, and records that.
 func (b *addressBook) learn(ctx context.Context, n harness.Node) error {
 	server := single(n.Addr(portServer))
 	defer server.Close()
-	config, err := server.ConfigGet(ctx, "bind").Result() // a sentinel cannot be asked, and has the same host
+	config, err := server.ConfigGet(ctx, "bind").Result() // a sentinel has no CONFIG GET, but shares the host
 	if err != nil {
 		return fmt.Errorf("ask for its address: %w", err)
 	}
@@ -47,8 +47,8 @@ func (b *addressBook) add(announced string, a address) {
 	b.entries[announced] = a
 }
 
-// find translates an announced address. One that is not known stands for itself: clients that run beside the members
-// need no translation.
+// find translates an announced address. An unknown one is returned unchanged, which suits clients that run on the
+// members' network.
 func (b *addressBook) find(announced string) address {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Client calls the primary that one member's sentinel names, as clients of Sentinel do.
+// Client calls the primary that one member's sentinel reports, like any Sentinel client.
 type Client struct {
 	redis *redis.Client
 	wait  int
@@ -25,7 +25,7 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	return &Client{redis: t.failover([]string{n.Addr(portSentinel)}), wait: t.Wait}, nil
 }
 
-// failover returns a client of the primary that sentinels name. It makes one attempt at each call.
+// failover returns a client of the primary that the sentinels report. It never retries.
 func (t *Target) failover(sentinels []string) *redis.Client {
 	o := options("")
 	return redis.NewFailoverClient(&redis.FailoverOptions{
@@ -45,7 +45,7 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	case errors.Is(err, redis.Nil):
 		return nil, history.Stamp{}, nil
 	case err != nil:
-		return nil, history.Stamp{}, judge(err)
+		return nil, history.Stamp{}, classify(err)
 	}
 	return &value, history.Stamp{}, nil
 }
@@ -55,12 +55,12 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	conn := c.redis.Conn()
 	defer conn.Close()
 	if err := conn.Set(ctx, key, value, 0).Err(); err != nil {
-		return history.Stamp{}, judge(err)
+		return history.Stamp{}, classify(err)
 	}
 	return history.Stamp{}, c.replicated(ctx, conn)
 }
 
-// compareAndSet returns what a key holds, or nothing, and whether it was set.
+// compareAndSet returns the key's previous value, if any, and whether it was set.
 var compareAndSet = redis.NewScript(`
 local now = redis.call('GET', KEYS[1])
 if now == ARGV[1] then
@@ -69,18 +69,18 @@ if now == ARGV[1] then
 end
 return {now, 0}`)
 
-// CompareAndSet sets a key if it holds old, by a script, which nothing comes in between of.
+// CompareAndSet sets a key if it holds old, with an atomic script.
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	conn := c.redis.Conn()
 	defer conn.Close()
 	answer, err := compareAndSet.Run(ctx, conn, []string{key}, old, value).Slice()
 	if err != nil {
-		return history.Stamp{}, judge(err)
+		return history.Stamp{}, classify(err)
 	}
 	if len(answer) == 2 && answer[1] == int64(1) {
 		return history.Stamp{}, c.replicated(ctx, conn)
 	}
-	// Proof: the script compared, and that was all it did.
+	// Proof: the script's comparison failed.
 	refusal := harness.Refusal{Reason: history.Mismatch, Known: true}
 	if found, ok := answer[0].(string); ok {
 		refusal.Found = &found
@@ -88,9 +88,9 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	return history.Stamp{}, refusal
 }
 
-// replicated waits until as many replicas as are wanted have what the connection wrote. It needs this very
-// connection, because another one may lead to another primary, and has written nothing. If the replicas do not have
-// the write, nobody knows what will become of it.
+// replicated waits until enough replicas have the connection's writes. WAIT must use the connection that wrote, because
+// another has no writes to wait for and may lead to another primary. If too few replicas confirm, the outcome is
+// unknown.
 func (c *Client) replicated(ctx context.Context, conn *redis.Conn) error {
 	if c.wait == 0 {
 		return nil
@@ -101,22 +101,22 @@ func (c *Client) replicated(ctx context.Context, conn *redis.Conn) error {
 	}
 	have, err := conn.Wait(ctx, c.wait, patience).Result()
 	if err == nil && have < int64(c.wait) {
-		err = fmt.Errorf("%d replicas have it, and %d are wanted", have, c.wait)
+		err = fmt.Errorf("only %d of %d replicas confirmed the write", have, c.wait)
 	}
 	return err
 }
 
-// proofs are the errors that servers give before they do anything (server.c: processCommand). Everything else is a
-// maybe.
+// proofs are the errors that a server returns before it executes a command (server.c: processCommand). Any other leaves
+// the outcome unknown.
 var proofs = []string{
-	"READONLY ",   // a replica, which takes no writes
-	"LOADING ",    // it reads its file
+	"READONLY ",   // a replica, which rejects writes
+	"LOADING ",    // still loading its data
 	"MASTERDOWN ", // a replica without a primary
 	"NOREPLICAS ", // fewer than min-replicas-to-write
 }
 
-// judge says whether an error proves that nothing was done.
-func judge(err error) error {
+// classify wraps err in [harness.ErrNotApplied] if it proves that the command had no effect.
+func classify(err error) error {
 	text := err.Error()
 	for _, p := range proofs {
 		if strings.HasPrefix(text, p) {
@@ -124,10 +124,10 @@ func judge(err error) error {
 		}
 	}
 	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "dial" {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // without a connection nothing has left
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing is sent without a connection
 	}
 	if strings.Contains(text, "all sentinels specified in configuration are unreachable") {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // it does not know whom to call
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the primary's address is unknown
 	}
 	return err
 }

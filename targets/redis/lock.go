@@ -13,9 +13,9 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Locker implements [harness.Locking] as Redis documents it (SET, pattern of a lock): a key that is set if it is not
-// there, with a TTL and a value that nobody else has; it is renewed, and deleted, only if it still has that value.
-// Sentinels name the primary.
+// Locker implements [harness.Locking] with the pattern in Redis's documentation of SET. A client sets an absent key to
+// a unique value with a TTL, and renews or deletes it only while it has that value. It finds the primary through the
+// sentinels.
 func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
 	var sentinels []string
 	for _, m := range members {
@@ -30,7 +30,7 @@ type locker struct {
 	held  sync.WaitGroup
 }
 
-// acquire sets the key if it is not there, and returns the token: how often it was acquired, as the primary counts.
+// acquire sets the key if it is absent. It returns the fencing token, the primary's count of acquisitions, or 0.
 var acquire = redis.NewScript(`
 if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   return redis.call('INCR', KEYS[2])
@@ -49,8 +49,8 @@ if redis.call('GET', KEYS[1]) == ARGV[1] then
 end
 return 0`)
 
-// retryShare is the part of the TTL after which a holder renews, and a waiter tries again.
-const retryShare = 5
+// renewalsPerTTL is how often a holder renews within one TTL. A waiter retries four times as often.
+const renewalsPerTTL = 5
 
 // Acquire implements [harness.Locker].
 func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
@@ -66,13 +66,13 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 			return t, nil
 		}
 		if ctx.Err() != nil {
-			// It may have been set all the same, and nobody knows: it is gone after its TTL.
+			// The key may have been set anyway. If so, it expires after its TTL.
 			return nil, fmt.Errorf("%s was not acquired: %w", name, errors.Join(ctx.Err(), err))
 		}
 		if err != nil {
-			value = rand.Text() // the last one may be set, and is nobody's
+			value = rand.Text() // the failed attempt may have set the old value
 		}
-		wait := time.NewTimer(l.ttl / retryShare / 4)
+		wait := time.NewTimer(l.ttl / renewalsPerTTL / 4)
 		select {
 		case <-ctx.Done():
 			wait.Stop()
@@ -88,7 +88,7 @@ func (l *locker) Close(context.Context) error {
 	return err
 }
 
-// tenure is a key that is set.
+// A tenure is a held lock.
 type tenure struct {
 	*locker
 	name, value string
@@ -104,11 +104,11 @@ func (t *tenure) Token() uint64 { return t.token }
 // Lost implements [harness.Tenure].
 func (t *tenure) Lost() <-chan struct{} { return t.lost }
 
-// keep renews the key until it is given up, or could not be renewed for as long as it lasts.
+// keep renews the key until it is released, or until a whole TTL passes without a renewal.
 func (t *tenure) keep(renewed time.Time) {
 	for {
-		// Who holds nothing any more is told at once.
-		wait := time.NewTimer(min(t.ttl/retryShare, time.Until(renewed.Add(t.ttl))))
+		// Wake at the expiry at the latest, to report the loss promptly.
+		wait := time.NewTimer(min(t.ttl/renewalsPerTTL, time.Until(renewed.Add(t.ttl))))
 		select {
 		case <-t.over:
 			wait.Stop()

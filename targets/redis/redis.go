@@ -1,6 +1,7 @@
-// Package redis is Redis with Sentinel as a target: a primary that acknowledges before its replicas have heard of
-// anything, and sentinels that make another server the primary when they do not hear from it. Under partitions there
-// are two for a while, and what one of them acknowledged is lost: Redis documents that.
+// Package redis is the target for Redis with Sentinel. Its [Target] and [Entry] are meant for users.
+//
+// The primary acknowledges writes before it replicates them, and the sentinels promote a replica when they lose contact
+// with it. As Redis documents, a partition can leave two primaries for a while, and the writes of one are then lost.
 package redis
 
 import (
@@ -21,13 +22,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The ports of a member: its server's, which is also where clients connect, and its sentinel's.
+// The ports of a member. Clients and replicas share the server's port.
 const (
 	portServer   = "client"
 	portSentinel = "sentinel"
 )
 
-// primaryName is what sentinels call the primary that they watch.
+// primaryName is the name under which the sentinels monitor the primary.
 const primaryName = "main"
 
 // Programs of a member.
@@ -36,13 +37,13 @@ const (
 	sentinelProgram = "redis-sentinel"
 )
 
-// Times of sentinels.
+// The sentinels' timeouts.
 const (
 	downAfter       = time.Second
 	failoverTimeout = 5 * time.Second
 )
 
-// Entry is Redis with Sentinel in a catalogue.
+// Entry returns the catalogue entry of Redis with Sentinel.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About:     "Redis with Sentinel, as installed on this machine; a failover can lose acknowledged writes",
@@ -80,9 +81,9 @@ starts such members itself; start one yourself to debug it. Both programs must b
 			replicas := flags.Int("min-replicas-to-write", 0,
 				"number of connected replicas that the primary needs to accept writes")
 			return func(c harness.TargetConfig) (harness.Target, error) {
-				redis.SetLogger(silent{}) // what its client has to say, its errors say
+				redis.SetLogger(silent{}) // the client's errors have the same information
 				if *wait < 0 || *replicas < 0 {
-					return nil, fmt.Errorf("--wait %d, --min-replicas-to-write %d: not below 0", *wait, *replicas)
+					return nil, fmt.Errorf("--wait %d, --min-replicas-to-write %d: neither may be negative", *wait, *replicas)
 				}
 				return &Target{Wait: *wait, MinReplicas: *replicas, Flags: c.Arguments("--")}, nil
 			}
@@ -90,7 +91,7 @@ starts such members itself; start one yourself to debug it. Both programs must b
 	}
 }
 
-// silent is a log of the client library that nobody reads.
+// silent discards the client library's log.
 type silent struct{}
 
 // Printf implements the library's logger.
@@ -98,11 +99,11 @@ func (silent) Printf(context.Context, string, ...any) {}
 
 // Target launches servers with a sentinel each.
 type Target struct {
-	// Wait is how many replicas must have a write before a client takes it for made.
+	// Wait is the number of replicas that must confirm a write before a client treats it as successful.
 	Wait int
 	// MinReplicas is how many connected replicas the primary needs to take writes.
 	MinReplicas int
-	// Flags are passed to redis-server, beside what the placement says.
+	// Flags are passed to redis-server in addition to those derived from the placement.
 	Flags []string
 
 	addresses addressBook
@@ -125,7 +126,7 @@ func (*Target) Ports() []string { return []string{portServer, portSentinel} }
 // Command is the name of the command that runs a member.
 const Command = "redisd"
 
-// Spec implements [harness.Target]. The first member is the primary at first.
+// Spec implements [harness.Target]. The first member is the initial primary.
 func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	var self harness.Member
 	var servers []string
@@ -148,12 +149,12 @@ func (*Target) Can() []harness.Capability {
 	return []harness.Capability{harness.KV, harness.CAS, harness.Lock, harness.Lease, harness.Leader}
 }
 
-// Spare implements [harness.Spared]: by default a server syncs what it acknowledged once a second.
+// Spare implements [harness.Spared]. It rules out disk faults, because by default a server syncs only once a second.
 func (*Target) Spare() []harness.Capability {
 	return []harness.Capability{harness.NodeDisk, harness.NodeFileNames}
 }
 
-// Needs implements [harness.Needer]: sentinels tell each other where servers are, so that each has one address for all.
+// Needs implements [harness.Needer]. Sentinels exchange addresses, so each server needs one that all peers can use.
 func (*Target) Needs() []harness.Capability { return []harness.Capability{harness.NodeAddress} }
 
 // Checkers implements [harness.Judged].
@@ -162,13 +163,13 @@ func (*Target) Checkers() []string { return []string{"leader:single"} }
 // Fits implements [harness.Sized].
 func (*Target) Fits(nodes int) error {
 	if nodes < 3 {
-		return fmt.Errorf("%d sentinels cannot agree without one of them: at least 3 nodes", nodes)
+		return fmt.Errorf("a failover needs at least 3 nodes, got %d", nodes)
 	}
 	return nil
 }
 
-// Ready implements [harness.Target]: the member's sentinel knows all others, and its server is the primary or has
-// caught up with it. One that does not know all others cannot let another server take over.
+// Ready implements [harness.Target]. The member's sentinel must know all others, or it could not fail over, and its
+// server must be the primary or connected to it.
 func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	known, err := askSentinel(ctx, n)
 	if err != nil {
@@ -181,32 +182,28 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	case known["flags"] != "master":
 		return fmt.Errorf("its sentinel says that the primary is %s", known["flags"])
 	case known["num-slaves"] != known["num-other-sentinels"] || known["num-slaves"] == "0":
-		return fmt.Errorf(
-			"its sentinel knows %s replicas and %s other sentinels",
-			known["num-slaves"],
-			known["num-other-sentinels"],
-		)
+		return fmt.Errorf("its sentinel knows %s replicas and %s other sentinels", known["num-slaves"],
+			known["num-other-sentinels"])
 	case server["role"] == "slave" && server["master_link_status"] != "up":
 		return errors.New("it is not connected to the primary")
 	}
 	return t.addresses.learn(ctx, n)
 }
 
-// Status implements [harness.Reporter]: the role is the server's own word, and who leads in which term is the word of
-// the sentinel beside it.
+// Status implements [harness.Reporter]. The role comes from the server, and the leader and term from its sentinel.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
 	server, err := info(ctx, n.Addr(portServer), "replication")
 	if err != nil {
 		return history.Status{}, err
 	}
 	s := history.Status{Role: "follower", Vague: true}
-	t.addresses.add(n.Addr(portServer), address{n.Name(), n.Addr(portServer)}) // even if it never was ready
+	t.addresses.add(n.Addr(portServer), address{n.Name(), n.Addr(portServer)}) // in case Ready never succeeded
 	if server["role"] == "master" {
 		s.Role = "leader"
 	}
-	if known, err := askSentinel(ctx, n); err == nil { // without it, the server says enough
-		s.Term, _ = strconv.ParseUint(known["config-epoch"], 10, 64) // what is no number is not known
-		s.Term++                                                     // the first is 0
+	if known, err := askSentinel(ctx, n); err == nil { // the role alone is still useful
+		s.Term, _ = strconv.ParseUint(known["config-epoch"], 10, 64) // 0 if it is malformed
+		s.Term++                                                     // epochs start at 0, but terms at 1
 		s.Leader = t.addresses.find(net.JoinHostPort(known["ip"], known["port"])).node
 	}
 	return s, nil
@@ -243,7 +240,7 @@ func askSentinel(ctx context.Context, n harness.Node) (map[string]string, error)
 
 const dialTimeout = time.Second
 
-// options are those of a client of one address that never tries again: what is sent again may happen twice.
+// options configures a client that never retries, because a resent command could be applied twice.
 func options(addr string) *redis.Options {
 	return &redis.Options{
 		Addr: addr, MaxRetries: -1, PoolSize: 1, DialTimeout: dialTimeout, ContextTimeoutEnabled: true,

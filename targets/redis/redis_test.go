@@ -29,7 +29,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	require.Equal(t, &Target{Wait: 1, MinReplicas: 2, Flags: []string{"--appendfsync=always"}}, target)
 	require.NoError(t, flags.Parse([]string{"--wait", "-1"}))
 	_, err = newTarget(harness.TargetConfig{})
-	require.ErrorContains(t, err, "not below 0")
+	require.ErrorContains(t, err, "neither may be negative")
 	require.Error(t, target.(*Target).Fits(2))
 	require.NoError(t, target.(*Target).Fits(3))
 }
@@ -52,7 +52,7 @@ func TestWhichErrorsAreProofs(t *testing.T) {
 		context.DeadlineExceeded:                                                      false,
 		errors.New("UNBLOCKED force unblock from blocking operation"):                 false,
 	} {
-		require.Equal(t, proof, errors.Is(judge(err), harness.ErrNotApplied), "%v", err)
+		require.Equal(t, proof, errors.Is(classify(err), harness.ErrNotApplied), "%v", err)
 	}
 }
 

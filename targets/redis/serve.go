@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Member is one member, as its flags describe it: a server and a sentinel.
+// Member holds the flags of one member, which is a server and a sentinel.
 type Member struct {
 	server, sentinel, servers, dir string
 }
@@ -33,8 +33,8 @@ func Options(f *flag.FlagSet) *Member {
 	return m
 }
 
-// Serve runs a member until ctx ends, or the controller that started it, or one of the two does. More are flags for the
-// server.
+// Serve runs a member until ctx is done, the harness exits, or its server or sentinel exits. It passes the flags in
+// more to the server.
 func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error {
 	if err := m.configure(); err != nil {
 		return err
@@ -87,8 +87,8 @@ func quote(value string) string {
 
 func (m *Member) file(of string) string { return filepath.Join(m.dir, of+".conf") }
 
-// configure writes the files that server and sentinel read, and later write what they learned to: at the first start
-// alone.
+// configure writes the configuration files on the first start only, because the server and the sentinel later store
+// their state in them.
 func (m *Member) configure() error {
 	host, port, err := net.SplitHostPort(m.server)
 	if err != nil {
@@ -125,11 +125,11 @@ sentinel failover-timeout %[4]s %[9]d
 sentinel parallel-syncs %[4]s 1
 `, host, port, quote(m.dir), primaryName, primaryHost, primaryPort, len(servers)/2+1,
 		downAfter.Milliseconds(), failoverTimeout.Milliseconds())
-	return errors.Join(once(m.file("server"), server), once(m.file("sentinel"), sentinel))
+	return errors.Join(writeIfAbsent(m.file("server"), server), writeIfAbsent(m.file("sentinel"), sentinel))
 }
 
-// once writes a file that is not there.
-func once(path, text string) error {
+// writeIfAbsent writes a file unless it exists.
+func writeIfAbsent(path, text string) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

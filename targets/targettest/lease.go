@@ -13,10 +13,9 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// leaseTTL is that of the leases that are tried.
 const leaseTTL = 2 * time.Second
 
-// leases proves what the workload lease relies on, by clients of two members.
+// leases checks the behaviour that the lease workload relies on, with clients of two members.
 func leases(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	var clients []workloads.Leaser
 	for _, name := range cluster.Nodes()[:2] {
@@ -27,7 +26,7 @@ func leases(ctx context.Context, t harness.Target, cluster *harness.Cluster) (er
 		defer func() { err = errors.Join(err, c.Close()) }()
 		l, ok := c.(workloads.Leaser)
 		if !ok {
-			return fmt.Errorf("the target says that it has leases, and its client is a %T", c)
+			return fmt.Errorf("the target declares leases, but its client %T does not implement workloads.Leaser", c)
 		}
 		clients = append(clients, l)
 	}
@@ -50,13 +49,13 @@ func leasesOf(ctx context.Context, one, other workloads.Leaser) error {
 	}
 	refused := func(err error, why string) error {
 		if r := (harness.Refusal{}); !errors.As(err, &r) || r.Reason != why {
-			return fmt.Errorf("that is to be refused as %s, not %w", why, err)
+			return fmt.Errorf("want the refusal %s, got %w", why, err)
 		}
 		return nil
 	}
 	time := func(ttl time.Duration, err error) error {
 		if err == nil && ttl < leaseTTL {
-			err = fmt.Errorf("it is given %v, and %v was asked for", ttl, leaseTTL)
+			err = fmt.Errorf("got a TTL of %v, want at least %v", ttl, leaseTTL)
 		}
 		return err
 	}

@@ -79,12 +79,12 @@ func (m *memory) Revoke(_ context.Context, _ string, value uint64) error {
 // The suite says of leases that are wrong what is wrong with them.
 func TestLeases(t *testing.T) {
 	for want, m := range map[string]*memory{
-		"":                                    {},
-		"grant: it is given 1s":               {short: true},
-		"grant what is taken: that is to be":  {careless: true},
-		"keep alive what was revoked: that i": {wordy: true},
-		"read what was revoked: the key hold": {deaf: true},
-		"let it run out":                      {immortal: true},
+		"":                                      {},
+		"grant: got a TTL of 1s":                {short: true},
+		"grant what is taken: want the refusal": {careless: true},
+		"keep alive what was revoked: want the refusal": {wordy: true},
+		"read what was revoked: the key hold":           {deaf: true},
+		"let it run out":                                {immortal: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if err := leasesOf(t.Context(), m, m); want == "" {

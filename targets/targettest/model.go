@@ -23,7 +23,7 @@ func newModel(revision int64) *model {
 	return m
 }
 
-// reasons returns those for which the store must refuse an operation. It may give any of them.
+// reasons returns the reasons for which the store must refuse an operation. It may give any of them.
 func (m *model) reasons(op mvcc.Op) (all []string) {
 	all = op.Flaws()
 	because := func(holds bool, reason string) {
@@ -66,7 +66,7 @@ func taken(t *mvcc.Txn, r mvcc.Result) []mvcc.Op {
 	return t.Else
 }
 
-// do does an operation that the store has accepted, and says what is wrong with its answer.
+// do applies an operation that the store has accepted, and returns an error if the store's result is wrong.
 func (m *model) do(op mvcc.Op, got mvcc.Result) error {
 	switch {
 	case op.Grant != nil:

@@ -16,12 +16,11 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// mixed is how many calls of the workload kv are compared with the model.
-const mixed = 3000
+// modelCalls is the number of calls of the kv workload that are compared with the model.
+const modelCalls = 3000
 
-// revisions holds a target that counts revisions against the model by which its histories are judged: one client makes
-// the calls of the workload kv, and each answer must be the model's. Leases are long, and end only when they are
-// revoked.
+// revisions compares an MVCC store with the model that checks its histories. One client makes the calls of the kv
+// workload, and each result must match. Leases are made so long that they end only when revoked.
 func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	c, err := t.Dial(ctx, cluster.Node("n2"))
 	if err != nil {
@@ -30,7 +29,7 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 	defer func() { err = errors.Join(err, c.Close()) }()
 	store, ok := c.(workloads.Store)
 	if !ok {
-		return fmt.Errorf("the target says that it has revisions, and its client %T does not", c)
+		return fmt.Errorf("the target declares revisions, but its client %T does not implement workloads.Store", c)
 	}
 	clean, at, err := store.Do(ctx, mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "\x00", End: "\x00"}}})
 	if err != nil {
@@ -45,7 +44,7 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 	r := rand.New(rand.NewPCG(7, 7))
 	turn := harness.Turn{Worker: 1, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 	compared := 0
-	for turn.Seq = range mixed {
+	for turn.Seq = range modelCalls {
 		call := mix.Next(r, turn)
 		turn.Elapsed = time.Duration(turn.Seq) * 5 * time.Millisecond
 		var op mvcc.Op
@@ -61,7 +60,7 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 		}
 		got, at, err := store.Do(ctx, op)
 		turn.Last = &harness.Outcome{Call: call, Kind: history.OK, Answer: harness.Answer{Stamp: at}, Err: err}
-		answer, _ := json.Marshal(got) // texts and numbers
+		answer, _ := json.Marshal(got) // plain data always marshals
 		turn.Seen = func(string) (json.RawMessage, bool) { return answer, true }
 		var refusal harness.Refusal
 		switch reasons := m.reasons(op); {
@@ -69,28 +68,28 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 			turn.Last.Kind = history.Fail
 			continue
 		case errors.As(err, &refusal):
-			return fmt.Errorf("%s was refused: %s, and there is no reason for that", op, refusal.Reason)
+			return fmt.Errorf("%s was wrongly refused: %s", op, refusal.Reason)
 		case err != nil:
 			return fmt.Errorf("%s: %w", op, err)
 		case len(reasons) > 0:
-			return fmt.Errorf("%s was done, and must be refused: %s", op, reasons[0])
+			return fmt.Errorf("%s succeeded but must be refused: %s", op, reasons[0])
 		}
 		if err := m.do(op, got); err != nil {
 			return fmt.Errorf("%s: %w", op, err)
 		}
 		if op.KeepAlive == nil && op.TimeToLive == nil && int64(at.Revision) != m.Revision {
-			return fmt.Errorf("%s led to revision %d, and by the model to %d", op, at.Revision, m.Revision)
+			return fmt.Errorf("%s led to revision %d, want %d", op, at.Revision, m.Revision)
 		}
 		compared++
 	}
-	if compared < mixed/2 {
-		return fmt.Errorf("only %d of %d calls could be compared", compared, mixed)
+	if compared < modelCalls/2 {
+		return fmt.Errorf("only %d of %d calls could be compared", compared, modelCalls)
 	}
 	return watched(ctx, store, m.Revision)
 }
 
-// avoidKnownBugs has a workload avoid the triggers of a target's upstream bugs, and returns the variants of their
-// signatures.
+// avoidKnownBugs makes a workload avoid the triggers of the target's upstream bugs. It returns the last element of each
+// of their signatures.
 func avoidKnownBugs(t harness.Target, w harness.Workload) (variants map[string]bool) {
 	tracked, ok := t.(harness.Tracked)
 	if !ok {
@@ -109,7 +108,7 @@ func avoidKnownBugs(t harness.Target, w harness.Workload) (variants map[string]b
 	return variants
 }
 
-// provokes reports whether a request can run into one of some known bugs, which the checker kv tells apart.
+// provokes reports whether a request can trigger one of the known bugs.
 func provokes(op mvcc.Op, known map[string]bool) bool {
 	if q := op.Range; q != nil {
 		return known["keys-only-without-lease"] && q.KeysOnly || known["negative-revision-refused"] && q.Revision < 0 ||
@@ -129,7 +128,7 @@ func provokes(op mvcc.Op, known map[string]bool) bool {
 	return slices.ContainsFunc(inner, func(op mvcc.Op) bool { return provokes(op, known) })
 }
 
-// watched proves that a watch from a revision on is sent what happens, and when it is up to date.
+// watched checks that a watch from a past revision receives all events, and then a progress notification.
 func watched(ctx context.Context, store workloads.Store, at int64) error {
 	for i := range 3 {
 		if _, _, err := store.Do(ctx, mvcc.Op{Put: &mvcc.Put{Key: "w", Value: fmt.Sprint(i)}}); err != nil {
@@ -152,7 +151,7 @@ func watched(ctx context.Context, store workloads.Store, at int64) error {
 	}
 	if len(events) != 3 || events[2].Value != "2" || events[2].Prev == nil || events[2].Prev.Value != "1" ||
 		upToDate != at+3 {
-		return fmt.Errorf("of three changes from revision %d on a watch was sent %+v", at+1, r.Watched)
+		return fmt.Errorf("a watch from revision %d must receive three changes, got %+v", at+1, r.Watched)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
-// Package targettest tests targets, in the manner of testing/fstest. It checks what can be checked without a running
-// system and, on a fleet, that clients do what the harness and the workloads rely on. The test of a new target is one
-// call of [Test].
+// Package targettest is a conformance test for targets, in the manner of testing/fstest. It is meant for users who
+// write a target: call [Test] once.
+//
+// It first makes the checks that need no running system. Given a fleet, it then launches three members and checks that
+// their clients behave as the harness and the workloads expect.
 package targettest
 
 import (
@@ -25,35 +27,35 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// Config is what is proved.
+// Config names the target to test.
 type Config struct {
 	Target harness.Target
-	// Fleet is where the target is launched; nil if only what can be told without a running system is to be proved. The
-	// suite closes it.
+	// Fleet creates the fleet on which the target runs, and the test closes it. If Fleet is nil, only the checks
+	// without a running system are made.
 	Fleet func() (harness.Fleet, error)
 }
 
-// patience is how long anything may take that is waited for.
+// patience limits each wait.
 const patience = time.Minute
 
 // callTimeout bounds one call.
 const callTimeout = 5 * time.Second
 
-// Test fails t for what [Check] finds.
+// Test fails t if [Check] returns an error.
 func Test(t *testing.T, c Config) {
 	t.Helper()
 	require.NoError(t, Check(t.Context(), c))
 }
 
-// Check proves a target and returns what is wrong with it.
+// Check tests a target and returns the first defect that it finds.
 func Check(ctx context.Context, c Config) error {
-	if err := pure(ctx, c.Target); err != nil || c.Fleet == nil {
+	if err := checkOffline(ctx, c.Target); err != nil || c.Fleet == nil {
 		return err
 	}
-	return running(ctx, c)
+	return checkRunning(ctx, c)
 }
 
-// placement is one of three members that are nowhere.
+// placement returns a placement in a fictitious cluster of three members.
 func placement(node string) harness.Placement {
 	p := harness.Placement{Node: node, DataDir: "/data/" + node, Seed: 7, Program: "/program"}
 	for i, name := range harness.NodeNames(3) {
@@ -66,7 +68,7 @@ func placement(node string) harness.Placement {
 	return p
 }
 
-// named gives a placement's ports the names that a target has for them.
+// named renames a placement's ports to those of a target.
 func named(p harness.Placement, ports []string) harness.Placement {
 	for i, m := range p.Members {
 		addr := map[string]string{}
@@ -78,26 +80,26 @@ func named(p harness.Placement, ports []string) harness.Placement {
 	return p
 }
 
-// nowhere is a node at addresses where nobody listens.
-type nowhere struct {
+// absentNode is a node whose address has no listener.
+type absentNode struct {
 	harness.Node
 	addr string
 }
 
-func (n nowhere) Name() string       { return "n1" }
-func (n nowhere) Addr(string) string { return n.addr }
+func (n absentNode) Name() string       { return "n1" }
+func (n absentNode) Addr(string) string { return n.addr }
 
-// pure proves what can be told without a running system.
-func pure(ctx context.Context, t harness.Target) error {
+// checkOffline makes the checks that need no running system.
+func checkOffline(ctx context.Context, t harness.Target) error {
 	ports := t.Ports()
 	if len(ports) == 0 || len(ports) > 4 || len(slices.Compact(slices.Sorted(slices.Values(ports)))) != len(ports) {
-		return fmt.Errorf("a target has from 1 to 4 ports, each with a name of its own, not %q", ports)
+		return fmt.Errorf("a target needs 1 to 4 ports with distinct names, got %q", ports)
 	}
 	for _, node := range harness.NodeNames(3) {
 		p := named(placement(node), ports)
 		spec := t.Spec(p)
 		if !reflect.DeepEqual(spec, t.Spec(named(placement(node), ports))) {
-			return errors.New("Spec is not pure: it says two things of one placement")
+			return errors.New("Spec is not pure: two calls with the same placement differ")
 		}
 		if spec.Name != node || len(spec.Command) == 0 || spec.Command[0] == "" || spec.DataDir != p.DataDir {
 			return fmt.Errorf("the spec of %s is %+v", node, spec)
@@ -114,21 +116,21 @@ func pure(ctx context.Context, t harness.Target) error {
 			"", "leader", "{", `{"msg":`, strings.Repeat("x", 1<<20), "\x00\xff", "became leader at term",
 		} {
 			if term, claims := w.Claim([]byte(line)); claims {
-				return fmt.Errorf("the line %.40q is taken for a claim to term %d", line, term)
+				return fmt.Errorf("the line %.40q is mistaken for a claim to term %d", line, term)
 			}
 		}
 	}
-	return away(ctx, t)
+	return checkAbsent(ctx, t)
 }
 
-// away proves that a member which is not there serves nothing, and that a call which cannot have left says so.
-func away(ctx context.Context, t harness.Target) error {
+// checkAbsent checks that an absent member serves nothing, and that a call which was never sent fails definitely.
+func checkAbsent(ctx context.Context, t harness.Target) error {
 	var listen net.ListenConfig
 	l, err := listen.Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	n := nowhere{addr: l.Addr().String()}
+	n := absentNode{addr: l.Addr().String()}
 	if err := l.Close(); err != nil {
 		return err
 	}
@@ -144,26 +146,26 @@ func away(ctx context.Context, t harness.Target) error {
 	}
 	c, err := t.Dial(ctx, n)
 	if err != nil {
-		return nil //nolint:nilerr // that is as good
+		return nil //nolint:nilerr // failing to dial is also correct
 	}
-	defer func() { _ = c.Close() }() // whatever comes of it
+	defer func() { _ = c.Close() }() // its error is irrelevant here
 	kv, ok := c.(workloads.KV)
 	if slices.Contains(t.Can(), harness.KV) != ok {
-		return fmt.Errorf("the target says that it can do %v, and its client says otherwise of kv", t.Can())
+		return fmt.Errorf("the capabilities %v disagree with whether the client implements workloads.KV", t.Can())
 	}
 	if !ok {
 		return nil
 	}
 	if _, err := kv.Write(ctx, "k", "1"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("a write to a port where nobody listens cannot have happened, and what is said of it is %w", err)
+		return fmt.Errorf("a write to a closed port must return harness.ErrNotApplied, got %w", err)
 	}
 	if _, _, err := kv.Read(ctx, "k"); err == nil {
-		return errors.New("something was read where nobody listens")
+		return errors.New("a read from a closed port succeeded")
 	}
 	return nil
 }
 
-// lines keeps what a node prints, line by line.
+// lines collects a node's output.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -182,8 +184,8 @@ func (l *lines) all() []string {
 	return strings.Split(l.text.String(), "\n")
 }
 
-// running proves a target on a fleet.
-func running(ctx context.Context, c Config) (err error) {
+// checkRunning tests a target on a fleet.
+func checkRunning(ctx context.Context, c Config) (err error) {
 	f, err := c.Fleet()
 	if err != nil {
 		return err
@@ -208,29 +210,21 @@ func running(ctx context.Context, c Config) (err error) {
 	if err := claims(ctx, c.Target, cluster, logs); err != nil {
 		return err
 	}
-	if slices.Contains(c.Target.Can(), harness.KV) {
-		if err := keyValue(ctx, c.Target, cluster); err != nil {
-			return err
-		}
-	}
-	if slices.Contains(c.Target.Can(), harness.Lease) {
-		if err := leases(ctx, c.Target, cluster); err != nil {
-			return fmt.Errorf("leases: %w", err)
-		}
-	}
-	if slices.Contains(c.Target.Can(), harness.Await) {
-		if err := waits(ctx, c.Target, cluster); err != nil {
-			return fmt.Errorf("waiting for changes: %w", err)
-		}
-	}
-	if slices.Contains(c.Target.Can(), harness.Txn) {
-		if err := transactions(ctx, c.Target, cluster); err != nil {
-			return fmt.Errorf("transactions: %w", err)
-		}
-	}
-	if slices.Contains(c.Target.Can(), harness.MVCC) {
-		if err := revisions(ctx, c.Target, cluster); err != nil {
-			return fmt.Errorf("revisions: %w", err)
+	for _, suite := range []struct {
+		needs  harness.Capability
+		prefix string
+		check  func(context.Context, harness.Target, *harness.Cluster) error
+	}{
+		{harness.KV, "", keyValue},
+		{harness.Lease, "leases: ", leases},
+		{harness.Await, "waiting for changes: ", waits},
+		{harness.Txn, "transactions: ", transactions},
+		{harness.MVCC, "revisions: ", revisions},
+	} {
+		if slices.Contains(c.Target.Can(), suite.needs) {
+			if err := suite.check(ctx, c.Target, cluster); err != nil {
+				return fmt.Errorf("%s%w", suite.prefix, err)
+			}
 		}
 	}
 	if h, ok := c.Target.(harness.Hasher); ok {
@@ -241,7 +235,7 @@ func running(ctx context.Context, c Config) (err error) {
 	return operations(ctx, c.Target, cluster)
 }
 
-// operations asks members for what the target says that they do, and for what they do not.
+// operations requests each maintenance operation that the target declares, and one that it does not.
 func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error {
 	o, ok := t.(harness.Operated)
 	var asked []harness.Capability
@@ -253,13 +247,13 @@ func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error
 		}
 	}
 	if len(asked) > 0 != ok {
-		return fmt.Errorf("members can %v, and whether they can be asked to is %t", asked, ok)
+		return fmt.Errorf("the target declares the operations %v, but implements harness.Operated: %t", asked, ok)
 	}
 	if !ok {
 		return nil
 	}
 	if err := o.Operate(ctx, c.Node("n1"), "leap"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("a member that is asked for what it cannot do answers %w", err)
+		return fmt.Errorf("an unsupported operation must return harness.ErrNotApplied, got %w", err)
 	}
 	for _, what := range asked {
 		if what != harness.MoveLeader {
@@ -290,7 +284,7 @@ func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error
 	return nil
 }
 
-// claims looks for the leader in the nodes' logs.
+// claims checks that the leader's log records its election.
 func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[string]*lines) error {
 	w, ok := t.(harness.Witness)
 	if !ok || !slices.Contains(t.Can(), harness.Leader) {
@@ -298,7 +292,7 @@ func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[
 	}
 	leader := c.View(ctx).Leaders
 	if len(leader) == 0 {
-		return errors.New("the target has leaders, and nobody says that it leads")
+		return errors.New("the target declares leaders, but no member reports that it leads")
 	}
 	return harnesstest.Eventually(ctx, patience, "the log of "+leader[0]+" says that it leads", func() bool {
 		return slices.ContainsFunc(logs[leader[0]].all(), func(line string) bool {
@@ -308,7 +302,7 @@ func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[
 	})
 }
 
-// keyValue proves what the workloads rely on of clients that read, write, and, if they can, compare-and-set.
+// keyValue checks the reads, writes and, if supported, compare-and-set that the workloads rely on.
 func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	var clients []workloads.KV
 	for _, name := range cluster.Nodes() {
@@ -337,7 +331,7 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	one, err := insist(ctx, func() (history.Stamp, error) { return first.Write(ctx, "k", "1") })
+	one, err := retry(ctx, func() (history.Stamp, error) { return first.Write(ctx, "k", "1") })
 	if err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
@@ -350,7 +344,7 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 			return second.Write(ctx, key, value)
 		}
 	}
-	two, err := insist(ctx, func() (history.Stamp, error) { return change(ctx, "k", "1", "2") })
+	two, err := retry(ctx, func() (history.Stamp, error) { return change(ctx, "k", "1", "2") })
 	if err != nil {
 		return fmt.Errorf("compare-and-set: %w", err)
 	}
@@ -362,13 +356,13 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 			return err
 		}
 	} else if _, err := first.CompareAndSet(ctx, "k", "2", "3"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("a compare-and-set, which the target says that it cannot do, is answered with %w", err)
+		return fmt.Errorf("an unsupported compare-and-set must return harness.ErrNotApplied, got %w", err)
 	}
 	if err := holds(clients[2], "2"); err != nil {
 		return fmt.Errorf("after two changes, and one that was refused: %w", err)
 	}
 	odd := "</script> \x00 \"é\" 漢字"
-	if _, err := insist(ctx, func() (history.Stamp, error) { return first.Write(ctx, "odd/key ?&#", odd) }); err != nil {
+	if _, err := retry(ctx, func() (history.Stamp, error) { return first.Write(ctx, "odd/key ?&#", odd) }); err != nil {
 		return fmt.Errorf("write of an odd value under an odd key: %w", err)
 	}
 	value, _, err := second.Read(ctx, "odd/key ?&#")
@@ -378,21 +372,21 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 	return nil
 }
 
-// insist repeats a call as long as its error proves that nothing came of it, unless the error is a refusal, which is
-// an answer. Calls may fail like this while members elect another leader, although nothing is wrong with them.
-func insist(ctx context.Context, call func() (history.Stamp, error)) (at history.Stamp, err error) {
-	_ = harnesstest.Eventually(ctx, patience, "a call is made", func() bool { // if not, err says why
+// retry repeats a call while it fails definitely, which is normal during an election. A refusal is a result, and is not
+// retried.
+func retry(ctx context.Context, call func() (history.Stamp, error)) (at history.Stamp, err error) {
+	_ = harnesstest.Eventually(ctx, patience, "a call is made", func() bool { // on a timeout, err has the reason
 		at, err = call()
 		return !errors.Is(err, harness.ErrNotApplied) || errors.As(err, new(harness.Refusal))
 	})
 	return at, err
 }
 
-// refuses proves that a compare-and-set compares: the key holds 2.
+// refuses checks that a compare-and-set with a wrong old value is refused. The key must hold 2.
 func refuses(ctx context.Context, kv workloads.KV) error {
 	var refusal harness.Refusal
 	if _, err := kv.CompareAndSet(ctx, "k", "1", "3"); !errors.As(err, &refusal) {
-		return fmt.Errorf("a compare-and-set that finds another value is a refusal, not %w", err)
+		return fmt.Errorf("a compare-and-set that finds another value must return a harness.Refusal, got %w", err)
 	}
 	if refusal.Known && (refusal.Found == nil || *refusal.Found != "2") {
 		return fmt.Errorf("a compare-and-set found %s, and the key holds 2", shown(refusal.Found))
@@ -407,7 +401,7 @@ func shown(value *string) string {
 	return fmt.Sprintf("%q", *value)
 }
 
-// hashes proves that members in the same state hash the same.
+// hashes checks that members in the same state report the same hash.
 func hashes(ctx context.Context, h harness.Hasher, cluster *harness.Cluster) error {
 	return harnesstest.Eventually(ctx, patience, "all members have the same hash at the same revision", func() bool {
 		sums := map[string]bool{}

@@ -22,17 +22,17 @@ func TestMain(m *testing.M) {
 // The built-in Raft passes, and the suite says of a target that is wrong what is wrong with it.
 func TestTheSuite(t *testing.T) {
 	for want, spoil := range map[string]func(w *wrong){
-		"":                                         func(*wrong) {},
-		"a target has from 1 to 4":                 func(w *wrong) { w.ports = []string{} },
-		"Spec is not pure":                         func(w *wrong) { w.impure = true },
-		"is not told where n1 is":                  func(w *wrong) { w.lonely = true },
-		"is taken for a claim":                     func(w *wrong) { w.claims = true },
-		"a member that is not there is ready":      func(w *wrong) { w.ready = true },
-		"cannot have happened, and":                func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return doubtful{k} } },
-		"its client says otherwise of kv":          func(w *wrong) { w.can = []harness.Capability{harness.Leader} },
-		"is a refusal, not":                        func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return blind{k} } },
-		"at another member after a write: the key": func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return forgetful{k} } },
-		"a compare-and-set found \"17\"":           func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return liar{k} } },
+		"":                                           func(*wrong) {},
+		"a target needs 1 to 4 ports":                func(w *wrong) { w.ports = []string{} },
+		"Spec is not pure":                           func(w *wrong) { w.impure = true },
+		"is not told where n1 is":                    func(w *wrong) { w.lonely = true },
+		"is mistaken for a claim":                    func(w *wrong) { w.claims = true },
+		"a member that is not there is ready":        func(w *wrong) { w.ready = true },
+		"must return harness.ErrNotApplied":          func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return doubtful{k} } },
+		"whether the client implements workloads.KV": func(w *wrong) { w.can = []harness.Capability{harness.Leader} },
+		"must return a harness.Refusal":              func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return blind{k} } },
+		"at another member after a write: the key":   func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return forgetful{k} } },
+		"a compare-and-set found \"17\"":             func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return liar{k} } },
 	} {
 		t.Run(want, func(t *testing.T) {
 			right, err := raft.New(nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// transactions proves that several keys are read at one moment, and set only if none of them has changed since.
+// transactions checks that several keys are read atomically, and written only if none has changed since.
 func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	c, err := t.Dial(ctx, cluster.Node("n1"))
 	if err != nil {
@@ -22,7 +22,7 @@ func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluste
 	}
 	store, ok := c.(workloads.Transactor)
 	if !ok {
-		return fmt.Errorf("the target says that it has transactions, and its client %T does not", c)
+		return fmt.Errorf("the target declares transactions, but its client %T does not implement them", c)
 	}
 	keys := []string{"t1", "t2", "t3"}
 	nothing, _, err := store.ReadAll(ctx, keys)
@@ -37,14 +37,14 @@ func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluste
 		return err
 	}
 	if len(held) != 3 || held[0].Value != "a" || held[1].Value != "b" || held[2].Mod != 0 || held[1].Mod == 0 {
-		return fmt.Errorf("of three keys of which two were set, %+v was read", held)
+		return fmt.Errorf("after two of three keys were set, %+v was read", held)
 	}
 	var refusal harness.Refusal
 	for text, set := range map[string]map[string]string{
-		"a key that was set": {"t1": "c"}, "a key that another one was read beside": {"t3": "c"},
+		"a changed key": {"t1": "c"}, "an unchanged key": {"t3": "c"},
 	} {
 		if _, err := store.WriteAll(ctx, nothing, set); !errors.As(err, &refusal) || refusal.Reason != history.Conflict {
-			return fmt.Errorf("%s, by what was read before: %w, and not a refusal", text, err)
+			return fmt.Errorf("a write of %s after a stale read must be refused, got %w", text, err)
 		}
 	}
 	if _, err := store.WriteAll(ctx, held, map[string]string{"t1": "c", "t3": "d"}); err != nil {
@@ -57,7 +57,7 @@ func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluste
 	return err
 }
 
-// transacts proves that a system makes transactions itself: all of one at once, and each after those before.
+// transacts checks that a system with native transactions executes them atomically and in order.
 func transacts(ctx context.Context, c workloads.TransactingClient) error {
 	for _, one := range []struct{ txn, want string }{
 		{`[["append",1,7],["r",1,null],["append",1,8]]`, `[["append",1,7],["r",1,[7]],["append",1,8]]`},

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// waits proves that a client which waits for a key is told when another one changes it, and gives up if nobody does.
+// waits checks that a blocking read wakes when another client changes the key, and times out otherwise.
 func waits(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	dial := func() (harness.Client, error) { return t.Dial(ctx, cluster.Node("n1")) }
 	waiting, err := dial()
@@ -27,7 +27,7 @@ func waits(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err
 	waiter, waits := waiting.(workloads.Waiter)
 	writer, _ := writing.(workloads.KV)
 	if !isKV || !waits {
-		return fmt.Errorf("the target says that clients can wait for changes, and its client %T cannot", waiting)
+		return fmt.Errorf("the target declares blocking reads, but its client %T does not implement them", waiting)
 	}
 	if _, err := writer.Write(ctx, "awaited", "1"); err != nil {
 		return err

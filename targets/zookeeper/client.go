@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// sessionTime is after how long without a word a server forgets a client.
+// sessionTime is the session timeout of a client.
 const sessionTime = 4 * time.Second
 
 // dialTime bounds one attempt to connect.
@@ -28,7 +28,7 @@ type Client struct {
 
 	session *session // nil until the first call
 	closed  bool
-	broken  bool // a call was given up, which its connection may still be busy with
+	broken  bool // a call timed out, and may still occupy the connection
 }
 
 // Dial implements [harness.Target]. Nothing is sent yet.
@@ -36,10 +36,9 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	return &Client{addr: n.Addr(portClient), consistency: t.Consistency}, nil
 }
 
-// errClosed is the error of calls of a client that was closed.
 var errClosed = errors.New("the client is closed")
 
-// conn returns the connection, and begins it at the first call.
+// conn returns the connection, which it opens on first use.
 func (c *Client) conn() (*zk.Conn, error) {
 	if c.closed {
 		return nil, errClosed
@@ -63,18 +62,18 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// session is a connection of the client library, which connects anew by itself.
+// A session wraps a connection of the client library, which reconnects by itself.
 type session struct {
 	conn *zk.Conn
 
 	mu     sync.Mutex
 	socket net.Conn
-	dialed int  // how often it was connected
-	begun  bool // a server has agreed to it: before that, the library sends no calls
+	dialed int  // the number of connections made
+	begun  bool // a server has established it; until then, the library sends no calls
 	over   bool
 }
 
-// connect begins a session with one of servers, in their order. What happens to it is told to see, if that is not nil.
+// connect starts a session, trying the servers in order. It passes session events to see, unless that is nil.
 func connect(servers []string, timeout time.Duration, see zk.EventCallback) (*session, error) {
 	s := &session{}
 	note := func(e zk.Event) {
@@ -94,7 +93,7 @@ func connect(servers []string, timeout time.Duration, see zk.EventCallback) (*se
 }
 
 func (s *session) dial(network, addr string, _ time.Duration) (net.Conn, error) {
-	// The library knows no contexts.
+	// The library does not support contexts.
 	conn, err := (&net.Dialer{Timeout: dialTime}).DialContext(context.Background(), network, addr)
 	if err != nil {
 		return nil, err
@@ -109,16 +108,16 @@ func (s *session) dial(network, addr string, _ time.Duration) (net.Conn, error) 
 	return conn, nil
 }
 
-// connections returns how often the session was connected.
+// connections returns the number of connections made so far.
 func (s *session) connections() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.dialed
 }
 
-// end ends the session. If tell is true, it first tells the server, which takes up to a second if the server does not
-// answer. It closes the socket itself, because the library would wait for a paused server for many times the
-// session's timeout.
+// end ends the session. If tell is true, it first notifies the server, which takes up to a second if the server does
+// not respond. It closes the socket itself, because the library would wait for a paused server for many session
+// timeouts.
 func (s *session) end(tell bool) {
 	if !tell {
 		s.hangUp()
@@ -127,7 +126,7 @@ func (s *session) end(tell bool) {
 	s.hangUp()
 }
 
-// neverBegan reports whether no server has agreed to the session. It ends such a session, so that none will.
+// neverBegan reports whether the session was never established. If so, it closes the socket to keep it that way.
 func (s *session) neverBegan() bool {
 	s.mu.Lock()
 	begun := s.begun
@@ -135,7 +134,7 @@ func (s *session) neverBegan() bool {
 	if begun {
 		return false
 	}
-	s.hangUp() // from here on nothing can be sent, whatever the library takes note of
+	s.hangUp() // nothing can be sent after this, even if the library sees a session later
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.begun
@@ -146,29 +145,29 @@ func (s *session) hangUp() {
 	defer s.mu.Unlock()
 	s.over = true
 	if s.socket != nil {
-		_ = s.socket.Close() // as often as it likes
+		_ = s.socket.Close() // it may be closed already
 	}
 }
 
-// silent is a log of the client library that nobody reads: what it has to say, its errors say.
+// silent discards the client library's log. Its errors have the same information.
 type silent struct{}
 
 // Printf implements [zk.Logger].
 func (silent) Printf(string, ...any) {}
 
-// inOrder gives the client library servers in their order, again and again.
+// inOrder cycles through the servers in a fixed order.
 type inOrder struct {
 	servers     []string
 	next, tried int
 }
 
-// Init implements [zk.HostProvider]. The library has shuffled the servers by then.
+// Init implements [zk.HostProvider]. It ignores the list, which the library has shuffled.
 func (*inOrder) Init([]string) error { return nil }
 
 // Len implements [zk.HostProvider].
 func (o *inOrder) Len() int { return len(o.servers) }
 
-// Next implements [zk.HostProvider]. Once all were tried in vain, calls that were not sent fail.
+// Next implements [zk.HostProvider]. After a full round of failed attempts, the library fails its unsent calls.
 func (o *inOrder) Next() (server string, again bool) {
 	server, again = o.servers[o.next%len(o.servers)], o.tried == len(o.servers)
 	if again {
@@ -181,8 +180,8 @@ func (o *inOrder) Next() (server string, again bool) {
 // Connected implements [zk.HostProvider].
 func (o *inOrder) Connected() { o.tried = 0 }
 
-// within makes a call of the client library, which knows no contexts, and does not wait for it any longer than ctx.
-// What it may still do then is in doubt, and ends with the session.
+// within runs a library call, which takes no context, and stops waiting when ctx is done. The call may then still take
+// effect until the session ends.
 func within[T any](ctx context.Context, call func() (T, error)) (T, error) {
 	type answer struct {
 		value T
@@ -202,32 +201,32 @@ func within[T any](ctx context.Context, call func() (T, error)) (T, error) {
 	}
 }
 
-// asking makes a call of a client.
-func asking[T any](ctx context.Context, c *Client, call func(*zk.Conn) (T, error)) (T, error) {
+// clientCall makes a library call on a client's connection, and classifies its error.
+func clientCall[T any](ctx context.Context, c *Client, call func(*zk.Conn) (T, error)) (T, error) {
 	conn, err := c.conn()
 	if err != nil {
 		var none T
-		return none, judge(err)
+		return none, classify(err)
 	}
 	value, err := within(ctx, func() (T, error) { return call(conn) })
 	if err != nil && ctx.Err() != nil && c.session.neverBegan() {
 		c.session.end(false)
-		c.session = nil // the next call begins another one
+		c.session = nil // the next call starts a new session
 		return value, fmt.Errorf("there was no session yet: %w: %w", err, harness.ErrNotApplied)
 	}
 	c.broken = c.broken || ctx.Err() != nil
-	return value, judge(err)
+	return value, classify(err)
 }
 
-// everybody may do everything.
-var everybody = zk.WorldACL(zk.PermAll)
+// openACL grants all permissions to every client.
+var openACL = zk.WorldACL(zk.PermAll)
 
 func path(key string) string { return "/" + url.PathEscape(key) }
 
-// fenceNode is written to in order to read all that was written before.
+// fenceNode is the znode that fence writes.
 const fenceNode = "sunder-fence"
 
-// fence writes to a node that nobody reads. What the client reads next is at least as new as the write.
+// fence writes a dummy znode, so that the client's next read sees every write that completed before.
 func (c *Client) fence(ctx context.Context) error {
 	_, err := c.Write(ctx, fenceNode, "")
 	return err
@@ -245,7 +244,7 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	return value, history.Stamp{Version: uint64(stat.Mzxid)}, nil
 }
 
-// Await waits until a key is not what it was any more, by a watch.
+// Await sets a watch, and reports whether the key changed after version.
 func (c *Client) Await(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (woken bool, err error) {
@@ -253,7 +252,7 @@ func (c *Client) Await(
 		version uint64
 		changed <-chan zk.Event
 	}
-	w, err := asking(ctx, c, func(conn *zk.Conn) (watch, error) {
+	w, err := clientCall(ctx, c, func(conn *zk.Conn) (watch, error) {
 		_, stat, changed, err := conn.GetW(path(key))
 		if err != nil {
 			return watch{}, err
@@ -267,13 +266,13 @@ func (c *Client) Await(
 	over := time.NewTimer(patience)
 	defer over.Stop()
 	select {
-	case e := <-w.changed: // or the session has ended, and with it the watch
+	case e := <-w.changed: // also fires when the session ends
 		return true, e.Err
 	case <-over.C:
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	// The server may have told, and the word be on its way still. Whatever it sent before this answer comes before it.
+	// A notification may still be in flight. The server sends in order, so it arrives before this response.
 	if _, _, err := c.get(ctx, key); err != nil {
 		return false, err
 	}
@@ -282,30 +281,30 @@ func (c *Client) Await(
 		return true, e.Err
 	default:
 	}
-	if c.session.connections() != since { // the library sets its watches again when it likes
+	if c.session.connections() != since { // the library restores watches asynchronously
 		return false, errors.New("the connection broke while the client waited")
 	}
 	return false, nil
 }
 
-// catchUp lets the server learn what others have acknowledged, as far as reads are to be that consistent.
+// catchUp brings the server up to date, as far as the consistency mode requires.
 func (c *Client) catchUp(ctx context.Context, key string) (err error) {
 	switch c.consistency {
 	case Linear:
 		err = c.fence(ctx)
 	case Sync:
-		_, err = asking(ctx, c, func(conn *zk.Conn) (string, error) { return conn.Sync(path(key)) })
+		_, err = clientCall(ctx, c, func(conn *zk.Conn) (string, error) { return conn.Sync(path(key)) })
 	}
 	return err
 }
 
-// get returns what the server knows of a key; nil if it knows of none.
+// get reads a key from the server's local state. It returns nil for a missing key.
 func (c *Client) get(ctx context.Context, key string) (*string, *zk.Stat, error) {
 	type node struct {
 		data []byte
 		stat *zk.Stat
 	}
-	now, err := asking(ctx, c, func(conn *zk.Conn) (node, error) {
+	now, err := clientCall(ctx, c, func(conn *zk.Conn) (node, error) {
 		data, stat, err := conn.Get(path(key))
 		return node{data, stat}, err
 	})
@@ -326,18 +325,18 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 		if !errors.Is(err, zk.ErrNoNode) {
 			return at, err
 		}
-		_, err = asking(ctx, c, func(conn *zk.Conn) (string, error) {
-			return conn.Create(path(key), []byte(value), 0, everybody)
+		_, err = clientCall(ctx, c, func(conn *zk.Conn) (string, error) {
+			return conn.Create(path(key), []byte(value), 0, openACL)
 		})
-		if !errors.Is(err, zk.ErrNodeExists) { // another client created it meanwhile, and it is to be set
+		if !errors.Is(err, zk.ErrNodeExists) { // if another client has just created it, set it
 			return history.Stamp{}, err
 		}
 	}
 }
 
-// set sets a key that there is, if it has a version; -1 is any.
+// set writes an existing key if it has the given version. Version -1 matches any.
 func (c *Client) set(ctx context.Context, key, value string, version int32) (history.Stamp, error) {
-	stat, err := asking(ctx, c, func(conn *zk.Conn) (*zk.Stat, error) {
+	stat, err := clientCall(ctx, c, func(conn *zk.Conn) (*zk.Stat, error) {
 		return conn.Set(path(key), []byte(value), version)
 	})
 	if err != nil {
@@ -346,12 +345,12 @@ func (c *Client) set(ctx context.Context, key, value string, version int32) (his
 	return history.Stamp{Version: uint64(stat.Mzxid)}, nil
 }
 
-// CompareAndSet sets a key if it holds old. ZooKeeper compares versions: the key is read, and set if nobody has written
-// to it since.
+// CompareAndSet sets a key if it holds old. ZooKeeper compares versions, not values, so this reads the key and then
+// writes it if its version is unchanged.
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, stat, err := c.get(ctx, key)
 	if err == nil && (now == nil || *now != old) && c.consistency != Local {
-		// What the server knows may be old, and is no reason to refuse.
+		// The local read may be stale, so confirm the mismatch.
 		if err = c.catchUp(ctx, key); err == nil {
 			now, stat, err = c.get(ctx, key)
 		}
@@ -369,19 +368,19 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	}
 	at, err := c.set(ctx, key, value, stat.Version)
 	if errors.Is(err, zk.ErrBadVersion) {
-		// Proof: the server compared versions, and that was all that it did. It says nothing of the value.
+		// Proof: the comparison of versions failed. The value may still be the same.
 		return at, harness.Refusal{Reason: "written to in between"}
 	}
 	return at, err
 }
 
-// judge says whether an error proves that nothing was done.
-func judge(err error) error {
+// classify wraps err in [harness.ErrNotApplied] if it proves that the call had no effect.
+func classify(err error) error {
 	for _, proof := range []error{
 		zk.ErrNoServer,   // the library could not connect, and has not sent the call
-		zk.ErrBadVersion, // the server compared versions, and that was all that it did
-		zk.ErrNoNode,     // nothing to set
-		errClosed,        // and no session was begun
+		zk.ErrBadVersion, // the comparison of versions failed
+		zk.ErrNoNode,     // the key does not exist
+		errClosed,        // nothing was sent
 	} {
 		if errors.Is(err, proof) {
 			return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)

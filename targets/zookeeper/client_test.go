@@ -15,7 +15,7 @@ import (
 )
 
 func TestWhichErrorsAreProofs(t *testing.T) {
-	require.NoError(t, judge(nil))
+	require.NoError(t, classify(nil))
 	for err, proof := range map[error]bool{
 		zk.ErrNoServer:           true,
 		zk.ErrBadVersion:         true,
@@ -27,8 +27,8 @@ func TestWhichErrorsAreProofs(t *testing.T) {
 		zk.ErrClosing:            false,
 		context.DeadlineExceeded: false,
 	} {
-		require.Equal(t, proof, errors.Is(judge(err), harness.ErrNotApplied), "%v", err)
-		require.ErrorIs(t, judge(err), err)
+		require.Equal(t, proof, errors.Is(classify(err), harness.ErrNotApplied), "%v", err)
+		require.ErrorIs(t, classify(err), err)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestACallThatIsGivenUp(t *testing.T) {
 		}()
 		_, err := within(ctx, func() (int, error) { return <-answer, nil })
 		require.ErrorIs(t, err, context.Canceled)
-		require.NotErrorIs(t, judge(err), harness.ErrNotApplied)
+		require.NotErrorIs(t, classify(err), harness.ErrNotApplied)
 		answer <- 1 // it ends all the same
 	})
 }

@@ -13,19 +13,19 @@ import (
 	"strings"
 )
 
-// program is how servers are started on this machine.
+// A program is the Java binary and class path that start a server.
 type program struct {
 	java, classPath string
 }
 
-// debian is where Debian's package has what servers need; the first one names the others but for the log.
+// debian is the class path for Debian's package. The first jar's manifest lists all dependencies except the logger.
 var debian = []string{"/usr/share/java/zookeeper.jar", "/usr/share/java/slf4j-simple.jar"}
 
-// homeEnv names where ZooKeeper's own archive was unpacked.
+// homeEnv is the environment variable for the directory of an unpacked ZooKeeper release.
 const homeEnv = "ZOOKEEPER_HOME"
 
-// installedIn returns the program of the ZooKeeper in a directory, if there is one: its unpacked archive, or
-// Homebrew's package, which has the archive's files in libexec and the logging configuration among its examples.
+// installedIn looks for ZooKeeper in dir. That may be an unpacked release, or Homebrew's package, which has the release
+// in libexec and the logging configuration among its examples.
 func installedIn(java, dir string) (p program, ok bool) {
 	config := filepath.Join(dir, "conf")
 	if libexec := filepath.Join(dir, "libexec"); hasJars(libexec) {
@@ -38,11 +38,11 @@ func installedIn(java, dir string) (p program, ok bool) {
 }
 
 func hasJars(dir string) bool {
-	jars, _ := fs.Glob(os.DirFS(dir), "lib/zookeeper-*.jar") // the pattern is right
+	jars, _ := fs.Glob(os.DirFS(dir), "lib/zookeeper-*.jar") // the pattern is valid
 	return len(jars) > 0
 }
 
-// find looks for what servers need. Its error says how to install it.
+// find locates Java and ZooKeeper. Its error says how to install them.
 func find() (program, error) {
 	java, err := exec.LookPath("java")
 	if err != nil {
@@ -76,7 +76,7 @@ func find() (program, error) {
 	return program{java, strings.Join(debian, ":")}, nil
 }
 
-// files are what a server is made of: the class path, what its archives name in turn, and all that java comes with.
+// files returns the files that a server needs: the class path, the jars that its manifests list, and the Java runtime.
 func (p program) files() ([]string, error) {
 	java, err := filepath.EvalSymlinks(p.java)
 	if err != nil {
@@ -84,7 +84,7 @@ func (p program) files() ([]string, error) {
 	}
 	home := filepath.Dir(filepath.Dir(java)) // …/bin/java
 	if _, err := os.Stat(filepath.Join(home, "lib", "modules")); err != nil {
-		return nil, fmt.Errorf("%s is no program of Java itself, so that it is not known what it needs: %w", java, err)
+		return nil, fmt.Errorf("%s is not inside a Java runtime, so its dependencies are unknown: %w", java, err)
 	}
 	files := []string{p.java, home}
 	for entry := range strings.SplitSeq(p.classPath, ":") {
@@ -92,7 +92,7 @@ func (p program) files() ([]string, error) {
 			files = append(files, strings.TrimSuffix(entry, "/*"))
 			continue
 		}
-		more, err := named(entry)
+		more, err := manifestJars(entry)
 		if err != nil {
 			return nil, err
 		}
@@ -101,9 +101,8 @@ func (p program) files() ([]string, error) {
 	return files, nil
 }
 
-// named returns the archives that an archive names in its manifest (Class-Path) and that are there, as it names more
-// than servers need.
-func named(jar string) (files []string, err error) {
+// manifestJars returns the jars in a manifest's Class-Path that exist. Manifests list more than a server needs.
+func manifestJars(jar string) (files []string, err error) {
 	z, err := zip.OpenReader(jar)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", jar, err)
@@ -111,14 +110,14 @@ func named(jar string) (files []string, err error) {
 	defer z.Close()
 	f, err := z.Open("META-INF/MANIFEST.MF")
 	if err != nil {
-		return nil, nil //nolint:nilerr // it names none
+		return nil, nil //nolint:nilerr // a jar without a manifest has no dependencies
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxAnswer))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", jar, err)
 	}
-	whole := strings.NewReplacer("\r\n ", "", "\n ", "").Replace(string(text)) // lines are folded
+	whole := strings.NewReplacer("\r\n ", "", "\n ", "").Replace(string(text)) // unfold continued lines
 	for line := range strings.Lines(whole) {
 		list, ok := strings.CutPrefix(strings.TrimSpace(line), "Class-Path:")
 		if !ok {

@@ -15,34 +15,34 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Locker implements [harness.Locking] by the recipe of ZooKeeper's documentation (Recipes and Solutions, Locks). Each
-// client that wants the lock creates an ephemeral, sequential node. The lowest node has the lock, and each of the
-// others watches the next lower one. A holder gives the lock up as soon as it is disconnected, as Curator's
-// LeaderLatch does, because it cannot know from then on whether its session has ended. A holder that is paused cannot
-// do so, and one whose server is cut off learns of it only when the server does.
+// Locker implements [harness.Locking] with the recipe in ZooKeeper's documentation (Recipes and Solutions, Locks). Each
+// contender creates an ephemeral sequential znode. The lowest holds the lock, and each other watches its predecessor.
+//
+// Like Curator's LeaderLatch, a holder gives up the lock as soon as it is disconnected, because its session may have
+// expired. A paused holder cannot do that, and one whose server is partitioned finds out only when the server does.
 func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
 	var servers []string
 	for _, m := range members {
 		servers = append(servers, m.Addr[portClient])
 	}
 	l := &locker{held: map[*tenure]bool{}}
-	s, err := connect(servers, ttl, l.see)
+	s, err := connect(servers, ttl, l.onEvent)
 	l.session = s
 	return l, err
 }
 
-// locker is a session.
+// A locker is one session.
 type locker struct {
 	session *session
 
 	mu     sync.Mutex
 	up     bool
-	breaks int // how often the connection was lost
+	breaks int // the number of disconnections
 	held   map[*tenure]bool
 }
 
-// see is told what happens to the session.
-func (l *locker) see(e zk.Event) {
+// onEvent tracks the session's state, and marks all locks as lost when it disconnects.
+func (l *locker) onEvent(e zk.Event) {
 	if e.Type != zk.EventSession {
 		return
 	}
@@ -61,26 +61,25 @@ func (l *locker) see(e zk.Event) {
 	}
 }
 
-// calling makes a call of a locker's connection.
-func calling[T any](ctx context.Context, l *locker, call func(*zk.Conn) (T, error)) (T, error) {
+// lockerCall makes a library call on a locker's connection.
+func lockerCall[T any](ctx context.Context, l *locker, call func(*zk.Conn) (T, error)) (T, error) {
 	return within(ctx, func() (T, error) { return call(l.session.conn) })
 }
 
-// Acquire implements [harness.Locker]. The token is the number of the transaction that created the node: what is
-// created later has a higher one.
+// Acquire implements [harness.Locker]. The fencing token is the zxid that created the znode, which only increases.
 func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
 	dir := path(name)
-	_, err := calling(ctx, l, func(c *zk.Conn) (string, error) { return c.Create(dir, nil, 0, everybody) })
+	_, err := lockerCall(ctx, l, func(c *zk.Conn) (string, error) { return c.Create(dir, nil, 0, openACL) })
 	if err != nil && !errors.Is(err, zk.ErrNodeExists) {
 		return nil, err
 	}
-	node, err := calling(ctx, l, func(c *zk.Conn) (string, error) {
-		return c.CreateProtectedEphemeralSequential(dir+"/lock-", nil, everybody)
+	node, err := lockerCall(ctx, l, func(c *zk.Conn) (string, error) {
+		return c.CreateProtectedEphemeralSequential(dir+"/lock-", nil, openACL)
 	})
 	if err != nil {
 		return nil, err
 	}
-	stat, err := calling(ctx, l, func(c *zk.Conn) (*zk.Stat, error) {
+	stat, err := lockerCall(ctx, l, func(c *zk.Conn) (*zk.Stat, error) {
 		_, stat, err := c.Get(node)
 		return stat, err
 	})
@@ -89,8 +88,8 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	}
 	t := &tenure{locker: l, node: node, token: uint64(stat.Czxid), lost: make(chan struct{})}
 	for {
-		breaks := l.broke()
-		children, err := calling(ctx, l, func(c *zk.Conn) ([]string, error) {
+		breaks := l.disconnections()
+		children, err := lockerCall(ctx, l, func(c *zk.Conn) ([]string, error) {
 			names, _, err := c.Children(dir)
 			return names, err
 		})
@@ -105,22 +104,22 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 			if l.hold(t, breaks) {
 				return t, nil
 			}
-			before = strings.TrimPrefix(node, dir+"/") // whether the node is still there is looked for again
+			before = strings.TrimPrefix(node, dir+"/") // after a disconnection, check again that the znode exists
 		}
-		if err := l.gone(ctx, dir+"/"+before, node); err != nil {
+		if err := l.awaitDeletion(ctx, dir+"/"+before, node); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// broke returns how often the connection was lost so far.
-func (l *locker) broke() int {
+// disconnections returns the number of disconnections so far.
+func (l *locker) disconnections() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.breaks
 }
 
-// hold notes that a tenure begins, unless the connection was lost since it had been so often.
+// hold starts a tenure, unless the session is down or has disconnected since breaks was read.
 func (l *locker) hold(t *tenure, breaks int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -131,12 +130,12 @@ func (l *locker) hold(t *tenure, breaks int) bool {
 	return true
 }
 
-// gone waits until a node is gone that comes before one's own.
-func (l *locker) gone(ctx context.Context, before, own string) error {
+// awaitDeletion waits until the predecessor of the znode own is deleted.
+func (l *locker) awaitDeletion(ctx context.Context, before, own string) error {
 	if before == own {
 		return ctx.Err()
 	}
-	watch, err := calling(ctx, l, func(c *zk.Conn) (<-chan zk.Event, error) {
+	watch, err := lockerCall(ctx, l, func(c *zk.Conn) (<-chan zk.Event, error) {
 		there, _, watch, err := c.ExistsW(before)
 		if err != nil || there {
 			return watch, err
@@ -154,7 +153,7 @@ func (l *locker) gone(ctx context.Context, before, own string) error {
 	}
 }
 
-// nextLower returns the node with the next lower number than one's own; empty if there is none.
+// nextLower returns the znode that precedes own, or "" if own is the lowest.
 func nextLower(nodes []string, own string) (string, error) {
 	if !slices.Contains(nodes, own) {
 		return "", errors.New("the node is gone: the session ended while it waited")
@@ -176,7 +175,7 @@ func nextLower(nodes []string, own string) (string, error) {
 	return next, nil
 }
 
-// sequenceDigits is how many digits the number has that the server appends to a node's name.
+// sequenceDigits is the length of the sequence number that the server appends to a znode's name.
 const sequenceDigits = 10
 
 // sequence returns the number at the end of a node's name.
@@ -188,14 +187,14 @@ func sequence(node string) (int, error) {
 	return n, nil
 }
 
-// Close implements [harness.Locker]: the session is no longer kept alive. If it were ended at once, locks that were
-// not released would be free at once, although the last writes of their holder may still be under way.
+// Close implements [harness.Locker] by letting the session expire. Ending it explicitly would free unreleased locks at
+// once, while their holder's last writes may still be in flight.
 func (l *locker) Close(context.Context) error {
 	l.session.end(false)
 	return nil
 }
 
-// tenure is a node that is the lowest.
+// A tenure is a held lock.
 type tenure struct {
 	*locker
 	node  string
@@ -214,6 +213,6 @@ func (t *tenure) Release(ctx context.Context) error {
 	t.mu.Lock()
 	delete(t.held, t)
 	t.mu.Unlock()
-	_, err := calling(ctx, t.locker, func(c *zk.Conn) (struct{}, error) { return struct{}{}, c.Delete(t.node, -1) })
+	_, err := lockerCall(ctx, t.locker, func(c *zk.Conn) (struct{}, error) { return struct{}{}, c.Delete(t.node, -1) })
 	return err
 }

@@ -34,23 +34,23 @@ func TestDisconnected(t *testing.T) {
 	for _, end := range []zk.State{zk.StateDisconnected, zk.StateExpired} {
 		l := &locker{held: map[*tenure]bool{}}
 		first := &tenure{locker: l, lost: make(chan struct{})}
-		require.False(t, l.hold(first, l.broke()), "it has no session yet")
-		l.see(zk.Event{Type: zk.EventSession, State: zk.StateHasSession})
-		before := l.broke()
+		require.False(t, l.hold(first, l.disconnections()), "it has no session yet")
+		l.onEvent(zk.Event{Type: zk.EventSession, State: zk.StateHasSession})
+		before := l.disconnections()
 		require.True(t, l.hold(first, before))
-		l.see(zk.Event{Type: zk.EventNodeDeleted, State: end})
+		l.onEvent(zk.Event{Type: zk.EventNodeDeleted, State: end})
 		select {
 		case <-first.Lost():
 			t.Fatal("that was said of a node")
 		default:
 		}
-		l.see(zk.Event{Type: zk.EventSession, State: end})
+		l.onEvent(zk.Event{Type: zk.EventSession, State: end})
 		<-first.Lost()
 		second := &tenure{locker: l, lost: make(chan struct{})}
-		l.see(zk.Event{Type: zk.EventSession, State: zk.StateHasSession})
+		l.onEvent(zk.Event{Type: zk.EventSession, State: zk.StateHasSession})
 		require.False(t, l.hold(second, before), "the session may have ended meanwhile")
-		require.True(t, l.hold(second, l.broke()))
-		l.see(zk.Event{Type: zk.EventSession, State: end})
+		require.True(t, l.hold(second, l.disconnections()))
+		l.onEvent(zk.Event{Type: zk.EventSession, State: end})
 		<-second.Lost()
 	}
 }

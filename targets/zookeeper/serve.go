@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Server is one server, as its flags describe it.
+// Server holds the flags of one server.
 type Server struct {
 	id                   int
 	servers, client, dir string
@@ -34,7 +34,7 @@ func Options(f *flag.FlagSet) *Server {
 	return s
 }
 
-// check says what is wrong with the flags, or with lines for zoo.cfg.
+// check validates the flags and the extra lines for zoo.cfg.
 func (s *Server) check(more []string) error {
 	if _, _, err := net.SplitHostPort(s.client); err != nil {
 		return fmt.Errorf("--client: %w", err)
@@ -54,7 +54,7 @@ func (s *Server) check(more []string) error {
 		known = known || id == strconv.Itoa(s.id)
 	}
 	if !known {
-		return fmt.Errorf("--id: %d is none of --servers", s.id)
+		return fmt.Errorf("--id: %d is not in --servers", s.id)
 	}
 	for _, line := range more {
 		if name, _, ok := strings.Cut(line, "="); !ok || name == "" || strings.ContainsAny(line, "\n\r") {
@@ -64,8 +64,7 @@ func (s *Server) check(more []string) error {
 	return nil
 }
 
-// Serve runs a server until ctx ends, or the controller that started it, or the server does. More are lines for
-// zoo.cfg.
+// Serve runs a server until ctx is done, the harness exits, or the server exits. It adds the lines in more to zoo.cfg.
 func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error {
 	p, err := find()
 	if err != nil {
@@ -84,7 +83,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 		return err
 	}
 	cmd := exec.CommandContext(ctx, p.java,
-		// A member holds little, and starts often: what makes it start fast is worth more than what makes it run fast.
+		// A server holds little data and restarts often, so tune the JVM for startup time.
 		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.logFile=System.out",
 		"-cp", p.classPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config)
@@ -97,7 +96,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 	return errors.New("the server ended")
 }
 
-// config returns the server's zoo.cfg. Names that it does not know, it takes for system properties of its own.
+// config returns the server's zoo.cfg. ZooKeeper turns unknown keys into system properties.
 func (s *Server) config(more []string) string {
 	host, port, _ := net.SplitHostPort(s.client) // it was checked
 	lines := []string{
@@ -108,13 +107,13 @@ func (s *Server) config(more []string) string {
 		"initLimit=20",
 		fmt.Sprintf("syncLimit=%d", syncLimit),
 		"maxSessionTimeout=60000",
-		"maxClientCnxns=0", // they all come from one address
+		"maxClientCnxns=0", // all clients share one address
 		"admin.enableServer=false",
 		"4lw.commands.whitelist=srvr",
 		// Without these, an election among servers that were cut off takes up to a minute.
 		"fastleader.maxNotificationInterval=1000",
 		"cnxTimeout=500",
-		"preAllocSize=1024", // KiB of a log, at a time
+		"preAllocSize=1024", // in KiB, the step by which a log file grows
 	}
 	lines = append(lines, more...)
 	for one := range strings.SplitSeq(s.servers, ",") {

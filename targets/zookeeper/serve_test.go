@@ -38,7 +38,7 @@ func TestWrongFlagsOfAServer(t *testing.T) {
 		"--client":         {"--id", "1", "--servers", "1=h:1:2"},
 		"--servers":        {"--id", "1", "--servers", "h:1:2", "--client", "h:3", "--dir", "d"},
 		"--dir":            {"--id", "1", "--servers", "1=h:1:2", "--client", "h:3"},
-		"none of":          {"--id", "2", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d"},
+		"not in --servers": {"--id", "2", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d"},
 		"lines of zoo.cfg": {"--id", "1", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d", "--", "snapCount"},
 	} {
 		flags := flag.NewFlagSet("", flag.ContinueOnError)
@@ -64,7 +64,7 @@ func TestMissing(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, program{filepath.Join(bin, "java"), home + "/conf:" + home + "/lib/*"}, found)
 	_, err = found.files()
-	require.ErrorContains(t, err, "is no program of Java itself")
+	require.ErrorContains(t, err, "is not inside a Java runtime")
 
 	t.Setenv("ZOOKEEPER_HOME", "")
 	t.Setenv("ZOOCFGDIR", "/conf")

@@ -1,5 +1,7 @@
-// Package zookeeper is ZooKeeper as a target: an ensemble of servers that order all writes by ZAB, answer reads from
-// what they know themselves, and end the sessions of clients that they do not hear from, with all ephemeral nodes.
+// Package zookeeper is the target for ZooKeeper. Its constructor [New] is meant for users.
+//
+// An ensemble orders all writes with ZAB, and each server answers reads from its local state. A silent client's session
+// expires, which deletes its ephemeral znodes.
 package zookeeper
 
 import (
@@ -22,31 +24,31 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The ports of a server: for what followers and the leader say, for elections, and for clients.
+// The ports of a server: for replication, for elections, and for clients.
 const (
 	portPeer     = "peer"
 	portElection = "election"
 	portClient   = "client"
 )
 
-// Times of servers.
+// The servers' timing.
 const (
 	tick      = 500 * time.Millisecond
-	syncLimit = 4 // ticks without a word, after which a leader gives up a follower, or a follower its leader
+	syncLimit = 4 // the ticks of silence after which a leader and a follower disconnect
 )
 
-// Consistency is how clients read.
+// Consistency is a consistency mode for reads.
 type Consistency string
 
-// The consistencies.
+// The consistency modes.
 const (
-	// Linear reads after a write of the same client to a node that nobody reads. Servers answer a client in the order of
-	// its calls, so the server then knows everything that was acknowledged before that write.
+	// Linear precedes each read with a dummy write. A server handles a client's calls in order, so the read sees every
+	// write that completed before.
 	Linear Consistency = "linear"
-	// Sync reads after a sync, as ZooKeeper's documentation advises, and says that it is not linearizable: a leader that
-	// was deposed without knowing it answers a sync from what it knows.
+	// Sync precedes each read with a sync, as ZooKeeper's documentation advises. That is documented as not
+	// linearizable: a deposed leader answers a sync without asking a quorum.
 	Sync Consistency = "sync"
-	// Local reads what the server knows.
+	// Local reads the server's local state.
 	Local Consistency = "local"
 )
 
@@ -55,7 +57,7 @@ var consistencies = []Consistency{Linear, Sync, Local}
 // Command is the name of the command that runs a server.
 const Command = "zookeeperd"
 
-// Entry is ZooKeeper in a catalogue.
+// Entry returns the catalogue entry of ZooKeeper.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
 		About:     "ZooKeeper, as installed on this machine",
@@ -104,18 +106,19 @@ from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME 
 
 // Target launches an ensemble of servers.
 type Target struct {
-	// Consistency is that of reads.
+	// Consistency is the consistency mode for reads.
 	Consistency Consistency
-	// Config are lines of zoo.cfg, beside what the placement says.
+	// Config holds lines for zoo.cfg in addition to those derived from the placement.
 	Config []string
-	// Home is where ZooKeeper's own archive was unpacked; empty if it is where packages or images have it.
+	// Home is the directory of an unpacked ZooKeeper release. If it is empty, the locations of packages and images are
+	// searched.
 	Home string
 
 	mu      sync.Mutex
-	leaders map[uint64]string // by epoch, as far as they said so themselves
+	leaders map[uint64]string // the nodes that reported leading, by epoch
 }
 
-// New returns a target with reads of a consistency, of which empty is [Linear], and lines of zoo.cfg.
+// New returns a target for a consistency mode, which defaults to [Linear], and extra lines for zoo.cfg.
 func New(c Consistency, config []string) (*Target, error) {
 	c = cmp.Or(c, Linear)
 	if !slices.Contains(consistencies, c) {
@@ -170,13 +173,13 @@ func (*Target) Can() []harness.Capability {
 	return []harness.Capability{harness.KV, harness.CAS, harness.Await, harness.Lock, harness.Leader}
 }
 
-// Spare implements [harness.Spared]. A server does not sync its first snapshot, and does not start without it: one that
-// loses power within seconds of its first start never comes back ("No snapshot found, but there are log entries").
+// Spare implements [harness.Spared]. It rules out disk faults: a server does not sync its first snapshot, so a power
+// failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
 func (*Target) Spare() []harness.Capability {
 	return []harness.Capability{harness.NodeDisk, harness.NodeFileNames}
 }
 
-// Needs implements [harness.Needer]: servers tell each other where to reach them, so that each has one address for all.
+// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
 func (*Target) Needs() []harness.Capability { return []harness.Capability{harness.NodeAddress} }
 
 // Checkers implements [harness.Judged].
@@ -185,15 +188,14 @@ func (*Target) Checkers() []string { return []string{"leader"} }
 // Fits implements [harness.Sized].
 func (*Target) Fits(nodes int) error {
 	if nodes < 2 {
-		return errors.New("one server is no ensemble, and elects nobody: at least 2 nodes")
+		return errors.New("an ensemble needs at least 2 nodes to hold elections")
 	}
 	return nil
 }
 
-// Ready implements [harness.Target]: the server follows or leads, and opens a session, which is a write that a quorum
-// agrees to.
+// Ready implements [harness.Target]. The server must follow or lead, and commit a new session and a write.
 func (t *Target) Ready(ctx context.Context, n harness.Node) error {
-	if _, err := ask(ctx, n); err != nil {
+	if _, err := srvr(ctx, n); err != nil {
 		return err
 	}
 	c, err := t.Dial(ctx, n)
@@ -204,10 +206,10 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return c.(*Client).fence(ctx)
 }
 
-// Status implements [harness.Reporter]. A server does not say whom it follows. The leader is taken to be the server
-// that has said that it leads in the epoch of the follower's last transaction.
+// Status implements [harness.Reporter]. A follower does not report its leader, so Status uses the server that reported
+// leading the epoch of the follower's last transaction.
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	said, err := ask(ctx, n)
+	said, err := srvr(ctx, n)
 	if errors.Is(err, errNotServing) {
 		return history.Status{Role: "looking", Vague: true}, nil
 	}
@@ -228,10 +230,10 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 	return s, nil
 }
 
-// epoch is that of a transaction: the upper half of its number.
+// epoch returns the upper half of a zxid.
 func epoch(zxid uint64) uint64 { return zxid >> 32 }
 
-// leads is what a server logs when a quorum has agreed that it leads (Leader.java: startZkServer).
+// leads matches the log line of a leader that has gained a quorum (Leader.java: startZkServer).
 var leads = regexp.MustCompile(`Leader.* - Have quorum of supporters, sids: \[[][0-9, ]*\]; ` +
 	`starting up and setting last processed zxid: 0x([0-9a-f]+)\s*$`)
 
@@ -245,8 +247,8 @@ func (*Target) Claim(line []byte) (term uint64, ok bool) {
 	return epoch(zxid), err == nil && epoch(zxid) > 0
 }
 
-// tells are what servers log of snapshots that they send each other (LearnerHandler.java, Learner.java).
-var tells = map[string]*regexp.Regexp{
+// logEvents matches the log lines about snapshot transfers (LearnerHandler.java, Learner.java).
+var logEvents = map[string]*regexp.Regexp{
 	history.ToldSendsSnapshot:     regexp.MustCompile(`LearnerHandler.* - Sending snapshot last zxid of peer is `),
 	history.ToldInstalledSnapshot: regexp.MustCompile(`Learner.* - Getting a snapshot from leader `),
 }
@@ -258,7 +260,7 @@ func (*Target) Tells() []string {
 
 // Tell implements [harness.Teller].
 func (*Target) Tell(line []byte) (history.Told, bool) {
-	for what, text := range tells {
+	for what, text := range logEvents {
 		if text.Match(line) {
 			return history.Told{What: what}, true
 		}
@@ -266,20 +268,20 @@ func (*Target) Tell(line []byte) (history.Told, bool) {
 	return history.Told{}, false
 }
 
-// errNotServing is what a server says that neither leads nor follows.
+// errNotServing reports a server that neither leads nor follows.
 var errNotServing = errors.New("it is not serving requests")
 
-// maxAnswer bounds what a server can make us read.
+// maxAnswer limits the size of a response.
 const maxAnswer = 1 << 16
 
-// ask asks a server about itself by the command srvr.
-func ask(ctx context.Context, n harness.Node) (map[string]string, error) {
+// srvr gets a server's status with the four-letter command of that name.
+func srvr(ctx context.Context, n harness.Node) (map[string]string, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", n.Addr(portClient))
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // it ends what is waited for
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // unblocks the read
 	if _, err := io.WriteString(conn, "srvr"); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// disk is what survives a crash: a file of records, and what they come to in memory. The file is never shortened.
+// disk is the stable storage: an append-only file of records, and their result in memory.
 type disk struct {
 	*raft.MemoryStorage
 	file   *os.File
@@ -22,20 +22,20 @@ type disk struct {
 	kept   uint64 // the index of the last snapshot
 }
 
-// record is what is stored at once.
+// A record is one atomic write.
 type record struct {
 	HardState raftpb.HardState
 	Entries   []raftpb.Entry
 	Snapshot  raftpb.Snapshot
 }
 
-// A snapshot is taken after so many entries, and so many are kept for followers that lag.
+// The number of entries between snapshots, and the number kept for lagging followers.
 const (
 	snapshotEvery = 1000
 	keepEntries   = 500
 )
 
-// open reads what is stored. All nodes begin with the same snapshot, which is of an empty state and says who votes.
+// open replays the file. All nodes start from the same snapshot, which has an empty state and lists the voters.
 func open(dir string, voters []uint64) (*disk, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func open(dir string, voters []uint64) (*disk, error) {
 			return nil, err
 		}
 		r, ok := parse(line)
-		if !ok { // the end, or torn by a crash, so that nobody was told that it is stored
+		if !ok { // the end, or a write that a crash tore before it was acknowledged
 			break
 		}
 		if err := d.remember(r); err != nil {
@@ -104,7 +104,7 @@ func (d *disk) save(r record, sync bool) error {
 	return d.remember(r)
 }
 
-// remember keeps a record in memory.
+// remember applies a record to the in-memory storage.
 func (d *disk) remember(r record) error {
 	if !raft.IsEmptySnap(r.Snapshot) {
 		d.kept = r.Snapshot.Metadata.Index
@@ -120,7 +120,7 @@ func (d *disk) remember(r record) error {
 	return d.Append(r.Entries)
 }
 
-// compact forgets entries that a snapshot has, in memory.
+// compact takes a snapshot when one is due, and compacts the in-memory log.
 func (d *disk) compact(applied uint64, values store) error {
 	if applied < d.kept+snapshotEvery {
 		return nil

@@ -1,5 +1,5 @@
-// Command kv is a replicated key-value store on go.etcd.io/raft, which is the consensus alone: disk, network and state
-// machine are the store's own.
+// Command kv is a replicated key-value store on go.etcd.io/raft. That library has only the consensus protocol, so the
+// store supplies storage, transport and state machine.
 package main
 
 import (
@@ -15,9 +15,9 @@ import (
 // command is an entry of the log.
 type command struct{ ID, Op, Key, Value, Old string }
 
-// result is what a command did.
+// result is the outcome of a command.
 type result struct {
-	Value *string `json:"value"` // of a read
+	Value *string `json:"value"` // the value that a read found
 	Done  bool    `json:"done"`
 }
 
@@ -45,11 +45,7 @@ func main() {
 	all := flag.String("peers", "", "all nodes, as n1=host:port,n2=host:port,...")
 	client := flag.String("client", "", "where to listen for clients")
 	data := flag.String("data", "", "data directory")
-	reads := flag.String(
-		"reads",
-		"quorum",
-		"quorum: the leader asks a quorum that it leads; local is a mistake: from this node's own state",
-	)
+	reads := flag.String("reads", "quorum", "quorum to confirm reads with a quorum, or local (a bug)")
 	flag.Parse()
 	peers := map[uint64]string{}
 	for peer := range strings.SplitSeq(*all, ",") {
@@ -63,11 +59,11 @@ func main() {
 	log.Fatal(http.ListenAndServe(*client, n.api(*reads == "local")))
 }
 
-// number returns the number of a node, by which Raft knows it.
+// number returns a node's Raft ID.
 func number(name string) uint64 {
 	n, err := strconv.ParseUint(strings.TrimPrefix(name, "n"), 10, 64)
 	if err != nil {
-		log.Fatalf("%q is no node", name)
+		log.Fatalf("%q is not a node name", name)
 	}
 	return n
 }
@@ -95,7 +91,7 @@ func (n *node) api(localReads bool) http.Handler {
 	return mux
 }
 
-// answer has a request carried out. It says 503 only of what was never proposed, and 504 of what may have been.
+// answer executes a request. It returns 503 only if the request was never proposed, and 504 if the outcome is unknown.
 func (n *node) answer(w http.ResponseWriter, r request) {
 	r.done = make(chan outcome, 1)
 	n.requests <- r

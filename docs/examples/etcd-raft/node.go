@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// node is one node. All of its state belongs to the goroutine that runs it.
+// A node is one member. Only the goroutine in run touches its state.
 type node struct {
 	id       uint64
 	raft     *raft.RawNode
@@ -23,13 +23,13 @@ type node struct {
 
 	values  store
 	applied uint64
-	calls   uint64             // made so far
-	changes map[string]request // that wait for their entry, by its ID
-	reads   map[string]request // that wait for an index, by the ID of the read
-	ready   []read             // that wait until so much is applied
+	calls   uint64             // the number of requests so far
+	changes map[string]request // writes waiting for their entry, by ID
+	reads   map[string]request // reads waiting for their read index, by ID
+	ready   []read             // reads waiting until their index is applied
 }
 
-// request is what a client wants: a change, or to read a key.
+// A request is a client's write or read.
 type request struct {
 	change *command
 	key    string
@@ -40,7 +40,7 @@ type request struct {
 
 type outcome struct {
 	result
-	dropped bool // nothing was done, and nothing will be
+	dropped bool // the request did not and never will take effect
 }
 
 type read struct {
@@ -54,7 +54,7 @@ type status struct {
 	Leader string `json:"leader"`
 }
 
-// start starts a node, and has it run.
+// start restores a node and runs it in the background.
 func start(id uint64, peers map[uint64]string, dir string) (*node, error) {
 	voters := make([]uint64, 0, len(peers))
 	for peer := range peers {
@@ -70,7 +70,7 @@ func start(id uint64, peers map[uint64]string, dir string) (*node, error) {
 	}
 	n.raft, err = raft.NewRawNode(&raft.Config{
 		ID: id, Storage: d, ElectionTick: 6, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256,
-		PreVote: true, CheckQuorum: true, Logger: &raft.DefaultLogger{Logger: log.Default()}, // it says who becomes leader
+		PreVote: true, CheckQuorum: true, Logger: &raft.DefaultLogger{Logger: log.Default()}, // it logs the elections
 	})
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func start(id uint64, peers map[uint64]string, dir string) (*node, error) {
 	if n.wire, err = listen(id, peers); err != nil {
 		return nil, err
 	}
-	n.tell()
+	n.publishStatus()
 	go n.run()
 	return n, nil
 }
@@ -94,26 +94,26 @@ func (n *node) run() {
 			n.raft.Tick()
 			n.forget()
 		case m := <-n.wire.received:
-			_ = n.raft.Step(m) // a message that does not fit is one that was lost
+			_ = n.raft.Step(m) // a rejected message counts as lost
 		case to := <-n.wire.snapshots:
-			// Whether it came is seen by what the follower has afterwards; without this, the leader would wait for ever.
+			// The leader waits until a snapshot is reported. If this one was lost, the follower's next reply shows it.
 			n.raft.ReportSnapshot(to, raft.SnapshotFinish)
 		case r := <-n.requests:
 			n.begin(r)
 		}
 		for n.raft.HasReady() {
 			if err := n.process(n.raft.Ready()); err != nil {
-				log.Fatal(err) // what could not be stored must not be acknowledged
+				log.Fatal(err) // never acknowledge what could not be stored
 			}
 		}
 	}
 }
 
-// begin begins a request.
+// begin starts a request.
 func (n *node) begin(r request) {
 	n.calls++
 	r.since = time.Now()
-	id := fmt.Sprint(n.id, "-", r.since.UnixNano(), "-", n.calls) // is no other call's, in another life of the node either
+	id := fmt.Sprint(n.id, "-", r.since.UnixNano(), "-", n.calls) // unique, even across restarts
 	switch {
 	case r.local:
 		r.done <- outcome{result: n.values.get(r.key)}
@@ -134,7 +134,7 @@ func (n *node) begin(r request) {
 	}
 }
 
-// process does what Raft asks for, in the order that it demands: store, send, apply.
+// process handles a Ready in the required order: store, send, apply.
 func (n *node) process(rd raft.Ready) error {
 	if err := n.disk.save(record{rd.HardState, rd.Entries, rd.Snapshot}, rd.MustSync); err != nil {
 		return err
@@ -158,11 +158,11 @@ func (n *node) process(rd raft.Ready) error {
 	}
 	n.answerReads()
 	n.raft.Advance(rd)
-	n.tell()
+	n.publishStatus()
 	return n.disk.compact(n.applied, n.values)
 }
 
-// restore takes the state of the snapshot that is stored.
+// restore loads the state from the stored snapshot.
 func (n *node) restore() error {
 	s, err := n.disk.Snapshot()
 	if err != nil {
@@ -170,7 +170,7 @@ func (n *node) restore() error {
 	}
 	n.values, n.applied = store{}, s.Metadata.Index
 	if len(s.Data) == 0 {
-		return nil // that of the beginning
+		return nil // the initial snapshot
 	}
 	return json.Unmarshal(s.Data, &n.values)
 }
@@ -178,7 +178,7 @@ func (n *node) restore() error {
 func (n *node) apply(e raftpb.Entry) error {
 	n.applied = e.Index
 	if len(e.Data) == 0 {
-		return nil // a new leader's own
+		return nil // a new leader's no-op
 	}
 	var c command
 	if err := json.Unmarshal(e.Data, &c); err != nil {
@@ -192,7 +192,7 @@ func (n *node) apply(e raftpb.Entry) error {
 	return nil
 }
 
-// answerReads answers the reads that see all that was committed when they were asked.
+// answerReads answers the reads whose read index is applied.
 func (n *node) answerReads() {
 	waiting := n.ready[:0]
 	for _, r := range n.ready {
@@ -205,7 +205,7 @@ func (n *node) answerReads() {
 	n.ready = waiting
 }
 
-// forget gives up what nobody waits for any more.
+// forget drops the requests that have timed out.
 func (n *node) forget() {
 	for _, all := range []map[string]request{n.changes, n.reads} {
 		for id, r := range all {
@@ -216,8 +216,8 @@ func (n *node) forget() {
 	}
 }
 
-// tell publishes how the node fares.
-func (n *node) tell() {
+// publishStatus updates the response to /status.
+func (n *node) publishStatus() {
 	s := n.raft.BasicStatus()
 	out := &status{Role: "follower", Term: s.Term}
 	if s.Lead != raft.None {

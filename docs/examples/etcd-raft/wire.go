@@ -15,7 +15,7 @@ type wire struct {
 	queues    map[uint64]chan raftpb.Message
 }
 
-// listen begins to receive, and to carry what is sent.
+// listen starts receiving and sending messages.
 func listen(id uint64, peers map[uint64]string) (*wire, error) {
 	listener, err := net.Listen("tcp", peers[id])
 	if err != nil {
@@ -44,7 +44,7 @@ func (w *wire) send(messages []raftpb.Message) {
 	for _, m := range messages {
 		select {
 		case w.queues[m.To] <- m:
-		default: // full: lost
+		default: // the queue is full: drop the message
 			if m.Type == raftpb.MsgSnap {
 				w.sent(m.To)
 			}
@@ -64,7 +64,7 @@ func (w *wire) receive(conn net.Conn) {
 	}
 }
 
-// carry takes messages to one node.
+// carry sends messages to one node.
 func (w *wire) carry(addr string, queue <-chan raftpb.Message) {
 	var conn net.Conn
 	var stream *gob.Encoder
@@ -90,7 +90,7 @@ func (w *wire) carry(addr string, queue <-chan raftpb.Message) {
 	}
 }
 
-// sent notes that a snapshot was sent, or lost: which of them, is seen by what the follower has.
+// sent reports that a snapshot was sent or dropped.
 func (w *wire) sent(to uint64) {
-	go func() { w.snapshots <- to }() // who takes them may be who sends
+	go func() { w.snapshots <- to }() // the caller may be the channel's reader
 }

@@ -1,4 +1,4 @@
-// Command kv is a replicated key-value store on hashicorp/raft: what somebody's first one looks like, and right.
+// Command kv is a minimal but correct replicated key-value store on hashicorp/raft.
 package main
 
 import (
@@ -21,12 +21,12 @@ import (
 	boltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// command is an entry of the log. A read is one, too: so it sees all that was committed before it.
+// command is an entry of the log. Reads go through the log too, which makes them linearizable.
 type command struct{ Op, Key, Value, Old string }
 
-// result is what a command did.
+// result is the outcome of a command.
 type result struct {
-	Value *string `json:"value"` // that was there
+	Value *string `json:"value"` // the previous value
 	Done  bool    `json:"done"`
 }
 
@@ -78,7 +78,7 @@ func (s *store) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// image is a state that is written to disk.
+// image is a snapshot of the state.
 type image map[string]string
 
 func (i image) Persist(sink raft.SnapshotSink) error {
@@ -90,7 +90,7 @@ func (i image) Persist(sink raft.SnapshotSink) error {
 
 func (image) Release() {}
 
-// peers says where this node reaches the others: the log knows them by their names alone.
+// peers maps node names, which are all that the log records, to this node's addresses for them.
 type peers map[raft.ServerID]raft.ServerAddress
 
 func (p peers) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) { return p[id], nil }
@@ -100,7 +100,7 @@ func main() {
 	all := flag.String("peers", "", "all nodes, as n1=host:port,n2=host:port,...")
 	client := flag.String("client", "", "where to listen for clients")
 	data := flag.String("data", "", "data directory")
-	reads := flag.String("reads", "log", "log: through the log; local is a mistake: from this node's own state")
+	reads := flag.String("reads", "log", "log to read through the log, or local (a bug)")
 	flag.Parse()
 	if err := serve(*id, *all, *client, *data, *reads == "local"); err != nil {
 		log.Fatal(err)
@@ -182,9 +182,9 @@ func serve(id, all, client, data string, localReads bool) error {
 	return http.ListenAndServe(client, mux)
 }
 
-// apply has a command replicated, and says what is known of it: 503 is said of what was never in this node's log.
+// apply replicates a command and returns its HTTP status. It returns 503 only if the command was never appended.
 func apply(node *raft.Raft, c command) (code int, out result) {
-	data, _ := json.Marshal(c) // strings
+	data, _ := json.Marshal(c) // strings always marshal
 	done := node.Apply(data, time.Second)
 	switch err := done.Error(); {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress),

@@ -9,13 +9,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Nodes have one port for each other: a connection begins with a byte that says what it is for, as Consul's do.
+// Nodes multiplex one port, as Consul does: the first byte of a connection selects its protocol.
 const (
 	forRaft    = 'r'
-	forCommand = 'c' // one command, and what came of it
+	forCommand = 'c' // one forwarded command and its result
 )
 
-// layer is the connections that Raft has of that port.
+// layer is Raft's share of that port.
 type layer struct {
 	net.Listener
 	incoming chan net.Conn
@@ -31,13 +31,13 @@ func (l layer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, e
 	return conn, err
 }
 
-// forwarded is what the leader says of a command that another node sent it.
+// forwarded is the leader's response to a forwarded command.
 type forwarded struct {
 	Code   int
 	Result result
 }
 
-// receive hands out what comes in.
+// receive dispatches incoming connections by their first byte.
 func (l layer) receive(apply func(command) (int, result)) {
 	for {
 		conn, err := l.Listener.Accept()
@@ -54,13 +54,13 @@ func (l layer) receive(apply func(command) (int, result)) {
 			var c command
 			if json.NewDecoder(conn).Decode(&c) == nil {
 				code, out := apply(c)
-				_ = json.NewEncoder(conn).Encode(forwarded{code, out}) // or nobody knows
+				_ = json.NewEncoder(conn).Encode(forwarded{code, out}) // on an error, the sender reports an unknown outcome
 			}
 		}()
 	}
 }
 
-// forward sends a command to the leader. Once it was sent, nobody knows what becomes of it but the leader.
+// forward sends a command to the leader. Once connected, any error leaves the outcome unknown.
 func forward(leader raft.ServerAddress, c command) (code int, out result) {
 	conn, err := net.DialTimeout("tcp", string(leader), time.Second)
 	if err != nil {

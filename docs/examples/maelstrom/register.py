@@ -6,7 +6,7 @@ It reads messages from its standard input and writes them to its standard output
 import json
 import sys
 
-node, nodes, stored, quorums = None, [], {}, {}  # who we are; all nodes; key: [stamp, value]; msg_id: Quorum
+node, nodes, stored, quorums = None, [], {}, {}  # this node; all nodes; key: [stamp, value]; msg_id: Quorum
 sent = 0
 
 
@@ -46,14 +46,14 @@ def read(reply, key):
         else:
             put(key, [stamp, value], lambda: reply({"type": "read_ok", "value": value}))
 
-    if "--reads=local" in sys.argv:  # a mistake
+    if "--reads=local" in sys.argv:  # a bug
         found = lambda stamp, value: reply({"type": "read_ok", "value": value})
         return found(*stored[key]) if key in stored else reply({"type": "error", "code": 20})
     get(key, found)
 
 
 def write(reply, key, value, call):
-    # Of two writes of this node, too, one has the higher stamp.
+    # Even two writes of the same node get different stamps.
     get(key, lambda stamp, _: put(key, [[stamp[0] + 1, node, call], value], lambda: reply({"type": "write_ok"})))
 
 

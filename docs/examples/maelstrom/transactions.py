@@ -4,7 +4,7 @@ others pass theirs on."""
 import json
 import sys
 
-node, nodes, held, passed = None, [], {}, {}  # who we are; all nodes; key: value; msg_id: how to answer
+node, nodes, held, passed = None, [], {}, {}  # this node; all nodes; key: value; msg_id: how to answer
 sent = 0
 
 
@@ -40,7 +40,7 @@ for line in sys.stdin:
         held[body["key"]] = body["value"]
     elif body["type"] == "txn":
         only_reads = all(op == "r" for op, _, _ in body["txn"])
-        if node == nodes[0] or only_reads and "--reads=local" in sys.argv:  # the latter is a mistake
+        if node == nodes[0] or only_reads and "--reads=local" in sys.argv:  # the latter is a bug
             reply({"type": "txn_ok", "txn": transact(body["txn"])})
         else:
             sent += 1

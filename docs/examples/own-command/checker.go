@@ -10,13 +10,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// sums is the checker: a sum has at least the increments that were acknowledged before it was asked for, and at most
-// those that were asked for before it was answered, and did not certainly fail.
+// sums is the checker. A sum must include every increment acknowledged before the read began. It may include only those
+// that began before the read ended and did not definitely fail.
 type sums struct{}
 
 // Check implements [checkers.Checker].
 func (sums) Check(_ context.Context, h *history.History) checkers.Result {
-	var acknowledged, asked []time.Duration // when, in order
+	var acknowledged, asked []time.Duration // sorted times
 	for c := range h.Calls() {
 		if c.F() != "add" || c.Kind() == history.Fail {
 			continue
@@ -39,7 +39,7 @@ func (sums) Check(_ context.Context, h *history.History) checkers.Result {
 		}
 		said, ok := c.Answer().Numeral()
 		if !ok {
-			return checkers.Result{Verdict: checkers.Unknown, Why: fmt.Sprintf("event %d: a sum that is no number", c.Index())}
+			return checkers.Result{Verdict: checkers.Unknown, Why: fmt.Sprintf("event %d: the sum is not a number", c.Index())}
 		}
 		n := int(said)
 		least, most := before(acknowledged, c.Begin()), before(asked, c.End())
@@ -50,7 +50,7 @@ func (sums) Check(_ context.Context, h *history.History) checkers.Result {
 		checked++
 	}
 	if checked == 0 || len(acknowledged) == 0 {
-		return checkers.Result{Verdict: checkers.Unknown, Why: "no sum was had, or nothing was added: a longer run may help"}
+		return checkers.Result{Verdict: checkers.Unknown, Why: "no sum or no increment succeeded: a longer run may help"}
 	}
 	return checkers.Result{
 		Verdict: checkers.Valid,

@@ -1,5 +1,5 @@
-// Command mysunder is sunder with a target, a workload and a checker of one's own. Its target's members are this
-// program too.
+// Command mysunder is sunder with a custom target, workload and checker. The same program also runs the target's
+// members.
 package main
 
 import (
@@ -18,7 +18,7 @@ func main() {
 	c.Targets["tally"] = tallyEntry()
 	c.Workloads["counter"] = counterEntry()
 	c.Checkers["counter"] = checkers.Entry{
-		About: "a sum has all that was acknowledged before it, and nothing that was never asked for",
+		About: "a sum includes every acknowledged increment, and none that was never requested",
 		New:   func(checkers.Options, string) checkers.Checker { return sums{} },
 	}
 	cli.Main(c)

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// member is one of a replicated counter: each keeps what it was asked to add, and a sum is that of all. So anybody can
-// add at any time, and a sum can be had only while all members are reached.
+// A member is one replica of a counter. Each stores its own increments, and a read sums those of all members.
+// Increments are therefore always available, but a read needs every member.
 type member struct {
 	mu    sync.Mutex
 	file  *os.File // a byte for each increment
 	count int64
 	peers []string
-	some  bool // a mistake: sum those that are reached
+	some  bool // a bug: skip unreachable members
 }
 
 // serve runs a member.
@@ -30,7 +30,7 @@ func serve(args []string) error {
 	peer := flags.String("peer", "", "where to listen for other members")
 	peers := flags.String("peers", "", "where the other members listen, separated by commas")
 	data := flags.String("data", "", "data directory")
-	sum := flags.String("sum", "all", "whose counts a sum has: all, or reachable, which is a mistake")
+	sum := flags.String("sum", "all", "which members to sum: all, or reachable (a bug)")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func serve(args []string) error {
 	http.HandleFunc("POST /add", m.add)
 	http.HandleFunc("GET /sum", m.sum)
 	http.HandleFunc("GET /count", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, m.own()) })
-	go func() { _ = http.ListenAndServe(*peer, nil) }() // without it, no sum can be had, which is seen
+	go func() { _ = http.ListenAndServe(*peer, nil) }() // if it fails, every sum fails
 	return http.ListenAndServe(*client, nil)
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// canCount is what targets say whose clients are counters.
+// canCount is the capability of targets whose clients are counters.
 const canCount harness.Capability = "counter"
 
-// tally is the target: five methods.
+// tally is the target. It needs only five methods.
 type tally struct {
 	program string
 	flags   []string

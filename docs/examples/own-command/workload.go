@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// counter is the workload: clients add, and ask for the sum.
-type counter struct{ adds int } // of a hundred calls
+// counter is the workload: clients increment and read the sum.
+type counter struct{ adds int } // the percentage of calls that are increments
 
 func counterEntry() harness.WorkloadEntry {
 	return harness.WorkloadEntry{
@@ -49,7 +49,7 @@ func (c counter) Next(r *rand.Rand, _ harness.Turn) harness.Call {
 	return harness.Call{F: "sum", Key: key, ReadOnly: true}
 }
 
-// Final implements [harness.Finalizer]: what was lost is seen at the end.
+// Final implements [harness.Finalizer]. A final read reveals lost increments.
 func (counter) Final(int) []harness.Call { return []harness.Call{{F: "sum", Key: key, ReadOnly: true}} }
 
 // Invoke implements [harness.Workload].

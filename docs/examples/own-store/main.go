@@ -1,5 +1,5 @@
-// Command store is a replicated store as somebody's first one looks: the first member has the data, and the others pass
-// calls on to it and keep copies. With -reads=local each member answers reads from its own copy, which is a mistake.
+// Command store is a naive replicated store. The first member is the primary, and the others forward calls to it and
+// keep copies. With -reads=local, each member answers reads from its own copy, which is a bug.
 package main
 
 import (
@@ -20,13 +20,13 @@ import (
 var calls = http.Client{Timeout: time.Second}
 
 type store struct {
-	members []string // where they listen; the first has the data
+	members []string // their addresses; the first is the primary
 	self    string
 	local   bool
 
 	mu     sync.Mutex
 	values map[string]string
-	log    *os.File // each value that was set, a line each
+	log    *os.File // one line per write
 }
 
 func open(path string) (*store, error) {
@@ -53,7 +53,7 @@ func (s *store) set(key, value string) error {
 	return nil
 }
 
-// ServeHTTP answers GET and PUT of /KEY, and what the first member sends to the others, PUT of /KEY?copy.
+// ServeHTTP serves GET and PUT of /KEY, and PUT of /KEY?copy, with which the primary replicates.
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	key := strings.TrimPrefix(r.URL.Path, "/")
 	body, err := io.ReadAll(r.Body)
@@ -84,7 +84,7 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pass lets the first member answer. If it does not, nobody knows what became of the call.
+// pass forwards a call to the primary. Without a response, the outcome is unknown.
 func (s *store) pass(w http.ResponseWriter, r *http.Request, body []byte) {
 	status, answer := send(r.Method, "http://"+s.members[0]+r.URL.Path, body)
 	w.WriteHeader(status)

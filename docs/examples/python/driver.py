@@ -1,4 +1,4 @@
-"""A client of store.py, for sunder: it reads a call a line, and writes an answer a line.
+"""A client of store.py, for sunder: it reads one call per line, and writes one reply per line.
 
 Which errors prove that nothing was done is what such a program has to know, and nobody else can: a connection that was
 refused does, one that broke does not.
@@ -26,7 +26,7 @@ def answer(call):
         response = connection.getresponse()
         content = json.loads(response.read())
     except (OSError, http.client.HTTPException, ValueError) as broken:
-        connection.close()  # the next call connects anew
+        connection.close()  # the next call reconnects
         return {"type": "info", "error": repr(broken)}
     if response.status in (200, 404):
         return {"type": "ok", "value": content.get("value")}

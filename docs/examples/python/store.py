@@ -29,14 +29,14 @@ NOTHING = ([0, 0, 0], None)
 
 
 class Replica:
-    """What this member stores: for each key a timestamp and a value, in a file that is synced before it answers."""
+    """The timestamp and value of each key, in a file that is synced before each response."""
 
     def __init__(self, directory):
         os.makedirs(directory, exist_ok=True)
         self.lock = threading.Lock()
         self.stored = {}
         path = os.path.join(directory, "log")
-        whole = 0  # bytes of lines that were written to their end
+        whole = 0  # the length of the complete lines
         if os.path.exists(path):
             with open(path, "rb") as log:
                 for line in log:
@@ -45,7 +45,7 @@ class Replica:
                     try:
                         key, stamp, value = json.loads(line)
                     except ValueError:
-                        break  # torn by a crash, so that nobody was told that it is stored
+                        break  # torn by a crash before it was acknowledged
                     self.stored[key] = (stamp, value)
                     whole += len(line)
         self.log = open(path, "ab")
@@ -123,7 +123,7 @@ def write(key, value):
     if answers is None:
         return 503, None  # nothing was stored anywhere
     highest = max(stamp for stamp, _ in answers)
-    stamp = [highest[0] + 1, args.number, time.time_ns()]  # of two writes of this member, too, one is higher
+    stamp = [highest[0] + 1, args.number, time.time_ns()]  # unique even among this member's writes
     if majority([key, stamp, value]) is None:
         return 504, None  # a minority may have it
     return 200, None

@@ -1,8 +1,10 @@
-// Package core is the Bully algorithm (Garcia-Molina, Elections in a Distributed Computing System, IEEE Transactions
-// on Computers, 1982; Coulouris, Tanenbaum) around a store: the elected leader serves reads and writes, and sends
-// changes to the others. The algorithm assumes that messages arrive in time, and that a member which does not answer
-// is dead. In a partition this is wrong, and each side elects a leader of its own; the package exists to show that.
-// It has no quorum, and its terms protect nothing.
+// Package core implements the Bully algorithm (Garcia-Molina, Elections in a Distributed Computing System, IEEE
+// Transactions on Computers, 1982; Coulouris, Tanenbaum) for a key-value store. It is not meant for users, and remains
+// exported only for compatibility.
+//
+// The leader serves reads and writes, and sends the changes to the other members. The algorithm assumes that messages
+// arrive in time and that a silent member is dead. A partition breaks that assumption, and each side elects its own
+// leader; the package exists to show this. There is no quorum, and terms fence nothing.
 package core
 
 import (
@@ -17,31 +19,30 @@ import (
 
 // Times, in ticks.
 const (
-	AliveEvery = 5  // a leader says that it is alive so often
-	Silence    = 30 // a leader that was not heard of for so long is dead
-	AnswerTime = 10 // a member that does not answer for so long is dead
-	Patience   = 30 // whoever answered must become leader in this time, or another election is held
+	AliveEvery = 5  // the interval between a leader's heartbeats
+	Silence    = 30 // a leader that is silent for this long is presumed dead
+	AnswerTime = 10 // a higher member that does not answer in this time is presumed dead
+	Patience   = 30 // a member that answered must take over in this time, or the election restarts
 )
 
-// kind is what a message says.
+// kind is the type of a message.
 type kind string
 
 const (
-	election    kind = "election"    // I hold one; are you above me?
-	answer      kind = "answer"      // I am, and hold one myself
-	coordinator kind = "coordinator" // I lead, and this is the state
-	alive       kind = "alive"       // I still lead
-	behind      kind = "behind"      // I follow you, and lack something
-	change      kind = "change"      // this was changed
-	forward     kind = "forward"     // a client asks this
-	result      kind = "result"      // this is its answer
+	election    kind = "election"    // sent to all higher members to start an election
+	answer      kind = "answer"      // a higher member takes over the election
+	coordinator kind = "coordinator" // announces a leader, with its whole state
+	alive       kind = "alive"       // a heartbeat
+	behind      kind = "behind"      // a follower requests the whole state
+	change      kind = "change"      // one write
+	forward     kind = "forward"     // a client's request for the leader
+	result      kind = "result"      // the answer to a forwarded request
 )
 
-// message is what members tell each other.
 type message struct {
 	Kind    kind              `json:"kind"`
 	Term    uint64            `json:"term,omitempty"` // the number of the leader's election
-	Seq     uint64            `json:"seq,omitempty"`  // of the last change
+	Seq     uint64            `json:"seq,omitempty"`  // the number of the last change
 	State   map[string]string `json:"state,omitempty"`
 	Key     string            `json:"key,omitempty"`
 	Value   string            `json:"value,omitempty"`
@@ -49,7 +50,7 @@ type message struct {
 	Answer  *member.Answer    `json:"answer,omitempty"`
 }
 
-// memory is what a member remembers.
+// memory is a member's persistent state.
 type memory struct {
 	Term  uint64            `json:"term"`
 	Seen  uint64            `json:"seen"` // the highest term that it has heard of
@@ -57,17 +58,17 @@ type memory struct {
 	State map[string]string `json:"state"`
 }
 
-// phase is what a member is doing.
+// phase is a member's state in the election protocol.
 type phase int
 
 const (
-	follows phase = iota // a leader, or nobody yet
-	asks                 // holds an election: waits for those above it
-	expects              // one of them answered: it waits for it to lead
+	follows phase = iota // following a leader, or waiting for one
+	asks                 // waiting for answers from higher members
+	expects              // waiting for the member that answered to take over
 	leads
 )
 
-// Bully is a member.
+// Bully is one member of the Bully algorithm.
 type Bully struct {
 	id     string
 	others []string
@@ -75,10 +76,10 @@ type Bully struct {
 
 	phase  phase
 	leader string
-	timer  int // ticks since it was last set
+	timer  int // ticks since the last reset
 }
 
-// New returns a member that begins, or begins again with what it remembers: it holds an election at once.
+// New returns a member that holds an election at its first tick. After a restart, remembered is its persistent state.
 func New(id string, members []string, remembered json.RawMessage) (*Bully, error) {
 	b := &Bully{id: id, memory: memory{State: map[string]string{}}, phase: follows, timer: Silence}
 	for _, m := range members {
@@ -117,9 +118,9 @@ func (b *Bully) toAll(m message) (all []member.Message) {
 	return all
 }
 
-// remembered is what is to be on disk now.
+// remembered encodes the persistent state.
 func (b *Bully) remembered() json.RawMessage {
-	text, _ := json.Marshal(b.memory) // texts and numbers
+	text, _ := json.Marshal(b.memory) // plain data always marshals
 	return text
 }
 
@@ -148,7 +149,7 @@ func (b *Bully) Tick() member.Effects {
 	return member.Effects{}
 }
 
-// elect holds an election: those above are asked, and if there are none, it leads.
+// elect starts an election by asking the higher members. If there are none, this member leads.
 func (b *Bully) elect() (e member.Effects) {
 	b.phase, b.leader, b.timer = asks, "", 0
 	for _, other := range b.others {
@@ -162,16 +163,16 @@ func (b *Bully) elect() (e member.Effects) {
 	return e
 }
 
-// lead makes it the leader: nobody above it is alive, as far as it knows.
+// lead makes this member the leader, because it knows of no live higher member.
 func (b *Bully) lead() member.Effects {
 	b.phase, b.leader, b.timer = leads, b.id, 0
 	b.Seen++
 	b.Term = b.Seen
-	return member.Effects{Remember: b.remembered(), Leads: b.Term, Send: b.toAll(b.whole())}
+	return member.Effects{Remember: b.remembered(), Leads: b.Term, Send: b.toAll(b.announcement())}
 }
 
-// whole is the state, for those who follow.
-func (b *Bully) whole() message {
+// announcement returns the coordinator message, which has the whole state.
+func (b *Bully) announcement() message {
 	return message{Kind: coordinator, Term: b.Term, Seq: b.Seq, State: maps.Clone(b.State)}
 }
 
@@ -179,14 +180,14 @@ func (b *Bully) whole() message {
 func (b *Bully) Receive(from string, text json.RawMessage) member.Effects {
 	var m message
 	if json.Unmarshal(text, &m) != nil || !slices.Contains(b.others, from) {
-		return member.Effects{} // nothing that a member says
+		return member.Effects{} // malformed, or not from a member
 	}
 	b.Seen = max(b.Seen, m.Term)
 	switch m.Kind {
 	case election:
 		e := member.Effects{Send: []member.Message{b.send(from, message{Kind: answer, Term: b.Seen})}}
 		switch b.phase {
-		case leads: // it says so anew, with a new number
+		case leads: // announce the leadership again, in a new term
 			e = e.And(b.lead())
 		case follows:
 			e = e.And(b.elect())
@@ -197,30 +198,29 @@ func (b *Bully) Receive(from string, text json.RawMessage) member.Effects {
 			b.phase, b.timer = expects, 0
 		}
 	case coordinator, alive:
-		return b.heed(from, m)
+		return b.onLeader(from, m)
 	case behind:
 		if b.phase == leads {
-			return member.Effects{Send: []member.Message{b.send(from, b.whole())}}
+			return member.Effects{Send: []member.Message{b.send(from, b.announcement())}}
 		}
 	case change:
 		return b.follow(from, m)
 	case forward:
-		return b.serveOther(from, m)
+		return b.serveForwarded(from, m)
 	case result:
 		return member.Effects{Answers: []member.Answer{*m.Answer}}
 	}
 	return member.Effects{}
 }
 
-// heed handles a message of a member that leads. If that member is above this one, it is obeyed, unless this member
-// already follows a higher leader. If it is below, this member holds an election, unless it already follows a leader
-// or takes part in an election.
-func (b *Bully) heed(from string, m message) member.Effects {
+// onLeader handles a message from a leader. This member follows a higher sender, unless its current leader is higher
+// still. It challenges a lower sender, unless it already follows a leader or is in an election.
+func (b *Bully) onLeader(from string, m message) member.Effects {
 	if !b.above(from) {
 		if b.phase == leads || b.phase == follows && b.leader == "" {
 			return b.elect()
 		}
-		return member.Effects{} // it follows another one, who will see to that
+		return member.Effects{} // its own leader will challenge the sender
 	}
 	if b.phase == follows && b.leader != "" && rank(from) < rank(b.leader) {
 		return member.Effects{}
@@ -228,13 +228,13 @@ func (b *Bully) heed(from string, m message) member.Effects {
 	return b.obey(from, m)
 }
 
-// obey follows a leader, and takes its state where it lacks something.
+// obey follows a leader, and installs or requests its state if necessary.
 func (b *Bully) obey(from string, m message) member.Effects {
 	b.phase, b.leader, b.timer = follows, from, 0
 	switch {
 	case m.Kind == coordinator:
 		if m.Term == b.Term && m.Seq < b.Seq {
-			return member.Effects{} // it was overtaken by changes
+			return member.Effects{} // stale: later changes have already arrived
 		}
 		b.memory = memory{Term: m.Term, Seen: b.Seen, Seq: m.Seq, State: maps.Clone(m.State)}
 		if b.State == nil {
@@ -247,7 +247,7 @@ func (b *Bully) obey(from string, m message) member.Effects {
 	return member.Effects{}
 }
 
-// follow makes a change that the leader made. One that does not follow the last one waits for the whole state.
+// follow applies a change from the leader. After a gap, it ignores changes until the whole state arrives.
 func (b *Bully) follow(from string, m message) member.Effects {
 	if b.phase != follows || from != b.leader || m.Term != b.Term || m.Seq != b.Seq+1 {
 		return member.Effects{}
@@ -266,11 +266,11 @@ func (b *Bully) Request(r member.Request) member.Effects {
 	case b.phase == follows && b.leader != "":
 		return member.Effects{Send: []member.Message{b.send(b.leader, message{Kind: forward, Request: &r, Term: b.Seen})}}
 	}
-	return member.Effects{Answers: []member.Answer{{ID: r.ID, Outcome: member.Refused, Why: "nobody leads"}}}
+	return member.Effects{Answers: []member.Answer{{ID: r.ID, Outcome: member.Refused, Why: "no leader"}}}
 }
 
-// serveOther serves a request that another member handed on.
-func (b *Bully) serveOther(from string, m message) member.Effects {
+// serveForwarded serves a request that another member forwarded.
+func (b *Bully) serveForwarded(from string, m message) member.Effects {
 	a := member.Answer{ID: m.Request.ID, Outcome: member.Refused, Why: "it does not lead any more"}
 	var e member.Effects
 	if b.phase == leads {
@@ -280,7 +280,7 @@ func (b *Bully) serveOther(from string, m message) member.Effects {
 	return e
 }
 
-// serve serves a request, as the leader. Nobody else need have heard of a change before it is acknowledged.
+// serve executes a request on the leader. A write is acknowledged without waiting for any other member.
 func (b *Bully) serve(r member.Request) (a member.Answer, e member.Effects) {
 	a = member.Answer{ID: r.ID, Outcome: member.OK}
 	value, there := b.State[r.Key]

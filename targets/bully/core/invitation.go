@@ -7,15 +7,14 @@ import (
 	"github.com/sunder-dev/sunder/targets/member"
 )
 
-// Inviter is a member that elects by invitation, the second algorithm of the paper (section V). It does not assume
-// that messages arrive in time: members that reach each other form a group with a coordinator, and groups that meet
-// merge. So two groups at a time are no error of the algorithm. But a store that needs one leader goes wrong with it
-// as it does with Bully.
+// Inviter is one member of the invitation algorithm (section V of the paper), which does not assume timely messages.
+// Members that reach each other form a group with a coordinator, and groups that meet merge. The algorithm allows two
+// groups at once, but a store that needs a single leader then fails just as it does with Bully.
 type Inviter struct{ *Bully }
 
-const invite kind = "invite" // join the group of the member that is named
+const invite kind = "invite" // join the group of the member in Value
 
-// NewInviter returns a member that begins, or begins again with what it remembers: it waits for a group to join.
+// NewInviter returns a member that waits for a group to join. After a restart, remembered is its persistent state.
 func NewInviter(id string, members []string, remembered json.RawMessage) (*Inviter, error) {
 	b, err := New(id, members, remembered)
 	if err != nil {
@@ -27,7 +26,7 @@ func NewInviter(id string, members []string, remembered json.RawMessage) (*Invit
 
 // Tick implements [member.Core].
 func (i *Inviter) Tick() member.Effects {
-	if i.phase == follows && i.timer+1 >= Silence { // its coordinator is gone, or nobody has one: a group of its own
+	if i.phase == follows && i.timer+1 >= Silence { // no live coordinator, so form a new group
 		return i.lead()
 	}
 	return i.Bully.Tick()
@@ -37,7 +36,7 @@ func (i *Inviter) Tick() member.Effects {
 func (i *Inviter) Receive(from string, text json.RawMessage) member.Effects {
 	var m message
 	if json.Unmarshal(text, &m) != nil || !slices.Contains(i.others, from) {
-		return member.Effects{} // nothing that a member says
+		return member.Effects{} // malformed, or not from a member
 	}
 	switch m.Kind {
 	case coordinator, alive:
@@ -49,8 +48,7 @@ func (i *Inviter) Receive(from string, text json.RawMessage) member.Effects {
 	return i.Bully.Receive(from, text)
 }
 
-// meet hears of a coordinator: its own, the first one, or that of another group. Of two coordinators that meet, the one
-// with the higher number invites.
+// meet handles a message from any coordinator. When two coordinators meet, the higher one invites the lower.
 func (i *Inviter) meet(from string, m message) member.Effects {
 	switch {
 	case i.phase == follows && (i.leader == "" || i.leader == from):
@@ -61,7 +59,8 @@ func (i *Inviter) meet(from string, m message) member.Effects {
 	return member.Effects{}
 }
 
-// invited joins another group, if the coordinator of this one says so; a coordinator hands the invitation on.
+// invited joins another group. A coordinator passes the invitation on to its group, and a follower accepts it only from
+// its own coordinator.
 func (i *Inviter) invited(from, to string) (e member.Effects) {
 	switch {
 	case to == i.id || !slices.Contains(i.others, to):
@@ -72,6 +71,6 @@ func (i *Inviter) invited(from, to string) (e member.Effects) {
 		return e
 	}
 	i.phase, i.leader, i.timer = follows, to, 0
-	e.Send = append(e.Send, i.send(to, message{Kind: behind, Term: i.Seen})) // it accepts, and asks for the state
+	e.Send = append(e.Send, i.send(to, message{Kind: behind, Term: i.Seen})) // accept, and request the state
 	return e
 }

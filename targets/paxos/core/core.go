@@ -1,12 +1,12 @@
-// Package core is Multi-Paxos: a log of which each place is decided by one instance of Paxos (Lamport, Paxos Made
-// Simple, 2001), under a store. One member leads: it has asked a majority for promises once, for all places, and then
-// needs one round a change. Reads go through the log as well.
+// Package core implements Multi-Paxos and single-decree Paxos (Lamport, Paxos Made Simple, 2001) for a key-value store.
+// It is not meant for users, and remains exported only for compatibility.
 //
-// Bugs can be planted at the places where the right code stands.
+// In Multi-Paxos, one instance of Paxos decides each slot of a log. The leader runs phase 1 once for all slots, and
+// then needs only phase 2 for each command. Reads also go through the log. Planted bugs are switches beside the correct
+// code.
 package core
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -20,31 +20,31 @@ import (
 
 // Times, in ticks.
 const (
-	AliveEvery = 4  // a leader says that it leads so often
-	Silence    = 25 // after so long without a leader, and up to as long again, a member asks for promises
+	AliveEvery = 4  // the interval between a leader's heartbeats
+	Silence    = 25 // the minimum election timeout; each is random, up to twice as long
 )
 
-// Bug is a mistake that can be planted.
+// Bug names a planted bug.
 type Bug string
 
-// The classic mistakes.
+// The classic bugs of Paxos implementations.
 const (
-	// ForgetPromise: what an acceptor promised is gone when it begins again.
+	// ForgetPromise loses an acceptor's promise on restart.
 	ForgetPromise Bug = "forget-promise"
-	// OwnValue: a new leader proposes what it likes, in place of the value of the highest ballot that was accepted.
+	// OwnValue makes a new leader ignore the value accepted with the highest ballot.
 	OwnValue Bug = "own-value"
-	// ReuseBallot: a ballot is a round alone, so that two members use the same one.
+	// ReuseBallot omits the proposer from ballots, so that two members use the same one.
 	ReuseBallot Bug = "reuse-ballot"
-	// MixedQuorum: promises for different ballots are counted together.
+	// MixedQuorum counts promises for different ballots together.
 	MixedQuorum Bug = "mixed-quorum"
-	// FewLearn: a value counts as chosen when one less than a majority has accepted it.
+	// FewLearn treats a value as chosen with one acceptance less than a majority.
 	FewLearn Bug = "few-learn"
 )
 
-// Bugs returns all of them.
+// Bugs returns all planted bugs.
 func Bugs() []Bug { return []Bug{ForgetPromise, OwnValue, ReuseBallot, MixedQuorum, FewLearn} }
 
-// ballot is the number of a proposal: a round and who began it, so that no two members have the same.
+// A ballot is a proposal number. It combines a round and the proposer, so that no two members use the same one.
 type ballot uint64
 
 func (p *Paxos) ballotOf(round uint64) ballot {
@@ -56,10 +56,10 @@ func (p *Paxos) ballotOf(round uint64) ballot {
 
 func (p *Paxos) roundOf(b ballot) uint64 { return uint64(b) / uint64(len(p.names)) }
 
-// command is what a place of the log holds. The zero command does nothing.
+// A command is the value of a log slot. An Empty command is a no-op.
 type command struct {
 	From  string         `json:"from,omitempty"` // the member whose client waits for it
-	Boot  uint64         `json:"boot,omitempty"` // which life of that member's
+	Boot  uint64         `json:"boot,omitempty"` // that member's incarnation
 	What  member.Request `json:"what"`
 	Empty bool           `json:"empty,omitempty"`
 }
@@ -70,40 +70,39 @@ type accepted struct {
 	Value  command `json:"value"`
 }
 
-// memory is what a member remembers.
+// memory is a member's persistent state.
 type memory struct {
-	Promised ballot            `json:"promised"` // it accepts nothing below
-	Round    uint64            `json:"round"`    // the highest that it has begun
-	Boot     uint64            `json:"boot"`     // how often it has begun
-	Accepted map[int]accepted  `json:"accepted"` // by place
-	Chosen   map[int]command   `json:"chosen"`   // ... by place, from Applied on
-	Applied  int               `json:"applied"`  // how many places are applied
+	Promised ballot            `json:"promised"` // it accepts no lower ballot
+	Round    uint64            `json:"round"`    // the highest round that it has started
+	Boot     uint64            `json:"boot"`     // the number of starts
+	Accepted map[int]accepted  `json:"accepted"` // by slot
+	Chosen   map[int]command   `json:"chosen"`   // by slot, from Applied on
+	Applied  int               `json:"applied"`  // the number of applied slots
 	State    map[string]string `json:"state"`
-	Hash     uint64            `json:"hash"` // of all that was applied
+	Hash     uint64            `json:"hash"` // a digest of the applied commands
 }
 
-// kind is what a message says.
+// kind is the type of a message.
 type kind string
 
 const (
-	prepare kind = "prepare" // phase 1a: promise me to accept nothing below this ballot
-	promise kind = "promise" // phase 1b: I do, and this is what I have accepted
-	refuse  kind = "refuse"  // I have promised more than that
-	accept  kind = "accept"  // phase 2a: accept this value at this place
-	took    kind = "took"    // phase 2b: I have
-	alive   kind = "alive"   // I lead, and so much is chosen
-	behind  kind = "behind"  // I lack what was chosen from here on
-	chosen  kind = "chosen"  // this was chosen
-	forward kind = "forward" // a client asks this
-	result  kind = "result"  // this is its answer
+	prepare kind = "prepare" // phase 1a
+	promise kind = "promise" // phase 1b, with the accepted values
+	refuse  kind = "refuse"  // the acceptor has promised a higher ballot
+	accept  kind = "accept"  // phase 2a
+	took    kind = "took"    // phase 2b
+	alive   kind = "alive"   // a heartbeat, with the number of chosen slots
+	behind  kind = "behind"  // the sender lacks the chosen values from a slot on
+	chosen  kind = "chosen"  // a snapshot of the applied state
+	forward kind = "forward" // a client's command for the leader
+	result  kind = "result"  // the answer to a forwarded command
 )
 
-// message is what members tell each other.
 type message struct {
 	Kind     kind             `json:"kind"`
 	Ballot   ballot           `json:"ballot,omitempty"`
-	Place    int              `json:"place,omitempty"`
-	Upto     int              `json:"upto,omitempty"` // the places that are chosen
+	Slot     int              `json:"place,omitempty"`
+	Upto     int              `json:"upto,omitempty"` // the number of chosen slots
 	Value    command          `json:"value,omitzero"`
 	Accepted map[int]accepted `json:"accepted,omitempty"`
 	Chosen   map[int]command  `json:"chosen,omitempty"`
@@ -112,7 +111,7 @@ type message struct {
 	Boot     uint64           `json:"boot,omitempty"`
 }
 
-// Paxos is a member.
+// Paxos is one member of Multi-Paxos: a proposer, an acceptor and a learner.
 type Paxos struct {
 	id     string
 	names  []string
@@ -120,23 +119,23 @@ type Paxos struct {
 	rand   *rand.Rand
 	memory memory
 
-	leader  string // as far as it knows
-	ballot  ballot // its own: that it asks for promises with, or leads with
+	leader  string // the last known leader
+	ballot  ballot // its own current ballot
 	leads   bool
 	timer   int
 	limit   int
-	learned int // places that are known to be chosen, by the leader's word
+	learned int // as leader, the number of slots known to be chosen
 
-	promises map[string]map[int]accepted // by member, of its own ballot
-	acks     map[int]map[string]bool     // by place, of its own proposals: who has accepted
-	values   map[int]command             // by place: what it proposes
-	next     int                         // the first free place, as the leader
+	promises map[string]map[int]accepted // the promises for its ballot, by member
+	acks     map[int]map[string]bool     // the members that accepted its proposal, by slot
+	values   map[int]command             // its proposals, by slot
+	next     int                         // as leader, the first free slot
 
 	effects member.Effects
 	changed bool
 }
 
-// New returns a member that begins, or begins again with what it remembers.
+// New returns a member. After a restart, remembered is its persistent state.
 func New(id string, members []string, seed uint64, bugs []Bug, remembered json.RawMessage) (*Paxos, error) {
 	p := &Paxos{
 		id: id, names: slices.Sorted(slices.Values(members)), bugs: bugs,
@@ -152,13 +151,13 @@ func New(id string, members []string, seed uint64, bugs []Bug, remembered json.R
 		p.memory.Promised = 0
 	}
 	p.rand = rand.New(rand.NewPCG(seed, p.memory.Boot<<16+uint64(rank(id))))
-	p.rest()
+	p.resetTimer()
 	p.changed = true
 	return p, nil
 }
 
 func rank(member string) int {
-	n, _ := strconv.Atoi(strings.TrimLeft(member, "n")) // only to tell members apart
+	n, _ := strconv.Atoi(strings.TrimLeft(member, "n")) // only used to vary the seed
 	return n
 }
 
@@ -166,8 +165,8 @@ func (p *Paxos) has(b Bug) bool { return slices.Contains(p.bugs, b) }
 
 func (p *Paxos) majority() int { return len(p.names)/2 + 1 }
 
-// rest begins to wait for a leader.
-func (p *Paxos) rest() {
+// resetTimer restarts the election timeout.
+func (p *Paxos) resetTimer() {
 	p.timer, p.limit = 0, Silence+p.rand.IntN(Silence)
 }
 
@@ -187,28 +186,24 @@ func (p *Paxos) send(to string, m message) {
 	p.effects.Send = append(p.effects.Send, member.To(to, m))
 }
 
-// toAll sends to all members, itself among them: that is an acceptor like the others.
+// toAll sends m to all members including this one, which is an acceptor too.
 func (p *Paxos) toAll(m message) {
-	for _, name := range p.names {
-		if name != p.id {
-			p.send(name, m)
-		}
-	}
-	p.take(p.id, m)
+	p.toOthers(m)
+	p.handle(p.id, m)
 }
 
-// done returns what is to be done about all that happened.
-func (p *Paxos) done() member.Effects {
+// flush returns and clears the accumulated effects.
+func (p *Paxos) flush() member.Effects {
 	e := p.effects
 	p.effects = member.Effects{}
 	if p.changed {
-		e.Remember, _ = json.Marshal(p.memory) // texts and numbers
+		e.Remember, _ = json.Marshal(p.memory) // plain data always marshals
 		p.changed = false
 	}
 	return e
 }
 
-// window is how many places are asked again at a time: if all were, members with much to do would get ever more.
+// window limits the slots retransmitted per heartbeat. Without it, retransmissions would swamp a busy member.
 const window = 32
 
 // Tick implements [member.Core].
@@ -217,14 +212,14 @@ func (p *Paxos) Tick() member.Effects {
 	switch {
 	case p.leads && p.timer >= AliveEvery:
 		p.timer = 0
-		for place := p.learned; place < min(p.next, p.learned+window); place++ { // what was lost is asked again
-			p.toOthers(message{Kind: accept, Ballot: p.ballot, Place: place, Value: p.values[place], Upto: p.learned})
+		for slot := p.learned; slot < min(p.next, p.learned+window); slot++ { // retransmit, in case of loss
+			p.toOthers(message{Kind: accept, Ballot: p.ballot, Slot: slot, Value: p.values[slot], Upto: p.learned})
 		}
 		p.toOthers(message{Kind: alive, Ballot: p.ballot, Upto: p.learned})
 	case !p.leads && p.timer >= p.limit:
-		p.ask()
+		p.campaign()
 	}
-	return p.done()
+	return p.flush()
 }
 
 func (p *Paxos) toOthers(m message) {
@@ -235,45 +230,45 @@ func (p *Paxos) toOthers(m message) {
 	}
 }
 
-// ask asks for promises, with a ballot above all that it knows (phase 1a).
-func (p *Paxos) ask() {
+// campaign starts phase 1 with a ballot above all known ones.
+func (p *Paxos) campaign() {
 	p.memory.Round = max(p.memory.Round, p.roundOf(p.memory.Promised)) + 1
 	p.changed = true
 	p.ballot, p.leader = p.ballotOf(p.memory.Round), ""
 	if p.promises == nil || !p.has(MixedQuorum) {
 		p.promises = map[string]map[int]accepted{}
 	}
-	p.rest()
-	p.toAll(message{Kind: prepare, Ballot: p.ballot, Place: p.memory.Applied})
+	p.resetTimer()
+	p.toAll(message{Kind: prepare, Ballot: p.ballot, Slot: p.memory.Applied})
 }
 
 // Receive implements [member.Core].
 func (p *Paxos) Receive(from string, text json.RawMessage) member.Effects {
 	var m message
 	if json.Unmarshal(text, &m) == nil && slices.Contains(p.names, from) {
-		p.take(from, m)
+		p.handle(from, m)
 	}
-	return p.done()
+	return p.flush()
 }
 
-func (p *Paxos) take(from string, m message) {
+func (p *Paxos) handle(from string, m message) {
 	switch m.Kind {
 	case prepare:
-		p.prepared(from, m)
+		p.onPrepare(from, m)
 	case promise:
-		p.promised(from, m)
+		p.onPromise(from, m)
 	case refuse:
-		p.refused(m)
+		p.onRefuse(m)
 	case accept:
-		p.accepted(from, m)
+		p.onAccept(from, m)
 	case took:
-		p.tookIt(from, m)
+		p.onAccepted(from, m)
 	case alive:
 		if m.Ballot >= p.memory.Promised {
 			p.follow(from, m)
 		}
 	case behind:
-		p.tell(from, m.Place)
+		p.sendSnapshot(from, m.Slot)
 	case chosen:
 		p.learn(m)
 	case forward:
@@ -285,17 +280,17 @@ func (p *Paxos) take(from string, m message) {
 	}
 }
 
-// reply answers a member, or itself at once.
+// reply sends m, or handles it immediately if it is addressed to this member.
 func (p *Paxos) reply(to string, m message) {
 	if to == p.id {
-		p.take(p.id, m)
+		p.handle(p.id, m)
 		return
 	}
 	p.send(to, m)
 }
 
-// prepared promises, unless it has promised more (phase 1b).
-func (p *Paxos) prepared(from string, m message) {
+// onPrepare promises the ballot, unless a higher one is promised (phase 1b).
+func (p *Paxos) onPrepare(from string, m message) {
 	if m.Ballot < p.memory.Promised {
 		p.reply(from, message{Kind: refuse, Ballot: p.memory.Promised})
 		return
@@ -304,28 +299,29 @@ func (p *Paxos) prepared(from string, m message) {
 		p.memory.Promised, p.changed = m.Ballot, true
 		if from != p.id {
 			p.leads = false
-			p.rest()
+			p.resetTimer()
 		}
 	}
 	had := map[int]accepted{}
-	for place, a := range p.memory.Accepted {
-		if place >= m.Place {
-			had[place] = a
+	for slot, a := range p.memory.Accepted {
+		if slot >= m.Slot {
+			had[slot] = a
 		}
 	}
-	if m.Place < p.memory.Applied {
-		p.tell(from, m.Place) // it need not decide again what is chosen
+	if m.Slot < p.memory.Applied {
+		p.sendSnapshot(from, m.Slot) // so that it does not propose for slots that are already chosen
 	}
 	p.reply(from, message{Kind: promise, Ballot: m.Ballot, Accepted: had, Upto: p.memory.Applied})
 }
 
-// promised counts promises; with a majority it leads, and proposes again what may have been chosen (phase 2a).
-func (p *Paxos) promised(from string, m message) {
+// onPromise counts promises. With a majority, the member leads and re-proposes every value that may have been chosen
+// (phase 2a).
+func (p *Paxos) onPromise(from string, m message) {
 	if m.Ballot != p.ballot && !p.has(MixedQuorum) || p.leads || p.promises == nil {
 		return
 	}
 	if m.Upto > p.memory.Applied {
-		return // whoever promises has dropped what is chosen, and has told it: it asks anew once it knows
+		return // the acceptor has discarded chosen slots and sent a snapshot; retry after installing it
 	}
 	p.promises[from] = m.Accepted
 	if len(p.promises) < p.majority() {
@@ -337,92 +333,91 @@ func (p *Paxos) promised(from string, m message) {
 	p.learned, p.next = p.memory.Applied, p.memory.Applied
 	highest := map[int]accepted{}
 	for _, name := range slices.Sorted(maps.Keys(p.promises)) {
-		for place, a := range p.promises[name] {
-			if h, ok := highest[place]; !ok || a.Ballot > h.Ballot {
-				highest[place] = a
+		for slot, a := range p.promises[name] {
+			if h, ok := highest[slot]; !ok || a.Ballot > h.Ballot {
+				highest[slot] = a
 			}
-			p.next = max(p.next, place+1)
+			p.next = max(p.next, slot+1)
 		}
 	}
 	p.promises = nil
 	upto := p.next
 	p.next = p.learned
-	for place := p.learned; place < upto; place++ {
+	for slot := p.learned; slot < upto; slot++ {
 		value := command{Empty: true}
-		if h, ok := highest[place]; ok && !p.has(OwnValue) {
+		if h, ok := highest[slot]; ok && !p.has(OwnValue) {
 			value = h.Value
 		}
-		p.place(value)
+		p.proposeNext(value)
 	}
-	p.place(command{Empty: true}) // so that it learns what is chosen, with nothing to do
+	p.proposeNext(command{Empty: true}) // a no-op, so that chosen values are learned even without requests
 }
 
-// place proposes a value at the next free place.
-func (p *Paxos) place(value command) {
-	place := p.next
+// proposeNext proposes a value for the next free slot.
+func (p *Paxos) proposeNext(value command) {
+	slot := p.next
 	p.next++
-	p.values[place], p.acks[place] = value, map[string]bool{}
-	p.toAll(message{Kind: accept, Ballot: p.ballot, Place: place, Value: value, Upto: p.learned})
+	p.values[slot], p.acks[slot] = value, map[string]bool{}
+	p.toAll(message{Kind: accept, Ballot: p.ballot, Slot: slot, Value: value, Upto: p.learned})
 }
 
-// refused makes it give up: somebody has a higher ballot.
-func (p *Paxos) refused(m message) {
+// onRefuse abandons the ballot if another member has a higher one.
+func (p *Paxos) onRefuse(m message) {
 	if m.Ballot > p.ballot {
 		p.memory.Round, p.changed = max(p.memory.Round, p.roundOf(m.Ballot)), true
 		p.giveUp()
 	}
 }
 
-// giveUp ends its own ballot.
+// giveUp abandons this member's ballot.
 func (p *Paxos) giveUp() {
 	if p.leads = false; !p.has(MixedQuorum) {
 		p.promises = nil
 	}
 }
 
-// accepted accepts a value, unless it has promised not to.
-func (p *Paxos) accepted(from string, m message) {
+// onAccept accepts a value, unless a higher ballot is promised (phase 2b).
+func (p *Paxos) onAccept(from string, m message) {
 	if m.Ballot < p.memory.Promised {
 		p.reply(from, message{Kind: refuse, Ballot: p.memory.Promised})
 		return
 	}
 	p.follow(from, m)
-	if a := (accepted{m.Ballot, m.Value}); m.Place >= p.memory.Applied && p.memory.Accepted[m.Place] != a {
-		p.memory.Accepted[m.Place], p.changed = a, true
+	if a := (accepted{m.Ballot, m.Value}); m.Slot >= p.memory.Applied && p.memory.Accepted[m.Slot] != a {
+		p.memory.Accepted[m.Slot], p.changed = a, true
 	}
-	p.reply(from, message{Kind: took, Ballot: m.Ballot, Place: m.Place})
+	p.reply(from, message{Kind: took, Ballot: m.Ballot, Slot: m.Slot})
 }
 
-// follow obeys a leader: what it says is chosen, and was accepted by this member with the leader's ballot, is.
+// follow recognizes a leader. Of the slots that the leader reports as chosen, it learns those that it accepted with the
+// leader's ballot.
 func (p *Paxos) follow(from string, m message) {
 	if m.Ballot > p.memory.Promised {
 		p.memory.Promised, p.changed = m.Ballot, true
 	}
-	if from != p.id {
-		p.giveUp()
-		p.leader = from
-		p.rest()
-	}
 	if from == p.id {
 		return
 	}
-	for place := p.memory.Applied; place < m.Upto; place++ {
-		a, ok := p.memory.Accepted[place]
+	p.giveUp()
+	p.leader = from
+	p.resetTimer()
+	for slot := p.memory.Applied; slot < m.Upto; slot++ {
+		a, ok := p.memory.Accepted[slot]
 		if !ok || a.Ballot != m.Ballot {
-			p.send(from, message{Kind: behind, Place: p.memory.Applied})
+			p.send(from, message{Kind: behind, Slot: p.memory.Applied})
 			break
 		}
-		p.memory.Chosen[place] = a.Value
+		p.memory.Chosen[slot] = a.Value
 	}
 	p.apply()
 }
 
-// tookIt counts acceptances; what a majority has accepted is chosen.
-func (p *Paxos) tookIt(from string, m message) {
-	if !p.leads || p.acks[m.Place] == nil || m.Ballot != p.ballot {
+// onAccepted counts acceptances. A value that a majority has accepted is chosen.
+func (p *Paxos) onAccepted(from string, m message) {
+	if !p.leads || p.acks[m.Slot] == nil || m.Ballot != p.ballot {
 		return
 	}
-	p.acks[m.Place][from] = true
+	p.acks[m.Slot][from] = true
 	wanted := p.majority()
 	if p.has(FewLearn) {
 		wanted = max(wanted-1, 1)
@@ -439,21 +434,22 @@ func (p *Paxos) tookIt(from string, m message) {
 // Request implements [member.Core].
 func (p *Paxos) Request(r member.Request) member.Effects {
 	c := command{From: p.id, Boot: p.memory.Boot, What: r}
-	switch leader := cmp.Or(p.leader, ""); {
+	switch {
 	case p.leads:
 		p.propose(c)
-	case leader != "" && leader != p.id:
-		p.send(leader, message{Kind: forward, Value: c})
+	case p.leader != "" && p.leader != p.id:
+		p.send(p.leader, message{Kind: forward, Value: c})
 	default:
-		p.effects.Answers = append(p.effects.Answers, member.Answer{ID: r.ID, Outcome: member.Refused, Why: "nobody leads"})
+		p.effects.Answers = append(p.effects.Answers, member.Answer{ID: r.ID, Outcome: member.Refused, Why: "no leader"})
 	}
-	return p.done()
+	return p.flush()
 }
 
-// propose proposes a client's command, if it leads. Otherwise nobody will: but the one who handed it on does not know.
+// propose proposes a client's command if this member leads. Otherwise it tells the forwarding member that the command
+// was refused.
 func (p *Paxos) propose(c command) {
 	if p.leads {
-		p.place(c)
+		p.proposeNext(c)
 		return
 	}
 	a := member.Answer{ID: c.What.ID, Outcome: member.Refused, Why: "it does not lead any more"}

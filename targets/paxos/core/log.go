@@ -9,9 +9,8 @@ import (
 	"github.com/sunder-dev/sunder/targets/member"
 )
 
-// tell sends the whole applied state to a member that lacks what was chosen from a place on. It does nothing if that
-// place is not applied yet.
-func (p *Paxos) tell(to string, from int) {
+// sendSnapshot sends the applied state to a member that lacks the slots starting at from, if any of them is applied.
+func (p *Paxos) sendSnapshot(to string, from int) {
 	if to == p.id || from >= p.memory.Applied {
 		return
 	}
@@ -20,42 +19,34 @@ func (p *Paxos) tell(to string, from int) {
 	}})
 }
 
-// learn takes over what was chosen.
+// learn installs a snapshot that is ahead of this member.
 func (p *Paxos) learn(m message) {
 	if s := m.Snapshot; s != nil && s.Applied > p.memory.Applied {
 		p.memory.Applied, p.memory.State, p.memory.Hash, p.changed = s.Applied, maps.Clone(s.State), s.Hash, true
 		if p.memory.State == nil {
 			p.memory.State = map[string]string{}
 		}
-		p.forget()
+		p.memory.forget()
 		p.apply()
 	}
 }
 
-// forget drops what is applied.
-func (p *Paxos) forget() {
-	for place := range p.memory.Accepted {
-		if place < p.memory.Applied {
-			delete(p.memory.Accepted, place)
-		}
-	}
-	for place := range p.memory.Chosen {
-		if place < p.memory.Applied {
-			delete(p.memory.Chosen, place)
-		}
-	}
+// forget discards the applied slots.
+func (m *memory) forget() {
+	maps.DeleteFunc(m.Accepted, func(slot int, _ accepted) bool { return slot < m.Applied })
+	maps.DeleteFunc(m.Chosen, func(slot int, _ command) bool { return slot < m.Applied })
 }
 
-// apply applies what is chosen, in order.
+// apply applies the chosen commands in order.
 func (p *Paxos) apply() {
 	for {
 		c, ok := p.memory.Chosen[p.memory.Applied]
 		if !ok {
 			break
 		}
-		a := p.execute(c)
+		a := p.memory.execute(c)
 		h := fnv.New64a()
-		text, _ := json.Marshal(c) // texts and numbers
+		text, _ := json.Marshal(c) // plain data always marshals
 		fmt.Fprintf(h, "%d %016x %s", p.memory.Applied, p.memory.Hash, text)
 		p.memory.Hash = h.Sum64()
 		p.memory.Applied++
@@ -68,13 +59,13 @@ func (p *Paxos) apply() {
 			p.send(c.From, message{Kind: result, Answer: &a, Boot: c.Boot})
 		}
 	}
-	p.forget()
+	p.memory.forget()
 }
 
-// execute does what a command says.
-func (p *Paxos) execute(c command) member.Answer {
+// execute applies a command to the key-value state.
+func (m *memory) execute(c command) member.Answer {
 	a := member.Answer{ID: c.What.ID, Outcome: member.OK}
-	value, there := p.memory.State[c.What.Key]
+	value, there := m.State[c.What.Key]
 	if there {
 		a.Value = &value
 	}
@@ -85,6 +76,6 @@ func (p *Paxos) execute(c command) member.Answer {
 		a.Outcome = member.Mismatch
 		return a
 	}
-	p.memory.State[c.What.Key] = c.What.Value
+	m.State[c.What.Key] = c.What.Value
 	return a
 }

@@ -10,16 +10,16 @@ import (
 	"github.com/sunder-dev/sunder/targets/member"
 )
 
-// Synod is single-decree Paxos (Lamport, Paxos Made Simple, 2001, section 2) without a log and without a leader: each
-// key is an instance of its own, and whichever member is asked proposes. Paxos chooses a value once; here a proposal is
-// made of the value that was chosen before it, so that keys can change (Rystsov, CASPaxos, 2018).
+// Synod is one member of single-decree Paxos (Lamport, Paxos Made Simple, 2001, section 2), without a log or a leader.
+// Each key is a separate instance, and any member proposes for its own clients. Each proposal is computed from the
+// previously chosen value, so that keys can change (Rystsov, CASPaxos, 2018).
 type Synod struct {
 	id      string
 	names   []string
 	rand    *rand.Rand
 	memory  synodMemory
 	now     int                  // ticks
-	running map[string]*proposal // by key: one at a time
+	running map[string]*proposal // the active proposal of each key
 	waiting map[string][]*proposal
 
 	effects member.Effects
@@ -27,51 +27,50 @@ type Synod struct {
 }
 
 type synodMemory struct {
-	Round uint64              `json:"round"` // the highest that it has begun, or heard of
-	Boot  uint64              `json:"boot"`  // how often it has begun
+	Round uint64              `json:"round"` // the highest round that it has started or seen
+	Boot  uint64              `json:"boot"`  // the number of starts
 	Keys  map[string]acceptor `json:"keys"`
 }
 
-// acceptor is what an acceptor remembers of an instance.
+// acceptor is an acceptor's persistent state for one key.
 type acceptor struct {
-	Promised ballot `json:"promised"` // it accepts nothing below
-	Ballot   ballot `json:"ballot"`   // of what it has accepted
+	Promised ballot `json:"promised"` // it accepts no lower ballot
+	Ballot   ballot `json:"ballot"`   // the ballot of Value
 	Value    decree `json:"value"`
 }
 
-// decree is what a key holds, and the last changes that led to it: a proposer whose ballot was refused finds out by
-// them whether its change was made.
+// A decree is a key's value with the IDs of its latest changes. A proposer whose ballot was refused uses them to find
+// out whether its change took effect anyway.
 type decree struct {
 	There   bool     `json:"there,omitempty"`
 	Text    string   `json:"text,omitempty"`
 	Changes []string `json:"changes,omitempty"`
 }
 
-// mostChanges is how many changes a decree names. A proposer that was overtaken by so many is in doubt.
-const mostChanges = 16
+// maxChanges is the number of changes that a decree lists. A proposer overtaken by that many cannot know its outcome.
+const maxChanges = 16
 
-// proposal is a request that is served, or waits for those before it.
+// A proposal is a request that is active or queued.
 type proposal struct {
 	request  member.Request
-	name     string // of its change
-	since    int    // ticks
+	name     string // the ID of its change
+	since    int    // the tick at which it arrived
 	ballot   ballot
 	promises map[string]acceptor
 	acks     map[string]bool // nil in phase 1
 	answer   member.Answer
-	pause    int      // ticks until it asks again, with a higher ballot
-	tried    int      // ballots
-	sent     bool     // its change, which may have been made
-	after    []string // the changes before it, one for each time that it was sent
+	pause    int      // ticks until it retries with a higher ballot
+	tried    int      // the number of ballots tried
+	sent     bool     // its change was proposed, and may have taken effect
+	after    []string // the preceding change, for each time that it was proposed
 }
 
 // Times, in ticks.
 const (
-	askAgain = 20  // what was lost is asked again, with another ballot
-	patience = 150 // nobody waits for an answer for longer
+	retryAfter = 20  // the minimum time before an unanswered ballot is retried
+	patience   = 150 // the timeout of a request
 )
 
-// synodMessage is what members tell each other.
 type synodMessage struct {
 	Kind   kind     `json:"kind"`
 	Key    string   `json:"key"`
@@ -80,7 +79,7 @@ type synodMessage struct {
 	Value  decree   `json:"value,omitzero"`
 }
 
-// NewSynod returns a member that begins, or begins again with what it remembers.
+// NewSynod returns a member. After a restart, remembered is its persistent state.
 func NewSynod(id string, members []string, seed uint64, remembered json.RawMessage) (*Synod, error) {
 	s := &Synod{
 		id: id, names: slices.Sorted(slices.Values(members)), memory: synodMemory{Keys: map[string]acceptor{}},
@@ -97,14 +96,14 @@ func NewSynod(id string, members []string, seed uint64, remembered json.RawMessa
 	return s, nil
 }
 
-// Status implements [member.Core]. Nobody leads.
+// Status implements [member.Core]. There is no leader.
 func (s *Synod) Status() member.Status { return member.Status{ID: s.id, Role: "acceptor"} }
 
-func (s *Synod) done() member.Effects {
+func (s *Synod) flush() member.Effects {
 	e := s.effects
 	s.effects = member.Effects{}
 	if s.changed {
-		e.Remember, _ = json.Marshal(s.memory) // texts and numbers
+		e.Remember, _ = json.Marshal(s.memory) // plain data always marshals
 		s.changed = false
 	}
 	return e
@@ -120,7 +119,7 @@ func (s *Synod) Tick() member.Effects {
 			s.prepare(key, p)
 		}
 	}
-	return s.done()
+	return s.flush()
 }
 
 // Request implements [member.Core].
@@ -132,10 +131,10 @@ func (s *Synod) Request(r member.Request) member.Effects {
 		s.running[r.Key] = p
 		s.prepare(r.Key, p)
 	}
-	return s.done()
+	return s.flush()
 }
 
-// end answers a request, and begins the next one on its key.
+// end answers the key's active request and starts the next one.
 func (s *Synod) end(key string, a member.Answer) {
 	s.effects.Answers = append(s.effects.Answers, a)
 	delete(s.running, key)
@@ -148,10 +147,10 @@ func (s *Synod) end(key string, a member.Answer) {
 	}
 }
 
-// prepare asks for promises, with a ballot that nobody has used (phase 1a).
+// prepare starts phase 1 with a fresh ballot.
 func (s *Synod) prepare(key string, p *proposal) {
 	if s.now-p.since > patience {
-		a := member.Answer{ID: p.request.ID, Outcome: member.Refused, Why: "no majority promised anything in time"}
+		a := member.Answer{ID: p.request.ID, Outcome: member.Refused, Why: "no majority promised in time"}
 		if p.sent {
 			a.Outcome = member.InDoubt
 		}
@@ -162,23 +161,23 @@ func (s *Synod) prepare(key string, p *proposal) {
 	s.memory.Round++
 	s.changed = true
 	p.ballot = ballot(s.memory.Round*uint64(len(s.names)) + uint64(slices.Index(s.names, s.id)))
-	p.promises, p.acks, p.pause = map[string]acceptor{}, nil, askAgain+s.rand.IntN(askAgain)
+	p.promises, p.acks, p.pause = map[string]acceptor{}, nil, retryAfter+s.rand.IntN(retryAfter)
 	s.toAll(synodMessage{Kind: prepare, Key: key, Ballot: p.ballot})
 }
 
-// toAll sends to all members, itself among them: that is an acceptor like the others.
+// toAll sends m to all members including this one, which is an acceptor too.
 func (s *Synod) toAll(m synodMessage) {
 	for _, name := range s.names {
 		if name != s.id {
 			s.effects.Send = append(s.effects.Send, member.To(name, m))
 		}
 	}
-	s.take(s.id, m)
+	s.handle(s.id, m)
 }
 
 func (s *Synod) reply(to string, m synodMessage) {
 	if to == s.id {
-		s.take(to, m)
+		s.handle(to, m)
 		return
 	}
 	s.effects.Send = append(s.effects.Send, member.To(to, m))
@@ -188,12 +187,12 @@ func (s *Synod) reply(to string, m synodMessage) {
 func (s *Synod) Receive(from string, text json.RawMessage) member.Effects {
 	var m synodMessage
 	if json.Unmarshal(text, &m) == nil && slices.Contains(s.names, from) {
-		s.take(from, m)
+		s.handle(from, m)
 	}
-	return s.done()
+	return s.flush()
 }
 
-func (s *Synod) take(from string, m synodMessage) {
+func (s *Synod) handle(from string, m synodMessage) {
 	s.memory.Round = max(s.memory.Round, uint64(m.Ballot)/uint64(len(s.names)))
 	a, p := s.memory.Keys[m.Key], s.running[m.Key]
 	ours := p != nil && p.ballot == m.Ballot
@@ -209,20 +208,20 @@ func (s *Synod) take(from string, m synodMessage) {
 		s.reply(from, synodMessage{Kind: took, Key: m.Key, Ballot: m.Ballot})
 	case m.Kind == refuse && ours:
 		s.memory.Round = max(s.memory.Round, uint64(m.State.Promised)/uint64(len(s.names)))
-		p.ballot, p.pause = 0, 1+s.rand.IntN(2+min(p.tried, 8)) // so that two proposers do not refuse each other for ever
+		p.ballot, p.pause = 0, 1+s.rand.IntN(2+min(p.tried, 8)) // random backoff avoids duelling proposers
 	case m.Kind == promise && ours && p.acks == nil:
 		if p.promises[from] = m.State; len(p.promises) > len(s.names)/2 {
 			s.propose(m.Key, p)
 		}
 	case m.Kind == took && ours && p.acks != nil:
 		if p.acks[from] = true; len(p.acks) > len(s.names)/2 {
-			s.end(m.Key, p.answer) // chosen
+			s.end(m.Key, p.answer) // the value is chosen
 		}
 	}
 }
 
-// propose makes a value of the one that may have been chosen, and asks to accept it (phase 2a). A read proposes the
-// same value again: until a majority has accepted it, nobody may have been told of it.
+// propose computes a new value from the highest accepted one and starts phase 2. A read re-proposes the same value,
+// because it must not return a value until a majority has accepted it.
 func (s *Synod) propose(key string, p *proposal) {
 	var highest acceptor
 	for _, a := range p.promises {
@@ -234,10 +233,10 @@ func (s *Synod) propose(key string, p *proposal) {
 	value := found
 	p.answer = member.Answer{ID: p.request.ID, Outcome: member.OK}
 	switch {
-	case slices.Contains(found.Changes, p.name): // an earlier ballot of ours made it
-	case p.sent && len(found.Changes) == mostChanges && !containsAll(found.Changes, p.after):
+	case slices.Contains(found.Changes, p.name): // an earlier ballot already made this change
+	case p.sent && len(found.Changes) == maxChanges && !containsAll(found.Changes, p.after):
 		s.end(key, member.Answer{ID: p.request.ID, Outcome: member.InDoubt,
-			Why: "too many others came after it, if it was made"})
+			Why: "too many later changes to tell whether it took effect"})
 		return
 	case p.request.Op == member.Get || p.request.Op == member.CAS && (!found.There || found.Text != p.request.Old):
 		if p.request.Op == member.CAS {
@@ -247,13 +246,13 @@ func (s *Synod) propose(key string, p *proposal) {
 			p.answer.Value = &found.Text
 		}
 	default:
-		before := "" // nothing, which is in no full list
+		before := "" // no predecessor, which a full list never contains
 		if n := len(found.Changes); n > 0 {
 			before = found.Changes[n-1]
 		}
 		p.sent, p.after = true, append(p.after, before)
 		changes := append(slices.Clone(found.Changes), p.name)
-		value = decree{true, p.request.Value, changes[max(0, len(changes)-mostChanges):]}
+		value = decree{true, p.request.Value, changes[max(0, len(changes)-maxChanges):]}
 	}
 	p.acks = map[string]bool{}
 	s.toAll(synodMessage{Kind: accept, Key: key, Ballot: p.ballot, Value: value})

@@ -7,8 +7,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// members is what operators know of who belongs to the cluster: the last change of which they were told that it is
-// committed.
+// members is the operator's view of the membership: the last change known to be committed.
 type members struct {
 	core.Members
 	index uint64
@@ -16,7 +15,7 @@ type members struct {
 
 func (m *members) has(id core.ID) bool { return m.Votes(id) || m.Learns(id) }
 
-// settle notes that a change was committed.
+// settle records a committed membership change.
 func (w *world) settle(index uint64, m core.Members) {
 	if index <= w.members.index {
 		return
@@ -27,7 +26,7 @@ func (w *world) settle(index uint64, m core.Members) {
 	}
 }
 
-// shutDown ends the servers that were removed, after which a new one may come to their place.
+// shutDown stops the removed servers, which frees their slots.
 func (m *members) shutDown(w *world) {
 	for _, n := range w.nodes {
 		if !n.vacant && n.joined && !m.has(n.id) {
@@ -37,21 +36,21 @@ func (m *members) shutDown(w *world) {
 	}
 }
 
-// intent is a change that an operator has in mind, of whoever stands at a place then. He asks one of those that lead,
-// of which there may be several; and some wait for a new leader.
+// An intent is a membership change that an operator wants for the server in a slot. The field ask chooses among the
+// current leaders, of which there may be several.
 type intent struct {
 	place  core.ID
 	remove bool
 	ask    int
 }
 
-func drawIntent(r *rand.Rand, nodes []*node) intent {
+func randomIntent(r *rand.Rand, nodes []*node) intent {
 	return intent{place: core.ID(1 + r.IntN(len(nodes))), remove: r.IntN(2) == 0, ask: r.IntN(60)}
 }
 
-// operate lets an operator try to have his way.
+// operate submits an intent to one of the leaders.
 func (w *world) operate(i intent) {
-	if w.chance(0.7) { // some servers that were removed go on for a while
+	if w.chance(0.7) { // some removed servers keep running for a while
 		w.members.shutDown(w)
 	}
 	leaders := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool {
@@ -63,29 +62,28 @@ func (w *world) operate(i intent) {
 	}
 }
 
-// change asks a leader for the next step of an intent. If nobody stands at the place, a new server with an empty disk
-// starts there, and is to be added as a learner. Otherwise the server is removed, or promoted, or added once more if
-// it is not known to have joined.
+// change asks a leader for the next step of an intent. If the slot is vacant, a new server starts there and is added as
+// a learner. Otherwise the server is removed, promoted, or added again if it is not known to have joined.
 func (w *world) change(asked *node, i intent) {
 	n := w.at(i.place)
 	c := core.Change{Kind: core.Promote, ID: n.id}
 	switch {
-	case i.remove && (n.vacant || len(w.members.Voters) <= w.Nodes-1-w.weather.fewer):
+	case i.remove && (n.vacant || len(w.members.Voters) <= w.Nodes-1-w.profile.fewer):
 		return
 	case n.vacant:
-		c = core.Change{Kind: core.AddLearner, ID: n.settleIn()}
+		c = core.Change{Kind: core.AddLearner, ID: n.replace()}
 	case i.remove:
 		c.Kind = core.Remove
 	case !n.joined:
-		c.Kind = core.AddLearner // once more: it may have been lost
+		c.Kind = core.AddLearner // the first request may have been lost
 	}
 	if err := asked.raft.(builtin).Change(c); err == nil {
 		w.note("an operator has %v %v %v", asked.id, c.Kind, c.ID)
 	}
 }
 
-// settleIn starts a new server at a place, which takes in what the leader sends.
-func (n *node) settleIn() core.ID {
+// replace starts a new server with an empty disk in the slot.
+func (n *node) replace() core.ID {
 	n.id, n.disk = core.NewID(uint16(n.id.Place()), n.id.Incarnation()+1), disk{}
 	n.vacant, n.joined = false, false
 	n.start()

@@ -8,28 +8,27 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// node is a place in the cluster and the server that stands there: its consensus core, its disk, the chain of its log,
-// and what it applied.
+// A node is a slot in the cluster and its current server: the core, the disk, the log's hashes and the applied state.
 type node struct {
 	id     core.ID
 	world  *world
-	vacant bool   // nobody has stood here yet, or who did was removed
-	joined bool   // it has been a member, or is one
+	vacant bool   // the slot was never used, or its server was removed
+	joined bool   // the server is or has been a member
 	raft   Server // nil while crashed
 	paused bool
 	disk   disk
 	boots  uint64
 
 	chain   chain
-	applied uint64 // index up to which entries were applied, and the hash that this led to
+	applied uint64 // the last applied index; sum is the hash of the state there
 	sum     uint64
-	reads   map[uint64]uint64 // pending reads: the index that they must not miss
+	reads   map[uint64]uint64 // by ID, the lowest index that each pending read must observe
 
 	wasLeader bool
 	wasTerm   uint64
 }
 
-// disk keeps what is synced apart from what is only written.
+// A disk separates synced from unsynced writes.
 type disk struct {
 	core.Stored
 	unsynced []func(*core.Stored)
@@ -44,7 +43,7 @@ func (d *disk) sync() {
 	d.unsynced = nil
 }
 
-// crash keeps a part of what was written since the last sync, as a torn write does.
+// crash keeps a random prefix of the unsynced writes, like a torn write.
 func (d *disk) crash(r *rand.Rand) {
 	d.unsynced = d.unsynced[:r.IntN(len(d.unsynced)+1)]
 	d.sync()
@@ -68,15 +67,15 @@ func (n *node) start() {
 		HeartbeatTicks: 3,
 		ElectionTicks:  12,
 		MaxEntries:     1 + w.rand.IntN(8),
-		MaxBytes:       w.weather.maxBytes,
-		PreVote:        w.weather.preVote,
-		CheckQuorum:    w.weather.checkQuorum,
+		MaxBytes:       w.profile.maxBytes,
+		PreVote:        w.profile.preVote,
+		CheckQuorum:    w.profile.checkQuorum,
 		Rand:           rand.New(rand.NewPCG(w.seed, n.boots<<32|uint64(n.id))),
 		bugs:           w.Bugs,
 		snapshot:       func() Snapshot { return n.disk.Snapshot },
 	})
 	if err != nil {
-		panic(fmt.Sprintf("a server cannot start from what it has stored: %v", err))
+		panic(fmt.Sprintf("a server cannot start from its stored state: %v", err))
 	}
 	n.raft, n.paused, n.wasLeader = raft, false, false
 	n.reads = map[uint64]uint64{}
@@ -94,8 +93,8 @@ func (n *node) crash(when string) {
 	n.raft = nil
 }
 
-// do lets the core act, carries out what it hands out, in order, and checks the properties. A
-// node may crash at each point in between.
+// do calls act, then carries out the core's output in order and checks the properties. The node may crash between any
+// two stages.
 func (n *node) do(act func()) {
 	w := n.world
 	act()
@@ -106,7 +105,7 @@ func (n *node) do(act func()) {
 			return
 		}
 		crash := -1
-		if w.chance(w.weather.crash / 5) {
+		if w.chance(w.profile.crash / 5) {
 			crash = w.rand.IntN(4)
 		}
 		n.store(&rd)
@@ -182,20 +181,15 @@ func (n *node) apply(rd *Ready) {
 			w.served++
 		}
 		if delete(n.reads, read.ID); known && read.Index < must {
-			w.fail(
-				"Read Freshness",
-				"%v serves a read at index %d; index %d was committed before the read was asked for",
-				n.id,
-				read.Index,
-				must,
-			)
+			w.fail("Read Freshness", "%v serves a read at index %d; index %d was committed before the read began", n.id,
+				read.Index, must)
 		}
 	}
 	compacter, compacts := n.raft.(Compacter)
-	if compacts && n.applied >= n.disk.Snapshot.Index+w.weather.snapshotEvery {
+	if compacts && n.applied >= n.disk.Snapshot.Index+w.profile.snapshotEvery {
 		s, held := compacter.Snapshot(n.applied, binary.BigEndian.AppendUint64(nil, n.sum))
 		if !held {
-			return // a planted bug truncated what was applied
+			return // a planted bug truncated applied entries
 		}
 		n.disk.write(func(d *core.Stored) {
 			drop := 0
@@ -205,6 +199,6 @@ func (n *node) apply(rd *Ready) {
 			d.Snapshot, d.Entries = s, d.Entries[drop:]
 		})
 		n.disk.sync()
-		compacter.Compact(s, w.weather.keep, w.weather.keepBytes)
+		compacter.Compact(s, w.profile.keep, w.profile.keepBytes)
 	}
 }

@@ -23,7 +23,7 @@ func newChain(s core.Stored) chain {
 	return c
 }
 
-// snapshotSum reads the hash at the snapshot's index: it is all of the state there is.
+// snapshotSum returns a snapshot's hash, which is the whole state of the simulated application.
 func snapshotSum(s core.Snapshot) uint64 {
 	if s.Index == 0 {
 		return 0
@@ -46,7 +46,7 @@ func (c *chain) extend(e core.Entry) uint64 {
 	return sum
 }
 
-// entrySum is the hash of an entry and, by their hash, all entries before it.
+// entrySum chains an entry onto the hash of the entries before it.
 func entrySum(before uint64, e core.Entry) uint64 {
 	h := fnv.New64a()
 	var head [24]byte
@@ -61,25 +61,19 @@ func entrySum(before uint64, e core.Entry) uint64 {
 	return h.Sum64()
 }
 
-// checkApplied asserts State Machine Safety on what a node has really applied: it is what was
-// committed at that index.
+// checkApplied asserts State Machine Safety: a node's applied state equals the committed state at that index.
 func (n *node) checkApplied() {
 	w := n.world
 	if n.applied > w.ledger.committed() {
-		w.fail("State Machine Safety", "%v applies index %d, which nobody committed", n.id, n.applied)
+		w.fail("State Machine Safety", "%v applies index %d, which was never committed", n.id, n.applied)
 	} else if w.ledger.commits[n.applied-1].sum != n.sum {
-		w.fail(
-			"State Machine Safety",
-			"%v is in another state after index %d than what was committed leads to",
-			n.id,
-			n.applied,
-		)
+		w.fail("State Machine Safety", "the state of %v after index %d differs from the committed state", n.id, n.applied)
 	}
 }
 
-// ledger remembers, outside of all nodes, what once held and must hold for good.
+// The ledger is a global record of the facts that must stay true for the rest of the run.
 type ledger struct {
-	leaders map[uint64]core.ID         // of each term
+	leaders map[uint64]core.ID         // by term
 	entries map[[2]uint64]uint64       // chain hash of each (index, term) ever stored
 	commits []struct{ sum, by uint64 } // commits[i] is index i+1: its hash, and the term that committed it
 }
@@ -107,8 +101,8 @@ func (n *node) checkLeader() {
 	}
 	w.note("%v leads term %d", n.id, s.Term)
 	n.wasLeader, n.wasTerm = true, s.Term
-	if w.weather.change > 0 && w.chance(0.3) {
-		w.change(n, drawIntent(w.rand, w.nodes))
+	if w.profile.change > 0 && w.chance(0.3) {
+		w.change(n, randomIntent(w.rand, w.nodes))
 	}
 	for i := w.ledger.committed(); i > 0; i-- {
 		if w.ledger.commits[i-1].by < s.Term {
@@ -127,7 +121,7 @@ func (n *node) mustHold(i uint64) {
 	}
 }
 
-// checkLog asserts Leader Append-Only and Log Matching on what is new.
+// checkLog asserts Leader Append-Only and Log Matching for new entries.
 func (n *node) checkLog(rd *Ready) {
 	w := n.world
 	if rd.Snapshot != nil {
@@ -142,21 +136,17 @@ func (n *node) checkLog(rd *Ready) {
 		for _, e := range rd.Entries {
 			sum := n.chain.extend(e)
 			if known, ok := w.ledger.entries[[2]uint64{e.Index, e.Term}]; ok && known != sum {
-				w.fail(
-					"Log Matching",
-					"%v stores an entry of index %d and term %d; another log with this entry has other entries before it",
-					n.id,
-					e.Index,
-					e.Term,
-				)
+				w.fail("Log Matching",
+					"%v stores an entry of index %d and term %d; another log with this entry has other entries before it", n.id,
+					e.Index, e.Term)
 			}
 			w.ledger.entries[[2]uint64{e.Index, e.Term}] = sum
 		}
 	}
 }
 
-// checkCommits asserts State Machine Safety, and Leader Completeness where a leader is there
-// already. It is called once what the node did is stored: before, nothing was promised.
+// checkCommits asserts State Machine Safety, and Leader Completeness for the current leaders. It runs after the node
+// has stored its state, because nothing is promised before that.
 func (n *node) checkCommits() {
 	w, status := n.world, n.raft.Status()
 	for i := n.chain.base; i <= status.Committed; i++ {
@@ -166,13 +156,8 @@ func (n *node) checkCommits() {
 		}
 		if i <= w.ledger.committed() {
 			if w.ledger.commits[i-1].sum != sum {
-				w.fail(
-					"State Machine Safety",
-					"%v commits another entry at index %d than was committed in term %d",
-					n.id,
-					i,
-					w.ledger.commits[i-1].by,
-				)
+				w.fail("State Machine Safety", "%v commits another entry at index %d than was committed in term %d", n.id, i,
+					w.ledger.commits[i-1].by)
 			}
 			continue
 		}

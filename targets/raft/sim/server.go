@@ -6,67 +6,68 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// What servers store and say is in the words of the built-in core.
+// Servers use the storage types of the built-in core.
 type (
-	// ID is a server: of the first at each place it is the number of the place, from 1.
+	// ID identifies a server. The initial servers are numbered from 1.
 	ID = core.ID
-	// Entry is one record of the log. Its index is from 1, without gaps.
+	// Entry is one record of the log. Indexes start at 1 and have no gaps.
 	Entry = core.Entry
-	// HardState is the term, and who was voted for in it.
+	// HardState is the current term and the vote in it.
 	HardState = core.HardState
-	// Snapshot is the application's state at an index. Its data are the simulation's.
+	// Snapshot is the application's state at an index. The simulation supplies its data.
 	Snapshot = core.Snapshot
-	// Stored is what a server finds when it starts.
+	// Stored is the content of a server's stable storage at startup.
 	Stored = core.Stored
-	// ReadState says that a read is served once so much is applied.
+	// ReadState allows a read to be served once an index is applied.
 	ReadState = core.ReadState
 )
 
-// Server is a consensus core that can be simulated: the built-in one, or any other that follows Raft. It must have no
-// clock, disk, network or goroutine of its own, and must take all its randomness from its [Boot]; otherwise, a seed
-// does not replay. It may also be a [Reader], a [Compacter] or a [Mover].
+// A Server is a Raft implementation under simulation. It must have no clock, disk, network or goroutine of its own, and
+// must take all randomness from its [Boot], or seeds will not replay. It may also implement [Reader], [Compacter] and
+// [Mover].
 type Server interface {
-	// Tick lets a unit of time pass.
+	// Tick advances the logical clock by one tick.
 	Tick()
-	// Step takes in a message.
+	// Step handles a message.
 	Step(m Message)
 	// Propose asks for a command to be replicated. Servers that do not lead may ignore it.
 	Propose(data []byte)
-	// Ready returns what is to be done, once: it is done by the next call of any method, or the server has crashed.
+	// Ready returns the pending work exactly once. The simulation finishes it, or crashes the server, before the next
+	// call.
 	Ready() Ready
 	Status() Status
 }
 
-// Reader is a server of which linearizable reads can be asked, which it serves by [Ready.Reads].
+// A Reader is a server that supports linearizable reads. It releases them through [Ready.Reads].
 type Reader interface{ Read(id uint64) }
 
-// Compacter is a server whose log can be cut behind a snapshot.
+// A Compacter is a server that supports log compaction.
 type Compacter interface {
-	// Snapshot makes one of the state at an index that was applied; false if the server does not have that any more.
+	// Snapshot wraps the state at an applied index in a snapshot. It reports false if the log no longer has that index.
 	Snapshot(index uint64, data []byte) (s Snapshot, held bool)
-	// Compact cuts the log behind a snapshot that is stored, but for so many entries, which weigh so many bytes at the
-	// most (0 is any).
+	// Compact discards the entries that the stored snapshot s covers, except for the last keep of them, limited to
+	// keepBytes unless that is 0.
 	Compact(s Snapshot, keep uint64, keepBytes int)
 }
 
-// Mover is a server that can be asked to hand leadership over.
+// A Mover is a server that supports leadership transfer.
 type Mover interface {
-	// Transfer returns to whom it does; 0 if it does not.
+	// Transfer starts a transfer and returns its recipient, or 0 if it refuses.
 	Transfer() ID
 }
 
-// Message is on its way from one server to another. What it says is the servers' business.
+// A Message travels between servers.
 type Message struct {
 	From, To ID
-	Body     any // read by servers of the same kind only
+	Body     any // opaque to the simulation
 }
 
-// Ready is what is to be done, in this order: HardState, Snapshot and Entries are stored, and synced; then Messages are
-// sent; then what is Committed is applied, and Reads are served.
+// Ready is a server's output. The simulation stores and syncs HardState, Snapshot and Entries, then sends Messages,
+// then applies Committed and serves Reads.
 type Ready struct {
 	HardState *HardState // nil if unchanged
-	Snapshot  *Snapshot  // from the leader, in the place of state and log; or nil
-	Entries   []Entry    // what follows the first of them in the log is replaced
+	Snapshot  *Snapshot  // from the leader, replacing the state and the log; or nil
+	Entries   []Entry    // they replace the log from the first one's index on
 	Messages  []Message
 	Committed []Entry
 	Reads     []ReadState
@@ -78,22 +79,22 @@ func (r *Ready) empty() bool {
 		len(r.Reads) == 0
 }
 
-// Status is how a server fares.
+// Status is the state that a server reports.
 type Status struct {
 	Leads     bool
 	Term      uint64
-	Committed uint64 // index up to which it knows entries to be committed
+	Committed uint64 // the commit index
 }
 
-// Boot is what a server starts with.
+// Boot is the configuration and stored state with which a server starts.
 type Boot struct {
 	ID    ID
-	Peers []ID // those that the cluster began with, this one included
-	// Stored is what it has on its disk. It has restarted if that is not empty.
+	Peers []ID // the initial members
+	// Stored is the content of the server's disk. It is empty at the first start.
 	Stored Stored
-	// HeartbeatTicks and ElectionTicks are its times; an election timeout is drawn between the latter and twice as much.
+	// HeartbeatTicks is the heartbeat interval. Election timeouts are random, between ElectionTicks and twice that.
 	HeartbeatTicks, ElectionTicks int
-	// MaxEntries and MaxBytes bound the entries of one message; MaxBytes 0 does not.
+	// MaxEntries and MaxBytes limit the entries of one message. A MaxBytes of 0 means no limit.
 	MaxEntries, MaxBytes int
 	PreVote, CheckQuorum bool
 	Rand                 *rand.Rand
@@ -102,7 +103,7 @@ type Boot struct {
 	snapshot func() Snapshot
 }
 
-// builtin is the core of the built-in Raft as a server. It has more than others: its members can be changed.
+// builtin adapts the built-in core to [Server]. Only this server supports membership changes.
 type builtin struct{ *core.Raft }
 
 func newBuiltin(b Boot) (Server, error) {
@@ -119,7 +120,6 @@ func (b builtin) Propose(data []byte) { b.Raft.Propose(data) }
 
 func (b builtin) Read(id uint64) { b.Raft.Read(id) }
 
-// It can do all that can be asked for.
 var _ interface {
 	Server
 	Reader

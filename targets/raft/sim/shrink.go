@@ -7,9 +7,9 @@ import (
 	"github.com/sunder-dev/sunder/checkers/ddmin"
 )
 
-// Shrink returns options under which a seed breaks the same property as under o, with as little as possible: fewer
-// nodes, a network that loses nothing, and only faults and calls of which none can be left out. It returns the
-// violation of that smaller run, or nil if nothing is broken under o.
+// Shrink minimizes a failing run. It looks for options under which the seed violates the same property with fewer
+// nodes, a reliable network, and a minimal set of faults and calls. It returns them with the smaller run's violation,
+// which is nil if the seed passes under o.
 func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 	first := Run(seed, o)
 	if first == nil {
@@ -21,7 +21,7 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 	}
 	o.Nodes = cmp.Or(o.Nodes, defaultNodes)
 	smaller := o
-	smaller.Steps = simulate(seed, o).now // a run that takes longer with fewer nodes is no smaller one
+	smaller.Steps = simulate(seed, o).now // a run with fewer nodes counts as smaller only if it is no longer
 	for smaller.Nodes = 1; smaller.Nodes < o.Nodes; smaller.Nodes++ {
 		if breaks(smaller) {
 			o = smaller
@@ -32,13 +32,13 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 	if smaller.Reliable = true; breaks(smaller) {
 		o = smaller
 	}
-	// What is left out changes no other fate, so that the numbers stay what they are.
+	// Omitting an event does not change the others, so their numbers are stable.
 	w := simulate(seed, o)
 	o.Steps = max(w.now, 1)
 	without := func(keep []int) Options {
 		few := o
 		few.Without = make(map[int]bool)
-		for i := range w.meant {
+		for i := range w.events {
 			few.Without[i+1] = true
 		}
 		for _, i := range keep {
@@ -46,7 +46,7 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 		}
 		return few
 	}
-	o = without(ddmin.Minimize(ctx, w.meant, func(keep []int) bool { return breaks(without(keep)) }))
+	o = without(ddmin.Minimize(ctx, w.events, func(keep []int) bool { return breaks(without(keep)) }))
 	o.Trace = true
 	return o, Run(seed, o)
 }

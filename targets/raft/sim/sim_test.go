@@ -73,15 +73,15 @@ func TestShrink(t *testing.T) {
 			require.NotNil(t, v)
 			require.Equal(t, whole.violation.Property, v.Property)
 			left := simulate(s, small)
-			kept := left.meant
+			kept := left.events
 			for n := range small.Without {
-				if n <= left.meant {
+				if n <= left.events {
 					kept--
 				}
 			}
-			t.Logf("%d nodes, %d ticks and %d faults and calls became %d, %d and %d\n%v", 5, whole.now, whole.meant, small.Nodes, left.now, kept, v)
-			require.Less(t, kept, max(whole.meant/3, 8))
-			for n := 1; n <= left.meant; n++ {
+			t.Logf("%d nodes, %d ticks and %d faults and calls became %d, %d and %d\n%v", 5, whole.now, whole.events, small.Nodes, left.now, kept, v)
+			require.Less(t, kept, max(whole.events/3, 8))
+			for n := 1; n <= left.events; n++ {
 				if small.Without[n] {
 					continue
 				}

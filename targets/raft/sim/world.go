@@ -1,9 +1,12 @@
-// Package sim runs a whole cluster of [Server]s, of the built-in Raft or of any other core, in one goroutine against a
-// virtual clock, a network that loses, delays, duplicates, reorders and partitions, and disks that lose what was
-// not synced when a node crashes. One seed decides everything, so a run replays exactly.
+// Package sim is a deterministic simulator for Raft implementations. It is meant for users: implement [Server], set
+// [Options.New], and call [Run] or [Search]. By default it simulates the built-in Raft.
 //
-// After every step it asserts the five properties that the Raft paper guarantees (Figure 3), that
-// no read is stale (§8), and at the end that the healed cluster makes progress.
+// A whole cluster runs in one goroutine on a virtual clock. The network drops, delays, duplicates, reorders and
+// partitions messages, and disks lose unsynced writes in a crash. One seed decides everything, so a run replays
+// exactly.
+//
+// After every step, the simulator asserts the five properties of the Raft paper's Figure 3, and that no read is stale
+// (§8). At the end it heals the cluster and requires progress.
 package sim
 
 import (
@@ -21,21 +24,21 @@ const (
 	defaultSteps = 4000
 )
 
-// Options say what is simulated. The zero values of the counts mean the defaults.
+// Options configures a simulation. By default it has 5 nodes and 4000 steps.
 type Options struct {
 	Nodes int
-	Steps int // of virtual time, in ticks
-	// New returns what makes the servers of one simulation; nil is the built-in Raft. It is called anew for each, so that
-	// what servers share begins anew too.
+	Steps int // the length of the run, in ticks
+	// New returns the constructor of the servers, and is nil for the built-in Raft. It is called once per simulation,
+	// so that any state that the servers share starts fresh.
 	New func(seed uint64) func(Boot) (Server, error)
 	// Bugs are planted in the built-in Raft.
 	Bugs core.Bugs
-	// SyncLate plants the mistake of sending before syncing: what was promised may be lost.
+	// SyncLate plants the bug of sending before syncing, so that acknowledged state can be lost.
 	SyncLate bool
-	// Reliable lets the network lose and duplicate nothing.
+	// Reliable turns off the loss and duplication of messages.
 	Reliable bool
-	// Without lists what must not happen, by its number, from 1, in the order of the run: cuts, crashes, pauses, heals,
-	// commands, reads, and what operators ask for. See [Shrink].
+	// Without suppresses events by number. Cuts, crashes, pauses, heals, commands, reads and operator requests are
+	// numbered from 1 in the order in which they occur. See [Shrink].
 	Without map[int]bool
 	// Trace keeps the last events for [Violation.Trace].
 	Trace bool
@@ -50,7 +53,7 @@ type Violation struct {
 	Trace    []string
 }
 
-// Error names the seed, so that the run can be told again.
+// Error describes the violation, including the seed that replays it.
 func (v *Violation) Error() string {
 	text := fmt.Sprintf("seed %d, tick %d: %s: %s", v.Seed, v.Tick, v.Property, v.Detail)
 	if len(v.Trace) > 0 {
@@ -72,37 +75,37 @@ func simulate(seed uint64, o Options) *world {
 		w.step(true)
 	}
 	if w.violation == nil && len(o.Bugs) == 0 && !o.SyncLate {
-		w.calmDown()
+		w.checkProgress()
 	}
 	return w
 }
 
-// weather is how hostile a run is. It is drawn once a seed, so that some runs have no partitions
-// at all and others hardly a quiet moment ("swarm testing").
-type weather struct {
-	loss, duplicate     float64 // of messages
-	delay               int     // at most, in ticks
-	partition, crash    float64 // a tick
+// A profile holds a run's fault rates and settings. It is randomized once per seed, so that some runs have no
+// partitions and others hardly a quiet moment (swarm testing).
+type profile struct {
+	loss, duplicate     float64 // probabilities per message
+	delay               int     // the maximum, in ticks
+	partition, crash    float64 // these and the following rates are probabilities per tick
 	pause, heal         float64
 	propose, read       float64
 	snapshotEvery, keep uint64
-	transfer            float64 // of leadership, a tick
-	change              float64 // of members, a tick
-	fewer               int     // voters than at first are left by operators
-	// Of the nodes' configuration.
+	transfer            float64 // leadership transfers
+	change              float64 // membership changes
+	fewer               int     // how far operators may shrink the set of voters
+	// The nodes' configuration.
 	preVote, checkQuorum bool
-	// What an Append, and what is kept behind a snapshot, may weigh; 0 is anything.
+	// The size limits of an Append and of the entries kept after compaction. 0 means no limit.
 	maxBytes, keepBytes int
 }
 
-func drawWeather(r *rand.Rand) weather {
+func randomProfile(r *rand.Rand) profile {
 	some := func(p, most float64) float64 {
 		if r.Float64() < p {
 			return r.Float64() * most
 		}
 		return 0
 	}
-	return weather{
+	return profile{
 		loss: some(0.5, 0.2), duplicate: some(0.5, 0.1), delay: 1 + r.IntN(1+r.IntN(12)),
 		partition: some(0.8, 0.02), crash: some(0.8, 0.01), pause: some(0.5, 0.01), heal: 0.005 + r.Float64()*0.03,
 		propose: 0.02 + some(0.7, 0.4), read: 0.02 + some(0.7, 0.3),
@@ -117,54 +120,54 @@ func drawWeather(r *rand.Rand) weather {
 type world struct {
 	Options
 	seed uint64
-	rand *rand.Rand // of the network, the clocks and the disks
-	// fate decides what happens when. For one seed it is asked the same questions in every run, whatever the nodes
-	// do. So leaving one event out changes none of the others.
-	fate    *rand.Rand
-	meant   int // what fate and the clients had in mind so far
-	weather weather
-	now     int
-	nodes   []*node // nodes[i] stands at place i+1; the last place is vacant at first
-	members members // as the operators of the cluster know them
-	flying  []flight
-	cut     map[link]bool
-	ledger  ledger
-	command uint64
-	served  int // reads
+	rand *rand.Rand // for the network, the clocks and the disks
+	// schedule decides which events happen and when. Its sequence of calls does not depend on what the nodes do, so
+	// omitting one event changes none of the others.
+	schedule *rand.Rand
+	events   int // the number of events scheduled so far
+	profile  profile
+	now      int
+	nodes    []*node // nodes[i] has slot i+1; the last slot starts vacant
+	members  members // as the operator knows them
+	flying   []flight
+	cut      map[link]bool
+	ledger   ledger
+	command  uint64
+	served   int // the number of reads served
 
 	newServer func(Boot) (Server, error)
-	reads     bool // can be asked of these servers
+	reads     bool // the servers implement Reader
 
 	violation *Violation
 	trace     []string
 }
 
-type link struct{ from, to core.ID } // of places
+type link struct{ from, to core.ID } // between slots
 
-// flight is a message on its way.
+// A flight is a message in transit.
 type flight struct {
 	due int
 	m   Message
 }
 
 func newWorld(seed uint64, o Options) *world {
-	fate := rand.New(rand.NewPCG(seed, 0xfa7e))
+	schedule := rand.New(rand.NewPCG(seed, 0xfa7e))
 	w := &world{
-		Options: o,
-		seed:    seed,
-		rand:    rand.New(rand.NewPCG(seed, 0x5eed)),
-		fate:    fate,
-		weather: drawWeather(fate),
-		cut:     map[link]bool{},
-		ledger:  newLedger(),
+		Options:  o,
+		seed:     seed,
+		rand:     rand.New(rand.NewPCG(seed, 0x5eed)),
+		schedule: schedule,
+		profile:  randomProfile(schedule),
+		cut:      map[link]bool{},
+		ledger:   newLedger(),
 	}
 	w.newServer = newBuiltin
 	if o.New != nil {
 		w.newServer = o.New(seed)
-		w.weather.change = 0 // changes of members are the built-in Raft's
+		w.profile.change = 0 // only the built-in Raft supports membership changes
 	}
 	if o.Reliable {
-		w.weather.loss, w.weather.duplicate = 0, 0
+		w.profile.loss, w.profile.duplicate = 0, 0
 	}
 	for i := range o.Nodes + 1 {
 		n := &node{id: core.ID(i + 1), world: w, vacant: i == o.Nodes, joined: true}
@@ -174,39 +177,39 @@ func newWorld(seed uint64, o Options) *world {
 			w.members.Voters = append(w.members.Voters, n.id)
 		}
 	}
-	// What these servers cannot do is not asked of them.
+	// Turn off the requests that these servers do not support.
 	if _, ok := w.nodes[0].raft.(Mover); !ok {
-		w.weather.transfer = 0
+		w.profile.transfer = 0
 	}
 	if _, w.reads = w.nodes[0].raft.(Reader); !w.reads {
-		w.weather.read = 0
+		w.profile.read = 0
 	}
 	return w
 }
 
-// step lets one tick pass: weather, clients, clocks, deliveries.
+// step simulates one tick: faults, client requests, clocks, and message delivery.
 func (w *world) step(hostile bool) {
 	w.now++
 	if hostile {
-		w.misfortune()
+		w.injectFaults()
 	}
-	if w.fated(w.weather.propose) {
-		if n := w.any(); w.happens() {
+	if w.scheduled(w.profile.propose) {
+		if n := w.randomNode(); w.happens() {
 			w.propose(n)
 		}
 	}
-	if w.fated(w.weather.read) {
-		if n := w.any(); w.happens() {
+	if w.scheduled(w.profile.read) {
+		if n := w.randomNode(); w.happens() {
 			w.read(n)
 		}
 	}
-	if w.fated(w.weather.transfer) {
-		if n := w.any(); w.happens() && n.runs() {
+	if w.scheduled(w.profile.transfer) {
+		if n := w.randomNode(); w.happens() && n.runs() {
 			n.do(func() { w.transfer(n) })
 		}
 	}
-	if w.fated(w.weather.change) {
-		if i := drawIntent(w.fate, w.nodes); w.happens() {
+	if w.scheduled(w.profile.change) {
+		if i := randomIntent(w.schedule, w.nodes); w.happens() {
 			w.operate(i)
 		}
 	}
@@ -220,37 +223,37 @@ func (w *world) step(hostile bool) {
 
 func (w *world) chance(p float64) bool { return p > 0 && w.rand.Float64() < p }
 
-func (w *world) fated(p float64) bool { return p > 0 && w.fate.Float64() < p }
+func (w *world) scheduled(p float64) bool { return p > 0 && w.schedule.Float64() < p }
 
-// happens numbers what was meant to happen, and says whether it may.
+// happens numbers a scheduled event, and reports whether Without allows it.
 func (w *world) happens() bool {
-	w.meant++
-	return !w.Without[w.meant]
+	w.events++
+	return !w.Without[w.events]
 }
 
 func (w *world) at(id core.ID) *node { return w.nodes[id.Place()-1] }
 
-// any draws one of the servers that there are.
-func (w *world) any() *node {
-	lot := w.fate.IntN(840) // the same draw whoever there is, and fair for up to eight
+// randomNode picks one of the existing servers.
+func (w *world) randomNode() *node {
+	lot := w.schedule.IntN(840) // independent of the number of servers, and uniform for up to eight
 	there := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.vacant })
 	return there[lot%len(there)]
 }
 
-func (w *world) misfortune() {
-	if w.fated(w.weather.partition) {
+func (w *world) injectFaults() {
+	if w.scheduled(w.profile.partition) {
 		if cut := w.partition(); w.happens() {
 			w.cut = cut
 			w.note("network cut: %d links", len(w.cut))
 		}
 	}
-	if w.fated(w.weather.crash) {
+	if w.scheduled(w.profile.crash) {
 		victims := 1
-		if w.fated(0.2) {
+		if w.scheduled(0.2) {
 			victims = len(w.nodes)
 		}
 		for range victims {
-			n, atOnce := w.any(), w.fated(0.3)
+			n, atOnce := w.randomNode(), w.scheduled(0.3)
 			if !w.happens() {
 				continue
 			}
@@ -260,13 +263,13 @@ func (w *world) misfortune() {
 			}
 		}
 	}
-	if w.fated(w.weather.pause) {
-		if n := w.any(); w.happens() {
+	if w.scheduled(w.profile.pause) {
+		if n := w.randomNode(); w.happens() {
 			n.paused = true
 			w.note("%v pauses", n.id)
 		}
 	}
-	if w.fated(w.weather.heal) && w.happens() {
+	if w.scheduled(w.profile.heal) && w.happens() {
 		w.cut = map[link]bool{}
 		w.note("network heals")
 	}
@@ -281,24 +284,24 @@ func (w *world) misfortune() {
 	}
 }
 
-// partition draws a cut by one of the shapes that nemeses use: one node, two sides, one way, at random.
+// partition returns a random cut: an isolated node, two halves, a one-way cut, or random links.
 func (w *world) partition() map[link]bool {
 	side := func(from, to core.ID) bool { return false }
-	switch w.fate.IntN(4) {
+	switch w.schedule.IntN(4) {
 	case 0:
-		lonely := w.any().id.Place()
-		side = func(from, to core.ID) bool { return from == lonely || to == lonely }
+		isolated := w.randomNode().id.Place()
+		side = func(from, to core.ID) bool { return from == isolated || to == isolated }
 	case 1:
 		left := map[core.ID]bool{}
-		for _, i := range w.fate.Perm(len(w.nodes))[:len(w.nodes)/2] {
+		for _, i := range w.schedule.Perm(len(w.nodes))[:len(w.nodes)/2] {
 			left[core.ID(i+1)] = true
 		}
 		side = func(from, to core.ID) bool { return left[from] != left[to] }
 	case 2:
-		deaf := w.any().id.Place()
+		deaf := w.randomNode().id.Place()
 		side = func(_, to core.ID) bool { return to == deaf }
 	case 3:
-		side = func(core.ID, core.ID) bool { return w.fated(0.3) }
+		side = func(core.ID, core.ID) bool { return w.scheduled(0.3) }
 	}
 	cut := map[link]bool{}
 	for _, a := range w.nodes {
@@ -311,7 +314,7 @@ func (w *world) partition() map[link]bool {
 	return cut
 }
 
-// propose lets a client send a command to a node; only leaders take it.
+// propose sends a client's command to a node. Only a leader accepts it.
 func (w *world) propose(n *node) {
 	if !n.runs() {
 		return
@@ -322,14 +325,14 @@ func (w *world) propose(n *node) {
 	n.do(func() { n.raft.Propose(data) })
 }
 
-// transfer lets an operator ask a node to hand leadership over.
+// transfer asks a node to transfer leadership.
 func (w *world) transfer(n *node) {
 	if to := n.raft.(Mover).Transfer(); to != core.None {
 		w.note("%v hands leadership over to %v", n.id, to)
 	}
 }
 
-// read lets a client ask a node for a linearizable read.
+// read asks a node for a linearizable read.
 func (w *world) read(n *node) {
 	if !n.runs() {
 		return
@@ -342,15 +345,15 @@ func (w *world) read(n *node) {
 }
 
 func (w *world) transmit(m Message) {
-	if w.chance(w.weather.loss) {
+	if w.chance(w.profile.loss) {
 		return
 	}
 	copies := 1
-	if w.chance(w.weather.duplicate) {
+	if w.chance(w.profile.duplicate) {
 		copies = 2
 	}
 	for range copies {
-		w.flying = append(w.flying, flight{w.now + w.rand.IntN(w.weather.delay), m})
+		w.flying = append(w.flying, flight{w.now + w.rand.IntN(w.profile.delay), m})
 	}
 }
 
@@ -361,8 +364,8 @@ func (w *world) deliver() {
 		to := w.at(f.m.To)
 		switch {
 		case w.cut[link{f.m.From.Place(), f.m.To.Place()}] || to.raft == nil || to.id != f.m.To:
-			// lost
-		case f.due > w.now || to.paused: // a paused process finds its mail later
+			// The message is lost.
+		case f.due > w.now || to.paused: // a paused process receives its messages later
 			later = append(later, f)
 		default:
 			due = append(due, f.m)
@@ -370,7 +373,7 @@ func (w *world) deliver() {
 	}
 	w.flying = later
 	if len(later) > 20_000 {
-		w.fail("Progress", "%d messages are under way: nodes answer each other in circles", len(later))
+		w.fail("Progress", "%d messages are in flight: the nodes reply to each other endlessly", len(later))
 	}
 	w.rand.Shuffle(len(due), func(i, j int) { due[i], due[j] = due[j], due[i] })
 	for _, m := range due {
@@ -380,12 +383,12 @@ func (w *world) deliver() {
 	}
 }
 
-// calmDown heals everything and demands progress: first that all nodes apply the same, although
-// nothing new comes, then that a new command is applied everywhere, then that reads are served.
-func (w *world) calmDown() {
+// checkProgress heals everything and requires, in turn, that all nodes catch up without new commands, that a new
+// command is applied everywhere, and that reads are served.
+func (w *world) checkProgress() {
 	w.cut = map[link]bool{}
-	w.weather.loss, w.weather.duplicate, w.weather.crash = 0, 0, 0
-	w.weather.delay, w.weather.propose, w.weather.read, w.weather.change = 1, 0, 0, 0
+	w.profile.loss, w.profile.duplicate, w.profile.crash = 0, 0, 0
+	w.profile.delay, w.profile.propose, w.profile.read, w.profile.change = 1, 0, 0, 0
 	for _, n := range w.nodes {
 		n.paused = false
 		if n.raft == nil && !n.vacant {
@@ -394,7 +397,7 @@ func (w *world) calmDown() {
 	}
 	everywhere := func(ok func(*node) bool) func() bool {
 		return func() bool {
-			w.members.shutDown(w) // those that are none any more
+			w.members.shutDown(w) // stop the removed servers
 			return !slices.ContainsFunc(w.nodes, func(n *node) bool { return w.members.has(n.id) && !n.vacant && !ok(n) })
 		}
 	}
@@ -402,18 +405,18 @@ func (w *world) calmDown() {
 		"all nodes apply what is committed",
 		everywhere(func(n *node) bool { return n.applied == w.ledger.committed() }),
 	)
-	w.weather.propose = 0.2
+	w.profile.propose = 0.2
 	goal := w.ledger.committed() + 1
 	w.await("a new command is applied everywhere", everywhere(func(n *node) bool { return n.applied >= goal }))
 	if !w.reads {
 		return
 	}
-	w.weather.read = 0.2
+	w.profile.read = 0.2
 	before := w.served
 	w.await("reads are served", func() bool { return w.served > before+len(w.nodes) })
 }
 
-// await lets a quiet time pass until something has come about.
+// await runs without faults until ok reports true, and fails if that takes too long.
 func (w *world) await(what string, ok func() bool) {
 	for range 3000 {
 		if w.violation != nil || ok() {
@@ -421,7 +424,7 @@ func (w *world) await(what string, ok func() bool) {
 		}
 		w.step(false)
 	}
-	w.fail("Progress", "3000 ticks after the last fault it is still not so that %s", what)
+	w.fail("Progress", "3000 ticks after the last fault, still waiting until %s", what)
 }
 
 func (w *world) note(format string, args ...any) {
