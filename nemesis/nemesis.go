@@ -297,7 +297,6 @@ func choice(family, what, got string, known []string) error {
 // mix picks one of several nemeses at random for each fault.
 type mix []harness.Nemesis
 
-// Next implements [harness.Nemesis].
 func (m mix) Next(r *rand.Rand, v harness.View) *harness.Fault {
 	return m[r.IntN(len(m))].Next(r, v)
 }
@@ -305,5 +304,4 @@ func (m mix) Next(r *rand.Rand, v harness.View) *harness.Fault {
 // nemesisFunc adapts a function to [harness.Nemesis].
 type nemesisFunc func(r *rand.Rand, v harness.View) *harness.Fault
 
-// Next implements [harness.Nemesis].
 func (f nemesisFunc) Next(r *rand.Rand, v harness.View) *harness.Fault { return f(r, v) }

@@ -45,13 +45,23 @@ func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 		return err
 	}
 	for _, c := range []struct {
-		what  string
-		check func(context.Context, harness.DeedKind, harness.Deed, history.Takes) error
+		what     string
+		mistakes harnesstest.Mistakes
+		check    func(trial, context.Context) error
 	}{
-		{"done and undone", once}, {"done twice", twice}, {"on a fleet where it has no effect", inVain},
-		{"cut short", halfWay},
+		{what: "done and undone", check: trial.once},
+		{what: "done twice", check: trial.twice},
+		{what: "on a fleet where it has no effect", mistakes: harnesstest.Mistakes{Inert: true}, check: trial.ignored},
+		{what: "cut short", check: trial.cancelled},
 	} {
-		if err := c.check(ctx, kind, d, takes); err != nil {
+		fake := harnesstest.New(c.mistakes)
+		cluster := harness.NewCluster(fake, fake, nodes, func(string) {})
+		err := cluster.Launch(ctx, 1, func(string) io.Writer { return io.Discard })
+		if err == nil {
+			err = c.check(trial{kind, d, takes, cluster, fake}, ctx)
+		}
+		_ = cluster.Close() // an in-memory cluster cannot leak anything
+		if err != nil {
 			return fmt.Errorf("%s: %w", c.what, err)
 		}
 	}
@@ -94,11 +104,13 @@ func checkTakes(kind harness.DeedKind, d harness.Deed) (history.Takes, error) {
 	return takes, nil
 }
 
-// cluster launches an in-memory cluster.
-func cluster(ctx context.Context, m harnesstest.Mistakes) (*harness.Cluster, *harnesstest.Fake, error) {
-	fake := harnesstest.New(m)
-	c := harness.NewCluster(fake, fake, nodes, func(string) {})
-	return c, fake, c.Launch(ctx, 1, func(string) io.Writer { return io.Discard })
+// A trial is an action, its declared impact, and a fresh in-memory cluster to apply it to.
+type trial struct {
+	kind    harness.DeedKind
+	action  harness.Deed
+	impact  history.Takes
+	cluster *harness.Cluster
+	fake    *harnesstest.Fake
 }
 
 // seen measures the impact on a cluster from outside, without any knowledge of the fault.
@@ -155,90 +167,63 @@ func equal[T comparable](a, b []T) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(x T) bool { return !slices.Contains(b, x) })
 }
 
-// once applies the action, compares the observed impact with the declared one, and heals it.
-func once(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes history.Takes) error {
-	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
-	if err != nil {
-		return err
+// heal heals the last fault, and checks that no impact is left.
+func (t trial) heal(ctx context.Context, in *harness.Injection, what string) error {
+	if err := in.Heal(ctx); err != nil {
+		return fmt.Errorf("healing failed: %w", err)
 	}
-	defer func() { _ = c.Close() }() // an in-memory cluster cannot leak anything
-	in := c.NewInjection()
-	if err := kind.Do(ctx, in, d); err != nil {
+	if left := seen(ctx, t.cluster, t.fake); !same(left, history.Takes{}) {
+		return fmt.Errorf("healing %s leaves %+v", what, left)
+	}
+	return nil
+}
+
+// once applies the action, compares the observed impact with the declared one, and heals it.
+func (t trial) once(ctx context.Context) error {
+	in := t.cluster.NewInjection()
+	if err := t.kind.Do(ctx, in, t.action); err != nil {
 		return fmt.Errorf("the action failed: %w", err)
 	}
 	if evidence, err := in.Evidence(); err != nil || string(evidence) == "{}" {
 		return fmt.Errorf("the action recorded no evidence (%w)", err)
 	}
-	if now := seen(ctx, c, fake); !same(now, takes) {
-		return fmt.Errorf("the declared impact is %+v, but the observed one is %+v", takes, now)
+	if now := seen(ctx, t.cluster, t.fake); !same(now, t.impact) {
+		return fmt.Errorf("the declared impact is %+v, but the observed one is %+v", t.impact, now)
 	}
-	if err := in.Heal(ctx); err != nil {
-		return fmt.Errorf("healing failed: %w", err)
-	}
-	if left := seen(ctx, c, fake); !same(left, history.Takes{}) {
-		return fmt.Errorf("healing it leaves %+v", left)
-	}
-	return nil
+	return t.heal(ctx, in, "it")
 }
 
 // twice applies the action in two overlapping faults. Its impact must last until both are healed.
-func twice(ctx context.Context, kind harness.DeedKind, d harness.Deed, takes history.Takes) error {
-	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
-	if err != nil {
+func (t trial) twice(ctx context.Context) error {
+	first, second := t.cluster.NewInjection(), t.cluster.NewInjection()
+	if err := t.kind.Do(ctx, first, t.action); err != nil {
 		return err
 	}
-	defer func() { _ = c.Close() }()
-	first, second := c.NewInjection(), c.NewInjection()
-	if err := kind.Do(ctx, first, d); err != nil {
-		return err
-	}
-	_ = kind.Do(ctx, second, d) // it may report that there was nothing left to do
+	_ = t.kind.Do(ctx, second, t.action) // it may report that there was nothing left to do
 	if err := first.Heal(ctx); err != nil {
 		return err
 	}
-	if now := seen(ctx, c, fake); !same(now, takes) {
-		return fmt.Errorf("after healing the first of two faults, the impact is %+v, want %+v", now, takes)
+	if now := seen(ctx, t.cluster, t.fake); !same(now, t.impact) {
+		return fmt.Errorf("after healing the first of two faults, the impact is %+v, want %+v", now, t.impact)
 	}
-	if err := second.Heal(ctx); err != nil {
-		return err
-	}
-	if left := seen(ctx, c, fake); !same(left, history.Takes{}) {
-		return fmt.Errorf("healing both leaves %+v", left)
-	}
-	return nil
+	return t.heal(ctx, second, "both")
 }
 
-// inVain applies the action to a fleet that ignores it. The action must not report success.
-func inVain(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ history.Takes) error {
-	c, _, err := cluster(ctx, harnesstest.Mistakes{Inert: true})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = c.Close() }()
-	in := c.NewInjection()
-	if err := kind.Do(ctx, in, d); err == nil {
+// ignored applies the action to a fleet that ignores it. The action must not report success.
+func (t trial) ignored(ctx context.Context) error {
+	in := t.cluster.NewInjection()
+	if err := t.kind.Do(ctx, in, t.action); err == nil {
 		return errors.New("the action reported success without any effect")
 	}
 	_ = in.Heal(ctx) // there is nothing to heal
 	return nil
 }
 
-// halfWay cancels the action and then heals it. Any partial effect must be undone.
-func halfWay(ctx context.Context, kind harness.DeedKind, d harness.Deed, _ history.Takes) error {
-	c, fake, err := cluster(ctx, harnesstest.Mistakes{})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = c.Close() }()
-	in := c.NewInjection()
+// cancelled cancels the action and then heals it. Any partial effect must be undone.
+func (t trial) cancelled(ctx context.Context) error {
+	in := t.cluster.NewInjection()
 	short, cancel := context.WithCancel(ctx)
 	cancel()
-	_ = kind.Do(short, in, d) // it may or may not take effect
-	if err := in.Heal(ctx); err != nil {
-		return err
-	}
-	if left := seen(ctx, c, fake); !same(left, history.Takes{}) {
-		return fmt.Errorf("healing the cancelled action leaves %+v", left)
-	}
-	return nil
+	_ = t.kind.Do(short, in, t.action) // it may or may not take effect
+	return t.heal(ctx, in, "the cancelled action")
 }

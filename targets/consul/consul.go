@@ -223,15 +223,9 @@ retry_interval = "1s"
 // Spec implements [harness.Target].
 func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	command := []string{
-		cmp.Or(p.Program, program),
-		"agent",
-		"-server",
-		"-node=" + p.Node,
-		"-node-id=" + nodeID(p.Node, p.Incarnation),
-		"-disable-host-node-id",
-		"-data-dir=" + p.DataDir + "/consul",
-		"-log-json",
-		"-hcl=" + settings,
+		cmp.Or(p.Program, program), "agent", "-server",
+		"-node=" + p.Node, "-node-id=" + nodeID(p.Node, p.Incarnation), "-disable-host-node-id",
+		"-data-dir=" + p.DataDir + "/consul", "-log-json", "-hcl=" + settings,
 	}
 	if !p.Joins {
 		command = append(command, "-bootstrap-expect="+strconv.Itoa(len(p.Members)))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // A proof is an error which shows that a request did not and never will take effect.
@@ -19,21 +20,9 @@ type proof struct {
 
 // proofs lists those errors, except for [neverAppended]. Any other leaves the outcome unknown.
 var proofs = []proof{
-	{
-		http.StatusInternalServerError,
-		"No cluster leader",
-		"ForwardRPC gives up when it knows no leader, before anything is proposed",
-	},
-	{
-		http.StatusInternalServerError,
-		"Raft leader not found in server lookup mapping",
-		"returned by getLeader, before anything is forwarded",
-	},
-	{
-		http.StatusInternalServerError,
-		"rpc error getting client",
-		"there is no connection to the leader, so nothing was forwarded (agent/pool, getClient)",
-	},
+	{http.StatusInternalServerError, "No cluster leader", "ForwardRPC knew no leader, and gave up before proposing"},
+	{http.StatusInternalServerError, "Raft leader not found in server lookup mapping", "getLeader precedes forwarding"},
+	{http.StatusInternalServerError, "rpc error getting client", "no connection to the leader (agent/pool, getClient)"},
 	{http.StatusTooManyRequests, "", "the limiter refuses a request before it is handled"},
 	{http.StatusBadRequest, "", "the request is refused before it is handled"},
 	{http.StatusForbidden, "", "permissions are checked before anything is proposed"},
@@ -52,8 +41,9 @@ type statusError struct {
 	message string
 }
 
-// Error implements error.
-func (e statusError) Error() string { return fmt.Sprintf("%d: %.200s", e.code, e.message) }
+func (e statusError) Error() string {
+	return fmt.Sprintf("%d: %s", e.code, foreign.Clip(e.message, 200))
+}
 
 // classify returns the error for a response, wrapping [harness.ErrNotApplied] if the request certainly had no effect.
 func classify(code int, message string) error {

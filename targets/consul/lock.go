@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
 // Locker implements [harness.Locking] the way applications do, with api.Lock from Consul's client: a renewed session
@@ -66,7 +67,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("token of %s: %w", name, err), lock.Unlock())
 	}
-	return &tenure{lock: lock, token: pair.LockIndex, lost: lost}, nil
+	return tenure.New(pair.LockIndex, lost, func(context.Context) error { return lock.Unlock() }), nil
 }
 
 // Close implements [harness.Locker] by letting the sessions expire. Consul's client renews a session until its lock is
@@ -83,26 +84,9 @@ type closableTransport struct {
 	closed atomic.Bool
 }
 
-// RoundTrip implements [http.RoundTripper].
 func (t *closableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.closed.Load() {
 		return nil, net.ErrClosed
 	}
 	return t.Transport.RoundTrip(r)
 }
-
-// A tenure is a held lock.
-type tenure struct {
-	lock  *api.Lock
-	token uint64
-	lost  <-chan struct{}
-}
-
-// Token implements [harness.Tenure].
-func (t *tenure) Token() uint64 { return t.token }
-
-// Lost implements [harness.Tenure].
-func (t *tenure) Lost() <-chan struct{} { return t.lost }
-
-// Release implements [harness.Tenure].
-func (t *tenure) Release(context.Context) error { return t.lock.Unlock() }

@@ -184,7 +184,6 @@ func (p *driven) ended() error {
 	return fmt.Errorf("%s has ended", p.name)
 }
 
-// Read returns the value of a key, or nil if there is none.
 func (p *driven) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	reply, err := p.ask(ctx, driverCall{Op: opRead, Key: key})
 	if err != nil {
@@ -200,13 +199,11 @@ func (p *driven) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	return value, history.Stamp{}, err
 }
 
-// Write sets a key.
 func (p *driven) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	_, err := p.ask(ctx, driverCall{Op: opWrite, Key: key, Value: &value})
 	return history.Stamp{}, err
 }
 
-// CompareAndSet sets a key if it holds old.
 func (p *driven) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	if !p.of.understands(opCAS) {
 		// Proof: nothing was sent.

@@ -38,7 +38,6 @@ var transactions = Request{
 // transacting is a client of a program that executes transactions.
 type transacting struct{ *Client }
 
-// Transact implements [workloads.TransactingClient].
 func (c *transacting) Transact(ctx context.Context, txn string) (string, history.Stamp, error) {
 	code, body, err := c.ask(ctx, transactions, Call{Value: txn})
 	if err == nil && code != http.StatusOK {
@@ -99,17 +98,14 @@ type numbered struct {
 	keys *numbering
 }
 
-// Read returns the value of a key, or nil if there is none.
 func (c *numbered) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	return c.Client.Read(ctx, c.keys.of(key))
 }
 
-// Write sets a key.
 func (c *numbered) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	return c.Client.Write(ctx, c.keys.of(key), value)
 }
 
-// CompareAndSet sets a key if it holds old.
 func (c *numbered) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	return c.Client.CompareAndSet(ctx, c.keys.of(key), old, value)
 }

@@ -220,10 +220,8 @@ type (
 	claimingReporter struct{ *reporting }
 )
 
-// Claim implements [harness.Witness].
 func (t *claiming) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
 
-// Claim implements [harness.Witness].
 func (t *claimingReporter) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
 
 func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
@@ -241,10 +239,8 @@ func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
 // reporting is a target whose members report the leader in their status.
 type reporting struct{ *Target }
 
-// Can implements [harness.Target].
 func (t *reporting) Can() []harness.Capability { return append(t.Target.Can(), harness.Leader) }
 
-// Status implements [harness.Reporter].
 func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status, error) {
 	where := t.description.Status
 	if where == nil {

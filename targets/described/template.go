@@ -70,7 +70,6 @@ var functions = template.FuncMap{
 	},
 }
 
-// fill executes a template.
 func fill[D Member | Call | Door](text string, data D) (string, error) {
 	t, err := template.New("").Funcs(functions).Parse(text)
 	if err != nil {

@@ -39,10 +39,7 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 // reconnect makes a client reconnect quickly to a member that was down.
 var reconnect = grpc.ConnectParams{
 	Backoff: backoff.Config{
-		BaseDelay:  20 * time.Millisecond,
-		Multiplier: 1.5,
-		Jitter:     0.2,
-		MaxDelay:   200 * time.Millisecond,
+		BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, Jitter: 0.2, MaxDelay: 200 * time.Millisecond,
 	},
 	MinConnectTimeout: time.Second,
 }

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/status"
@@ -49,26 +50,10 @@ type outcome struct {
 // outcomes lists the known errors by message, because their codes differ between versions. Any other error, like any
 // plain timeout, leaves the outcome unknown.
 var outcomes = []outcome{
-	{
-		"transport: Error while dialing",
-		true,
-		"nothing is sent without a connection; a connection that breaks later gives another error",
-	},
-	{
-		"error reading server preface",
-		true,
-		"the connection was never ready, so nothing was sent (grpc, http2_client.go)",
-	},
-	{
-		"while waiting for connections to become ready",
-		true,
-		"time ran out before there was a connection, so nothing was sent (grpc, picker_wrapper.go)",
-	},
-	{
-		"raft proposal dropped",
-		true,
-		"raft's Step returns it before it appends or forwards anything: there was no leader, or it was about to resign",
-	},
+	{"transport: Error while dialing", true, "nothing is sent without a connection; a later break gives another error"},
+	{"error reading server preface", true, "the connection was never ready, so nothing was sent (grpc, http2_client.go)"},
+	{"while waiting for connections to become ready", true, "timed out before connecting (grpc, picker_wrapper.go)"},
+	{"raft proposal dropped", true, "Step neither appended nor forwarded it: there was no leader, or it was resigning"},
 	{"etcdserver: rpc not supported for learner", true, "checked before the call is made (v3rpc/interceptor.go)"},
 	{"etcdserver: too many requests", true, "checked before the proposal (processInternalRaftRequestOnce)"},
 	{"etcdserver: request is too large", true, "checked before the proposal (processInternalRaftRequestOnce)"},
@@ -76,17 +61,9 @@ var outcomes = []outcome{
 	{"etcdserver: duplicate key given in txn request", true, "checked before anything else (checkTxnRequest)"},
 	{"etcdserver: too many operations in txn request", true, "checked before anything else (checkTxnRequest)"},
 
-	{
-		"etcdserver: mvcc: database space exceeded",
-		false,
-		"quotaApplierV3 may apply the change and still report the lack of space",
-	},
-	{
-		"etcdserver: request timed out",
-		false,
-		"the proposal is in some log, or on its way to one; also 'due to previous leader failure' and 'due to " +
-			"connection lost'",
-	},
+	{"etcdserver: mvcc: database space exceeded", false, "quotaApplierV3 may apply the change and still return this"},
+	// This includes the variants "due to previous leader failure" and "due to connection lost".
+	{"etcdserver: request timed out", false, "the proposal is in some log, or on its way to one"},
 	{"etcdserver: leader changed", false, "the proposal may be in the log of either leader"},
 	{"etcdserver: no leader", false, "also returned when the leader is lost after the proposal"},
 	{"etcdserver: server stopped", false, "it may have proposed before it stopped"},
@@ -102,13 +79,9 @@ func classify(err error) error {
 	if s, ok := status.FromError(err); ok {
 		message = s.Message()
 	}
-	for _, o := range outcomes {
-		if strings.Contains(message, o.message) {
-			if o.proof {
-				return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
-			}
-			return err
-		}
+	i := slices.IndexFunc(outcomes, func(o outcome) bool { return strings.Contains(message, o.message) })
+	if i >= 0 && outcomes[i].proof {
+		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
 // Locker implements [harness.Locking] the way applications do, with a session, Mutex and Election from clientv3's
@@ -56,7 +57,7 @@ func (l *locker) within(ctx context.Context, call func(context.Context) error) e
 	return call(ctx)
 }
 
-// Acquire implements [harness.Locker].
+// Acquire implements [harness.Locker]. The fencing token is the creation revision of the lock's key.
 func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
 	var m *concurrency.Mutex
 	if err := l.within(ctx, func(ctx context.Context) error {
@@ -66,10 +67,9 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 		return nil, err
 	}
 	owner := m.IsOwner()
-	return &tenure{token: uint64(owner.GetCompare().GetCreateRevision()), lost: l.session.Done(), release: m.Unlock}, nil
+	return tenure.New(uint64(owner.GetCompare().GetCreateRevision()), l.session.Done(), m.Unlock), nil
 }
 
-// Campaign implements [harness.Elector].
 func (l *locker) Campaign(ctx context.Context, election, candidate string) (harness.Tenure, error) {
 	var e *concurrency.Election
 	if err := l.within(ctx, func(ctx context.Context) error {
@@ -78,7 +78,7 @@ func (l *locker) Campaign(ctx context.Context, election, candidate string) (harn
 	}); err != nil {
 		return nil, err
 	}
-	return &tenure{token: uint64(e.Rev()), lost: l.session.Done(), release: e.Resign}, nil
+	return tenure.New(uint64(e.Rev()), l.session.Done(), e.Resign), nil
 }
 
 // Close implements [harness.Locker]. It stops renewing the session's lease.
@@ -86,19 +86,3 @@ func (l *locker) Close(context.Context) error {
 	l.cancel()
 	return l.client.Close()
 }
-
-// A tenure is a held lock or leadership. Its fencing token is the creation revision of its key.
-type tenure struct {
-	token   uint64
-	lost    <-chan struct{}
-	release func(context.Context) error
-}
-
-// Token implements [harness.Tenure].
-func (t *tenure) Token() uint64 { return t.token }
-
-// Lost implements [harness.Tenure].
-func (t *tenure) Lost() <-chan struct{} { return t.lost }
-
-// Release implements [harness.Tenure].
-func (t *tenure) Release(ctx context.Context) error { return t.release(ctx) }

@@ -179,8 +179,7 @@ func batchOf(m *etcdserverpb.WatchResponse) mvcc.Batch {
 	for _, e := range m.Events {
 		one := mvcc.Event{KV: kvOf(e.Kv), Deleted: e.Type == mvccpb.Event_DELETE}
 		if e.PrevKv != nil {
-			prev := kvOf(e.PrevKv)
-			one.Prev = &prev
+			one.Prev = new(kvOf(e.PrevKv))
 		}
 		b.Events = append(b.Events, one)
 	}

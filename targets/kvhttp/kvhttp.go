@@ -122,11 +122,8 @@ func keyPath(key string) string { return "/kv/" + url.PathEscape(key) }
 func answerError(code int, r Reply) error {
 	err := fmt.Errorf("%d: %s", code, r.Error)
 	switch code {
-	case http.StatusServiceUnavailable:
-		// Proof: a node sends this status only after dropping a request that it neither logged nor forwarded.
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
-	case http.StatusBadRequest:
-		// Proof: the node rejected the body before acting on it.
+	case http.StatusServiceUnavailable, http.StatusBadRequest:
+		// Proof: a node sends these only for a request that it has dropped without logging or forwarding it.
 		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
 	}
 	return err

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/targets/internal/builtin"
+	"github.com/sunder-dev/sunder/targets/internal/durable"
 	"github.com/sunder-dev/sunder/targets/internal/kvserver"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
@@ -144,12 +146,13 @@ func (m *running) tell(ctx context.Context, event func() Effects) bool {
 
 func (m *running) do(e Effects) error {
 	if e.Remember != nil {
-		if err := remember(m.Dir, e.Remember); err != nil {
+		path := filepath.Join(m.Dir, memory)
+		if err := durable.WriteFile(path, path+".next", e.Remember); err != nil {
 			return fmt.Errorf("remember: %w", err)
 		}
 	}
 	if e.Leads > 0 {
-		m.say.Info(leadsLine, "term", e.Leads)
+		m.say.Info(builtin.BecameLeader, "term", e.Leads)
 	}
 	for _, message := range e.Send {
 		m.out.send(message)
@@ -163,27 +166,6 @@ func (m *running) do(e Effects) error {
 		}
 	}
 	return nil
-}
-
-// remember atomically replaces the persistent state.
-func remember(dir string, what json.RawMessage) error {
-	next := filepath.Join(dir, memory+".next")
-	f, err := os.Create(next)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(what)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(next, filepath.Join(dir, memory)); err != nil {
-		return err
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // ask submits a client's request and waits for the answer.

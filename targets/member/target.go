@@ -1,26 +1,19 @@
 package member
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
-)
-
-// The ports of a member.
-const (
-	portPeer   = "peer"
-	portClient = "client"
 )
 
 // TickTime is the interval of a member's logical clock.
@@ -49,23 +42,12 @@ func (t *Target) Timing() history.Timing { return t.Times }
 func (t *Target) Checkers() []string { return t.Judges }
 
 // Ports implements [harness.Target].
-func (*Target) Ports() []string { return []string{portPeer, portClient} }
+func (*Target) Ports() []string { return []string{builtin.PortPeer, builtin.PortClient} }
 
 // Spec implements [harness.Target].
 func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
-	var peers []string
-	client := ""
-	for _, m := range p.Members {
-		peers = append(peers, m.Name+"="+m.Addr[portPeer])
-		if m.Name == p.Node {
-			client = m.Addr[portClient]
-		}
-	}
-	command := []string{
-		t.Command, "--id", p.Node, "--peers", strings.Join(peers, ","), "--client", client, "--dir", p.DataDir,
-		"--seed", fmt.Sprint(p.Seed),
-	}
-	return harness.NodeSpec{Name: p.Node, Self: true, DataDir: p.DataDir, Command: append(command, t.Args...)}
+	command := slices.Concat([]string{t.Command}, builtin.Flags(p.Node, p), t.Args)
+	return harness.NodeSpec{Name: p.Node, Self: true, DataDir: p.DataDir, Command: command}
 }
 
 // DirectCalls implements [harness.Direct].
@@ -91,38 +73,18 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 
 // Dial implements [harness.Target]. Nothing is sent yet.
 func (*Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
-	return kvhttp.NewClient(n.Addr(portClient)), nil
+	return kvhttp.NewClient(n.Addr(builtin.PortClient)), nil
 }
 
 // Status implements [harness.Reporter].
 func (*Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	c := kvhttp.NewClient(n.Addr(portClient))
-	defer c.Close()
 	var s Status
-	code, err := c.Do(ctx, http.MethodGet, "/status", nil, &s)
-	if err == nil && code != http.StatusOK {
-		err = fmt.Errorf("status: %d", code)
-	}
+	err := builtin.Status(ctx, n, &s)
 	return history.Status{Role: s.Role, Term: s.Term, Leader: s.Leader, Applied: s.Applied, Hash: s.Hash}, err
 }
 
-// leadsLine is what a member logs when it begins to lead.
-const leadsLine = "became leader"
-
 // Claim implements [harness.Witness].
-func (*Target) Claim(line []byte) (term uint64, ok bool) {
-	if !bytes.Contains(line, []byte(leadsLine)) {
-		return 0, false
-	}
-	var said struct {
-		Msg  string
-		Term uint64
-	}
-	if json.Unmarshal(line, &said) != nil || said.Msg != leadsLine {
-		return 0, false
-	}
-	return said.Term, true
-}
+func (*Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(line) }
 
 // Command holds the flags of a member's subcommand.
 type Command struct {
@@ -167,16 +129,11 @@ debug it. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}
 // Serve runs a member until ctx is done or the harness that started it exits. It logs to say.
 func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
 	config := c.config
-	config.Peers = map[string]string{}
-	var names []string
-	for peer := range strings.SplitSeq(c.peers, ",") {
-		name, addr, ok := strings.Cut(peer, "=")
-		if !ok {
-			return fmt.Errorf("--peers: %q is not of the form n1=host:port", peer)
-		}
-		config.Peers[name] = addr
-		names = append(names, name)
+	names, peers, err := builtin.ParsePeers(c.peers)
+	if err != nil {
+		return err
 	}
+	config.Peers = peers
 	if _, ok := config.Peers[config.ID]; !ok {
 		return fmt.Errorf("--id: %q is not in --peers", config.ID)
 	}

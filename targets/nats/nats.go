@@ -294,9 +294,7 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 	if g == nil {
 		return history.Status{}, errors.New("it has no stream")
 	}
-	s := history.Status{
-		Role: strings.ToLower(g.State), Term: g.Term, Commit: g.Committed, Applied: g.Applied,
-	}
+	s := history.Status{Role: strings.ToLower(g.State), Term: g.Term, Commit: g.Committed, Applied: g.Applied}
 	if s.Leader = g.Peers[g.Leader].Name; g.Leader == g.ID {
 		s.Leader = n.Name()
 	}

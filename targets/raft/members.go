@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
@@ -26,7 +27,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 
 // change requests a membership change from one node.
 func change(ctx context.Context, method string, asked harness.Node, m harness.Member, what string) error {
-	c := kvhttp.NewClient(asked.Addr(portClient))
+	c := kvhttp.NewClient(asked.Addr(builtin.PortClient))
 	defer c.Close()
 	var answer kvhttp.Reply
 	code, err := c.Do(ctx, method, "/members/"+serverID(m.Name, m.Incarnation)+what, nil, &answer)

@@ -3,7 +3,6 @@
 package raft
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -15,14 +14,9 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft/node"
-)
-
-// The ports of a node.
-const (
-	portPeer   = "peer"
-	portClient = "client"
 )
 
 // Target launches nodes of the built-in Raft.
@@ -45,28 +39,18 @@ func (t *Target) LogKept() uint64 { return t.Kept }
 func (t *Target) Timing() history.Timing { return t.Times }
 
 // Ports implements [harness.Target].
-func (t *Target) Ports() []string { return []string{portPeer, portClient} }
+func (t *Target) Ports() []string { return []string{builtin.PortPeer, builtin.PortClient} }
 
 // Spec implements [harness.Target].
 func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
-	var peers []string
-	client := ""
-	for _, m := range p.Members {
-		peers = append(peers, m.Name+"="+m.Addr[portPeer])
-		if m.Name == p.Node {
-			client = m.Addr[portClient]
-		}
-	}
-	command := []string{
-		cmp.Or(t.Program, p.Program), "raftd", "--id", serverID(p.Node, p.Incarnation),
-		"--peers", strings.Join(peers, ","), "--client", client, "--dir", p.DataDir, "--seed", fmt.Sprint(p.Seed),
-	}
-	return harness.NodeSpec{Name: p.Node, Command: append(command, t.Flags...), DataDir: p.DataDir}
+	placement := builtin.Flags(serverID(p.Node, p.Incarnation), p)
+	command := slices.Concat([]string{cmp.Or(t.Program, p.Program), "raftd"}, placement, t.Flags)
+	return harness.NodeSpec{Name: p.Node, Command: command, DataDir: p.DataDir}
 }
 
 // Dial implements [harness.Target]. Nothing is sent yet.
 func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
-	return kvhttp.NewClient(n.Addr(portClient)), nil
+	return kvhttp.NewClient(n.Addr(builtin.PortClient)), nil
 }
 
 // DirectCalls implements [harness.Direct].
@@ -89,7 +73,7 @@ func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capab
 	if !known {
 		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
 	}
-	c := kvhttp.NewClient(n.Addr(portClient))
+	c := kvhttp.NewClient(n.Addr(builtin.PortClient))
 	defer c.Close()
 	var answer kvhttp.Reply
 	code, err := c.Do(ctx, http.MethodPost, path, nil, &answer)
@@ -114,40 +98,18 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 
 // Status implements [harness.Reporter].
 func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	c := kvhttp.NewClient(n.Addr(portClient))
-	defer c.Close()
 	var s node.Status
-	code, err := c.Do(ctx, http.MethodGet, "/status", nil, &s)
-	if err != nil {
+	if err := builtin.Status(ctx, n, &s); err != nil {
 		return history.Status{}, err
 	}
-	if code != http.StatusOK {
-		return history.Status{}, fmt.Errorf("status: %d", code)
-	}
 	return history.Status{
-		Role:    s.Role,
-		Term:    s.Term,
-		Leader:  s.Leader,
-		Commit:  s.Commit,
-		Applied: s.Applied,
-		Hash:    fmt.Sprintf("%016x", s.Hash),
+		Role: s.Role, Term: s.Term, Leader: s.Leader, Commit: s.Commit, Applied: s.Applied,
+		Hash: fmt.Sprintf("%016x", s.Hash),
 	}, nil
 }
 
 // Claim implements [harness.Witness]: a node logs one line when it becomes leader.
-func (t *Target) Claim(line []byte) (term uint64, ok bool) {
-	if !bytes.Contains(line, []byte(`"became leader"`)) {
-		return 0, false
-	}
-	var said struct {
-		Msg  string
-		Term uint64
-	}
-	if json.Unmarshal(line, &said) != nil || said.Msg != "became leader" {
-		return 0, false
-	}
-	return said.Term, true
-}
+func (t *Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(line) }
 
 // told maps log messages, other than "became leader", to protocol events.
 var told = map[string]string{

@@ -7,10 +7,10 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 	"github.com/sunder-dev/sunder/targets/raft/node"
 )
@@ -97,30 +97,25 @@ POST /kv/{key}/cas, GET /status.`,
 // ServeIfNode runs a node and never returns if the process was started as one. Nodes are child processes of the same
 // binary, so programs and tests that use the built-in Raft must call it first in main or TestMain.
 func ServeIfNode() {
-	if len(os.Args) < 2 || os.Args[1] != "raftd" || os.Getenv(harness.WatchdogEnv) == "" {
-		return
-	}
-	set := flag.NewFlagSet("raftd", flag.ExitOnError)
-	n := NodeOptions(set)
-	_ = set.Parse(os.Args[2:]) // exits on an error
-	c, err := n.Config()
-	if err == nil {
-		err = Serve(context.Background(), c, os.Stderr)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(0)
+	builtin.ServeIfNode("raftd", func(set *flag.FlagSet) func() error {
+		n := NodeOptions(set)
+		return func() error {
+			c, err := n.Config()
+			if err != nil {
+				return err
+			}
+			return Serve(context.Background(), c, os.Stderr)
+		}
+	})
 }
 
 func parsePeers(list string) (map[core.ID]string, error) {
+	names, addrs, err := builtin.ParsePeers(list)
+	if err != nil {
+		return nil, err
+	}
 	peers := map[core.ID]string{}
-	for peer := range strings.SplitSeq(list, ",") {
-		name, addr, ok := strings.Cut(peer, "=")
-		if !ok {
-			return nil, fmt.Errorf("--peers: %q is not of the form n1=host:port", peer)
-		}
+	for _, name := range names {
 		id, err := node.ParseID(name)
 		if err == nil && id.Incarnation() > 0 {
 			err = fmt.Errorf("%v must not have an incarnation number", id)
@@ -128,7 +123,7 @@ func parsePeers(list string) (map[core.ID]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--peers: %w", err)
 		}
-		peers[id] = addr
+		peers[id] = addrs[name]
 	}
 	return peers, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
 // Locker implements [harness.Locking] with the pattern in Redis's documentation of SET. A client sets an absent key to
@@ -52,18 +53,19 @@ return 0`)
 // renewalsPerTTL is how often a holder renews within one TTL. A waiter retries four times as often.
 const renewalsPerTTL = 5
 
-// Acquire implements [harness.Locker].
 func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
 	value := rand.Text()
 	for {
 		asked := time.Now()
 		token, err := acquire.Run(ctx, l.redis, []string{name, name + ":token"}, value, l.ttl.Milliseconds()).Int64()
 		if err == nil && token > 0 && time.Since(asked) < l.ttl {
-			t := &tenure{
-				locker: l, name: name, value: value, token: uint64(token), lost: make(chan struct{}), over: make(chan struct{}),
-			}
-			l.held.Go(func() { t.keep(asked) })
-			return t, nil
+			lost, released := make(chan struct{}), make(chan struct{})
+			l.held.Go(func() { l.keep(name, value, asked, released, lost) })
+			stopRenewing := sync.OnceFunc(func() { close(released) })
+			return tenure.New(uint64(token), lost, func(ctx context.Context) error {
+				stopRenewing()
+				return release.Run(ctx, l.redis, []string{name}, value).Err()
+			}), nil
 		}
 		if ctx.Err() != nil {
 			// The key may have been set anyway. If so, it expires after its TTL.
@@ -72,65 +74,37 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 		if err != nil {
 			value = rand.Text() // the failed attempt may have set the old value
 		}
-		wait := time.NewTimer(l.ttl / renewalsPerTTL / 4)
 		select {
 		case <-ctx.Done():
-			wait.Stop()
-		case <-wait.C:
+		case <-time.After(l.ttl / renewalsPerTTL / 4):
 		}
 	}
 }
 
-// Close implements [harness.Locker].
 func (l *locker) Close(context.Context) error {
 	err := l.redis.Close()
 	l.held.Wait()
 	return err
 }
 
-// A tenure is a held lock.
-type tenure struct {
-	*locker
-	name, value string
-	token       uint64
-	lost        chan struct{}
-	over        chan struct{}
-	once        sync.Once
-}
-
-// Token implements [harness.Tenure].
-func (t *tenure) Token() uint64 { return t.token }
-
-// Lost implements [harness.Tenure].
-func (t *tenure) Lost() <-chan struct{} { return t.lost }
-
-// keep renews the key until it is released, or until a whole TTL passes without a renewal.
-func (t *tenure) keep(renewed time.Time) {
+// keep renews a key until it is released. It closes lost if the key is gone, or a whole TTL passes without a renewal.
+func (l *locker) keep(name, value string, renewed time.Time, released <-chan struct{}, lost chan<- struct{}) {
 	for {
-		// Wake at the expiry at the latest, to report the loss promptly.
-		wait := time.NewTimer(min(t.ttl/renewalsPerTTL, time.Until(renewed.Add(t.ttl))))
 		select {
-		case <-t.over:
-			wait.Stop()
+		case <-released:
 			return
-		case <-wait.C:
+		case <-time.After(min(l.ttl/renewalsPerTTL, time.Until(renewed.Add(l.ttl)))): // report an expiry promptly
 		}
 		asked := time.Now()
-		ctx, cancel := context.WithDeadline(context.Background(), renewed.Add(t.ttl))
-		ours, err := renew.Run(ctx, t.redis, []string{t.name}, t.value, t.ttl.Milliseconds()).Int64()
+		ctx, cancel := context.WithDeadline(context.Background(), renewed.Add(l.ttl))
+		ours, err := renew.Run(ctx, l.redis, []string{name}, value, l.ttl.Milliseconds()).Int64()
 		cancel()
 		switch {
 		case err == nil && ours == 1:
 			renewed = asked
-		case err == nil, errors.Is(err, redis.ErrClosed), time.Since(renewed) >= t.ttl:
-			close(t.lost)
+		case err == nil, errors.Is(err, redis.ErrClosed), time.Since(renewed) >= l.ttl:
+			close(lost)
 			return
 		}
 	}
-}
-
-// Release implements [harness.Tenure].
-func (t *tenure) Release(ctx context.Context) error {
-	t.once.Do(func() { close(t.over) })
-	return release.Run(ctx, t.redis, []string{t.name}, t.value).Err()
 }

@@ -94,7 +94,6 @@ starts such members itself; start one yourself to debug it. Both programs must b
 // silent discards the client library's log.
 type silent struct{}
 
-// Printf implements the library's logger.
 func (silent) Printf(context.Context, string, ...any) {}
 
 // Target launches servers with a sentinel each.

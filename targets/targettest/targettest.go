@@ -56,26 +56,14 @@ func Check(ctx context.Context, c Config) error {
 }
 
 // placement returns a placement in a fictitious cluster of three members.
-func placement(node string) harness.Placement {
+func placement(node string, ports []string) harness.Placement {
 	p := harness.Placement{Node: node, DataDir: "/data/" + node, Seed: 7, Program: "/program"}
 	for i, name := range harness.NodeNames(3) {
 		addr := map[string]string{}
-		for j, port := range []string{"0", "1", "2", "3"} {
+		for j, port := range ports {
 			addr[port] = fmt.Sprintf("10.0.0.%d:%d", i+1, 7001+j)
 		}
 		p.Members = append(p.Members, harness.Member{Name: name, Addr: addr})
-	}
-	return p
-}
-
-// named renames a placement's ports to those of a target.
-func named(p harness.Placement, ports []string) harness.Placement {
-	for i, m := range p.Members {
-		addr := map[string]string{}
-		for j, port := range ports {
-			addr[port] = m.Addr[fmt.Sprint(j)]
-		}
-		p.Members[i].Addr = addr
 	}
 	return p
 }
@@ -96,9 +84,9 @@ func checkOffline(ctx context.Context, t harness.Target) error {
 		return fmt.Errorf("a target needs 1 to 4 ports with distinct names, got %q", ports)
 	}
 	for _, node := range harness.NodeNames(3) {
-		p := named(placement(node), ports)
+		p := placement(node, ports)
 		spec := t.Spec(p)
-		if !reflect.DeepEqual(spec, t.Spec(named(placement(node), ports))) {
+		if !reflect.DeepEqual(spec, t.Spec(placement(node, ports))) {
 			return errors.New("Spec is not pure: two calls with the same placement differ")
 		}
 		if spec.Name != node || len(spec.Command) == 0 || spec.Command[0] == "" || spec.DataDir != p.DataDir {
@@ -171,7 +159,6 @@ type lines struct {
 	text strings.Builder
 }
 
-// Write implements [io.Writer].
 func (l *lines) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -238,14 +225,9 @@ func checkRunning(ctx context.Context, c Config) (err error) {
 // operations requests each maintenance operation that the target declares, and one that it does not.
 func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error {
 	o, ok := t.(harness.Operated)
-	var asked []harness.Capability
-	for _, what := range []harness.Capability{
+	asked := slices.DeleteFunc([]harness.Capability{
 		harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact,
-	} {
-		if slices.Contains(t.Can(), what) {
-			asked = append(asked, what)
-		}
-	}
+	}, func(what harness.Capability) bool { return !slices.Contains(t.Can(), what) })
 	if len(asked) > 0 != ok {
 		return fmt.Errorf("the target declares the operations %v, but implements harness.Operated: %t", asked, ok)
 	}

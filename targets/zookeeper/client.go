@@ -152,7 +152,6 @@ func (s *session) hangUp() {
 // silent discards the client library's log. Its errors have the same information.
 type silent struct{}
 
-// Printf implements [zk.Logger].
 func (silent) Printf(string, ...any) {}
 
 // inOrder cycles through the servers in a fixed order.
@@ -164,7 +163,6 @@ type inOrder struct {
 // Init implements [zk.HostProvider]. It ignores the list, which the library has shuffled.
 func (*inOrder) Init([]string) error { return nil }
 
-// Len implements [zk.HostProvider].
 func (o *inOrder) Len() int { return len(o.servers) }
 
 // Next implements [zk.HostProvider]. After a full round of failed attempts, the library fails its unsent calls.
@@ -177,7 +175,6 @@ func (o *inOrder) Next() (server string, again bool) {
 	return server, again
 }
 
-// Connected implements [zk.HostProvider].
 func (o *inOrder) Connected() { o.tried = 0 }
 
 // within runs a library call, which takes no context, and stops waiting when ctx is done. The call may then still take

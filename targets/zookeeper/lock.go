@@ -202,13 +202,10 @@ type tenure struct {
 	lost  chan struct{}
 }
 
-// Token implements [harness.Tenure].
 func (t *tenure) Token() uint64 { return t.token }
 
-// Lost implements [harness.Tenure].
 func (t *tenure) Lost() <-chan struct{} { return t.lost }
 
-// Release implements [harness.Tenure].
 func (t *tenure) Release(ctx context.Context) error {
 	t.mu.Lock()
 	delete(t.held, t)

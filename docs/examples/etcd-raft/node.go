@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -56,11 +58,7 @@ type status struct {
 
 // start restores a node and runs it in the background.
 func start(id uint64, peers map[uint64]string, dir string) (*node, error) {
-	voters := make([]uint64, 0, len(peers))
-	for peer := range peers {
-		voters = append(voters, peer)
-	}
-	d, err := open(dir, voters)
+	d, err := open(dir, slices.Collect(maps.Keys(peers)))
 	if err != nil {
 		return nil, err
 	}

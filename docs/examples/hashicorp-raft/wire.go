@@ -15,7 +15,7 @@ const (
 	forCommand = 'c' // one forwarded command and its result
 )
 
-// layer is Raft's share of that port.
+// layer is a raft.StreamLayer that receives the port's Raft connections.
 type layer struct {
 	net.Listener
 	incoming chan net.Conn

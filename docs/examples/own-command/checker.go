@@ -14,7 +14,6 @@ import (
 // that began before the read ended and did not definitely fail.
 type sums struct{}
 
-// Check implements [checkers.Checker].
 func (sums) Check(_ context.Context, h *history.History) checkers.Result {
 	var acknowledged, asked []time.Duration // sorted times
 	for c := range h.Calls() {

@@ -32,13 +32,10 @@ func tallyEntry() harness.TargetEntry {
 	}
 }
 
-// Ports implements [harness.Target].
 func (t *tally) Ports() []string { return []string{"peer", "client"} }
 
-// Can implements [harness.Target].
 func (t *tally) Can() []harness.Capability { return []harness.Capability{canCount} }
 
-// Spec implements [harness.Target].
 func (t *tally) Spec(p harness.Placement) harness.NodeSpec {
 	var own harness.Member
 	var others []string
@@ -55,13 +52,11 @@ func (t *tally) Spec(p harness.Placement) harness.NodeSpec {
 	}, t.flags...)}
 }
 
-// Ready implements [harness.Target].
 func (t *tally) Ready(ctx context.Context, n harness.Node) error {
 	_, err := ask(ctx, "http://"+n.Addr("client")+"/sum")
 	return err
 }
 
-// Dial implements [harness.Target].
 func (t *tally) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
 	return &client{"http://" + n.Addr("client"), &http.Client{Transport: &http.Transport{}}}, nil
 }
@@ -72,7 +67,6 @@ type client struct {
 	http *http.Client
 }
 
-// Close implements [harness.Client].
 func (c *client) Close() error {
 	c.http.CloseIdleConnections()
 	return nil

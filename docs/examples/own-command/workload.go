@@ -28,20 +28,16 @@ func counterEntry() harness.WorkloadEntry {
 	}
 }
 
-// Needs implements [harness.Workload].
 func (counter) Needs() []harness.Capability { return []harness.Capability{canCount} }
 
-// Checkers implements [harness.Judged].
 func (counter) Checkers() []string { return []string{"counter"} }
 
-// Operations implements [harness.Operator].
 func (counter) Operations() []harness.Operation {
 	return []harness.Operation{{F: "add"}, {F: "sum", ReadOnly: true}}
 }
 
 const key = "c"
 
-// Next implements [harness.Workload].
 func (c counter) Next(r *rand.Rand, _ harness.Turn) harness.Call {
 	if r.IntN(100) < c.adds {
 		return harness.Call{F: "add", Key: key}
@@ -52,7 +48,6 @@ func (c counter) Next(r *rand.Rand, _ harness.Turn) harness.Call {
 // Final implements [harness.Finalizer]. A final read reveals lost increments.
 func (counter) Final(int) []harness.Call { return []harness.Call{{F: "sum", Key: key, ReadOnly: true}} }
 
-// Invoke implements [harness.Workload].
 func (counter) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
 	if call.F == "add" {
 		return harness.Answer{}, c.(*client).add(ctx)

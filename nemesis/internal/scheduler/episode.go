@@ -15,22 +15,22 @@ const defaultElection = 500 * time.Millisecond
 
 // An episode holds the randomized parameters of a swarm for a few seconds.
 type episode struct {
-	until   time.Duration
-	names   []string                 // the enabled families, each repeated by its weight
-	rare    []string                 // the families that are chosen only occasionally
-	most    int                      // the maximum number of concurrent faults
-	holds   map[string]time.Duration // the mean duration of a fault, by family
-	rest    time.Duration            // the mean time from the start of a fault to the start of the next
-	leaders float64                  // the probability that a fault hits the leader
-	swap    float64                  // the probability that a fault starts before the previous one is healed
-	oneNode float64                  // the probability that a fault which does not select the leader hits only one node
-	single  bool                     // every fault hits one node
-	slow    time.Duration            // the background delay of all links, or 0
-	delay   time.Duration            // the delay that a fault adds to links
-	pieces  float64                  // the probability that a partition is injected in two parts
-	brief   float64                  // the probability that a fault is healed immediately
-	chain   float64                  // the probability that a fault hits a node which another fault already hits
-	starve  float64                  // the probability that an isolated follower stays isolated until it needs a snapshot
+	until      time.Duration
+	names      []string                 // the enabled families, each repeated by its weight
+	rare       []string                 // the families that are chosen only occasionally
+	maxFaults  int                      // the maximum number of concurrent faults
+	holds      map[string]time.Duration // the mean duration of a fault, by family
+	rest       time.Duration            // the mean time from the start of a fault to the start of the next
+	leaders    float64                  // the probability that a fault hits the leader
+	swap       float64                  // the probability that a fault starts before the previous one is healed
+	oneNode    float64                  // the probability that a fault which does not select the leader hits only one node
+	single     bool                     // every fault hits one node
+	slow       time.Duration            // the background delay of all links, or 0
+	delay      time.Duration            // the delay that a fault adds to links
+	splitShare float64                  // the probability that a partition is injected in two parts
+	brief      float64                  // the probability that a fault is healed immediately
+	chain      float64                  // the probability that a fault hits a node which another fault already hits
+	starve     float64                  // the probability that an isolated follower stays isolated until it needs a snapshot
 }
 
 // electionTimeout is the scheduler's unit of time, because it matters whether a fault outlasts an election.
@@ -45,13 +45,13 @@ func electionTimeout(v harness.View) time.Duration {
 func (s *swarm) newEpisode(r *rand.Rand, v harness.View) episode {
 	unit := float64(electionTimeout(v))
 	e := episode{
-		until:   v.Elapsed + time.Duration((4+3*r.Float64())*float64(time.Second)),
-		most:    []int{1, 1, 1, 2, 2, 2, 2, 3, 3, 3}[r.IntN(10)],
-		holds:   make(map[string]time.Duration),
-		leaders: []float64{0.4, 0.7, 0.9}[r.IntN(3)],
-		swap:    r.Float64(),
-		oneNode: r.Float64(),
-		delay:   min(max(time.Duration(unit*random.LogUniform(r, 0.05, 0.8)), minDelay), maxDelay),
+		until:     v.Elapsed + time.Duration((4+3*r.Float64())*float64(time.Second)),
+		maxFaults: []int{1, 1, 1, 2, 2, 2, 2, 3, 3, 3}[r.IntN(10)],
+		holds:     make(map[string]time.Duration),
+		leaders:   []float64{0.4, 0.7, 0.9}[r.IntN(3)],
+		swap:      r.Float64(),
+		oneNode:   r.Float64(),
+		delay:     min(max(time.Duration(unit*random.LogUniform(r, 0.05, 0.8)), minDelay), maxDelay),
 	}
 	if r.Float64() < 0.8 {
 		e.rest = time.Duration(random.LogUniform(r, min(0.3*unit, shortRest), min(5*unit, max(1.5*unit, longRest))))
@@ -60,7 +60,7 @@ func (s *swarm) newEpisode(r *rand.Rand, v harness.View) episode {
 		e.slow = max(time.Duration(random.LogUniform(r, min(0.02*unit, shortSlow), min(0.3*unit, longSlow))), minDelay)
 	}
 	if r.Float64() < 0.3 {
-		e.pieces = 0.5
+		e.splitShare = 0.5
 	}
 	if r.IntN(3) == 0 {
 		e.brief = 0.2 + 0.6*r.Float64()
@@ -111,8 +111,8 @@ const (
 // sparse restricts the episode to short, non-overlapping faults on single nodes. Some bugs, such as those in a restart
 // amid writes, appear only when the load is otherwise undisturbed.
 func (e *episode) sparse(r *rand.Rand) {
-	e.single, e.most, e.leaders, e.rare = true, 1, 0.3, nil
-	e.chain, e.starve, e.slow, e.swap, e.pieces = 0, 0, 0, 0, 0
+	e.single, e.maxFaults, e.leaders, e.rare = true, 1, 0.3, nil
+	e.chain, e.starve, e.slow, e.swap, e.splitShare = 0, 0, 0, 0, 0
 	e.rest = time.Duration(random.LogUniform(r, float64(100*time.Millisecond), float64(time.Second)))
 	for _, name := range slices.Sorted(maps.Keys(e.holds)) {
 		e.holds[name] = time.Duration(random.LogUniform(r, float64(50*time.Millisecond), float64(500*time.Millisecond)))

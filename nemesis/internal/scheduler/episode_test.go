@@ -38,7 +38,7 @@ func TestSparseEpisodes(t *testing.T) {
 			continue
 		}
 		sparse++
-		require.Equal(t, 1, e.most)
+		require.Equal(t, 1, e.maxFaults)
 		require.Zero(t, e.slow)
 		require.Empty(t, e.rare)
 		for _, hold := range e.holds {

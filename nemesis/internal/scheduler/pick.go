@@ -31,10 +31,10 @@ func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
 		if fault == nil || redundant(v, fault) || s.races(v, fault) || s.pausesSlowDisk(v, fault) || !s.observable(v, fault) {
 			continue
 		}
-		if !s.lose && !s.keepsQuorum(staying(v, over), fault) {
+		if !s.mayLoseQuorum && !s.keepsQuorum(afterHealing(v, over), fault) {
 			continue // a cluster without a quorum serves nothing, so it reveals few bugs
 		}
-		if r.Float64() < s.episode.pieces {
+		if r.Float64() < s.episode.splitShare {
 			fault = s.split(r, v, fault)
 		}
 		return fault
@@ -42,8 +42,8 @@ func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
 	return nil
 }
 
-// staying returns the view without the faults whose IDs are in over.
-func staying(v harness.View, over []int) harness.View {
+// afterHealing returns the view without the faults whose IDs are in over.
+func afterHealing(v harness.View, over []int) harness.View {
 	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f harness.Standing) bool {
 		return slices.Contains(over, f.ID)
 	})
@@ -80,7 +80,7 @@ func (s *swarm) choose(r *rand.Rand, v harness.View) (family, sel string) {
 	}
 	switch {
 	case s.episode.single:
-	case s.lose && r.IntN(2) == 0:
+	case s.mayLoseQuorum && r.IntN(2) == 0:
 		sel = []string{selector.Majority, selector.All}[r.IntN(2)]
 	case victimOf(v) != "" && r.Float64() < s.episode.chain:
 		sel = victim

@@ -23,8 +23,8 @@ type candidate struct {
 	scenario scenario
 	// weight is its share of the time, relative to the others.
 	weight float64
-	// had is the time spent on it. It starts at a random value, which shuffles the order of the first plays.
-	had time.Duration
+	// spent is the time spent on it. It starts at a random value, which shuffles the order of the first plays.
+	spent time.Duration
 }
 
 // candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With

@@ -32,7 +32,7 @@ func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool)
 			return begun
 		}
 		require.Less(t, v.Elapsed, 10*time.Second, "it ends")
-		v.Standing = staying(v, m.Heal).Standing
+		v.Standing = afterHealing(v, m.Heal).Standing
 		if m.Start != nil {
 			require.NoError(t, builtIn().Actions.Check(*m.Start, v.Nodes))
 			v.Standing = append(v.Standing, harness.Standing{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})

@@ -24,18 +24,18 @@ type swarm struct {
 	starved map[int]string        // by fault ID, the node that stays isolated until it needs a snapshot
 	next    time.Duration         // the earliest start of the next fault
 	pending []*harness.Fault      // the second part of a split partition
-	known   map[int]bool          // the IDs of the faults whose end is planned
+	planned map[int]bool          // the IDs of the faults whose end is planned
 
-	led     time.Duration // when the current leader took over
-	quiet   time.Duration // when a fault was last active
-	calm    time.Duration // the later of led and quiet
-	patient bool          // the next fault waits for a leader
-	last    string        // the most recent leader
-	lose    bool          // the next fault may destroy the quorum
+	leaderSince   time.Duration // when the current leader took over
+	lastFault     time.Duration // when a fault was last active
+	calmSince     time.Duration // the later of leaderSince and lastFault
+	needsLeader   bool          // the next fault waits for a leader
+	last          string        // the most recent leader
+	mayLoseQuorum bool          // the next fault may destroy the quorum
 }
 
 func newSwarm(c Catalogue) *swarm {
-	return &swarm{Catalogue: c, ends: map[int]time.Duration{}, starved: map[int]string{}, known: map[int]bool{}}
+	return &swarm{Catalogue: c, ends: map[int]time.Duration{}, starved: map[int]string{}, planned: map[int]bool{}}
 }
 
 // betweenEpisodes reports whether the episode has ended and no node is still isolated to force a snapshot.
@@ -43,13 +43,12 @@ func (s *swarm) betweenEpisodes(v harness.View) bool {
 	return s.episode.until > 0 && v.Elapsed >= s.episode.until && len(s.starved) == 0
 }
 
-// Next implements [harness.Director].
 func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 	if slices.Contains(v.Can, harness.Leader) && (len(v.Leaders) == 0 || v.Leaders[0] != s.last) {
-		s.led, s.calm = v.Elapsed, v.Elapsed
+		s.leaderSince, s.calmSince = v.Elapsed, v.Elapsed
 	}
 	if len(v.Standing) > 0 {
-		s.quiet, s.calm = v.Elapsed, v.Elapsed
+		s.lastFault, s.calmSince = v.Elapsed, v.Elapsed
 	}
 	if len(v.Leaders) > 0 {
 		s.last = v.Leaders[0]
@@ -78,17 +77,17 @@ func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 			return s.nextLook(v, m)
 		}
 	}
-	room := standing < s.episode.most && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
-	swap := leaving > 0 && standing+leaving <= s.episode.most &&
-		(len(s.pending) > 0 || r.Float64() < s.episode.swap && (!s.patient || v.Elapsed >= s.due(v)))
+	room := standing < s.episode.maxFaults && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
+	swap := leaving > 0 && standing+leaving <= s.episode.maxFaults &&
+		(len(s.pending) > 0 || r.Float64() < s.episode.swap && (!s.needsLeader || v.Elapsed >= s.due(v)))
 	tried := room || swap
 	if tried {
 		m.Start = s.pick(r, v, m.Heal) // it starts before the old faults are healed
 	}
 	switch {
 	case m.Start != nil:
-		s.next, s.lose = v.Elapsed+exponential(r, s.episode.rest), r.Float64() < quorumLost
-		s.patient = electionTimeout(v) >= slowElection && r.IntN(2) == 0
+		s.next, s.mayLoseQuorum = v.Elapsed+exponential(r, s.episode.rest), r.Float64() < quorumLost
+		s.needsLeader = electionTimeout(v) >= slowElection && r.IntN(2) == 0
 	case tried: // a later view may allow a fault
 		s.next = v.Elapsed + electionTimeout(v)/4
 	}
@@ -102,9 +101,9 @@ func (s *swarm) due(v harness.View) time.Duration {
 	unit := electionTimeout(v)
 	switch {
 	case s.episode.single:
-		return max(s.next, min(s.calm, s.quiet+4*unit)+s.episode.rest)
-	case s.patient:
-		return max(s.next, min(s.led+unit/2, s.next+4*unit))
+		return max(s.next, min(s.calmSince, s.lastFault+4*unit)+s.episode.rest)
+	case s.needsLeader:
+		return max(s.next, min(s.leaderSince+unit/2, s.next+4*unit))
 	}
 	return s.next
 }
@@ -126,11 +125,11 @@ func behind(v harness.View, node string) uint64 {
 	if !ok {
 		return 0
 	}
-	most := own.Applied
+	highest := own.Applied
 	for _, s := range v.Statuses {
-		most = max(most, s.Applied)
+		highest = max(highest, s.Applied)
 	}
-	return most - own.Applied
+	return highest - own.Applied
 }
 
 // cutOff returns the follower that a fault isolates, or "" if it does not isolate exactly one follower.
@@ -148,10 +147,10 @@ const maxStarved = 8 * time.Second
 // planEnds chooses the durations of the faults that have become active since the last call.
 func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
 	for _, f := range v.Standing {
-		if f.Changing || s.known[f.ID] {
+		if f.Changing || s.planned[f.ID] {
 			continue
 		}
-		s.known[f.ID] = true
+		s.planned[f.ID] = true
 		if f.Fault.Aim == everyLink {
 			s.ends[f.ID] = s.episode.until
 			continue
@@ -193,10 +192,10 @@ func (s *swarm) nextLook(v harness.View, m harness.Move) harness.Move {
 	if m.Start != nil && m.Start.Aim != everyLink {
 		standing++
 	}
-	if standing < s.episode.most {
-		until = min(until, max(s.due(v), v.Elapsed+shortest))
+	if standing < s.episode.maxFaults {
+		until = min(until, max(s.due(v), v.Elapsed+minWait))
 	}
-	m.Wait = max(until-v.Elapsed, shortest)
+	m.Wait = max(until-v.Elapsed, minWait)
 	if len(s.starved) > 0 {
 		m.Wait = min(m.Wait, pollInterval)
 	}
@@ -206,5 +205,5 @@ func (s *swarm) nextLook(v harness.View, m harness.Move) harness.Move {
 // pollInterval is the interval at which a scheduler polls for a condition.
 const pollInterval = 300 * time.Millisecond
 
-// shortest is the minimum time between a swarm's decisions.
-const shortest = 5 * time.Millisecond
+// minWait is the minimum time between a swarm's decisions.
+const minWait = 5 * time.Millisecond

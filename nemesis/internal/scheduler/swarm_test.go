@@ -98,7 +98,7 @@ func TestDirectors(t *testing.T) {
 	deeds, nodes := builtIn().Actions, harness.NodeNames(5)
 	for _, spec := range []string{"swarm", "watch"} {
 		t.Run(spec, func(t *testing.T) {
-			families, most, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
+			families, maxFaults, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
 			for seed := range uint64(20) {
 				once := act(t, spec, seed, everything(), func(v harness.View, m harness.Move) {
 					for _, id := range m.Heal {
@@ -107,7 +107,7 @@ func TestDirectors(t *testing.T) {
 						require.False(t, v.Standing[i].Changing, "... and is in force")
 						held[v.Elapsed-v.Standing[i].Since > 300*time.Millisecond]++
 					}
-					most = max(most, len(v.Standing))
+					maxFaults = max(maxFaults, len(v.Standing))
 					if m.Start == nil {
 						return
 					}
@@ -128,8 +128,8 @@ func TestDirectors(t *testing.T) {
 				require.Equal(t, once, again, "seed %d", seed)
 			}
 			require.ElementsMatch(t, slices.Collect(maps.Keys(builtIn().Families)), slices.Collect(maps.Keys(families)))
-			require.LessOrEqual(t, most, 5, "three, one that is swapped, and slow links")
-			require.GreaterOrEqual(t, most, 3)
+			require.LessOrEqual(t, maxFaults, 5, "three, one that is swapped, and slow links")
+			require.GreaterOrEqual(t, maxFaults, 3)
 			require.Positive(t, swaps)
 			require.Positive(t, beside, "some begin while others come into force")
 			require.Positive(t, held[false], "some faults are over before an election is")
@@ -162,7 +162,7 @@ func TestStarved(t *testing.T) {
 	require.Equal(t, "n2", builtIn().cutOff(v, fault))
 	v.Standing = []harness.Standing{{ID: 7, Fault: *fault, Since: time.Second}}
 	s := newSwarm(builtIn())
-	s.episode = episode{starve: 1, until: time.Minute, most: 1}
+	s.episode = episode{starve: 1, until: time.Minute, maxFaults: 1}
 	s.planEnds(r, v)
 	require.Equal(t, map[int]string{7: "n2"}, s.starved)
 	v.Elapsed = 3 * time.Second
@@ -187,10 +187,10 @@ func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
 // In an episode of single faults, the next one waits until somebody leads again, and the load has gone on for a while.
 func TestSingleFaultsHitALoad(t *testing.T) {
 	s := newSwarm(builtIn())
-	s.episode = episode{single: true, most: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
+	s.episode = episode{single: true, maxFaults: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: everything()}
-	v.Elapsed, s.quiet = 10*time.Second, 10*time.Second
+	v.Elapsed, s.lastFault = 10*time.Second, 10*time.Second
 	require.Nil(t, s.Next(r, v).Start, "nobody leads")
 	v.Elapsed, v.Leaders = 12*time.Second, []string{"n1"}
 	require.Nil(t, s.Next(r, v).Start, "somebody has been elected just now")
@@ -204,8 +204,8 @@ func TestSingleFaultsHitALoad(t *testing.T) {
 func TestPatientFaults(t *testing.T) {
 	s := newSwarm(builtIn())
 	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
-	s.next, s.led = 9*time.Second, 9900*time.Millisecond
+	s.next, s.leaderSince = 9*time.Second, 9900*time.Millisecond
 	require.Equal(t, s.next, s.due(v))
-	s.patient = true
+	s.needsLeader = true
 	require.Equal(t, 10400*time.Millisecond, s.due(v))
 }

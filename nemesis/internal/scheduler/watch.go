@@ -25,7 +25,6 @@ const scenarioShare = 0.6
 // minNodes is the size of the smallest cluster that tolerates a failed node.
 const minNodes = 3
 
-// Next implements [harness.Director].
 func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
@@ -36,7 +35,7 @@ func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
 			return m
 		}
 		took := v.Elapsed - w.since
-		w.playing, w.played, w.candidate.had = nil, w.played+took, w.candidate.had+took
+		w.playing, w.played, w.candidate.spent = nil, w.played+took, w.candidate.spent+took
 	}
 	return w.swarm.Next(r, v)
 }
@@ -53,12 +52,12 @@ func (w *watch) nextScenario(r *rand.Rand, v harness.View) *candidate {
 	if w.candidates == nil {
 		w.candidates = candidates(v, w.swarm.supports(v, "failpoint"))
 		for i := range w.candidates {
-			w.candidates[i].had = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
+			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
 		}
 	}
 	next := &w.candidates[0]
 	for i, p := range w.candidates {
-		if p.had.Seconds()/p.weight < next.had.Seconds()/next.weight {
+		if p.spent.Seconds()/p.weight < next.spent.Seconds()/next.weight {
 			next = &w.candidates[i]
 		}
 	}

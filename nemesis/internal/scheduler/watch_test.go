@@ -29,12 +29,12 @@ func TestScenariosGetTimeByTheirWeights(t *testing.T) {
 	w, r, v := &watch{swarm: newSwarm(builtIn())}, aRand(), ledByN1(3)
 	for range 2000 {
 		p := w.nextScenario(r, v)
-		if p.had += time.Second; p == &w.candidates[0] { // a long one
-			p.had += 4 * time.Second
+		if p.spent += time.Second; p == &w.candidates[0] { // a long one
+			p.spent += 4 * time.Second
 		}
 	}
 	for _, p := range w.candidates {
-		require.InEpsilon(t, w.candidates[0].had.Seconds(), p.had.Seconds()/p.weight, 0.1)
+		require.InEpsilon(t, w.candidates[0].spent.Seconds(), p.spent.Seconds()/p.weight, 0.1)
 	}
 }
 

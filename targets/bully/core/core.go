@@ -109,11 +109,9 @@ func (b *Bully) Status() member.Status {
 	return member.Status{ID: b.id, Role: role, Term: b.Term, Leader: b.leader, Applied: b.Seq}
 }
 
-func (b *Bully) send(to string, m message) member.Message { return member.To(to, m) }
-
 func (b *Bully) toAll(m message) (all []member.Message) {
 	for _, other := range b.others {
-		all = append(all, b.send(other, m))
+		all = append(all, member.To(other, m))
 	}
 	return all
 }
@@ -154,7 +152,7 @@ func (b *Bully) elect() (e member.Effects) {
 	b.phase, b.leader, b.timer = asks, "", 0
 	for _, other := range b.others {
 		if b.above(other) {
-			e.Send = append(e.Send, b.send(other, message{Kind: election, Term: b.Seen}))
+			e.Send = append(e.Send, member.To(other, message{Kind: election, Term: b.Seen}))
 		}
 	}
 	if len(e.Send) == 0 {
@@ -185,7 +183,7 @@ func (b *Bully) Receive(from string, text json.RawMessage) member.Effects {
 	b.Seen = max(b.Seen, m.Term)
 	switch m.Kind {
 	case election:
-		e := member.Effects{Send: []member.Message{b.send(from, message{Kind: answer, Term: b.Seen})}}
+		e := member.Effects{Send: []member.Message{member.To(from, message{Kind: answer, Term: b.Seen})}}
 		switch b.phase {
 		case leads: // announce the leadership again, in a new term
 			e = e.And(b.lead())
@@ -201,7 +199,7 @@ func (b *Bully) Receive(from string, text json.RawMessage) member.Effects {
 		return b.onLeader(from, m)
 	case behind:
 		if b.phase == leads {
-			return member.Effects{Send: []member.Message{b.send(from, b.announcement())}}
+			return member.Effects{Send: []member.Message{member.To(from, b.announcement())}}
 		}
 	case change:
 		return b.follow(from, m)
@@ -242,7 +240,7 @@ func (b *Bully) obey(from string, m message) member.Effects {
 		}
 		return member.Effects{Remember: b.remembered()}
 	case m.Term != b.Term || m.Seq > b.Seq:
-		return member.Effects{Send: []member.Message{b.send(from, message{Kind: behind, Term: b.Seen})}}
+		return member.Effects{Send: []member.Message{member.To(from, message{Kind: behind, Term: b.Seen})}}
 	}
 	return member.Effects{}
 }
@@ -264,7 +262,7 @@ func (b *Bully) Request(r member.Request) member.Effects {
 		e.Answers = []member.Answer{a}
 		return e
 	case b.phase == follows && b.leader != "":
-		return member.Effects{Send: []member.Message{b.send(b.leader, message{Kind: forward, Request: &r, Term: b.Seen})}}
+		return member.Effects{Send: []member.Message{member.To(b.leader, message{Kind: forward, Request: &r, Term: b.Seen})}}
 	}
 	return member.Effects{Answers: []member.Answer{{ID: r.ID, Outcome: member.Refused, Why: "no leader"}}}
 }
@@ -276,7 +274,7 @@ func (b *Bully) serveForwarded(from string, m message) member.Effects {
 	if b.phase == leads {
 		a, e = b.serve(*m.Request)
 	}
-	e.Send = append(e.Send, b.send(from, message{Kind: result, Answer: &a, Term: b.Seen}))
+	e.Send = append(e.Send, member.To(from, message{Kind: result, Answer: &a, Term: b.Seen}))
 	return e
 }
 

@@ -54,7 +54,7 @@ func (i *Inviter) meet(from string, m message) member.Effects {
 	case i.phase == follows && (i.leader == "" || i.leader == from):
 		return i.obey(from, m)
 	case i.phase == leads && !i.above(from):
-		return member.Effects{Send: []member.Message{i.send(from, message{Kind: invite, Value: i.id, Term: i.Seen})}}
+		return member.Effects{Send: []member.Message{member.To(from, message{Kind: invite, Value: i.id, Term: i.Seen})}}
 	}
 	return member.Effects{}
 }
@@ -71,6 +71,6 @@ func (i *Inviter) invited(from, to string) (e member.Effects) {
 		return e
 	}
 	i.phase, i.leader, i.timer = follows, to, 0
-	e.Send = append(e.Send, i.send(to, message{Kind: behind, Term: i.Seen})) // accept, and request the state
+	e.Send = append(e.Send, member.To(to, message{Kind: behind, Term: i.Seen})) // accept, and request the state
 	return e
 }

@@ -27,6 +27,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // Config configures a bridge.
@@ -300,7 +301,7 @@ func (b *bridge) initialize(ctx context.Context) error {
 	nodes := slices.SortedFunc(maps.Keys(b.Peers), func(x, y string) int { return byNumber(x) - byNumber(y) })
 	said, err := b.ask(ctx, client, 1, body{Type: "init", NodeID: b.Node, NodeIDs: nodes})
 	if err == nil && said.Type != "init_ok" {
-		err = fmt.Errorf("the program answered init with %.40q: %.200s", said.Type, said.Text)
+		err = fmt.Errorf("the program answered init with %.40q: %s", said.Type, foreign.Printable(said.Text, 200))
 	}
 	if err != nil {
 		return err

@@ -59,7 +59,6 @@ type head struct {
 	InReplyTo int `json:"in_reply_to"`
 }
 
-// parse decodes one line.
 func parse(text []byte) (m message, h head, err error) {
 	if err = json.Unmarshal(text, &m); err == nil {
 		err = json.Unmarshal(m.Body, &h)

@@ -89,10 +89,9 @@ type Bugs map[Bug]bool
 
 // String returns the bugs' names, sorted, separated by commas.
 func (b Bugs) String() string {
-	names := slices.Sorted(maps.Keys(b))
-	words := make([]string, len(names))
-	for i, n := range names {
-		words[i] = string(n)
+	var words []string
+	for _, name := range slices.Sorted(maps.Keys(b)) {
+		words = append(words, string(name))
 	}
 	return strings.Join(words, ",")
 }

@@ -115,12 +115,7 @@ func New(cfg Config, s Stored, snapshot func() Snapshot) (*Raft, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	r := &Raft{
-		cfg:       cfg,
-		HardState: s.HardState,
-		saved:     s.HardState,
-		snapshot:  snapshot,
-	}
+	r := &Raft{cfg: cfg, HardState: s.HardState, saved: s.HardState, snapshot: snapshot}
 	if s.Snapshot.Index == 0 {
 		s.Snapshot.Members = Members{Voters: slices.Sorted(slices.Values(cfg.Peers))}
 	}

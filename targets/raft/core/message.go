@@ -53,8 +53,8 @@ type Snapshot struct {
 // MessageType is the type of a [Message].
 type MessageType uint8
 
-// The messages. PreVote is the thesis' §9.6; Append and Heartbeat are AppendEntries with and
-// without entries; ReadIndex is the thesis' §6.4.
+// The message types. Append and Heartbeat are the paper's AppendEntries with and without entries. PreVote (§9.6) and
+// ReadIndex (§6.4) are from the thesis.
 const (
 	PreVote MessageType = iota + 1
 	PreVoteReply

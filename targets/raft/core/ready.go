@@ -17,8 +17,7 @@ type Ready struct {
 // Empty reports whether there is nothing to do.
 func (r *Ready) Empty() bool {
 	return r.HardState == nil && r.Snapshot == nil && len(r.Entries) == 0 && len(r.Messages) == 0 &&
-		len(r.Committed) == 0 &&
-		len(r.Reads) == 0
+		len(r.Committed) == 0 && len(r.Reads) == 0
 }
 
 // Ready returns the pending work exactly once. The caller must finish it before calling any other method.

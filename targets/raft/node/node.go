@@ -249,14 +249,10 @@ func (n *node) loop() error {
 			f()
 			n.noteRole()
 			// Batch the queued events into one sync of the log.
-			for more := true; more; {
-				select {
-				case f := <-n.events:
-					f()
-					n.noteRole()
-				default:
-					more = false
-				}
+			for len(n.events) > 0 {
+				f = <-n.events
+				f()
+				n.noteRole()
 			}
 		}
 		if err := n.process(); err != nil {

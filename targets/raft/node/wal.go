@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/sunder-dev/sunder/targets/internal/durable"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
@@ -75,7 +76,7 @@ func openWAL(dir string, bugs core.Bugs) (*wal, core.Stored, error) {
 		err = w.cut(end)
 	}
 	if err == nil {
-		err = syncDir(dir)
+		err = durable.SyncDir(dir)
 	}
 	if err != nil {
 		file.Close()
@@ -161,11 +162,8 @@ func restore(stored *core.Stored, kind byte, content []byte) error {
 		if len(content) < 16 {
 			return fmt.Errorf("entry of %d bytes", len(content))
 		}
-		e := core.Entry{
-			Index: binary.BigEndian.Uint64(content),
-			Term:  binary.BigEndian.Uint64(content[8:]),
-			Data:  content[16:],
-		}
+		index, term := binary.BigEndian.Uint64(content), binary.BigEndian.Uint64(content[8:])
+		e := core.Entry{Index: index, Term: term, Data: content[16:]}
 		if kind == recordChange {
 			members, err := decodeMembers(e.Data)
 			if err != nil {
@@ -179,11 +177,11 @@ func restore(stored *core.Stored, kind byte, content []byte) error {
 			stored.Entries = nil
 			return nil
 		}
-		place := e.Index - stored.Snapshot.Index - 1
-		if place > uint64(len(stored.Entries)) {
+		offset := e.Index - stored.Snapshot.Index - 1
+		if offset > uint64(len(stored.Entries)) {
 			return fmt.Errorf("entry %d follows entry %d", e.Index, stored.Snapshot.Index+uint64(len(stored.Entries)))
 		}
-		stored.Entries = append(stored.Entries[:place], e)
+		stored.Entries = append(stored.Entries[:offset], e)
 	default:
 		return fmt.Errorf("unknown record type %d", kind)
 	}
@@ -301,7 +299,7 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	if err := old.Close(); err != nil || w.bugs[NamesNotSynced] {
 		return err
 	}
-	return syncDir(w.dir)
+	return durable.SyncDir(w.dir)
 }
 
 func (w *wal) close() error {
@@ -348,28 +346,5 @@ func writeSnapshot(path string, s core.Snapshot) error {
 	data = binary.BigEndian.AppendUint64(data, s.Term)
 	data = append(appendMembers(data, s.Members), s.Data...)
 	binary.BigEndian.PutUint32(data, crc32.Checksum(data[4:], castagnoli))
-	tmp, err := os.Create(path + ".tmp")
-	if err != nil {
-		return err
-	}
-	_, err = tmp.Write(data)
-	if err == nil {
-		err = tmp.Sync()
-	}
-	if err = errors.Join(err, tmp.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp.Name(), path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-// syncDir makes a directory's entries durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.WriteFile(path, path+".tmp", data)
 }

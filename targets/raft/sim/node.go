@@ -61,18 +61,11 @@ func (n *node) start() {
 	stored := n.disk.Stored
 	stored.Entries = append([]core.Entry(nil), stored.Entries...)
 	raft, err := w.newServer(Boot{
-		ID:             n.id,
-		Peers:          peers,
-		Stored:         stored,
-		HeartbeatTicks: 3,
-		ElectionTicks:  12,
-		MaxEntries:     1 + w.rand.IntN(8),
-		MaxBytes:       w.profile.maxBytes,
-		PreVote:        w.profile.preVote,
-		CheckQuorum:    w.profile.checkQuorum,
-		Rand:           rand.New(rand.NewPCG(w.seed, n.boots<<32|uint64(n.id))),
-		bugs:           w.Bugs,
-		snapshot:       func() Snapshot { return n.disk.Snapshot },
+		ID: n.id, Peers: peers, Stored: stored, HeartbeatTicks: 3, ElectionTicks: 12,
+		MaxEntries: 1 + w.rand.IntN(8), MaxBytes: w.profile.maxBytes,
+		PreVote: w.profile.preVote, CheckQuorum: w.profile.checkQuorum,
+		Rand: rand.New(rand.NewPCG(w.seed, n.boots<<32|uint64(n.id))),
+		bugs: w.Bugs, snapshot: func() Snapshot { return n.disk.Snapshot },
 	})
 	if err != nil {
 		panic(fmt.Sprintf("a server cannot start from its stored state: %v", err))

@@ -67,7 +67,7 @@ type Message struct {
 type Ready struct {
 	HardState *HardState // nil if unchanged
 	Snapshot  *Snapshot  // from the leader, replacing the state and the log; or nil
-	Entries   []Entry    // they replace the log from the first one's index on
+	Entries   []Entry    // they overwrite any stored entries from their first index on
 	Messages  []Message
 	Committed []Entry
 	Reads     []ReadState
@@ -75,8 +75,7 @@ type Ready struct {
 
 func (r *Ready) empty() bool {
 	return r.HardState == nil && r.Snapshot == nil && len(r.Entries) == 0 && len(r.Messages) == 0 &&
-		len(r.Committed) == 0 &&
-		len(r.Reads) == 0
+		len(r.Committed) == 0 && len(r.Reads) == 0
 }
 
 // Status is the state that a server reports.

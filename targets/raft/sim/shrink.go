@@ -21,7 +21,7 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 	}
 	o.Nodes = cmp.Or(o.Nodes, defaultNodes)
 	smaller := o
-	smaller.Steps = simulate(seed, o).now // a run with fewer nodes counts as smaller only if it is no longer
+	smaller.Steps = simulate(seed, o).now // fewer nodes must not need more steps
 	for smaller.Nodes = 1; smaller.Nodes < o.Nodes; smaller.Nodes++ {
 		if breaks(smaller) {
 			o = smaller

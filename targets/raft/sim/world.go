@@ -63,10 +63,7 @@ func (v *Violation) Error() string {
 }
 
 // Run simulates one seed and returns the first violation, or nil.
-func Run(seed uint64, o Options) *Violation {
-	w := simulate(seed, o)
-	return w.violation
-}
+func Run(seed uint64, o Options) *Violation { return simulate(seed, o).violation }
 
 func simulate(seed uint64, o Options) *world {
 	o.Nodes, o.Steps = cmp.Or(o.Nodes, defaultNodes), cmp.Or(o.Steps, defaultSteps)
@@ -116,7 +113,6 @@ func randomProfile(r *rand.Rand) profile {
 	}
 }
 
-// world is the state of a simulation.
 type world struct {
 	Options
 	seed uint64
@@ -153,15 +149,9 @@ type flight struct {
 func newWorld(seed uint64, o Options) *world {
 	schedule := rand.New(rand.NewPCG(seed, 0xfa7e))
 	w := &world{
-		Options:  o,
-		seed:     seed,
-		rand:     rand.New(rand.NewPCG(seed, 0x5eed)),
-		schedule: schedule,
-		profile:  randomProfile(schedule),
-		cut:      map[link]bool{},
-		ledger:   newLedger(),
+		Options: o, seed: seed, rand: rand.New(rand.NewPCG(seed, 0x5eed)), schedule: schedule,
+		profile: randomProfile(schedule), cut: map[link]bool{}, ledger: newLedger(), newServer: newBuiltin,
 	}
-	w.newServer = newBuiltin
 	if o.New != nil {
 		w.newServer = o.New(seed)
 		w.profile.change = 0 // only the built-in Raft supports membership changes
@@ -439,12 +429,7 @@ func (w *world) note(format string, args ...any) {
 
 func (w *world) fail(property, format string, args ...any) {
 	if w.violation == nil {
-		w.violation = &Violation{
-			Seed:     w.seed,
-			Tick:     w.now,
-			Property: property,
-			Detail:   fmt.Sprintf(format, args...),
-			Trace:    w.trace,
-		}
+		detail := fmt.Sprintf(format, args...)
+		w.violation = &Violation{Seed: w.seed, Tick: w.now, Property: property, Detail: detail, Trace: w.trace}
 	}
 }
