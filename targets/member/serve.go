@@ -201,7 +201,7 @@ func (m *running) ask(ctx context.Context, r Request) Answer {
 }
 
 func (m *running) handler() http.Handler {
-	mux := kvserver.NewMux(kvserver.JSON, m.serve, kvserver.Get, kvserver.Put, kvserver.CAS)
+	mux := kvserver.NewMux(kvserver.JSON, m.serve, kvserver.CAS)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, r *http.Request) {
 		status := make(chan Status, 1)
 		if m.tell(r.Context(), func() Effects { status <- m.core.Status(); return Effects{} }) {

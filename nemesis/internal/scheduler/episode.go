@@ -30,7 +30,7 @@ type episode struct {
 	splitShare float64                  // the probability that a partition is injected in two parts
 	brief      float64                  // the probability that a fault is healed immediately
 	chain      float64                  // the probability that a fault hits a node which another fault already hits
-	starve     float64                  // the probability that an isolated follower stays isolated until it needs a snapshot
+	starve     float64                  // the probability that a follower stays isolated until it needs a snapshot
 }
 
 // electionTimeout is the scheduler's unit of time, because it matters whether a fault outlasts an election.

@@ -96,7 +96,8 @@ func (b *bridge) withSession(ctx context.Context, _ net.Conn) context.Context {
 
 // api returns the handler for clients.
 func (b *bridge) api() http.Handler {
-	mux := kvserver.NewMux(rawFormat, b.serve, kvserver.Get, kvserver.Put, kvserver.CAS, kvserver.Txn)
+	mux := kvserver.NewMux(rawFormat, b.serve, kvserver.Txn)
+	mux.Handle("POST /kv/{key}", kvserver.Handler(rawFormat, b.serve, kvserver.CAS))
 	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, _ *http.Request) {
 		select {
 		case <-b.ready:
@@ -109,7 +110,6 @@ func (b *bridge) api() http.Handler {
 
 // rawFormat passes keys and values as bare JSON, the way Maelstrom's messages hold them, and errors as plain text.
 var rawFormat = kvserver.Format{
-	CASPath: "/kv/{key}",
 	Decode: func(body io.Reader, r *kvserver.Request) error {
 		text, err := io.ReadAll(body)
 		r.Value = string(text)

@@ -61,37 +61,50 @@ func Indeterminate(why string) Response { return Error(http.StatusGatewayTimeout
 
 // A Format is an encoding of requests and responses.
 type Format struct {
-	CASPath string
-	Decode  func(body io.Reader, r *Request) error // fills in Value and Old
-	Encode  func(w http.ResponseWriter, r Response)
+	Decode func(body io.Reader, r *Request) error // fills in Value and Old
+	Encode func(w http.ResponseWriter, r Response)
 }
 
 // JSON is the format of package kvhttp.
 var JSON = Format{
-	CASPath: "/kv/{key}/cas",
-	Decode:  decodeJSON,
-	Encode:  func(w http.ResponseWriter, r Response) { WriteJSON(w, r.Code, r.Reply) },
+	Decode: decodeJSON,
+	Encode: func(w http.ResponseWriter, r Response) { WriteJSON(w, r.Code, r.Reply) },
 }
 
 const maxBody = 1 << 20
 
-// NewMux returns a mux that passes the given operations to serve. The caller may add routes of its own.
-func NewMux(f Format, serve func(context.Context, Request) Response, ops ...Op) *http.ServeMux {
-	routes := map[Op]string{
-		Get: "GET /kv/{key}", Put: "PUT /kv/{key}", CAS: "POST " + f.CASPath, Delete: "DELETE /kv/{key}", Txn: "POST /txn",
-	}
+// A Store executes operations.
+type Store func(context.Context, Request) Response
+
+// NewMux returns a mux that serves Get, Put and the operations in more. The caller may add routes of its own.
+func NewMux(f Format, s Store, more ...Op) *http.ServeMux {
+	// The compatibility gate finds routes only as string literals in calls of Handle or HandleFunc.
 	mux := http.NewServeMux()
-	for _, op := range ops {
-		mux.HandleFunc(routes[op], func(w http.ResponseWriter, r *http.Request) {
-			request := Request{Op: op, Key: r.PathValue("key")}
-			if err := f.Decode(http.MaxBytesReader(w, r.Body, maxBody), &request); err != nil {
-				f.Encode(w, Error(http.StatusBadRequest, err.Error()))
-				return
-			}
-			f.Encode(w, serve(r.Context(), request))
-		})
+	mux.Handle("GET /kv/{key}", Handler(f, s, Get))
+	mux.Handle("PUT /kv/{key}", Handler(f, s, Put))
+	for _, op := range more {
+		switch op {
+		case CAS:
+			mux.Handle("POST /kv/{key}/cas", Handler(f, s, op))
+		case Delete:
+			mux.Handle("DELETE /kv/{key}", Handler(f, s, op))
+		case Txn:
+			mux.Handle("POST /txn", Handler(f, s, op))
+		}
 	}
 	return mux
+}
+
+// Handler serves one operation on the key in the path.
+func Handler(f Format, s Store, op Op) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		request := Request{Op: op, Key: r.PathValue("key")}
+		if err := f.Decode(http.MaxBytesReader(w, r.Body, maxBody), &request); err != nil {
+			f.Encode(w, Error(http.StatusBadRequest, err.Error()))
+			return
+		}
+		f.Encode(w, s(r.Context(), request))
+	}
 }
 
 func decodeJSON(body io.Reader, r *Request) error {

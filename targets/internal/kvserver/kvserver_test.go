@@ -29,7 +29,7 @@ func TestRoutes(t *testing.T) {
 		mux := NewMux(JSON, func(_ context.Context, r Request) Response {
 			got = r
 			return Result(r.Op, r.Op == Put, kvhttp.Reply{})
-		}, Get, Put, CAS)
+		}, CAS)
 		w := httptest.NewRecorder()
 		mux.ServeHTTP(w, httptest.NewRequest(c.method, c.path, strings.NewReader(c.body)))
 		require.Equal(t, c.code, w.Code, "%s %s", c.method, c.path)

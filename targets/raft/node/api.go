@@ -41,21 +41,20 @@ const stopping = "the node is stopping"
 //
 // A transfer or membership change returns 409 if it was refused, for example because this node does not lead.
 func (n *node) handler() http.Handler {
-	mux := kvserver.NewMux(kvserver.JSON, n.serve, kvserver.Get, kvserver.Put, kvserver.CAS, kvserver.Delete, kvserver.Txn)
-	mux.HandleFunc("GET /status", n.handleStatus)
-	for route, serve := range map[string]func(ctx context.Context, member string) kvserver.Response{
-		"POST /transfer":             n.transfer,
-		"POST /snapshot":             n.requestSnapshot,
-		"PUT /members/{id}":          n.changeMembers(core.AddLearner),
-		"POST /members/{id}/promote": n.changeMembers(core.Promote),
-		"DELETE /members/{id}":       n.changeMembers(core.Remove),
-	} {
-		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
+	admin := func(serve func(ctx context.Context, member string) kvserver.Response) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithTimeout(r.Context(), n.cfg.RequestTimeout)
 			defer cancel()
 			kvserver.JSON.Encode(w, serve(ctx, r.PathValue("id")))
-		})
+		}
 	}
+	mux := kvserver.NewMux(kvserver.JSON, n.serve, kvserver.CAS, kvserver.Delete, kvserver.Txn)
+	mux.HandleFunc("GET /status", n.handleStatus)
+	mux.Handle("POST /transfer", admin(n.transfer))
+	mux.Handle("POST /snapshot", admin(n.requestSnapshot))
+	mux.Handle("PUT /members/{id}", admin(n.changeMembers(core.AddLearner)))
+	mux.Handle("POST /members/{id}/promote", admin(n.changeMembers(core.Promote)))
+	mux.Handle("DELETE /members/{id}", admin(n.changeMembers(core.Remove)))
 	return mux
 }
 
