@@ -42,7 +42,7 @@ func TestWhatAnswersProve(t *testing.T) {
 	require.Nil(t, value)
 	code, answer = 200, `{"value": 7`
 	_, _, err = c.Read(t.Context(), "k")
-	require.ErrorContains(t, err, "no JSON")
+	require.ErrorContains(t, err, "not JSON")
 	answer = strings.Repeat("x", maxAnswer+1)
 	_, _, err = c.Read(t.Context(), "k")
 	require.ErrorContains(t, err, "more than 1048576 bytes")

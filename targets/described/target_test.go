@@ -134,7 +134,7 @@ func TestPlacesInAnswers(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 	_, err = jsonAt([]byte("<html>"), "a")
-	require.ErrorContains(t, err, "no JSON")
+	require.ErrorContains(t, err, "not JSON")
 	_, err = jsonAt([]byte(`{} {}`), "a")
 	require.ErrorContains(t, err, "more than one")
 }
