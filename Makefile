@@ -51,7 +51,7 @@ sim: ## the Raft simulation, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n for others
-	$(GO) test -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m ./checkers/register
+	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
 
 mutations: ## each checker of a safety property against its oracle, over 100,000 histories
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
