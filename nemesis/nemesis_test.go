@@ -134,3 +134,24 @@ func TestSchedulersChooseOnlySafeFamilies(t *testing.T) {
 		require.Equal(t, !f.Unsafe && !f.Explicit, offered, name)
 	}
 }
+
+// Every family makes faults only of actions that it has registered, with settings that they accept.
+func TestFamiliesMakeValidFaults(t *testing.T) {
+	families, nodes := Default(), harness.NodeNames(5)
+	v := harness.View{
+		Nodes: nodes, Up: nodes, Leaders: nodes[:1], Sites: [][]string{nodes[:3], nodes[3:]},
+		OtherVersions: []string{"v2"}, Companions: []string{"c1"}, Holders: []string{"c1"},
+	}
+	for _, name := range families.Names() {
+		lanes, err := families.Parse(name, time.Second, time.Second)
+		require.NoError(t, err, name)
+		r, made := rand.New(rand.NewPCG(1, 1)), 0
+		for range 100 {
+			if f := lanes[0].Nemesis.Next(r, v); f != nil {
+				require.NoError(t, lanes[0].Deeds.Check(*f, append(harness.NodeNames(5), "c1")), name)
+				made++
+			}
+		}
+		require.Positive(t, made, name)
+	}
+}

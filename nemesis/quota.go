@@ -29,7 +29,7 @@ var quota = newFamily(Family{
 }, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
 	sel = random.Or(r, sel, singleNode)
 	hit := reachable(r, v, sel)
-	return nodeFault("quota", "", sel, hit[:min(1, len(hit))], "quota", nil)
+	return nodeFault("quota", "", sel, hit[:min(1, len(hit))], "quota-alarm", nil)
 })
 
 // quotaAlarmer is a target with the capability [harness.QuotaAlarm].

@@ -19,9 +19,9 @@ const leaseTTL = 2 * time.Second
 func leases(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	var clients []workloads.Leaser
 	for _, name := range cluster.Nodes()[:2] {
-		c, err := t.Dial(ctx, cluster.Node(name))
-		if err != nil {
-			return err
+		c, dialErr := t.Dial(ctx, cluster.Node(name))
+		if dialErr != nil {
+			return dialErr
 		}
 		defer func() { err = errors.Join(err, c.Close()) }()
 		l, ok := c.(workloads.Leaser)

@@ -288,9 +288,9 @@ func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[
 func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
 	var clients []workloads.KV
 	for _, name := range cluster.Nodes() {
-		c, err := t.Dial(ctx, cluster.Node(name))
-		if err != nil {
-			return err
+		c, dialErr := t.Dial(ctx, cluster.Node(name))
+		if dialErr != nil {
+			return dialErr
 		}
 		defer func() { err = errors.Join(err, c.Close()) }()
 		clients = append(clients, c.(workloads.KV))
