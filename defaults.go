@@ -56,7 +56,8 @@ type selfStarting interface {
 	CheckProgram(t *harness.Test) error
 }
 
-// NoFaults returns the value of a test's Lanes, its fault streams, that injects no faults. Nil selects the default.
+// NoFaults returns a value for a test's Lanes (its fault streams) that injects no faults. Nil would select the default
+// faults.
 func NoFaults() []harness.Lane { return []harness.Lane{} }
 
 // WithDefaults fills in the fields that a test leaves unset, validates it, and creates its run directory.

@@ -22,7 +22,7 @@ const (
 	StaleCompare     = "stale compare-and-set"    // it succeeded on a value that had been replaced before it began
 	LostWrite        = "lost write"               // an acknowledged write disappeared
 	StaleOrLost      = "stale read or lost write" // after an election, a read missed a write that no read saw
-	RevertedValue    = "reverted value"           // a value was seen, then its predecessor, and the value never again
+	RevertedValue    = "reverted value"           // a value was seen, then its predecessor returned for good
 	RepeatedWrite    = "repeated write"           // one write took effect twice
 	LostUpdate       = "lost update"              // two compare-and-sets replaced a value that was written once
 	DirtyRead        = "dirty read"               // a read returned the value of a write that was reported as failed

@@ -17,7 +17,8 @@ import (
 type awaitedValues struct {
 	h       *history.History
 	changes map[string]shownChanges
-	// versions has the first answer that showed each version of a key, and writes the first write of each value.
+	// versions maps each version of a key to the first answer that showed it. writes maps each value to its first
+	// write.
 	versions map[keyVersion]shownValue
 	writes   map[keyValue]history.Call
 }

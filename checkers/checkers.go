@@ -92,7 +92,7 @@ type Result struct {
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
 
-	// If a checker continues after its first violation, parts are the distinct violations, and rest is the result
+	// A checker that continues after its first violation sets parts to the distinct violations, and rest to the result
 	// without them. See [combined].
 	parts []violation
 	rest  *Result
@@ -328,9 +328,9 @@ const (
 	ofLive = "live"
 )
 
-// Run judges a history with the named checkers, in order. Options that are left out are taken from [Defaults]. Run
-// adds results of its own: if a part of the history cannot be read, if the whole history does not confirm a violation
-// that was found during the run, and for a planted bug.
+// Run checks a history with the named checkers, in order. Unset options are taken from [Defaults]. Run adds a result of
+// its own in three cases: a part of the history cannot be read, the whole history does not confirm a violation that was
+// found during the run, or the run has a planted bug.
 func (all Registry) Run(ctx context.Context, h *history.History, names []string, o Options) ([]Result, error) {
 	o = o.orDefaults()
 	var results []Result
@@ -419,7 +419,7 @@ func quoted(s string) string {
 	return s
 }
 
-// caveated adds to a violation what the target documents about its guarantees, for example that reads may be stale.
+// caveated appends the target's documented caveat, for example that reads may be stale, to a violation.
 func caveated(h *history.History, r Result) Result {
 	if t, ok := h.Test(); ok && t.Caveat != "" && r.Verdict == Invalid {
 		r.Why += "; " + foreign.Clip(t.Caveat, maxText)

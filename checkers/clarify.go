@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/checkers/register"
 )
 
-// clarify looks for a proof that blames the right operation. The first proof blames the first answer that no order
-// of the values explains, and that may be a correct read which only reveals an earlier wrong answer. clarify returns v
+// clarify looks for a proof that blames the faulty operation. The first proof blames the first answer that no order of
+// the values explains. That answer may be a correct read which only reveals an earlier wrong answer. clarify returns v
 // unless porcupine confirms a clearer proof.
 func (l linear) clarify(
 	ctx context.Context, w *witness, v registerViolation, d register.Decision, limits register.Limits,
@@ -46,8 +46,8 @@ func (v registerViolation) vague() bool {
 	return v.Kind == classify.Unnamed || v.Kind == classify.Conflict || v.Kind == classify.StaleSwap
 }
 
-// twoSwaps returns the proof of a lost update that has only the two compare-and-sets, and the write of the value that
-// both replaced. It blames the compare-and-set that was acknowledged last.
+// twoSwaps returns a lost update's proof with only three operations: the two compare-and-sets, and the write of the
+// value that both replaced. It blames the compare-and-set that was acknowledged last.
 func (v registerViolation) twoSwaps() register.Proof {
 	p := register.Proof{Last: v.Second.ID}
 	if v.First.Return > v.Second.Return {

@@ -13,8 +13,8 @@ import (
 // Finding is one violation as data. Reports are made from it, and never from the wording of [Result.Why].
 type Finding struct {
 	Anomaly Anomaly `json:"anomaly"`
-	// Signature identifies the kind of violation across runs and releases: the checker, the anomaly and, if the checker
-	// tells variants apart, the variant, as in "lease/broken-lease/early-expiry". [Registry.Run] sets it.
+	// Signature identifies the kind of violation across runs and releases. It consists of the checker, the anomaly and
+	// an optional variant, as in "lease/broken-lease/early-expiry". [Registry.Run] sets it.
 	Signature string `json:"signature,omitempty"`
 	// Variant is the last part of the signature.
 	Variant string `json:"variant,omitempty"`

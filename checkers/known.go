@@ -10,10 +10,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// violation is one kind of violation that a checker has found, as a result of its own.
+// violation is the result for one kind of violation that a checker has found.
 type violation struct {
 	Result
-	// passed reports that the checker went on to check everything else, so this violation hides no other.
+	// passed reports that the checker continued and checked everything else, so this violation hides no other.
 	passed bool
 }
 

@@ -73,7 +73,7 @@ func (leader) check(b *budget.Budget, h *history.History) Result {
 	}
 }
 
-// doubleLeader is the finding about the first two claims to a term.
+// doubleLeader returns the finding for the first two claims to a term.
 func doubleLeader(claims []Claim) Finding {
 	one, two := claims[0], claims[1]
 	why := fmt.Sprintf("%s and %s both won term %d, at %s and %s", quoted(one.Node), quoted(two.Node), one.Term,

@@ -118,14 +118,15 @@ type granted struct {
 	revokes []history.Op // that may have taken effect
 	// refusals are the keep-alives and revokes that were refused because the lease was gone.
 	refusals []history.Op
-	// first is the earliest call to complete that found the lease, and there is its completion time.
+	// first is the earliest call to complete among those that found the lease. The field there is its completion time.
 	there time.Duration
 	first history.Op
 	// last is the last-invoked read that returned the lease's value. once reports whether there is such a read.
 	last history.Op
 	once bool
-	// gone are the reads that began after the lease was first seen, and returned null or another lease's value. It
-	// omits redundant reads: those that began after the first one ended and after the lease could have expired.
+	// gone are the reads that showed the lease to be gone: they began after it was first seen, and returned null or
+	// another lease's value. A read is omitted as redundant if it began after the first of them ended and after the
+	// lease could have expired.
 	gone []history.Op
 	// indeterminate is set if a grant or keep-alive is indeterminate.
 	indeterminate bool
@@ -330,9 +331,9 @@ func (l *granted) broken() *finding {
 	return nil
 }
 
-// overdue looks for a read that found the key too long after its lease should have expired. The time counts from when
-// the cluster served again and the last extension had completed. If an extension is indeterminate, overdue finds
-// nothing, because that call may take effect at any time.
+// overdue looks for a read that found the key too long after its lease should have expired. The timer starts once the
+// cluster serves again and the last extension has completed. If an extension is indeterminate, overdue finds nothing,
+// because that call may take effect at any time.
 func (l *granted) overdue(served time.Duration) *finding {
 	if l.indeterminate || len(l.extends) == 0 {
 		return nil

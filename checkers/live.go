@@ -278,8 +278,9 @@ func (l *liveStream) take(e history.Event) {
 	}
 }
 
-// grown returns a history of the keys that have grown by a quarter since their last check, or have new events and are
-// now idle. It returns nil if there are none. A busy key is thus checked a logarithmic number of times.
+// grown returns a history of the keys that are due for a check, or nil if no key is. A key is due if it has grown by a
+// quarter since its last check, or if it has new events and is now idle. A busy key is thus checked a logarithmic
+// number of times.
 func (l *liveStream) grown() (h *history.History, keys []*liveKey) {
 	var events []history.Event
 	for _, k := range l.keys {

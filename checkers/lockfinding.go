@@ -9,7 +9,7 @@ import (
 // subject names the holder at the start of a sentence.
 func (t Tenure) subject() string { return fmt.Sprintf("Process %d at %s", t.Process, quoted(t.Node)) }
 
-// acquired is the evidence that a tenure began.
+// acquired describes the start of the tenure, as evidence for a proof.
 func (t Tenure) acquired() Evidence {
 	return Evidence{
 		Index: t.Index, Node: t.Node, At: t.From, Label: fmt.Sprintf("acquired, token %d", t.Token),
@@ -17,7 +17,7 @@ func (t Tenure) acquired() Evidence {
 	}
 }
 
-// ended is the evidence of how long a tenure lasted.
+// ended describes the end of the tenure, as evidence for a proof.
 func (t Tenure) ended() Evidence {
 	how := map[Ending]string{
 		Told: "learned that it had lost it", Released: "released it", Refused: "wrote and was refused",

@@ -98,5 +98,5 @@ func gist(line string) string {
 	return strings.Join(words[:min(len(words), 12)], "-")
 }
 
-// KindAlarms attaches the log lines in which nodes reported a serious problem: []Exit.
+// KindAlarms marks an attachment of type []Exit: the log lines in which nodes reported a serious problem.
 const KindAlarms = "alarms"

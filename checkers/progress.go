@@ -77,7 +77,7 @@ func vetoIncomplete(notes *history.Notes) string {
 			"(--launch-timeout)"
 	}
 	if len(notes.Faults) == 0 && (notes.Test == nil || notes.Test.Nemesis != "none") {
-		// Only the nemesis name marks a manual run that has no faults, both in stored and in new histories.
+		// A manual run without faults can be recognized only by its nemesis name, in both stored and new histories.
 		if notes.Test != nil && strings.Contains(notes.Test.Nemesis, "by-hand") {
 			return "no manual fault was injected, so the run says nothing about faults"
 		}
@@ -117,8 +117,8 @@ func vetoFaults(notes *history.Notes) string {
 	return ""
 }
 
-// vetoDegraded requires that, in each fault family that was requested by name, at least one fault had its full effect.
-// Faults that the random scheduler chose are exempt.
+// vetoDegraded requires at least one fault with its full effect in each family that was requested by name. Faults that
+// the random scheduler chose are exempt.
 func vetoDegraded(notes *history.Notes) string {
 	lesser, real := make(map[string]string), make(map[string]bool)
 	for _, f := range notes.Faults {
@@ -257,8 +257,8 @@ func lastCalled(h *history.History, before time.Duration) (last time.Duration) {
 	return cmp.Or(last, before)
 }
 
-// edges divide a run into periods. A call counts as before the faults if it ended before the first injection began, and
-// as during them if it ended between the first fault taking effect and the start of the last heal.
+// edges divide a run into periods. A call is "before the faults" if it ended before the first injection began. It is
+// "during the faults" if it ended after the first fault took effect and before the last heal began.
 type edges struct {
 	first, last time.Duration
 	inForce     interval

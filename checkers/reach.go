@@ -11,9 +11,9 @@ import (
 
 type interval struct{ from, to time.Duration }
 
-// reachable returns the parts of a span in which a quorum of the members could be reached, judging by the faults:
-// some running member could talk, in both directions, with enough others for a majority. A link that loses packets
-// counts as cut, because it is not known how much gets through.
+// reachable returns the parts of a span in which the faults left a quorum reachable. That requires a running member
+// whose two-way links connect it to a majority, itself included. A link that loses packets counts as cut, because it is
+// not known how much gets through.
 func reachable(notes *history.Notes, span interval) []interval {
 	times := []time.Duration{span.from, span.to}
 	add := func(t time.Duration) {

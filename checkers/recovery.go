@@ -37,8 +37,8 @@ type Availability struct {
 	Longest time.Duration `json:"longest_ns"`
 	From    time.Duration `json:"longest_from_ns"`
 	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
-	// first success of a call that began after it. NewLeader is the failover time: from a fault taking effect to a
-	// claim to a new term, if there was one before the heal.
+	// first success of a call that began after it. NewLeader is the failover time: from a fault taking effect until a
+	// node claims a new term. It counts only claims before the heal.
 	AfterFault Spread `json:"after_fault"`
 	AfterHeal  Spread `json:"after_heal"`
 	NewLeader  Spread `json:"new_leader"`
@@ -277,8 +277,8 @@ func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
 	return won
 }
 
-// NewLeader returns the failover time of a fault: from its taking effect until a node that is not in taken won one of
-// the elections in all. It returns false if that did not happen before the heal began.
+// NewLeader returns the failover time of a fault: the time from when it took effect until a node outside taken won an
+// election. all lists the elections. It returns false if no such node won before the heal began.
 func NewLeader(all []history.Said[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
 	i, _ := slices.BinarySearchFunc(all, f.InForce,
 		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })

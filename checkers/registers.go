@@ -22,9 +22,9 @@ type keyHistory struct {
 }
 
 // registers groups the operations of a history by key, in the order of first use. It omits failed operations and reads
-// without a response, but keeps a compare-and-set that failed with a mismatch, which is an observation. Registers start
-// with the value initial. An operation that registers do not have is an error, except that the model register skips
-// keys that have only such operations.
+// without a response. It keeps a compare-and-set that failed with a mismatch, because that is an observation. Registers
+// start with the value initial. Any operation that is not a register operation is an error, except under the model
+// "register", which skips keys that have only such operations.
 func registers(h *history.History, initial json.RawMessage, model string) ([]*keyHistory, error) {
 	passed := make([]bool, h.KeyIDs()) // keys of other data types
 	if model == modelRegister {
@@ -186,12 +186,12 @@ type values struct {
 	initial string   // canonical; empty for null
 	calls   int      // number of calls on the key, to size the tables
 	known   []uint64 // by ID: a natural number, or isText plus an index into texts
-	texts   []string // canonical
+	texts   []string // values other than natural numbers, as canonical JSON
 	// table is an open-addressing hash table of the IDs of natural numbers. Its size is a power of 2. Empty slots hold
 	// 0, the ID of the initial value, which is never looked up.
 	table []register.Value
 	taken int
-	ids   map[string]register.Value // of texts
+	ids   map[string]register.Value // the IDs of the entries of texts
 	odd   string                    // describes a value that a register cannot hold
 }
 

@@ -19,8 +19,8 @@ type setViolation struct {
 
 func (c *setCheck) text(value canonical.ID) string { return quoted(c.values.Text(value)) }
 
-// missing classifies an element that a read lacks. It is lost if the last read lacks it too. The violation then names
-// the first read from which on it is always missing.
+// missing classifies an element that a read lacks. The element is lost if the last read lacks it too. The violation
+// then names the first read of the final run of reads that lack it.
 func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) {
 	gone := read.Index()
 	for later := range c.h.Calls() {

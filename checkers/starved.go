@@ -36,8 +36,8 @@ func Starved(h *history.History) string {
 // starvedWait is the share of the time that a node may wait for a processor and still count as running.
 const starvedWait = 0.5
 
-// starvedOut is like [Starved], for an outage that never ended. A busy machine explains that only if it kept the nodes
-// or the clients from running, or if the run does not say whether it did.
+// starvedOut is like [Starved], for an outage that never ended. A busy machine explains such an outage only if the
+// nodes or the clients could not run, or if the run did not record whether they could.
 func starvedOut(h *history.History) string {
 	notes := h.Notes()
 	if r, m := notes.Recovery, notes.Machine; r != nil && r.CPUWait != nil && *r.CPUWait < starvedWait &&

@@ -90,7 +90,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	for _, c := range counts {
 		all += c.OK + c.Fail + c.Info
 	}
-	// Workloads after the first have few clients, and checkers of their own that say whether they tested anything.
+	// Workloads after the first have few clients. Their own checkers decide whether they tested anything.
 	secondary := func(f string) bool {
 		return notes.Test != nil && len(notes.Test.Workloads) > 1 && !slices.Contains(notes.Test.Workloads[0].Operations, f)
 	}

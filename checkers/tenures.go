@@ -67,8 +67,8 @@ func (t Tenure) end() string {
 	return "was last heard of at " + seconds(t.Until)
 }
 
-// Overlap is a tenure whose holder still believed that it held the lock when another client got the same lock. Next
-// is the first such client; more may have followed before the holder learned of it.
+// Overlap is a tenure whose holder still believed that it held the lock when another client got the same lock. Next is
+// the first such client; more may have followed before the holder noticed its loss.
 type Overlap struct {
 	Holder int `json:"holder"` // Holder and Next index Tenures.All
 	Next   int `json:"next"`

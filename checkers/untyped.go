@@ -16,9 +16,9 @@ var anomalyOf = map[string]string{
 	"session": NonMonotonicRead, "lease": BrokenLease, "mutex": DoubleHolder, "log": Panic, "recovery": NoRecovery,
 }
 
-// Violations returns the findings of a result about a history; none unless the verdict is [Invalid]. Results that
-// earlier versions stored, and those of checkers that set no [Result.Findings], yield one finding that is made from
-// their sentence and their events. Events that the history does not have are left out.
+// Violations returns the findings of a result, or nothing unless the verdict is [Invalid]. A result may lack
+// [Result.Findings], because an earlier version stored it or its checker sets none. Violations then builds one finding
+// from the result's sentence and events, leaving out events that the history does not have.
 func (r Result) Violations(h *history.History) []Finding {
 	if r.Verdict != Invalid {
 		return nil

@@ -14,9 +14,12 @@ import (
 )
 
 // wakeup checks that clients that wait for a key to change are notified. Stores promise no deadline for that, and a
-// partitioned node does not know of the change. So a wake-up counts as missed only if the wait reported no change
-// although its node had shown the change to other clients well before, under the same leader, and no fault explains the
-// delay. If there was no recent fault, it is enough that any node had shown the change.
+// partitioned node does not know of the change. So a wake-up counts as missed only if all of these hold:
+//
+//   - The wait reported no change.
+//   - Its node had shown the change to other clients well before, under the same leader. If there was no recent
+//     fault, any node counts.
+//   - No fault explains the delay.
 type wakeup struct{ Options }
 
 // await is the operation of a client that waits for a change of a key.
@@ -136,9 +139,9 @@ func missedWakeup(h *history.History, waited, change history.Op, late time.Durat
 	return r
 }
 
-// stalling returns the faults that can explain why the store itself ended a wait with an old version. The member that
-// timed the wait, which is the one called or the leader, had the change. Links between members only delay its answer,
-// and faults of other nodes do not concern it.
+// stalling returns the faults that can explain why the store itself ended a wait with an old version. The wait is timed
+// by the called member or by the leader, and that member had the change. Link faults between members only delay its
+// answer, and faults of other nodes do not affect it.
 func stalling(notes *history.Notes, wait history.Call) []history.Fault {
 	var leader history.Said[history.Claim]
 	for _, c := range notes.Claims {

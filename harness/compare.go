@@ -23,7 +23,8 @@ type nodeHash struct {
 	history.Hash
 }
 
-// askHashes returns the hashes of those nodes that answer, in order, at a revision or, if it is 0, at their newest.
+// askHashes asks the nodes for their hashes at a revision, or at their newest one if it is 0. It returns the answers in
+// order, and omits nodes that do not answer.
 func askHashes(ctx context.Context, hasher Hasher, nodes *nodeSet, names []string, revision uint64) (all []nodeHash) {
 	hashes, _ := askEach(names, func(name string) (history.Hash, error) {
 		return hasher.Hash(ctx, nodes.node(name), revision)

@@ -19,8 +19,8 @@ type delayGauge struct {
 	mu sync.Mutex
 }
 
-// blockedStreaks counts for each link how many checks in a row found it blocked. That tells a link that another fault
-// has cut from one that is flapping.
+// blockedStreaks counts for each link how many checks in a row found it blocked. The count distinguishes a link that
+// another fault has cut from one that is flapping.
 type blockedStreaks map[Link]int
 
 func (s blockedStreaks) count(links, blocked []Link) {

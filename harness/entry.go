@@ -45,8 +45,8 @@ type TargetEntry struct {
 	// expensive. 0 means that the target sets no limit.
 	MostClients int
 	// Workloads lists the values of --workload that default runs choose from, depending on the seed. A value is one
-	// workload, or several that run side by side, joined by commas. A value that is listed twice is chosen twice as
-	// often. If Workloads is nil, the command line's default is used.
+	// workload, or several concurrent ones joined by commas. A value that is listed twice is chosen twice as often. If
+	// Workloads is nil, the command line's default is used.
 	Workloads []string
 	// BugsVersion is the version that Bugs are planted in if a run names none. If it is empty, that is Version.
 	BugsVersion string

@@ -14,8 +14,8 @@ type finalCalls struct {
 	env    *clientEnv
 	record recorder
 	guard  *panicGuard
-	// patience is how long failed calls are repeated. Only data that is read at the end is known to be there, and only
-	// a lock that can be taken is known to be free.
+	// patience is how long failed calls are repeated. The calls must succeed, because only a final read proves that
+	// data survived, and only an acquisition proves that a lock is free.
 	patience time.Duration
 	// hurried says that a finding has ended the load, so that the run does not wait for locks or leases.
 	hurried bool

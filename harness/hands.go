@@ -79,8 +79,8 @@ func (h *Hands) choose(n Nemesis, r *rand.Rand, v View) *Fault {
 	return n.Next(r, v)
 }
 
-// Heal heals the faults with the given IDs, or all if there are none, and returns those that it healed. A heal that
-// fails ends the run.
+// Heal heals the faults with the given IDs, or all faults if no ID is given, and returns those that it healed. A heal
+// that fails ends the run.
 func (h *Hands) Heal(ids ...int) (healed []Standing, err error) {
 	err = h.use(func(ctx context.Context, s *faultStream) (unknown error) {
 		ending := s.faults.claim(func(id int) bool { return len(ids) == 0 || slices.Contains(ids, id) })

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 )
 
-// DoHTTP makes a request as [http.Client.Do] does. The error wraps [ErrNotApplied] if there was no connection to send
-// the request on, because no byte of it has left then. The error of the client alone does not always tell: if time
-// runs out while a connection is being made, it says no more than that.
+// DoHTTP makes a request as [http.Client.Do] does. If no connection was obtained, nothing was sent, and the error wraps
+// [ErrNotApplied]. The client's own error does not always show this: a timeout while connecting looks like any other
+// timeout.
 func DoHTTP(c *http.Client, r *http.Request) (*http.Response, error) {
 	var connected atomic.Bool
 	trace := httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}

@@ -70,8 +70,8 @@ func (in *Injection) Heal(ctx context.Context) error {
 // confirmed.
 func (in *Injection) Saw(what string, seen any) { in.evidence.noteEffect(what, seen, true) }
 
-// DidNot records evidence that an action had no effect. Also use it if no node confirms an action that cannot harm the
-// cluster either way.
+// DidNot records evidence that an action had no effect. Also use it for a harmless action whose effect no node
+// confirms.
 func (in *Injection) DidNot(what string, seen any) { in.evidence.noteEffect(what, seen, false) }
 
 // CameTo records that the fault degraded to a simpler one, such as a plain kill. It still counts as a fault, but a run

@@ -70,7 +70,7 @@ func (l *faultLedger) newAccount() *ledgerAccount {
 	return &ledgerAccount{ledger: l, changed: make(chan struct{}, 1)}
 }
 
-// open enters a fault that is about to be injected.
+// open records a fault that is about to be injected.
 func (a *ledgerAccount) open(lane string, fault Fault) *activeFault {
 	f := &activeFault{Standing: Standing{ID: a.ledger.newID(), Fault: fault, Changing: true}, owner: a, lane: lane}
 	a.ledger.mu.Lock()

@@ -96,9 +96,9 @@ func (p *loadPhase) warmUp(ctx context.Context) {
 	}
 }
 
-// coolDown continues the load on the healed cluster until the time limit. It goes on for as long as the cluster may take
-// to recover, until enough calls have succeeded, including a write. If healing and elections took most of the time, it
-// also waits for the minimum rate.
+// coolDown continues the load on the healed cluster until the time limit. It then waits until enough calls have
+// succeeded, including a write, but no longer than the cluster may take to recover. If healing and elections took most
+// of the time, it also waits for the minimum rate.
 func (p *loadPhase) coolDown(ctx, loading context.Context) {
 	began, before, seen := time.Now(), p.clients.ok.Load(), p.faults.events.snapshot()
 	succeeded := func() float64 { return float64(p.clients.ok.Load() - before) }

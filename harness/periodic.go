@@ -7,15 +7,16 @@ import (
 )
 
 const (
-	// maxIdleHold is how long a stream without pauses keeps a fault, at least, while its nemesis finds no next one.
+	// maxIdleHold applies to a stream without rests. If its nemesis finds no next fault, the stream keeps the current
+	// one for at least this long.
 	maxIdleHold = 2 * time.Second
-	// recoveryWait limits the wait for a successful write after a pause. A fault finds nothing on a cluster that has not
-	// recovered from the last one.
+	// recoveryWait limits the wait for a successful write after the rest between two faults. The stream waits because a
+	// new fault reveals nothing while the cluster is still recovering from the previous one.
 	recoveryWait = 10 * time.Second
 	// stagger separates streams that have waited for the same write. If they chose at the same moment, none would see
 	// the fault of another, and the second fault on a node would do nothing.
 	stagger = 100 * time.Millisecond
-	// minSpread is the least random duration, as a share of its mean.
+	// minSpread is the shortest random duration, as a fraction of the mean.
 	minSpread = 0.5
 )
 
@@ -38,7 +39,7 @@ func (d periodicDriver) run(ctx, whole context.Context) {
 	for l.Rest == 0 || d.pause(ctx) {
 		s.env.warmUp(ctx)
 		if l.When != nil && !events.await(ctx, seen, *l.When) {
-			if lastInjected.IsZero() { // the faults of other streams would hide that
+			if lastInjected.IsZero() { // report it, or the faults of other streams would hide that this one had none
 				s.skip(l.Name, Fault{Family: l.Name}, fmt.Sprintf("%s never fired", l.When))
 			}
 			return

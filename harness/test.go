@@ -15,7 +15,7 @@ type Test struct {
 	Target   Target
 	Fleet    Fleet
 	Workload Workload
-	// Workloads run side by side, in place of Workload. The first gets half of the clients, and the others share the
+	// Workloads run concurrently, in place of Workload. The first gets half of the clients, and the others share the
 	// rest. Each is judged by its own checkers, so they must use different keys. At most one may be [Accompanied].
 	Workloads []NamedWorkload
 
@@ -32,7 +32,7 @@ type Test struct {
 
 	Nodes   int
 	Clients int
-	// Rate limits the calls per second of all clients together. 0 is no limit.
+	// Rate limits the calls per second of all clients together. 0 means no limit.
 	Rate float64
 	// Tide varies the load during the run. If it is nil, all clients call at Rate.
 	Tide Tide

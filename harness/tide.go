@@ -7,7 +7,7 @@ type Tide func(elapsed time.Duration) Load
 
 // Load says how many clients call, how fast, and where.
 type Load struct {
-	// Rate limits the calls per second of all clients together. 0 is no limit.
+	// Rate limits the calls per second of all clients together. 0 means no limit.
 	Rate float64
 	// Clients is the number of active clients. The others are idle.
 	Clients int

@@ -80,7 +80,7 @@ func (t *Test) Validate() error {
 // minClients is how many clients each of several workloads needs, so that its calls are concurrent.
 const minClients = 2
 
-// validateWorkloads checks that the Workloads of a test can run side by side.
+// validateWorkloads checks that the Workloads of a test can run concurrently.
 func (t *Test) validateWorkloads() error {
 	if len(t.Workloads) == 0 {
 		return nil

@@ -20,7 +20,7 @@ type routing uint8
 const (
 	sticky       routing = iota // always the same node
 	followLeader                // the leader, if one is known
-	hopping                     // another node now and then
+	hopping                     // switches to another node from time to time
 )
 
 // meanHopCalls is the mean number of calls after which a hopping client changes its node.
@@ -56,11 +56,11 @@ func newWorker(env *clientEnv, g *clientGroup, index, node int) *worker {
 	return w
 }
 
-// rankOf returns [Turn].Rank. Clients are assigned to nodes round robin, so roles that went by the index could put all
-// clients of one role on the same node. The rank counts along the diagonal instead.
+// rankOf returns [Turn].Rank. Clients are assigned to nodes round robin. If roles were assigned by index too, all
+// clients of one role could end up on the same node. The rank therefore counts along the diagonal.
 func rankOf(index, nodes int) int { return index/nodes + index%nodes }
 
-// work makes calls until loading ends. A call that is under way then continues, unless running ends too.
+// work makes calls until the context loading ends. A call in flight is cancelled only if the context running ends too.
 func (w *worker) work(loading, running context.Context) {
 	defer w.disconnect()
 	var load Load
@@ -250,7 +250,7 @@ func (w *worker) connect(ctx context.Context) error {
 	}
 	client, err := dial(ctx, w.env.cluster.Node(w.node))
 	if err != nil {
-		return fmt.Errorf("%w: connect: %s", ErrNotApplied, err.Error()) // not wrapped, lest it pass for a [Refusal]
+		return fmt.Errorf("%w: connect: %s", ErrNotApplied, err.Error()) // not wrapped, so it is never taken for a [Refusal]
 	}
 	w.client = client
 	return nil

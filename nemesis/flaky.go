@@ -46,7 +46,7 @@ var flaky = newFamily(Family{
 type flapSettings struct {
 	Cut  harness.Time `json:"cut"`  // the mean time for which the links are cut
 	Open harness.Time `json:"open"` // the mean time for which they work
-	Seed uint64       `json:"seed"` // randomizes the times; JSON numbers have only 53 bits
+	Seed uint64       `json:"seed"` // randomizes the times; at most 53 bits, to be exact as a JSON number
 }
 
 // maxFlapMean is the maximum of both means, because the fault must be observed within two seconds.

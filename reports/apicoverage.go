@@ -7,10 +7,11 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/apicover"
 )
 
-// APICoverage says which features of the API of a store with revisions a run has exercised.
+// APICoverage lists the API features that a run has exercised, for a store with revisions such as etcd.
 type APICoverage []APIGroup
 
-// APIGroup has the features of a request at one position in a transaction, or those of a kind of answer.
+// APIGroup is a group of related features, split into reached and missed ones. A group covers either one kind of
+// request at one position in a transaction, or one kind of answer.
 type APIGroup struct {
 	Name    string   `json:"name"`
 	Reached []string `json:"reached,omitempty"`

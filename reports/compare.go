@@ -15,8 +15,8 @@ type Figure struct {
 	B    float64 `json:"b"`
 	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
-	// Noise is the standard deviation over all runs of the same test cases in the same directories, and Runs is their
-	// number. Noise is 0 if there are fewer than three.
+	// Noise is the standard deviation of the figure across similar runs: all runs of the same test cases in the same
+	// directories. Runs is their number. Noise is 0 if there are fewer than three.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Transactor is the client interface of the workloads append, wr and set, unless the client is a [TransactingClient].
-// The workloads build optimistic transactions from it: an atomic read of several keys, and then an atomic write that
-// succeeds only if those keys are unchanged.
+// Transactor is the client interface of the workloads append, wr and set. They build optimistic transactions from it:
+// an atomic read of several keys, and then an atomic write that succeeds only if those keys are unchanged. A client may
+// implement [TransactingClient] instead.
 type Transactor interface {
 	// ReadAll reads keys atomically, and returns them in the same order. A missing key has revision 0.
 	ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error)
@@ -35,7 +35,7 @@ type TransactingClient interface {
 type transactions struct {
 	object
 	keys   int // in use at a time
-	writes int // approximate writes to a key before it is replaced
+	writes int // about how many writes a key gets before a new key replaces it
 }
 
 // object is the data type of the keys: lists or registers.

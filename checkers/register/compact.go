@@ -7,8 +7,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// config is a state of the search. Every operation that returned before the p-th return is linearized. mask has the
-// slots of the operations that are open at that return and are linearized too.
+// config is a state of the search. Every operation that returned before the p-th return is linearized. Of the
+// operations that are open at that return, mask marks the slots of those that are linearized too.
 type config[M mask] struct {
 	mask  M
 	p     uint32
@@ -273,7 +273,8 @@ func (s *explorer[M]) push(c *config[M], before, after held, used uint32, slot u
 	s.stack = append(s.stack, next)
 }
 
-// needed reports whether an operation other than the one at slot has yet to observe v, which cannot be written again.
+// needed reports whether v must be kept: it cannot be written again, and an operation other than the one at slot has
+// yet to observe it.
 func (s *explorer[M]) needed(c *config[M], v Value, slot uint16) bool {
 	if s.producers[v] != 1 {
 		return false
@@ -328,8 +329,9 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	})
 }
 
-// lead calls found for each chain of indeterminate operations that installs want: compare-and-sets that start from a
-// write, or from the current value. It skips chains that repeat a value, which are no better than shorter ones.
+// lead calls found for each chain of indeterminate operations that installs want. A chain is a sequence of
+// compare-and-sets that starts from a write or from the current value. Chains that repeat a value are skipped, because
+// they are no better than shorter ones.
 func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 	if s.tried++; s.tried%1024 == 0 && s.spent() || s.why != "" {
 		return // the number of chains can be exponential

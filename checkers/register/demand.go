@@ -14,8 +14,9 @@ type demand struct {
 	makers [][]uint32 // by value: returns of the completed operations that install it, in order
 }
 
-// elsewhere summarizes the operations that returned before some time. call is the latest call of one that shows the
-// register's value, and value is that value. otherCall is the latest call of one that shows any other value.
+// elsewhere summarizes the operations that returned before some time and that show the register's value. call is the
+// latest call time among them, and value is the value which that operation shows. otherCall is the latest call time
+// among those that show a different value.
 type elsewhere struct {
 	call, otherCall int64
 	value           Value
@@ -86,8 +87,8 @@ func newDemand(p *plan) demand {
 	return d
 }
 
-// unmet reports whether, from configuration c on, v must be installed more often than is possible. holds is the
-// register's value at c, and used are the indeterminate operations that are spent.
+// unmet reports whether the rest of the search, from configuration c on, needs more installs of v than are available.
+// holds is the register's value at c, and used are the indeterminate operations that are spent.
 func (s *explorer[M]) unmet(v Value, c *config[M], holds Value, used uint32) bool {
 	visits := s.demand.visits[v]
 	wanted, _ := slices.BinarySearchFunc(visits, c.p, func(r, p uint32) int { // those from p on

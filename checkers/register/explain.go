@@ -54,8 +54,9 @@ func finding(o Op, v Value) Op {
 	return o
 }
 
-// candidates returns the values that real-time order allows an operation to have found: a value is gone once a write
-// that began after its last write has returned. Values of indeterminate writes come last.
+// candidates returns the values that o could have found according to real-time order. A value is ruled out if another
+// write began after the value's last write had returned, and itself returned before o began. Values of indeterminate
+// writes come last.
 func candidates(known []Op, o Op) []Value {
 	latest := map[Value]int64{Absent: earliest} // by value: the last return of an operation that installs it
 	replaced := int64(earliest)

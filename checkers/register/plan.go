@@ -299,8 +299,8 @@ func (p *plan) index() {
 	p.needs(lastDifference)
 }
 
-// needs computes until when each group of indeterminate operations may be needed: by an observer of its value, by an
-// indeterminate compare-and-set that expects the value, or by a Differ.
+// needs computes the last return at which each group of indeterminate operations may be needed. A group can be needed
+// by an observer of its value, by an indeterminate compare-and-set that expects the value, or by a Differ.
 func (p *plan) needs(lastDifference uint32) {
 	// Visit the values that are needed longest first, so that the first visit to a value gives its final bound.
 	until := make([]uint32, len(p.makers))

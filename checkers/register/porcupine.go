@@ -83,7 +83,8 @@ func whyEnded(ctx context.Context) string {
 	return "interrupted"
 }
 
-// watcher aborts a porcupine search when its context ends or it exceeds its memory, which porcupine cannot do itself.
+// watcher aborts a porcupine search when the context ends or the memory limit is exceeded. Porcupine cannot do that
+// itself.
 type watcher struct {
 	ctx    context.Context
 	broke  atomic.Bool

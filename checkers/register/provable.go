@@ -9,10 +9,10 @@ func byCall(ops []Op) {
 	slices.SortFunc(ops, func(a, b Op) int { return cmp.Or(cmp.Compare(a.Call, b.Call), cmp.Compare(a.ID, b.ID)) })
 }
 
-// provable reports whether ops must be illegal if its subset rest is. rest is sorted by call. Removing an observation
-// is always sound. Removing a write is sound if no operation in rest can have observed its value, because the write was
-// called too late or must have been overwritten by then. In a legal order of ops, no operation of rest then lies
-// between the write and the next one. A Differ counts as an observation of every other value.
+// provable reports whether an illegal subset, rest, proves that ops is illegal too. rest is sorted by call. Removing an
+// observation is always sound. Removing a write is sound if no operation in rest can have observed its value, because
+// the write was called too late or must have been overwritten by then. In a legal order of ops, no operation of rest
+// then lies between the write and the next one. A Differ counts as an observation of every other value.
 func provable(ops, rest []Op) bool {
 	kept := make(map[uint32]Action, len(rest))
 	observers := make(map[Value][]Op)

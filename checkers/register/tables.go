@@ -66,8 +66,8 @@ func (s *configs[M]) find(c *config[M]) int {
 	}
 }
 
-// leastUses records the sets of indeterminate operations with which otherwise equal configurations were reached. A
-// configuration that used a subset of another one's set dominates it.
+// leastUses groups configurations that differ only in the indeterminate operations that they used, and records those
+// sets of operations. A configuration dominates another if its set is a subset of the other's.
 type leastUses[M mask] struct {
 	first map[config[M]]int32 // by configuration with used = 0: the head of its list in sets
 	sets  []usedSet

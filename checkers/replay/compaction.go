@@ -22,7 +22,7 @@ type markLimit struct {
 // markLimits are sorted by time, and each includes those before it.
 type markLimits []markLimit
 
-// by returns the highest that the mark can be at a time; 0 if nothing can have been compacted.
+// by returns the highest possible mark at a time, or 0 if nothing can have been compacted.
 func (all markLimits) by(at time.Duration) int64 {
 	i := sort.Search(len(all), func(i int) bool { return all[i].since > at })
 	if i == 0 {
@@ -39,9 +39,9 @@ func (all markLimits) accumulated() markLimits {
 	return all
 }
 
-// markLimitsOf returns two upper bounds on the mark: from all compactions, and from only those of faults and of the
-// store itself, whose revisions are not recorded. If it is unknown whether the store compacts itself, that is assumed
-// once an answer has no other explanation.
+// markLimitsOf returns two upper bounds on the mark. The first covers all compactions. The second covers only those by
+// faults and by the store itself, whose revisions are not recorded. If it is unknown whether the store compacts itself,
+// it is assumed to do so once an answer has no other explanation.
 func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 	for _, f := range run.faults {
 		if !f.Took.Past {
@@ -100,8 +100,8 @@ type markBound struct {
 	revision int64
 }
 
-// markBounds returns the calls that give lower bounds on the mark, those that give upper bounds, and the compactions
-// that may have raised it. The last two lists are sorted by revision.
+// markBounds returns three lists: the calls that bound the mark from below, the calls that bound it from above, and the
+// compactions that may have raised it. The last two are sorted by revision.
 func (s *past) markBounds() (atLeast, atMost, compactions []markBound) {
 	for i := range s.calls {
 		switch c := &s.calls[i]; {
@@ -129,8 +129,9 @@ func (s *past) markBounds() (atLeast, atMost, compactions []markBound) {
 	return atLeast, atMost, compactions
 }
 
-// checkCompactions looks for a call that reports a mark which no compaction explains, or that succeeds below a mark
-// which an earlier call has established. As the mark never decreases, it is enough to compare pairs of calls.
+// checkCompactions looks for two violations: a call reports a mark that no compaction explains, or a call succeeds
+// below a mark that an earlier call has established. As the mark never decreases, it is enough to compare pairs of
+// calls.
 func (s *past) checkCompactions() (first *Finding) {
 	atLeast, atMost, compactions := s.markBounds()
 	// latest[i] are the calls of atMost[:i+1] that take effect last, by time and by slot.
@@ -195,7 +196,7 @@ func (s *past) markAt(a markBound, compactions []markBound) (mark int64, why str
 
 const noAutoCompaction = "and the run's --target-flag does not turn on automatic compaction"
 
-// repeated looks for an acknowledged compaction to the same revision as a, at the end of the bounds before it.
+// repeated looks for an earlier acknowledged compaction to the same revision as a. It can only be at the end of before.
 func repeated(a markBound, before []markBound) *Finding {
 	for _, b := range slices.Backward(before) {
 		if b.revision != a.revision {

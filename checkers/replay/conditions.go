@@ -51,9 +51,9 @@ func plainEtcd(t *history.Test) bool {
 		t.Options["program"]+t.Options["image"] == ""
 }
 
-// autoCompactionOf reads the setting from the description of a run. It is off in etcd unless a flag or a configuration
-// file turns it on, or the environment does, which the target records as a caveat. A history that describes no run is
-// taken to list every compaction.
+// autoCompactionOf reads the setting from the description of a run. In etcd it is off unless a flag, a configuration
+// file or the environment turns it on. The target records the last case as a caveat. A history without a description is
+// assumed to list every compaction.
 func autoCompactionOf(t *history.Test) autoCompaction {
 	if t == nil {
 		return autoCompactionOff

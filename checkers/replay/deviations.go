@@ -78,7 +78,7 @@ func withLeases(q mvcc.Range, got, want mvcc.Result) mvcc.Result {
 	return got
 }
 
-// limitedBeforeSorting reports whether an answer is the right one for only the first limit+1 keys of the span. etcd
+// limitedBeforeSorting reports whether an answer would be correct if the span had only its first limit+1 keys. etcd
 // reads no more than these if a range has a sort target, but neither a direction nor bounds on revisions.
 func limitedBeforeSorting(op mvcc.Op, got, want mvcc.Result) bool {
 	q := op.Range

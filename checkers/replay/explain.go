@@ -15,8 +15,8 @@ type ambiguity struct {
 	all  bool     // it may have changed any key
 }
 
-// noteAmbiguity records whether the worlds disagree on a revision. They agree if the events are the same, and the cause
-// is a call in all of them or a lease's end in all of them.
+// noteAmbiguity records whether the worlds disagree on a revision. They agree if they have the same events and the same
+// kind of cause: either a call or the end of a lease.
 func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 	a := ambiguity{all: p.mergedAt == at} // the worlds that were dropped may have differed
 	first := worlds[0].last
@@ -64,9 +64,9 @@ func (p *plan) pastOf(w *world, since int64) *past {
 	return s
 }
 
-// explain returns the world that explains the leases, the compactions and the refusals best, and what it leaves
-// unexplained. The worlds are all that fit the answers about keys; those that were merged into them differed up to
-// revision p.mergedAt.
+// explain returns the world that best explains the leases, compactions and refusals, and the findings that remain in
+// it. It chooses among all worlds that fit the answers about keys. Worlds that were merged into these differed from
+// them up to revision p.mergedAt.
 func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found findings, err error) {
 	// Check first with all ambiguous changes left open: a violation found then exists in every world.
 	certain, err := p.pastOf(worlds[0], p.last).check(ctx)

@@ -12,7 +12,7 @@ import (
 // is an empty change here. Any revision that no acknowledged call made may be one. To keep the search small, watches
 // and later reads rule out the other explanations first.
 type foreign struct {
-	// passed reports, by revision, that a watch of all keys covered it and went on to a later revision.
+	// passed reports, by revision, that a watch of all keys covered it and then received a later revision.
 	passed []bool
 	// wholes are the reads of all keys, sorted by the revision that they read.
 	wholes []*Call
@@ -65,7 +65,8 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 	})...)
 }
 
-// refutes reports whether the next read of all keys shows that a key of the change was last modified before it.
+// refutes reports whether the next read of all keys contradicts a change: it shows one of the changed keys with an
+// older modification revision.
 func (f *foreign) refutes(c Change) bool {
 	i, _ := slices.BinarySearchFunc(f.wholes, c.Revision, func(read *Call, at int64) int {
 		return cmp.Compare(read.state(), at)

@@ -46,9 +46,9 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	return next
 }
 
-// manyGuesses is the number of candidates from which similar ones are tried only once. Changes are similar if they
-// differ only in the values that they write, and no answer shows which one took effect. The choice then matters only to
-// calls that compare or keep the value.
+// manyGuesses is a threshold: with this many candidates, only one of each group of similar changes is tried. Changes
+// are similar if they differ only in the values that they write, and no answer shows which one took effect. The choice
+// then matters only to calls that compare or keep the value.
 const manyGuesses = 16
 
 // candidates returns the successors of w in which an indeterminate call made revision at.

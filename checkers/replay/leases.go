@@ -71,8 +71,8 @@ func (all leaseLogs) add(id int64, step leaseStep) {
 	l.steps = append(l.steps, step)
 }
 
-// checkLeases returns the answers that no sequence of grants, renewals, revokes and expiries explains: the first of
-// each lease, and those after an early expiry in a handover.
+// checkLeases returns the answers that no sequence of grants, renewals, revokes and expiries explains. It stops at the
+// first such answer for each lease, unless that is an early expiry during a handover.
 func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided error) {
 	all := leaseLogs{}
 	ended := s.logChanges(all)

@@ -151,7 +151,7 @@ func (s *leaseSearch) successors(state leaseState, i int) (next []leaseState) {
 	for _, one := range before {
 		at, ok := s.timeline.place(one.point, step.window)
 		if step.kind == stepRevoked {
-			// A revoke is the change that deleted the lease's keys, or else it comes in the state of its revision.
+			// A revoke takes effect as the change that deleted the lease's keys, or else in the state at its revision.
 			from := point{max(one.at, step.first.at), max(one.slot, step.first.slot)}
 			at = s.endPoint(from)
 			ok = at.within(step.last)
@@ -187,8 +187,8 @@ func (s *leaseSearch) end(state leaseState, step leaseStep) (next []leaseState) 
 	return append(next, expired)
 }
 
-// endPoint returns the earliest point, not before p, at which the lease can end: in a state in which it has no keys, or
-// as the change that deleted them.
+// endPoint returns the earliest point, not before p, at which the lease can end. That is either a state in which the
+// lease has no keys, or the change that deleted its keys.
 func (s *leaseSearch) endPoint(p point) point {
 	t := s.timeline
 	// The run that p is in, or the first after it; the change that follows a run counts as part of it.
@@ -206,7 +206,7 @@ func (s *leaseSearch) endPoint(p point) point {
 	return t.state(p)
 }
 
-// fewGrants is the number of indeterminate grants of one lease up to which the search tells them apart.
+// fewGrants is the most indeterminate grants of one lease that the search tracks individually.
 const fewGrants = 4
 
 // grant returns the states in which an indeterminate grant has started the lease. state.grants has a bit for each used

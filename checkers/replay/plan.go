@@ -26,11 +26,11 @@ type plan struct {
 	grants        map[int64][]int
 	indeterminate []int    // indeterminate writes
 	shapes        []string // the shapeOf each indeterminate write
-	// hints and told describe revisions that no acknowledged call made. hints are the keys that answers show as last
-	// modified at such a revision, and told are the events that watches received for it.
+	// hints and told describe revisions that no acknowledged call made. hints holds the keys that, according to
+	// answers, were last modified at such a revision. told holds the events that watches received for it.
 	hints map[int64][]mvcc.KV
 	told  map[int64]map[string]mvcc.Event
-	// known is, by revision, when an answer first showed it or a later one.
+	// known holds, for each revision, the time at which an answer first showed that revision or a later one.
 	known      []time.Duration
 	leases     map[int64]time.Duration // by ID: the earliest possible expiry
 	keys       []string                // all keys that any call puts
@@ -207,8 +207,8 @@ func unknown(events mvcc.Events) bool {
 	return slices.ContainsFunc(events, func(e mvcc.Event) bool { return e.Value == mvcc.UnknownValue })
 }
 
-// acknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If there are
-// none, it keeps those in which only the results of ranges are wrong.
+// acknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If no world
+// matches, it keeps those in which only the results of ranges are wrong.
 func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
 	var misread []*world
 	var read *Finding

@@ -155,7 +155,7 @@ func (s *past) lifetimes() map[string][]lifetime {
 	return all
 }
 
-// checkMissingKeys looks for a call that was refused for lack of a key which existed throughout the call.
+// checkMissingKeys looks for a call that was refused with "key not found" although the key existed throughout the call.
 func (s *past) checkMissingKeys() *Finding {
 	lifetimes := s.lifetimes()
 	for _, c := range s.calls {

@@ -61,7 +61,8 @@ func eachKV(r mvcc.Result, visit func(mvcc.KV)) {
 	}
 }
 
-// explainedBy puts a failed call that took effect first, and drops the findings that may be its consequences.
+// explainedBy puts the finding about a refused call that took effect at the front, and drops the findings that may be
+// its consequences.
 func (all findings) explainedBy(applied *Finding) findings {
 	if applied == nil {
 		return all

@@ -94,8 +94,8 @@ type Replay struct {
 	// Early is the first watch that got a progress notification for a revision before its start (etcd-io/etcd#20221).
 	// [Replay.Watches] sets it.
 	Early *Finding
-	// Silent is the first watch that never received a change that its member had long shown to other clients, with no
-	// fault at that member. [Replay.Watches] sets it.
+	// Silent is the first watch that never received a change, although its member had no fault and had shown the change
+	// to other clients long before. [Replay.Watches] sets it.
 	Silent *Finding
 
 	// KeysOnly is the first keys-only range whose answer lacks the lease of a key (etcd-io/etcd#22209). The replay
@@ -162,8 +162,8 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 	return r
 }
 
-// pastReads returns each range of a past revision that a transaction has executed as a call of its own, in the state
-// just before the transaction.
+// pastReads turns each range of a past revision that a transaction executed into a separate call. That call takes
+// effect in the state just before the transaction.
 func pastReads(calls []Call) (reads []Call) {
 	for _, c := range calls {
 		if c.Op.Txn == nil || !c.ordered() {
@@ -261,8 +261,8 @@ func (c Call) state() int64 {
 	return c.Revision
 }
 
-// checkRealTime looks for answers that violate real-time order: those older than an answer that ended before they
-// began.
+// checkRealTime looks for a violation of real-time order: a call whose answer is older than one that was returned
+// before the call began.
 func checkRealTime(calls []Call) (found findings) {
 	var byEnd, byBegin []int
 	for i, c := range calls {

@@ -51,7 +51,7 @@ func (p *plan) hasAll(c Call) bool {
 		!slices.ContainsFunc(p.keys, func(key string) bool { return !q.Has(key) })
 }
 
-// written reports whether a call that did not fail writes the given key and value.
+// written reports whether any acknowledged or indeterminate call writes the given key and value.
 func (p *plan) written(kv mvcc.KV) bool {
 	return slices.ContainsFunc(p.calls, func(c Call) bool { return c.Kind != history.Fail && sets(c.Op, kv) })
 }

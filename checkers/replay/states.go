@@ -64,7 +64,7 @@ func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
 	return stores
 }
 
-// markReached records in each refused transaction which operations it can have reached in this past, because only those
+// markReached records, in each refused transaction, the operations that it may have reached in this past. Only those
 // can have caused the refusal. It overwrites the records of the previous past.
 func (s *past) markReached() {
 	for i := range s.calls {
@@ -79,7 +79,7 @@ func (s *past) markReached() {
 	}
 }
 
-// reachable returns the operations that a transaction executes in any of some states.
+// reachable returns the operations that a transaction executes in at least one of the given states.
 func reachable(op mvcc.Op, states []*mvcc.Store) (all []mvcc.Op) {
 	if len(states) == 0 {
 		return nil

@@ -29,8 +29,9 @@ func (p point) within(q point) bool { return p.at <= q.at && p.slot <= q.slot }
 // window is the earliest and the latest point at which a call can take effect.
 type window struct{ first, last point }
 
-// timeline bounds when each revision was made. It places the calls whose answers carry no revision, such as refusals
-// and keep-alives, among those that do. Its last revision stands for all that no answer has shown.
+// timeline bounds when each revision was made. Some answers, such as refusals and keep-alives, carry no revision; the
+// timeline orders their calls relative to the others. Its last revision is a placeholder for those that no answer has
+// shown.
 type timeline struct {
 	notBefore, notAfter []time.Duration // by revision
 }
@@ -59,7 +60,7 @@ func newTimeline(p *plan, changes []Change) *timeline {
 	return t
 }
 
-// unseen is the revision that stands for all that no answer has shown.
+// unseen returns the placeholder for revisions that no answer has shown.
 func (t *timeline) unseen() int64 { return int64(len(t.notBefore)) - 1 }
 
 // ends returns the latest time at which the store can be in a slot.

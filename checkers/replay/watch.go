@@ -345,8 +345,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 // times a second.
 const silence = 5 * time.Second
 
-// silent looks for a change that a watch was never sent, although its member had it long before the watch ended and
-// before the first fault that affected that member.
+// silent looks for a change that a watch never received, although its member had the change long before the watch
+// ended. Only the time before the first fault on that member counts.
 func (w *watched) silent() *Finding {
 	asked, end := w.call.Op.Watch, w.call.Result.Watched
 	if end.End != "" && asked.CancelAfter > 0 || end.Compacted > 0 || asked.Slow { // the client may have ignored events
@@ -359,7 +359,7 @@ func (w *watched) silent() *Finding {
 	shown := w.shownBy(w.call.Node, c.Revision)
 	since, until := max(shown, w.call.Begin), w.call.End
 	for _, f := range w.conditions.faults {
-		// After a partition, a connection may stay quiet for as long again, because of TCP's exponential backoff.
+		// After a partition, TCP's exponential backoff can keep a connection quiet for as long as the partition lasted.
 		quiet := f.Healed
 		if quiet != history.Never {
 			quiet += f.Healed - f.Began

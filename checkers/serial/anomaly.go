@@ -24,8 +24,8 @@ const (
 	RealTime          Anomaly = "real-time order"        // a cycle that needs real time
 )
 
-// Holds names the strongest model that the anomaly alone does not rule out. It is no claim that a history satisfies
-// that model; [Finding.Violates] says what was proved.
+// Holds names the strongest model that the anomaly alone does not rule out. This does not mean that a history satisfies
+// that model; [Finding.Violates] lists the models that were disproved.
 func (a Anomaly) Holds() string {
 	switch a {
 	case G1a, G1b, G1c, IncompatibleOrder, FutureRead:

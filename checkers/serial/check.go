@@ -11,7 +11,7 @@ type analysis struct {
 	*Transactions
 	budget *budget.Budget
 
-	// found has the first finding of each anomaly that needs no graph, if the model forbids it.
+	// found holds the first finding of each forbidden anomaly that can be detected without the graph.
 	found map[Anomaly]*Finding
 	// committed marks the transactions that are known to have taken effect.
 	committed []bool

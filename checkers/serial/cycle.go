@@ -80,8 +80,8 @@ type walker struct {
 	work        int
 }
 
-// cycleThrough returns a shortest cycle through start, or nil if it is longer than limit. A limit of 0 is none. Arcs
-// that leave a hub or stay within a transaction do not count toward the length.
+// cycleThrough returns a shortest cycle through start, or nil if it is longer than limit. A limit of 0 means no limit.
+// Arcs that leave a hub or stay within a transaction do not count toward the length.
 func (w *walker) cycleThrough(start int32, limit int) []step {
 	var reached []int32
 	defer func() {

@@ -125,7 +125,7 @@ func (b *builder) addReadEdges() {
 				b.addToChains(n, rw|byChain, o.key)
 			case b.replacedBy[v] != n:
 				b.addToChains(n, rw, o.key)
-			default: // the hub would lead back to the reader's own append
+			default: // n appended to this key too, so an edge to the hub would lead back to n; add direct edges
 				for _, c := range b.chains[b.firstChain[o.key]:b.firstChain[o.key+1]] {
 					b.addTo(n, rw, c.head)
 				}
@@ -134,7 +134,7 @@ func (b *builder) addReadEdges() {
 	}
 }
 
-// addChainEdges adds the hubs of the chains, and what is known about the order of a register's chains.
+// addChainEdges adds the hubs of the chains, and the edges for the known order of a register's chains.
 func (b *builder) addChainEdges() {
 	for k := range b.keys {
 		first, end := b.firstChain[k], b.firstChain[k+1]
@@ -151,8 +151,8 @@ func (b *builder) addChainEdges() {
 	}
 }
 
-// addReadOrders adds the edges for the pairs of chains that reads order. The exit hub of a chain leads to the later
-// chains of its pairs.
+// addReadOrders adds an edge for each pair of chains whose order a read has shown. A chain's exit hub leads to every
+// chain that follows it in such a pair.
 func (b *builder) addReadOrders() {
 	linked := make([]bool, len(b.chains))
 	for _, p := range b.readPairs {
@@ -173,7 +173,8 @@ func (b *builder) addAfter(c *chain, to int32, basis kind, version int32) {
 }
 
 // orderByClock orders the chains of one register. Chain A precedes chain B if a transaction that used A ended before
-// one that used B began. The chains are sorted by that beginning, so A precedes a suffix of them, except for itself.
+// one that used B began. The chains are sorted by that begin time, so the successors of A form a suffix of the list,
+// excluding A itself.
 func (b *builder) orderByClock(first, end int32) {
 	contradiction := false
 	for i := first; i < end && b.budget.Step(1); i++ {

@@ -38,10 +38,11 @@ type graph struct {
 	edges []edge
 }
 
-// view is a graph that has a cycle exactly if the dependency graph has one that some model forbids.
+// view presents the dependency graph for one model. The view has a cycle exactly if the dependency graph has a cycle
+// that the model forbids.
 //
-// For snapshot isolation it splits node n into its snapshot 2n and its commit 2n+1. An rw edge leads from a snapshot
-// to a commit, and every other edge from a commit to a snapshot, so no path has two rw edges in a row.
+// For snapshot isolation it splits node n into its snapshot 2n and its commit 2n+1. An rw edge leads from a snapshot to
+// a commit, and every other edge from a commit to a snapshot, so no path has two rw edges in a row.
 type view struct {
 	*graph
 	allowed kind

@@ -17,7 +17,7 @@ import (
 type Options struct {
 	Model   Model           // empty is [StrictSerializable]
 	Initial json.RawMessage // the initial value of every register; empty is null
-	Memory  uint64          // bytes that loading and checking may use beside the history; 0 is no limit
+	Memory  uint64          // bytes that loading and checking may use, not counting the history; 0 means no limit
 }
 
 // Read is [Load] with the default options and no time limit.

@@ -10,7 +10,7 @@ import (
 )
 
 // checkOpenOrders decides whether the chains of each key can be ordered without a forbidden cycle. The known
-// dependencies have none. If the search gives up, it records the number of chains in loose.
+// dependencies alone have no such cycle. If the search gives up, it records the number of chains in loose.
 func (a *analysis) checkOpenOrders() *Finding {
 	var open []int32
 	for i, c := range a.chains {
@@ -22,8 +22,8 @@ func (a *analysis) checkOpenOrders() *Finding {
 	if len(open) == 0 || !a.registers && a.level.isolation == serial {
 		return nil
 	}
-	// Stronger levels prune the search greatly, so try them first. An order that satisfies one also satisfies the
-	// model, and the chains that rule one out may rule out the model too.
+	// Stronger levels prune the search greatly, so try them first. An order that satisfies a stronger level also
+	// satisfies the model. Chains that rule out a stronger level may rule out the model too.
 	for _, l := range slices.Compact([]level{{serial, realTimeOrder}, {a.level.isolation, realTimeOrder}, a.level}) {
 		if l != a.level && len(a.components(a.view(l))) > 0 {
 			continue

@@ -38,8 +38,8 @@ type choice struct {
 	node  int32
 	trail int   // the length of the trail before the choice
 	open  int32 // holds that it acquired and that are not released
-	// retry is the choice to revise if the state after this one is a dead end. Later choices are skipped: all that they
-	// acquired is released, so they can only have helped.
+	// retry is the choice to revise if the state after this one is a dead end. Later choices are skipped: they have
+	// released every lock that they acquired, so they cannot have caused the dead end.
 	retry int32
 }
 

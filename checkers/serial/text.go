@@ -77,8 +77,8 @@ func (t *Transactions) wrote() string {
 	return "appended"
 }
 
-// Words describes transaction n as one of those in among. It leaves out operations on keys that none of the others
-// uses, and says so.
+// Words describes transaction n in the context of the transactions in among. It omits operations on keys that none of
+// the others uses, and notes the omission.
 func (t *Transactions) Words(n int, among []int) string {
 	shared := map[int32]bool{}
 	for _, other := range among {

@@ -56,7 +56,7 @@ type key struct {
 	diverged bool
 }
 
-// list is the longest among reads of a key that are prefixes of each other.
+// list represents a group of reads of a key that are prefixes of each other. It stores the longest.
 type list struct {
 	key, reader int32
 	elements    []int32 // versions

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// chain is a run of versions of one key that follow each other directly, and whose place among the key's other chains
-// no read shows. For a register, it starts with a blind write, and each further version comes from a transaction that
-// read the one before. Under snapshot isolation and above, no other write can come between the two. For a list, it is
-// the appends of one transaction that no read returned.
+// chain is a run of consecutive versions of one key. No read shows its position among the key's other chains. For a
+// register, it starts with a blind write, and each further version comes from a transaction that read the one before.
+// Under snapshot isolation and above, no other write can come between the two. For a list, it consists of one
+// transaction's appends that no read returned.
 type chain struct {
 	key        int32
 	head, tail int32   // versions
@@ -64,12 +64,11 @@ type chainPair struct{ earlier, later int32 }
 // readOrder is the read that orders a pair of chains.
 type readOrder struct{ reader, version int32 }
 
-// maxWriterOps is the size of the largest writer that orderByReads looks into, which keeps it linear. The search
-// covers larger ones.
+// maxWriterOps keeps orderByReads linear: it skips writers with more operations. The search covers those.
 const maxWriterOps = 64
 
-// orderByReads orders chains by atomic visibility: a transaction that reads one write of another comes after all
-// writes of the other, so the chains that it uses are the same as those of the other, or later.
+// orderByReads orders chains by atomic visibility. If transaction T reads one write of transaction U, T comes after all
+// writes of U. So on each key, the chain that T uses is the one that U wrote, or a later one.
 func (a *analysis) orderByReads() {
 	const pairBytes = 64
 	a.readOrders = map[chainPair]readOrder{}

@@ -88,7 +88,7 @@ func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	run.SetOut(cmd.OutOrStdout())
 	run.SetErr(cmd.ErrOrStderr())
 	err := f.run(run)
-	var exit exitCode // from a run in an enclosed fleet
+	var exit exitCode // a run in an enclosed fleet returns its exit code as an error
 	if err == nil || errors.As(err, &exit) && exit == child.Valid {
 		fmt.Fprintln(cmd.OutOrStdout())
 		console.New(cmd.OutOrStdout()).Linef("%s", d.Lesson)

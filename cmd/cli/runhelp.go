@@ -71,8 +71,8 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 	return nil
 }
 
-// profileDefaults returns the defaults that the profile sets, for the help. It tries several seeds to tell the
-// constant ones from the randomized ones.
+// profileDefaults returns the defaults that the profile sets, for the help. It tries several seeds to distinguish
+// constant defaults from randomized ones.
 func (f *runFlags) profileDefaults() map[string]string {
 	const seeds = 20
 	p, ok := spec.Profiles[f.spec.Profile]

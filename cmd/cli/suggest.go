@@ -41,7 +41,7 @@ func wrongFlag(cmd *cobra.Command, err error) error {
 	return usage(cmd, err)
 }
 
-// arguments makes a wrong number of arguments a usage error that shows the right form.
+// arguments turns a wrong number of arguments into a usage error that shows the correct form.
 func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if check(cmd, args) != nil {

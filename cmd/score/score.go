@@ -41,8 +41,8 @@ func (c Cell) Args(limit time.Duration) []string {
 	return args
 }
 
-// Plan returns the runs of a score in order, with rights control runs per profile. Runs that are compared are adjacent,
-// so that a score that ends early covers all bugs and profiles about equally.
+// Plan returns the runs of a score in order. rights is the number of control runs for each profile. Runs that are
+// compared are adjacent, so that a score that ends early covers all bugs and profiles about equally.
 func Plan(profiles []string, bugs []Cell, rights int, target string, first uint64, seeds int) (cells []Cell) {
 	right := 0
 	for i := range seeds {
@@ -75,8 +75,8 @@ func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
 	return part
 }
 
-// seedsOf returns the offset of a bug's seeds. A seed decides the cluster's size, timeouts and load. If all bugs shared
-// their seeds, a score would try few settings, and its runs would not be independent, as its statistics assume.
+// seedsOf returns the offset of a bug's seeds. A seed decides the cluster's size, timeouts and load, so a score would
+// try few settings if all bugs shared their seeds. The score's statistics also assume that runs are independent.
 func seedsOf(bug string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(bug))%100_000) * 10_000 }
 
 func appendControl(cells []Cell, profiles []string, target string, seed uint64) []Cell {
@@ -97,7 +97,7 @@ type Runner struct {
 	Ended func(done, of int, r score.Run)
 }
 
-// A run may take slack longer than its load, and usually takes usualSlack longer.
+// A run outlasts its load by at most slack, and typically by usualSlack.
 const (
 	slack      = 4 * time.Minute
 	usualSlack = 20 * time.Second

@@ -65,7 +65,7 @@ func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 		if joined.Started.IsZero() || p.suite.Started.Before(joined.Started) {
 			joined.Started = p.suite.Started
 		}
-		joined.Took = max(joined.Took, p.suite.Took) // shards run side by side
+		joined.Took = max(joined.Took, p.suite.Took) // shards run concurrently
 		if !slices.Contains(names, p.suite.Name) {
 			names = append(names, p.suite.Name)
 			for i := range p.suite.Parts {

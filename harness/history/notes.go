@@ -109,8 +109,8 @@ func (n *Notes) ReadOnly(f string) bool {
 // nothing about whether the cluster serves.
 func (n *Notes) Lasts(f string) bool { return n.Test != nil && slices.Contains(n.Test.Lasting, f) }
 
-// ByCanary reports whether a call was made by the process of a canary. Such reads are checked like all others, but
-// are no sign of progress: they continue while every write hangs.
+// ByCanary reports whether a call was made by the process of a canary. Such reads are checked like all others, but do
+// not count as progress: they continue while every write hangs.
 func (n *Notes) ByCanary(c Call) bool {
 	return n.Test != nil && slices.Contains(n.Test.Canaries, int(c.call.process))
 }
@@ -374,7 +374,7 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case t.Version != formatVersion:
 		return fmt.Errorf("the history has format version %d, but this sunder reads only version %d",
 			t.Version, formatVersion)
-	case len(t.Nodes) > limits.Nodes || len(t.Companions) > limits.Clients+1: // one for each client, and the resource
+	case len(t.Nodes) > limits.Nodes || len(t.Companions) > limits.Clients+1: // +1 for the guarded resource
 		r.Test = nil
 		return fmt.Errorf("the description of the run has more than %d nodes, or more companions than %d clients need",
 			limits.Nodes, limits.Clients)

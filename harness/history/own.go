@@ -94,7 +94,7 @@ func ownNumber(b []byte, start int) (n uint64, i int) {
 
 var powersOfTen = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8}
 
-// eightDigits returns the value and the number of the digits with which eight bytes begin, without a branch.
+// eightDigits parses the leading digits of eight bytes without branching. It returns their value and their count.
 func eightDigits(word uint64) (value uint64, count int) {
 	word ^= 0x3030303030303030 // digits become 0 to 9
 	count = bits.TrailingZeros64((word+0x7676767676767676|word)&0x8080808080808080) >> 3

@@ -168,8 +168,8 @@ type Recovery struct {
 	Served bool `json:"served"`
 	// Why says what was still wrong at the end, if it did not serve.
 	Why string `json:"why,omitempty"`
-	// CPUWait is the share of the time since the last heal that threads of a node spent waiting for a processor, for
-	// the node that waited longest, and at most 1. It is nil if it was not measured.
+	// CPUWait is the fraction of the time since the last heal that a node's threads spent waiting for a processor. It
+	// is the maximum over all nodes, capped at 1, or nil if it was not measured.
 	CPUWait *float64 `json:"cpu_wait,omitempty"`
 }
 
@@ -246,8 +246,8 @@ type Machine struct {
 	// LateP99 and LateMax say how late timers of the controller fired: the 99th percentile and the maximum.
 	LateP99 time.Duration `json:"late_p99_ns"`
 	LateMax time.Duration `json:"late_max_ns"`
-	// Idle, Ours and Others are the shares of CPU time that were idle, that the controller and the nodes used, and that
-	// other programs or a hypervisor used. All are 0 if that is unknown.
+	// These are shares of the machine's CPU time. Idle was unused, Ours went to the controller and the nodes, and
+	// Others went to other programs or a hypervisor. All are 0 if the shares are unknown.
 	Idle   float64 `json:"idle,omitempty"`
 	Ours   float64 `json:"ours,omitempty"`
 	Others float64 `json:"others,omitempty"`
@@ -264,8 +264,8 @@ type Awaited struct {
 // Woken is the result of await: whether the store reported a change before the client gave up.
 type Woken struct {
 	Woken bool `json:"woken"`
-	// Value and Version are what the store returned with its answer, if it does. Value is the JSON text that a read
-	// would have recorded.
+	// Value and Version are set if the store returned them with its answer. Value is the JSON text that a read would
+	// have recorded.
 	Value   string `json:"value,omitempty"`
 	Version uint64 `json:"version,omitempty"`
 }

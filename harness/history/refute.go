@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// refuteFaults marks a fault as unconfirmed if a node that it should have silenced answered a call, from start to end,
-// during it. That happens if a signal misses the serving process, or if clients have another route to it.
+// refuteFaults marks a fault as unconfirmed if it should have silenced a node, but that node served a whole call while
+// the fault was in effect. That happens if a signal misses the serving process, or if clients have another route to it.
 func (r *noteReader) refuteFaults() {
 	if r.Test == nil || !r.Test.DirectCalls {
 		return
@@ -55,7 +55,7 @@ func (t Takes) silenced() []string {
 	})
 }
 
-// restarting reports whether another fault than f may have been starting the node of a call. The new process runs for a
+// restarting reports whether a fault other than f may have been starting the node of a call. The new process runs for a
 // moment before f applies to it.
 func (r *noteReader) restarting(c Call, f *Fault) bool {
 	during := func(from, to time.Duration) bool { return from <= c.End() && c.Begin() <= to }

@@ -67,8 +67,8 @@ func (t Takes) And(other Takes) Takes {
 	}
 }
 
-// Quorate reports whether some running node can talk, both ways, with a majority of the given nodes. It is true for an
-// empty list, which means that the members are unknown.
+// Quorate reports whether the two-way links of some running node connect it to a majority of the given nodes. It is
+// true for an empty list, which means that the members are unknown.
 func (t Takes) Quorate(nodes []string) bool {
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n string) bool {
 		return !slices.Contains(t.Down, n) && t.majority(n, nodes)
@@ -85,8 +85,8 @@ func (t Takes) Served(nodes []string) bool {
 	})
 }
 
-// CutOff reports whether a node cannot talk, both ways, with enough of the others for a majority, whether or not it
-// runs.
+// CutOff reports whether a node has too few working two-way links to form a majority. It does not matter whether the
+// node is running.
 func (t Takes) CutOff(node string, nodes []string) bool {
 	return !Takes{Cut: t.Cut}.majority(node, nodes)
 }

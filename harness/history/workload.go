@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Workload describes one of several workloads that run side by side.
+// Workload describes one of several workloads that run concurrently.
 type Workload struct {
 	Name string `json:"name"`
 	// Slots is how many processes the workload has at a time. The workloads take their slots in order, from 0. Process

@@ -119,14 +119,15 @@ func (p *points) add(path string) error {
 	return os.WriteFile(path, marked, 0o644)
 }
 
-// authors finds the comments by which a module's authors mark failpoints for gofail. If the variable of one is a
-// string, the comments right after it are code that returns it as an error. Other code stays a comment.
+// authors finds the gofail comments that a module's authors wrote. If a failpoint's variable is a string, the comments
+// directly after it are code that returns the string as an error. Other code stays commented out.
 var authors = regexp.MustCompile(
 	`(?m)^[ \t]*// gofail(?:-go)?: var (\w+) (?:string\n((?:[ \t]*//.*\n)*?[ \t]*// return .*)|.*)$`)
 
 var commentMark = regexp.MustCompile(`(?m)^[ \t]*//`)
 
-// enable turns such comments into a failpoint. It keeps the number of lines, so that those in a panic are right.
+// enable turns such comments into a failpoint. It keeps the number of lines, so that line numbers in a panic stay
+// correct.
 func (p *points) enable(comments []byte) []byte {
 	match := authors.FindSubmatch(comments)
 	name, code := string(match[1]), commentMark.ReplaceAll(match[2], nil)

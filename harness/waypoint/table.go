@@ -125,7 +125,7 @@ var all = []Waypoint{
 	{Name: "all nodes killed at once", met: func(s *state, m moment) bool {
 		return m.kind == injected && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.takes.Down) == len(s.nodes)
 	}},
-	// Only this shows a missing fsync: the kernel keeps what a killed process has written.
+	// Only a power failure exposes a missing fsync: the kernel keeps the writes of a killed process.
 	{Name: "a power failure of a majority", met: func(s *state, m moment) bool {
 		return m.kind == injected && slices.ContainsFunc([]string{"lose-power", "lose-power-at", "lose-names"}, m.fault.does) &&
 			len(s.nodes) > 0 && len(m.fault.takes.Down) > len(s.nodes)/2
@@ -164,10 +164,10 @@ func (f *fault) hitsLeaderOf(term uint64) bool {
 	return slices.ContainsFunc(f.takes.Down, func(n string) bool { return term > 0 && f.led[n] == term })
 }
 
-// cutOff reports whether a node cannot talk, both ways, with enough others for a majority.
+// cutOff reports whether a node has too few working two-way links to form a majority.
 func (s *state) cutOff(node string) bool { return s.impact().CutOff(node, s.nodes) }
 
-// anyBoth reports whether a node that an action holds down is also cut off.
+// anyBoth reports whether any node is both down because of the given action and cut off.
 func (s *state) anyBoth(action string) bool {
 	for _, f := range s.acting(nil) {
 		if f.does(action) && slices.ContainsFunc(f.takes.Down, s.cutOff) {

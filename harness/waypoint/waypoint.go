@@ -131,7 +131,7 @@ type fault struct {
 	began   time.Duration
 	acts    bool
 	led     map[string]uint64 // the leaders and their terms when it was injected
-	apart   []string          // the deposed leaders that it cut off from a majority, when its heal starts
+	apart   []string          // set when its heal starts: deposed leaders that it cut off from a majority
 	writes  int               // the number of writes in flight when it was injected
 }
 
@@ -145,7 +145,7 @@ func (f *fault) kills() bool {
 	return slices.ContainsFunc(ends, f.does)
 }
 
-// state is what is known of a cluster at a moment.
+// state is the known state of a cluster at one moment.
 type state struct {
 	nodes      []string
 	election   time.Duration // the election timeout

@@ -12,8 +12,8 @@ import (
 // nodeSize is the number of bytes that each node of an expanded document counts for, beside its text.
 const nodeSize = 16
 
-// checkDepth bounds the nesting that costs no indentation: brackets, and lists that begin on one line. The size of the
-// text bounds the rest.
+// checkDepth limits the kinds of nesting that need no indentation: brackets, and nested lists that begin on the same
+// line. Indented nesting is already limited by the size of the text.
 func checkDepth(tokens token.Tokens) error {
 	brackets, entries, line := 0, 0, 0
 	for _, t := range tokens {

@@ -93,7 +93,7 @@ func (c *scene) measure() {
 	c.fold = newFold(points, sceneLeft, sceneRight)
 }
 
-// tells reports whether a fault is a fact of the story.
+// tells reports whether the story lists a fault among its facts.
 func (c *scene) tells(f history.Fault) bool {
 	return slices.ContainsFunc(c.story.Facts, func(fact story.Fact) bool { return fact.Index == f.Index })
 }

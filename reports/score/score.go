@@ -42,9 +42,12 @@ type Score struct {
 // Status is how a run of a score ended.
 type Status string
 
-// The statuses. A run with a planted bug is Found or Missed, and a run without one is Passed. Both are Alarm if they
-// found a violation that no planted bug can cause, Unsure if the verdict is unknown for any reason other than a bug
-// that was not found, and Broken if there is no verdict.
+// The statuses of a run. A run with a planted bug is Found or Missed, and a run without one is Passed. Any run can
+// instead be:
+//
+//   - Alarm: it found a violation that no planted bug can cause.
+//   - Unsure: its verdict is unknown, for a reason other than a missed bug.
+//   - Broken: it has no verdict.
 const (
 	Found  Status = "found"
 	Missed Status = "missed"
@@ -271,8 +274,8 @@ func (s Score) Right(profile string) (t Right) {
 // lostByChance is the significance level at which a drop in the detection rate counts as a regression.
 const lostByChance = 0.05
 
-// Lost returns the bugs that this score finds less often under a profile than a former score did, by more than chance
-// explains (Fisher's exact test, one-sided). It includes bugs for which runs were made and none came to a verdict.
+// Lost returns the bugs that this score finds significantly less often under a profile than a former score did
+// (Fisher's exact test, one-sided). It includes bugs whose runs all ended without a verdict.
 func (s Score) Lost(former Score, profile string) (lost []string) {
 	now := make(map[string]Row)
 	for _, r := range s.Rows(profile) {

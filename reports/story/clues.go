@@ -104,8 +104,8 @@ func erased(notes *history.Notes, from, to history.Said[history.Status]) bool {
 	})
 }
 
-// winnerBehind finds the first election of a period whose winner had a log that was behind the log of one of its
-// voters, or that lacked committed entries (Raft, section 5.4.1).
+// winnerBehind finds the first election in a period that was won with an outdated log: one that was behind a voter's
+// log, or that lacked committed entries (Raft, section 5.4.1).
 func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 	for _, c := range elections(notes) {
 		if c.At < p.from-before || c.At > p.to {

@@ -19,7 +19,7 @@ type period struct {
 	nodes    []string
 }
 
-// before is how long before a period a fault or an election still counts as context.
+// before is the time ahead of a period within which a fault or an election still counts as context.
 const before = time.Second
 
 // periodOf returns the period of a violation. Divergence is often detected long after it happened, so its period ends
@@ -64,12 +64,12 @@ func (s *Story) addContext(notes *history.Notes, p period) {
 	}
 }
 
-// won is the fact of an election.
+// won returns the fact that a node won an election.
 func won(c history.Said[history.Claim]) Fact {
 	return noted(c.Index, c.Node, c.At, fmt.Sprintf("won term %d", c.What.Term))
 }
 
-// noted is the fact that a node did something: "n1 <did> at 1.000 s."
+// noted returns a fact of the form "n1 <did> at 1.000 s."
 func noted(index int, node string, at time.Duration, did string) Fact {
 	return Fact{At: at, Index: index, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, seconds(at))}
 }
@@ -111,8 +111,8 @@ func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
 	return all[first:]
 }
 
-// faultsIn returns the faults of a period that matter most: those that hit the involved nodes or the leaders hardest,
-// and of equal ones the last. If none hit them, it returns the last fault.
+// faultsIn returns the most relevant faults of a period: those that hit the involved nodes or the leaders hardest.
+// Later faults win ties. If no fault hit these nodes, it returns the last fault.
 func faultsIn(notes *history.Notes, p period, leaders []string) []history.Fault {
 	type scored struct {
 		history.Fault

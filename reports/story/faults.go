@@ -44,7 +44,7 @@ func ending(f history.Fault) string {
 	return nodes(killed) + " killed" + failpoint(f)
 }
 
-// diskFailed reports whether the disks of all nodes that a fault ended were seen to fail a call.
+// diskFailed reports whether a disk error was observed on every node whose process the fault ended.
 func diskFailed(f history.Fault) bool {
 	var seen struct {
 		Failed []string `json:"disk_failed"`

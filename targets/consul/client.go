@@ -127,8 +127,8 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	}
 	set, err := c.put(ctx, path(key)+"?cas="+strconv.FormatUint(at.Version, 10), value)
 	if err == nil && !set {
-		// Proof: the comparison of indexes failed. That is no mismatch of values, because the same value may have been
-		// written again.
+		// Proof: the comparison of indexes failed. This does not imply a mismatch of values, because the same value may
+		// have been written again.
 		return history.Stamp{}, fmt.Errorf("%s was written to in between: %w", key, harness.ErrNotApplied)
 	}
 	return history.Stamp{}, err

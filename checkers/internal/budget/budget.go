@@ -16,7 +16,7 @@ type Budget struct {
 	err         error
 }
 
-// New returns a budget that ends with ctx, or when more than memory bytes are in use. A memory of 0 is no limit.
+// New returns a budget that ends with ctx, or when more than memory bytes are in use. A memory of 0 means no limit.
 func New(ctx context.Context, memory uint64) *Budget { return &Budget{ctx: ctx, limit: memory} }
 
 // stepsPerPoll is the amount of work between two checks of the context.

@@ -1,4 +1,4 @@
-// Package classify names the anomaly that the proof of a register's non-linearizability shows.
+// Package classify names the anomaly in a proof that a register is not linearizable.
 //
 // An anomaly is named only if its defining condition holds in the history of the key. The operations that a [Result]
 // refers to are all in the proof, except for a failed write whose value was read.
@@ -13,7 +13,8 @@ import (
 // Kind is a class of anomalies.
 type Kind int
 
-// The kinds. The culprit is the operation that the proof blames, and v is the value that it found.
+// The kinds of anomalies. In their definitions, the culprit is the operation that the proof blames, and v is the value
+// that the culprit found in the register.
 const (
 	// Unnamed is a violation that fits no other kind.
 	Unnamed Kind = iota
@@ -23,10 +24,12 @@ const (
 	Dirty
 	// SelfConflict: a compare-and-set was reported as failed because it found the value that only it writes.
 	SelfConflict
-	// RejectedLater: v was read before the only compare-and-set that writes it was rejected for finding another value.
-	// The history does not show whether the read was dirty, or the compare-and-set was applied and then evaluated again.
+	// RejectedLater: only one compare-and-set writes v. A read returned v, and that compare-and-set was then rejected
+	// as a mismatch. The history does not show whether the read was dirty, or the compare-and-set was applied and then
+	// evaluated again.
 	RejectedLater
-	// Reappeared: v was written once, and was seen, replaced while its write was pending, and seen again.
+	// Reappeared: v was written once. It was seen, then replaced while its write was still pending, and then seen
+	// again.
 	Reappeared
 	// TwoVersions: a value was written once, and has two versions.
 	TwoVersions
@@ -34,7 +37,8 @@ const (
 	LostUpdate
 	// StaleSwap: a compare-and-set replaced v after another value had replaced it.
 	StaleSwap
-	// Lost: an acknowledged write replaced v, no operation sees it after the culprit, and the register went on from v.
+	// Lost: an acknowledged write replaced v, but no operation after the culprit sees that write, and the register
+	// continued from v.
 	Lost
 	// Reverted: a value that replaced v is not seen after the culprit, and the culprit's node is not merely behind. The
 	// history does not show whether that value was rolled back, or v was written again.
@@ -44,7 +48,7 @@ const (
 	Inversion
 	// StaleOrLost: an acknowledged write replaced v, the leader changed, and no operation ever saw that write.
 	StaleOrLost
-	// Stale: v had been replaced before the culprit began.
+	// Stale: the culprit found a value that had been replaced before its call began.
 	Stale
 	// Conflict: two reads returned different values, both written before either read began. One of the two is stale,
 	// and the values alone do not show which.
@@ -142,7 +146,7 @@ func newClassifier(k Key, p register.Proof) *classifier {
 	return c
 }
 
-// writer returns the only write of a value; nil if there is none or several. The initial value counts as a write.
+// writer returns the only write of a value, or nil unless there is exactly one. The initial value counts as a write.
 func (c *classifier) writer(v register.Value) *Op {
 	if v == register.Absent || len(c.writers[v]) != 1 {
 		return nil

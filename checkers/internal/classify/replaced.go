@@ -44,8 +44,8 @@ func (c *classifier) replaced() Result {
 	return r
 }
 
-// settled returns a time by which every write of v that the culprit can have seen had taken effect, or
-// [register.Never].
+// settled considers the writes of v that the culprit may have seen. It returns a time by which all of them had taken
+// effect, or [register.Never].
 func (c *classifier) settled(v register.Value) int64 {
 	if w := c.writer(v); w != nil {
 		at := w.Return
@@ -120,12 +120,13 @@ func (c *classifier) reappeared(v register.Value, successor *Op) *Op {
 	return nil
 }
 
-// seenAfter reports whether an operation that began after the culprit had ended found a value.
+// seenAfter reports whether v was found by an operation that began after the culprit ended.
 func (c *classifier) seenAfter(v register.Value) bool {
 	return c.exists(func(o *Op) bool { return o.Call > c.culprit.Return && o.found(v) })
 }
 
-// outlastsWrite reports whether v was still found after a write that began after the culprit had been acknowledged.
+// outlastsWrite reports whether this sequence occurs after the culprit: a write begins and is acknowledged, and a later
+// operation still finds v.
 func (c *classifier) outlastsWrite(v register.Value) bool {
 	written := int64(register.Never)
 	for i := range c.Ops {
@@ -136,7 +137,7 @@ func (c *classifier) outlastsWrite(v register.Value) bool {
 	return c.exists(func(o *Op) bool { return o.Call > written && o.found(v) })
 }
 
-// fate decides what became of the value that replaced v: whether only the culprit missed it, or the register lost it.
+// fate decides whether only the culprit missed the value that replaced v, or the register lost that value.
 func (c *classifier) fate(v register.Value, successor *Op, settled int64) Kind {
 	w := c.writer(successor.Value)
 	if w == nil {
@@ -181,8 +182,8 @@ func (c *classifier) wentBack(settled int64) bool {
 	})
 }
 
-// endsWith reports whether the key has final reads, and all of them return v. In a history without a final phase these
-// are the reads after the culprit, and one node alone does not count.
+// endsWith reports whether the key has final reads, and all of them return v. If the history has no final phase, the
+// reads after the culprit count as final, unless all of them come from the culprit's node.
 func (c *classifier) endsWith(v register.Value) bool {
 	from, confirmed := c.Final, false
 	if from == register.Never {
@@ -200,8 +201,8 @@ func (c *classifier) endsWith(v register.Value) bool {
 	return confirmed
 }
 
-// continuesFrom looks at the operations that began after a time and found v. It reports whether a compare-and-set is
-// among them, and their nodes.
+// continuesFrom examines the operations that began after the given time and found v. It returns whether any of them is
+// a compare-and-set, and the nodes that served them.
 func (c *classifier) continuesFrom(v register.Value, after int64) (swapped bool, nodes map[string]bool) {
 	if !c.once(v) {
 		return false, nil

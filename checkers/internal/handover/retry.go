@@ -16,8 +16,8 @@ var retries = []time.Duration{
 // reportLag is the longest delay between a node's loss of leadership and the status that shows it.
 const reportLag = time.Second
 
-// Retries returns the periods in which a Consul server that leads again repeats the expiries that failed when it lost
-// leadership.
+// Retries returns the periods in which a re-elected Consul server retries session expiries. These are the expiries that
+// failed when it lost leadership.
 func Retries(n *history.Notes) (all Periods) {
 	led := make(map[string]bool)
 	for _, s := range n.Statuses {

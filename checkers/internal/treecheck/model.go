@@ -9,8 +9,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
 )
 
-// step returns the states that a call can lead to with its answer. There are several only if the outcome depends on an
-// index that is not known yet. It stops early if more returns false.
+// step executes a call in the state from, and returns the resulting states that agree with the call's answer. There are
+// several only if the outcome depends on an index that is not known yet. It stops early if more returns false.
 func step(from *state, c *Call, steady Steady, more func() bool) (next []*state) {
 	for choices := []int{}; more(); {
 		t := trial{state: from.clone(), call: c, steady: steady, choices: choices}
@@ -35,7 +35,7 @@ type trial struct {
 	*state
 	call   *Call
 	steady Steady
-	// choices decide what the state leaves open, and chosen counts those that were used.
+	// choices resolve the questions that the state leaves open. chosen counts the choices used so far.
 	choices    []int
 	chosen     int
 	impossible bool    // a choice contradicts the state
@@ -271,8 +271,8 @@ func (t *trial) read(op kvtree.Op, a *kvtree.Answer) bool {
 		(t.call.IgnoreIndex || t.indexed(op, a.Index))
 }
 
-// indexed checks the index of a read. It is that of the newest key or tombstone that the read covers. If there is none,
-// it is that of the whole store.
+// indexed checks the index that a read returned. It must be the index of the newest key or tombstone that the read
+// covers or, if the read covers neither, the index of the whole store.
 func (t *trial) indexed(op kvtree.Op, index uint64) bool {
 	var newest, parent version
 	for _, k := range t.keys {
@@ -296,8 +296,8 @@ func (t *trial) indexed(op kvtree.Op, index uint64) bool {
 	return t.bind(newest, index)
 }
 
-// mayBeDelayed reports whether a lock-delay can explain the failure of all these operations. Each server measures the
-// delay from when it applies the end of the session, so it has a known end only under a steady leader.
+// mayBeDelayed reports whether a lock-delay can explain the failure of all these operations. Each server starts the
+// delay when it applies the end of the session. The end of the delay is therefore known only under a steady leader.
 func (t *trial) mayBeDelayed(failed []int) bool {
 	ops := t.call.Request.Ops
 	return !slices.ContainsFunc(failed, func(i int) bool {

@@ -58,9 +58,9 @@ func (c *Call) touches(name string) bool {
 	})
 }
 
-// Regression looks among linearizable calls for a listing whose index is lower than that of an earlier listing of the
-// same prefix. The model allows that only after the delete of a shorter prefix. It returns the earlier listing, that
-// delete and the later listing, or nil.
+// Regression searches linearizable calls for two listings of one prefix, where the later listing has the lower index.
+// The model allows that only after the delete of a shorter prefix. It returns the earlier listing, that delete and the
+// later listing, or nil.
 func Regression(calls []*Call) []*Call {
 	listings := slices.DeleteFunc(slices.Clone(calls), func(c *Call) bool {
 		return c.Request.Txn || c.Request.Writes() || !c.Request.Ops[0].Verb.OnPrefix() || c.IgnoreIndex

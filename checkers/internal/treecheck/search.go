@@ -40,7 +40,7 @@ type Violation struct {
 	Changes []*Call
 	// Entries are the culprit's keys after that order. An index that is not known is 0.
 	Entries []kvtree.Entry
-	// OnlyIndex says that the culprit is a read that fits after that order, except for its index.
+	// OnlyIndex reports that the culprit is a read whose answer is correct after that order, except for its index.
 	OnlyIndex bool
 }
 
@@ -84,7 +84,7 @@ type search struct {
 	indeterminate []*Call
 	concurrent    [][]int // for each completed call, itself and the later ones that began before its end
 	queue         queue
-	// visited has the sets of indeterminate calls with which each state and set of completed calls was reached.
+	// visited records, for each state and set of completed calls, the sets of indeterminate calls that led there.
 	visited map[string][][]int
 	serial  int
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// version identifies a change of the tree. It is a position in [state].indices, counted from 1; 0 is no change.
+// version identifies a change of the tree. It is a position in [state].indices, counted from 1; 0 means no change.
 type version int
 
 // span is the range of Raft indices that a change may have. Most writes do not return their index, and other clients
@@ -118,7 +118,7 @@ func (s *state) equal(other *state) bool {
 		slices.Equal(s.sessions, other.sessions)
 }
 
-// encode appends bytes that only equal states share.
+// encode appends an encoding of the state. Only equal states have equal encodings.
 func (s *state) encode(b []byte) []byte {
 	numbers := func(all ...uint64) {
 		for _, n := range all {

@@ -84,7 +84,7 @@ func (p Printer) Table(rows []Row) {
 	}
 }
 
-// Clip shortens text to at most width characters, at the end of a word if possible. A width of 0 is no limit.
+// Clip shortens text to at most width characters, at the end of a word if possible. A width of 0 means no limit.
 func Clip(text string, width int) string {
 	runes := []rune(text)
 	if width <= 0 || len(runes) <= width {

@@ -95,9 +95,9 @@ func Try() error {
 	return errors.Join(err, os.Remove(dir))
 }
 
-// refusePolls lets the kernel find out, once, that files of the disk cannot be polled. Otherwise Go's runtime would
-// ask when this process opens a file of the disk, and could block before the file system, which runs in the same
-// process, has answered.
+// refusePolls makes the kernel learn in advance that files of the disk cannot be polled. Otherwise Go's runtime would
+// trigger that query when this process opens such a file. The runtime could then block while waiting for the file
+// system, which runs in the same process.
 func (d *Disk) refusePolls() error {
 	name := filepath.Join(d.dir, ".sunder-poll")
 	fd, err := unix.Open(name, unix.O_CREAT|unix.O_RDWR|unix.O_CLOEXEC, 0o600)

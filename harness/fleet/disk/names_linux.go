@@ -22,8 +22,9 @@ import (
 // names tracks the unsynced changes of directories. POSIX allows a power failure to undo them: a file that was created,
 // renamed or removed may get its former name back, or none, even if the file itself was synced.
 //
-// Changes older than [committed] are durable. So are, at once, those that journaling file systems keep atomic: the
-// removal of a directory, and a rename between two directories, with all earlier changes of both.
+// Changes older than [committed] are durable. Two changes that journaling file systems keep atomic are durable at once:
+// the removal of a directory, and a rename between two directories. The rename also makes all earlier changes of both
+// directories durable.
 type names struct {
 	keep *os.File // a directory for displaced files; on the same file system, but outside the disk
 

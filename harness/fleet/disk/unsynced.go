@@ -44,7 +44,7 @@ type change struct {
 	old        []byte    // the overwritten content, without trailing zeros in a resize
 	size       int64     // of the file before
 	due        time.Time // when the kernel will have written it back
-	// durable says that the change is on the disk although earlier ones are not. data is then what was written.
+	// durable reports that the change is on the disk although earlier ones are not. data then holds the written bytes.
 	durable bool
 	data    []byte
 }

@@ -60,7 +60,8 @@ func (f *Fleet) joinNetwork(ctx context.Context, addr netip.Addr) error {
 	return nil
 }
 
-// vacate disconnects the containers that are still in a run's network once its own are removed: the controller's.
+// vacate disconnects the containers that remain in a run's network after the run's own have been removed. Normally that
+// is the controller's container.
 func (e *Engine) vacate(ctx context.Context, networkID string) error {
 	guests, err := e.client.ContainerList(ctx, container.ListOptions{
 		All: true, Filters: filters.NewArgs(filters.Arg("network", networkID)),

@@ -36,8 +36,8 @@ func (e endpoint) check() error {
 		e.origin, e.host)
 }
 
-// endpoints returns the addresses to try, in order. An engine that DOCKER_HOST or a Docker context selects is the only
-// one, as for the docker command.
+// endpoints returns the addresses to try, in order. If DOCKER_HOST or a Docker context selects an engine, only that one
+// is tried, as the docker command does.
 func endpoints() ([]endpoint, error) {
 	if host := os.Getenv("DOCKER_HOST"); host != "" {
 		return []endpoint{{host, "DOCKER_HOST"}}, nil

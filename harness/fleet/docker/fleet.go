@@ -117,7 +117,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 		return errors.New("a node without ports cannot be reached")
 	}
 	if _, err := f.engine.Clean(ctx); err != nil {
-		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // this run can go on
+		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // not fatal
 	}
 	if f.lease, err = takeLease(f.id); err != nil {
 		return fmt.Errorf("lease: %w", err)

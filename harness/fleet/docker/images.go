@@ -29,7 +29,7 @@ type Image struct {
 	Version string // a description of its content
 }
 
-// labelImage marks images that sunder built; its value says what is in them.
+// labelImage marks images that sunder built; its value describes their contents.
 const labelImage = "sunder.image"
 
 // Images lists the images that sunder built, by name.
@@ -175,7 +175,8 @@ const (
 	notOwn
 )
 
-// fresh is the age below which an image of files is kept, because another image may be about to be made from it.
+// fresh is the minimum age for removing an image of files. A younger one may be about to become the base of another
+// image.
 const fresh = time.Hour
 
 func rank(ref string) int {
@@ -188,8 +189,8 @@ func rank(ref string) int {
 	return notOwn
 }
 
-// OwnImage returns the image of this build of sunder, for agents and for built-in targets. If it has to make the image,
-// it says so on say.
+// OwnImage returns the image of this build of sunder, for agents and for built-in targets. If it has to build the
+// image, it writes a message to say.
 func (e *Engine) OwnImage(ctx context.Context, version string, say io.Writer) (ref string, err error) {
 	program, digest, done, err := e.self(ctx)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 const filesImages = "sunder/files:"
 
 // filesImage returns an image that contains only the given files of this machine and their dependencies. If it has to
-// make the image, it says so on say.
+// build the image, it writes a message to say.
 func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) (ref string, err error) {
 	if err := runsHere(e); err != nil {
 		return "", err
@@ -130,8 +130,8 @@ func writeFile(t *tar.Writer, p string, directory func(string) error) error {
 	return err
 }
 
-// withSelf returns an image that adds this build of sunder, at [agentProgram], to a base image. If it has to make the
-// image, it says so on say.
+// withSelf returns an image that adds this build of sunder, at [agentProgram], to a base image. If it has to build the
+// image, it writes a message to say.
 func (e *Engine) withSelf(ctx context.Context, base string, say io.Writer) (ref string, err error) {
 	program, digest, done, err := e.self(ctx)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// lease is a locked file that shows that a run is alive. The lock ends with its process, however that dies, so it tells
-// a live run's containers from a dead one's.
+// lease is a locked file that shows that a run is alive. The lock is released however its process dies, so it
+// distinguishes a live run's containers from a dead run's.
 type lease struct {
 	run  string
 	file *os.File

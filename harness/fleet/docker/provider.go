@@ -53,8 +53,8 @@ func (e *Engine) provider(ctx context.Context) (*testcontainers.DockerProvider, 
 // hostVariable is held while DOCKER_HOST is changed.
 var hostVariable sync.Mutex
 
-// makeProvider makes a provider that uses the engine's client. The library looks for an engine by itself, knows no
-// Docker contexts, and can be pointed at the right one only by the environment.
+// makeProvider makes a provider that uses the engine's client. The library looks for an engine by itself and ignores
+// Docker contexts. Only the environment can point it at the correct engine.
 func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 	hostVariable.Lock()
 	defer hostVariable.Unlock()

@@ -40,8 +40,8 @@ func Door() string {
 	return fmt.Sprintf("nsenter --preserve-credentials -U -n -t $(pgrep -P %s)", os.Getenv(outsideEnv))
 }
 
-// arrived records that this program calls [Arrive]. One that does not would start from the beginning inside, and enter
-// again without end.
+// arrived records that this program calls [Arrive]. Without that call, the program would start over inside the
+// namespaces and enter new ones forever.
 var arrived atomic.Bool
 
 // Arrive must be the first call of a program that calls [Enter]. Inside the namespaces it sets up the process. Outside
@@ -76,8 +76,8 @@ func Arrive() {
 	os.Exit(0)
 }
 
-// enclosed returns an error unless this process is in a user namespace that maps a single user, as enter creates. If a
-// user sets the variable by hand, sunder must not change the host's network and mounts.
+// enclosed returns an error unless this process is in the kind of user namespace that enter creates: one that maps a
+// single user. This protects the host's network and mounts if a user sets [roleEnv] by hand.
 func enclosed() error {
 	mapped, err := os.ReadFile("/proc/self/uid_map")
 	if err != nil {

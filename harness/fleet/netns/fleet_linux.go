@@ -82,8 +82,8 @@ func New(dir, program string) *Fleet {
 // costly lists the capabilities that must be requested, because they have an overhead even while they are not used.
 var costly = []harness.Capability{harness.NodeDisk, harness.NodeFileNames, harness.NodeClock, harness.NodeFailpoint}
 
-// settled is how long after a node's first start its changes of directories are durable at once. Otherwise, a node that
-// loses power early would not know that it was ever launched.
+// settled is a grace period after a node's first start, during which its directory changes are durable at once.
+// Otherwise, a node that loses power early would not know that it was ever launched.
 const settled = 5 * time.Second
 
 // newStocked is [New] followed by [Fleet.Stock] and [Fleet.Offer], for code that is also compiled where [Fleet] is not.

@@ -133,7 +133,7 @@ func (l *line) lose() (ids []uint32) {
 	return ids
 }
 
-// flip inverts a random bit after a packet's IP header, and reports false if there is none.
+// flip inverts a random bit after a packet's IP header. It reports false if nothing follows the header.
 func (l *line) flip(whole []byte) bool {
 	if len(whole) == 0 {
 		return false

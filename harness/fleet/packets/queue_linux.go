@@ -68,7 +68,7 @@ func newQueue(namespace int, number uint16, whole, twice bool) (*queue, error) {
 		number: number, whole: whole, conn: conn, line: newLine(number),
 		wake: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
-	// Packets that come faster than they are read are lost, as on a link; that is no error.
+	// Packets that arrive faster than they are read are lost, as on a real link. This is not an error.
 	err = errors.Join(q.bind(), conn.SetOption(netlink.NoENOBUFS, true), conn.SetReadBuffer(8<<20))
 	if err == nil && twice {
 		q.raw, err = newRaw(namespace)

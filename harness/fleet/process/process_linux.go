@@ -21,8 +21,8 @@ func NewThread() Thread {
 	return t
 }
 
-// run executes jobs on a locked thread, which ends when they do. It avoids the main thread, which never ends, and whose
-// namespaces other programs take for those of the process.
+// run executes jobs on a locked thread, which ends after the last job. It avoids the main thread for two reasons: that
+// thread never ends, and other programs treat its namespaces as those of the whole process.
 func (t Thread) run() {
 	runtime.LockOSThread()
 	if syscall.Gettid() == syscall.Getpid() {
@@ -38,7 +38,7 @@ func (t Thread) run() {
 	for job := range t.jobs {
 		job()
 	}
-	// The goroutine ends with the thread locked, and the thread with it.
+	// Returning with the thread still locked makes Go end the thread.
 }
 
 // Do runs a job on the thread, and returns its error.

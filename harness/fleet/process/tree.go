@@ -56,7 +56,7 @@ func signalTree(group int, s syscall.Signal) (signalled []int, err error) {
 	return signalled, nil
 }
 
-// signal signals processes, or process groups by their negative IDs. Those that are gone are no error.
+// signal signals processes, or process groups by their negative IDs. It ignores those that are gone.
 func signal(s syscall.Signal, pids ...int) (all error) {
 	for _, pid := range pids {
 		if err := syscall.Kill(pid, s); !errors.Is(err, syscall.ESRCH) {

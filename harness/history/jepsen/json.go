@@ -56,7 +56,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	return build(ops, s.processes, name)
 }
 
-// lookahead feeds a JSON decoder from a window, and keeps it from buffering more than one operation may take.
+// lookahead feeds a JSON decoder from a window, and limits its buffering to the maximum size of an operation.
 type lookahead struct {
 	window
 	consumed func() int64 // by the decoder

@@ -80,7 +80,8 @@ func (w *window) operations() (ops []operation, err error) {
 	return ops, err
 }
 
-// ends reports whether the operations end here. The closing bracket of their collection is end, or 0 if there is none.
+// ends reports whether the operations end here. end is the closing bracket of their collection, or 0 if they are not in
+// one.
 func (s *scanner) ends(end byte) (bool, error) {
 	switch more, err := s.more(); {
 	case err != nil:

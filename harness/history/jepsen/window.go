@@ -8,8 +8,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// window is a scanner over a stream. Before each operation it buffers more than an operation may take, so the scanner
-// never has to wait for input, and an endless operation costs only the buffer.
+// window is a scanner over a stream. Before each operation it buffers more than the maximum size of an operation. The
+// scanner thus never has to wait for input, and an endless operation costs only the buffer.
 type window struct {
 	scanner
 	r      io.Reader
@@ -23,7 +23,7 @@ type window struct {
 // maxStep is the size of an operation with the end of its line.
 const maxStep = limits.EventBytes + 1
 
-// next calls read, which consumes one operation or line. The scanner sees one byte more than that may take.
+// next calls read, which consumes one operation or line. The scanner sees one byte more than the size limit.
 func (w *window) next(read func() error) error {
 	if !w.ended && len(w.text)-w.pos <= maxStep {
 		w.refill()

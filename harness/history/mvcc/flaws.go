@@ -16,7 +16,8 @@ const (
 
 // The limits of etcd, unless its flags change them.
 const (
-	// MaxOps bounds the comparisons and each branch of a transaction. A nested one gets what its parent leaves.
+	// MaxOps limits the comparisons and each branch of a transaction. A nested transaction may use only the remainder
+	// of its parent's limit.
 	MaxOps = 128
 	// MaxBytes bounds the size of a request that writes.
 	MaxBytes = 1536 << 10

@@ -105,7 +105,7 @@ type Range struct {
 	CountOnly  bool  `json:"count_only,omitempty"`
 	// Revision is the revision to read. If it is 0 or less, that is the newest.
 	Revision int64 `json:"revision,omitempty"`
-	// These filter keys by their Mod and Create revisions. 0 is no limit.
+	// These filter keys by their Mod and Create revisions. 0 means no limit.
 	MinMod    int64 `json:"min_mod,omitempty"`
 	MaxMod    int64 `json:"max_mod,omitempty"`
 	MinCreate int64 `json:"min_create,omitempty"`
@@ -174,8 +174,8 @@ type Watch struct {
 	// Periodic asks only for the progress notifications that the store sends at its own interval. With Progress, the
 	// client also requests them.
 	Periodic bool `json:"periodic,omitempty"`
-	// ID identifies the watch on its connection; 0 lets the store choose. The first watch beside it asks for the same ID,
-	// which the store must refuse.
+	// ID identifies the watch on its connection; 0 lets the store choose. The first other watch on that connection
+	// requests the same ID, which the store must refuse.
 	ID int64 `json:"id,omitempty"`
 	// CancelAfter is the number of messages after which the client cancels the watch; 0 is never.
 	CancelAfter int `json:"cancel_after,omitempty"`
@@ -225,7 +225,7 @@ type Batch struct {
 	// After is the time from the watch request to this message.
 	After  time.Duration `json:"after_ns,omitempty"`
 	Events Events        `json:"events,omitempty"`
-	// Fragment says that more of the same revision follows.
+	// Fragment reports that more events of the same revision follow in a later message.
 	Fragment bool `json:"fragment,omitempty"`
 }
 

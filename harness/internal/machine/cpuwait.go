@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// WatchCPUWait measures how long the threads of each node are runnable without running. The function that it returns
-// reports that as a share of the time since, for the node that waited longest; see [history.Recovery]. It reports nil
-// if a node is not a running process of this machine, or if the kernel keeps no such statistics.
+// WatchCPUWait measures how long the threads of each node are runnable without running. The returned function reports
+// the longest wait of any node, as a fraction of the time since WatchCPUWait was called; see [history.Recovery]. It
+// reports nil if a node is not a running process of this machine, or if the kernel keeps no such statistics.
 func WatchCPUWait(nodes []Process) (share func() *float64) {
 	if anyRemote(nodes) {
 		return func() *float64 { return nil }

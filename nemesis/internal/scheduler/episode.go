@@ -122,7 +122,8 @@ func (e *episode) sparse(r *rand.Rand) {
 // minDelay is the minimum link delay. A shorter one is lost in the noise of a busy machine.
 const minDelay = 5 * time.Millisecond
 
-// slowElection is the election timeout from which back-to-back faults leave a cluster almost no time to serve.
+// slowElection is a threshold: with an election timeout this long, back-to-back faults leave a cluster almost no time
+// to serve.
 const slowElection = 300 * time.Millisecond
 
 // maxDelay is the maximum link delay. The delay must be measured before the injection times out, and is measured twice

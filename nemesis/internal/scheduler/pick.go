@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// pick returns a random fault or the second part of a split one, or nil if none fits. The faults whose IDs are in over
-// will be healed once it is active.
+// pick returns a random fault or the second part of a split one, or nil if none fits. over lists the IDs of the faults
+// that will be healed once the new one is active.
 func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
 	if len(s.pending) > 0 {
 		next := s.pending[0]

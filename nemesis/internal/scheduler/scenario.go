@@ -171,8 +171,8 @@ func snapshotWhileServing(r *rand.Rand) []step {
 	}
 }
 
-// restarts repeatedly crashes a minority while the other nodes serve, so that every crash interrupts work. A node start
-// is the event that most production failures need (Yuan et al., OSDI 2014).
+// restarts repeatedly crashes a minority while the other nodes serve, so that every crash interrupts work. Most
+// production failures involve the start of a node (Yuan et al., OSDI 2014).
 func restarts(r *rand.Rand) (steps []step) {
 	for range 2 + r.IntN(3) {
 		steps = append(steps, begin(crashInside, laggards), heal(crashInside, laggards), awaitUp(laggards), awaitLeader)

@@ -81,7 +81,8 @@ func begin(a action, role string) step {
 	}
 }
 
-// heal waits until no fault is changing, then heals the oldest one begun with the same arguments, if any.
+// heal waits until no fault is changing. It then heals the oldest fault that begin started with the same arguments, if
+// any.
 func heal(a action, role string) step {
 	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
 		ids := p.faults[faultKey{a, role}]

@@ -1,5 +1,6 @@
-// Package apicover finds the parts of the API of a store with revisions that a history has exercised. A field of a
-// request counts once it was set in an operation that the store executed, separately at each position in a transaction.
+// Package apicover finds the API features that a history has exercised, for a store with revisions such as etcd. A
+// request field is covered if it was set in an operation that the store executed. Each position in a transaction is
+// counted separately.
 package apicover
 
 import (
