@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// What a test leaves out is set, and what it says stays.
+// WithDefaults fills in unset fields and keeps the others.
 func TestDefaults(t *testing.T) {
 	test, err := sunder.WithDefaults(harness.Test{Target: aRaft(t), Dir: t.TempDir()})
 	require.NoError(t, err)
@@ -40,7 +40,7 @@ func TestDefaults(t *testing.T) {
 	require.Equal(t, []string{"linear", "log", "recovery", "progress", "stats"}, test.About.Checkers, "nobody leads, and one has nobody to differ from")
 }
 
-// What is wrong with a test is said before there is a directory, and a workload that nobody judges is no test.
+// An invalid test is rejected before its directory is created. So is a workload without a checker.
 func TestDefaultsRefuse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, err := sunder.WithDefaults(harness.Test{Target: aRaft(t), Nodes: -1})

@@ -28,7 +28,7 @@ func aRaft(t *testing.T, bugs ...string) *raft.Target {
 	return target
 }
 
-// Three fields are a test, with faults, a verdict, and a report.
+// A test with only three fields set has faults, a verdict and a report.
 func TestThreeFieldsAreATest(t *testing.T) {
 	t.Parallel()
 	attempt := func() (sunder.Outcome, string) {
@@ -53,7 +53,7 @@ func TestThreeFieldsAreATest(t *testing.T) {
 	require.Equal(t, []string{"linear", "state", "leader", "monotonic", "log", "recovery", "progress", "stats"}, judged, "with what keeps a green from meaning nothing")
 }
 
-// What is found is told as soon as it is, and reported.
+// A violation is passed to the Judged callback and appears in the report.
 func TestAViolationIsReported(t *testing.T) {
 	t.Parallel()
 	var judged checkers.Verdict
@@ -69,7 +69,7 @@ func TestAViolationIsReported(t *testing.T) {
 	require.FileExists(t, o.Report)
 }
 
-// What cannot be run is an error before there is anything; what breaks is judged by what it recorded.
+// An invalid test fails before creating anything. A run that fails midway is checked as far as it was recorded.
 func TestErrors(t *testing.T) {
 	t.Parallel()
 	_, err := sunder.Run(t.Context(), harness.Test{})

@@ -27,7 +27,7 @@ func (r *recorder) Fatalf(format string, args ...any) {
 	r.failure = cmp.Or(r.failure, fmt.Sprintf(format, args...))
 }
 
-// A violation fails the test with its sentence, and with where its report is.
+// A violation fails the test with its explanation and the path of the report.
 func TestRequire(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -13,8 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// call is one operation of a history that a test makes up. Times are in milliseconds; a call in
-// doubt has no end.
+// call is one operation of a synthetic history. Times are in milliseconds; an indeterminate call has no end.
 type call struct {
 	f          string
 	key        string
@@ -47,12 +46,12 @@ func inDoubt(c call) call { c.kind, c.tell = history.Info, ""; return c }
 
 func mismatched(c call) call { c.kind, c.tell, c.err = history.Fail, "", history.Mismatch; return c }
 
-// found is a mismatch that tells the value.
+// found turns a call into a mismatch that reports the value it found.
 func found(c call, value string) call { c = mismatched(c); c.tell = value; return c }
 
 func failed(c call) call { c.kind, c.tell, c.err = history.Fail, "", "no"; return c }
 
-// historyOf makes a history of calls, each by a process of its own.
+// historyOf builds a history in which each call has its own process.
 func historyOf(t require.TestingT, calls ...call) *history.History {
 	var events []history.Event
 	for p, c := range calls {
@@ -62,7 +61,7 @@ func historyOf(t require.TestingT, calls ...call) *history.History {
 		e.Stamp = history.Stamp{Version: c.version, Revision: c.revision}
 		events = append(events, e)
 	}
-	// Ties: calls before returns, so that what touches is concurrent.
+	// On a tie, invocations come before completions, so that calls that touch are concurrent.
 	slices.SortStableFunc(events, func(a, b history.Event) int {
 		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Kind, b.Kind))
 	})
@@ -89,7 +88,7 @@ func note(t testing.TB, h *history.History, at, process int, f, node string, val
 	require.NoError(t, h.Append(history.Event{At: ms(at), Process: process, Kind: history.Note, F: f, Node: node, Value: v}))
 }
 
-// check runs one checker, without what Run adds.
+// check runs one checker, without the extra results that Run adds.
 func check(t testing.TB, name string, h *history.History) Result {
 	r := guard(t.Context(), name, Default()[name].New(Defaults(), ""), h)
 	require.Equal(t, name, r.Checker)

@@ -15,7 +15,7 @@ type registerOp struct {
 	f, key     string
 	start, end int
 	kind       history.Kind
-	// mismatch says that a failed compare-and-set compared, and reports that it says what it found.
+	// mismatch marks a compare-and-set whose comparison failed; reports marks one that returns the value it found.
 	mismatch, reports      bool
 	expected, value, found int
 }
@@ -204,7 +204,7 @@ func TestMutationsOfSessions(t *testing.T) {
 type waitStep struct {
 	f, key, node string
 	start, end   int
-	version      uint64 // that the write made, or that the waiting client knows
+	version      uint64 // created by the write, or known to the waiting client
 	woken        bool
 }
 
@@ -270,8 +270,8 @@ func TestMutationsOfWaits(t *testing.T) {
 	}.run(t)
 }
 
-// hold is one client's use of a lock: it acquires it, may write to the guarded resource, and may give it up or learn
-// that it has lost it. Times are in milliseconds, and each is counted from the one before.
+// hold is one client's use of a lock: it acquires it, may write to the guarded resource, and may release it or learn
+// that it has lost it. Times are in milliseconds, each relative to the previous one.
 type hold struct {
 	lock                string
 	token               uint64
@@ -357,8 +357,8 @@ func holdEvents(process int, h hold) []history.Event {
 	return events
 }
 
-// anyHolds reports whether two granted holds of one lock satisfy a condition. wroteFirst says that the resource
-// accepted a write of each, and a's first. Events of one time are in the order of the list.
+// anyHolds reports whether two granted holds of one lock satisfy a condition. wroteFirst means that the resource
+// accepted a write from each, and a's first. Simultaneous events are ordered as in the list.
 func anyHolds(all []hold, holds func(a, b hold, grantedFirst, wroteFirst bool) bool) bool {
 	for i, a := range all {
 		for j, b := range all {

@@ -47,7 +47,7 @@ type checkerFunc func(context.Context, *history.History) Result
 
 func (f checkerFunc) Check(ctx context.Context, h *history.History) Result { return f(ctx, h) }
 
-// A checker that crashes has found nothing out, and takes nothing else with it.
+// A panic in a checker is recovered and gives the verdict unknown, with the stack attached.
 func TestCrashIsUnknown(t *testing.T) {
 	r := guard(t.Context(), "broken", checkerFunc(func(context.Context, *history.History) Result { panic("oh dear") }), &history.History{})
 	require.Equal(t, Unknown, r.Verdict)
@@ -73,7 +73,7 @@ func TestLeader(t *testing.T) {
 		claim(t, h, 1, "n1", 1, "log")
 		claim(t, h, 2, "n1", 1, "status")
 		claim(t, h, 3, "n2", 2, "log")
-		claim(t, h, 4, "n1", 1, "status") // n1 has not heard of term 2 yet, which is no crime
+		claim(t, h, 4, "n1", 1, "status") // n1 has not heard of term 2 yet, which is legal
 		r := check(t, "leader", h)
 		require.Equal(t, Valid, r.Verdict)
 		require.Equal(t, "2 terms had a leader, and none had two", r.Why)
@@ -117,7 +117,7 @@ func TestLeader(t *testing.T) {
 	})
 }
 
-// states makes a history of hashes that nodes told, and of the time from which on everything is healed.
+// states builds a history of the hashes that nodes reported, and of the time when all faults were healed.
 type states struct {
 	t *testing.T
 	h *history.History
@@ -153,7 +153,7 @@ func (s *states) check(want Verdict, says string) {
 	require.Equal(s.t, want == Invalid, len(r.Attach) > 0)
 }
 
-// One node says nothing about another, an index is no revision, and nothing is no state.
+// Hashes are comparable only between different nodes, at the same kind of position, and for a non-empty state.
 func TestState(t *testing.T) {
 	s := newStates(t, "n1", "n2")
 	s.settled()
@@ -170,7 +170,7 @@ func TestState(t *testing.T) {
 	s.check(Invalid, "the nodes' states have diverged: at index 6, n2 has bb, and n1 has cc (seen at 0.009 s); it is the first index that differs")
 }
 
-// What was compared before the end is said; two nodes that agree say nothing of a third.
+// Every node must be compared: two nodes that agree prove nothing about a third.
 func TestStateOfEveryNode(t *testing.T) {
 	s := newStates(t, "n1", "n2", "n3")
 	s.hash("n1", 3, 0, "aa")
@@ -181,13 +181,13 @@ func TestStateOfEveryNode(t *testing.T) {
 	s.hash("n2", 7, 0, "bb")
 	s.hash("n3", 8, 0, "bb")
 	s.check(Unknown, "n3 was not seen")
-	s.hash("n3", 7, 5, "cc") // of another part of the past
+	s.hash("n3", 7, 5, "cc") // covers a different range of revisions
 	s.check(Unknown, "n3 was not seen")
 	s.hash("n3", 7, 0, "bb")
 	s.check(Valid, "2 places at which they were compared, 1 of them before the last heal; all 3 agree at the end")
 }
 
-// What a node was long ago, or at a revision that nobody named, says nothing of the end.
+// An old hash, or one at an unknown revision, proves nothing about the final state.
 func TestStateAtTheEnd(t *testing.T) {
 	s := newStates(t, "n1", "n2")
 	s.hash("n1", 5, 0, "aa")
@@ -204,7 +204,8 @@ func TestStateAtTheEnd(t *testing.T) {
 	s.check(Valid, "all 2 agree at the end")
 }
 
-// A divergence that was healed is one. The odd node is named, and the first place that differs.
+// A divergence is a violation even if it disappears later. The finding names the outlier and the first differing
+// revision.
 func TestStateNamesTheOddOne(t *testing.T) {
 	s := newStates(t, "n1", "n2", "n3")
 	for revision, odd := range []string{"a", "a", "x", "x", "x"} {
@@ -223,8 +224,7 @@ func TestStateNamesTheOddOne(t *testing.T) {
 	s.check(Invalid, "at revision 42, n1, n3 have a2, and n2 has x2 (seen at 0.008 s); the odd one is n2; it is the first revision that differs")
 }
 
-// How long nodes had differed before that was seen is said, if a client was answered from there by then, and not if
-// later.
+// The finding says how long the divergence went unnoticed, if a client saw that revision before it was detected.
 func TestStateSaysSinceWhen(t *testing.T) {
 	for want, answered := range map[string]time.Duration{
 		"; revision 42 was reached by 0.002 s, 0.005 s before this was seen": 2 * time.Millisecond,
@@ -260,7 +260,7 @@ func TestStateSaysSinceWhen(t *testing.T) {
 	}
 }
 
-// What the target documents is said beside what was found.
+// The target's documented caveat is printed with the finding.
 func TestTheCaveatIsSaid(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Version: 1, Caveat: "the manual says so"})
@@ -285,7 +285,7 @@ func TestStats(t *testing.T) {
 	require.Equal(t, Valid, check(t, "stats", historyOf(t, wrote("k", 1, 0, 4))).Verdict)
 	require.Equal(t, Unknown, check(t, "stats", &history.History{}).Verdict)
 
-	// What clients were to call, and never did, was not tested; nor was what succeeded only while nothing was broken.
+	// An operation is untested if it was never called, or if it succeeded only while no fault was active.
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Operations: []string{"cas", "read"}})
 	require.Contains(t, check(t, "stats", h).Why, "cas, read never succeeded")
@@ -296,7 +296,7 @@ func TestStats(t *testing.T) {
 	require.Contains(t, check(t, "stats", calm.history(t)).Why, "read never succeeded while there were faults (read ")
 }
 
-// Of an operation that is one call in a hundred, it is no wonder if none succeeded under faults.
+// A rare operation (one call in a hundred) need not succeed under faults.
 func TestStatsOfRareOperations(t *testing.T) {
 	for seldom, want := range map[int]Verdict{1: Valid, 20: Unknown} {
 		h := &history.History{}
@@ -318,7 +318,7 @@ func TestStatsOfRareOperations(t *testing.T) {
 	}
 }
 
-// BenchmarkLeader folds claims and statuses as a long run leaves them: a node's word comes again and again.
+// BenchmarkLeader checks the claims and statuses of a long run, in which each node repeats itself many times.
 func BenchmarkLeader(b *testing.B) {
 	const observations = 1_000_000
 	h := &history.History{}

@@ -15,8 +15,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
 
-// The verdicts on the histories that porcupine is tested with, as Jepsen recorded them of etcd 0.4, are those that
-// its tests demand. They come with its module.
+// Porcupine's module ships histories that Jepsen recorded from etcd 0.4. Our verdicts match those that its tests
+// expect.
 func TestPorcupinesHistories(t *testing.T) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestPorcupinesHistories(t *testing.T) {
 			require.LessOrEqual(t, len(line.Ops), 20)
 		}
 
-		// And what is written for Knossos is the same history.
+		// Exporting the history for Knossos preserves it.
 		var edn bytes.Buffer
 		require.NoError(t, jepsen.WriteEDN(&edn, h, nil))
 		again, err := jepsen.ReadEDN(&edn, "edn")

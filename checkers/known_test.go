@@ -85,7 +85,7 @@ func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 	require.Len(t, results[0].Tolerated, 1)
 }
 
-// After a lease has ended early, lease goes on to other leases, and does not report what follows from the first.
+// After an early expiry, the checker continues with other leases and does not report consequences of the first one.
 func TestLeaseListsDistinctFindings(t *testing.T) {
 	grant := func(key string, value, at int) call {
 		return call{
@@ -107,7 +107,7 @@ func TestLeaseListsDistinctFindings(t *testing.T) {
 	require.Equal(t, 1, results[0].Tolerated[0].Repeats)
 }
 
-// The exit of a node at a tolerated panic leaves a run valid. Any other exit does not.
+// A node's exit after a tolerated panic leaves the run valid. Any other exit does not.
 func TestExitsAtToleratedPanics(t *testing.T) {
 	known := []history.KnownBug{{Ref: "db#1", Signatures: []string{"log/panic/too-strict"}, Tolerated: true}}
 	for _, tt := range []struct {

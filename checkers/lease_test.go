@@ -14,14 +14,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// leased is a call of the workload lease; times are milliseconds.
+// leased is a call of the lease workload. Times are in milliseconds.
 type leased struct {
 	f        string
 	key      string
-	value    uint64 // of a lease; 0 is none
+	value    uint64 // identifies the lease; 0 means no lease
 	from, to int
 	kind     history.Kind
-	ttl      int // that the answer gives
+	ttl      int // as given in the answer
 }
 
 func grantOf(value uint64, from, to, ttl int) leased {
@@ -45,7 +45,8 @@ func (l leased) as(kind history.Kind) leased {
 	return l
 }
 
-// leaseHistory puts calls in order, each of a process of its own. The cluster serves from a time on, if that is not 0.
+// leaseHistory builds a history in which each call has its own process. If served is not 0, it is the time from which
+// the cluster serves.
 func leaseHistory(t *testing.T, served int, calls ...leased) *history.History {
 	type timedEvent struct {
 		at int
@@ -91,16 +92,16 @@ func leaseHistory(t *testing.T, served int, calls ...leased) *history.History {
 	return &h
 }
 
-// The edges: what is in doubt proves nothing, and each time is taken so that it accuses nobody who may be right.
+// Edge cases: indeterminate calls prove nothing, and timing is always interpreted in the server's favour.
 func TestLease(t *testing.T) {
-	// a run that proves something, to which the cases are added
+	// Each case is added to these calls, which are enough for a valid verdict.
 	proves := []leased{
 		{"grant", "other", 100, 1, 2, history.OK, 10}, {"keepalive", "other", 100, 8, 9, history.OK, 10},
 		{"read", "other", 100, 15, 16, history.OK, 0}, {"read", "other", 0, 30, 31, history.OK, 0},
 	}
 	for _, c := range []struct {
 		name   string
-		want   string // empty is valid
+		want   string // empty means valid
 		served int
 		calls  []leased
 	}{
@@ -195,14 +196,14 @@ func TestLeasesThatProveNothing(t *testing.T) {
 	}
 }
 
-// server is a server of one key with leases, which takes up each call at some moment within it.
+// leaseServer simulates one key with leases. Each call takes effect at some point within its interval.
 type leaseServer struct {
-	value, deadline int // of the lease that holds the key; a deadline of 0 is none
+	value, deadline int // of the lease that holds the key; deadline 0 means no lease
 	now             int
-	// mistakes
+	// Planted bugs.
 	early    int  // how much too early leases end
-	stale    bool // a keep-alive of a lease that is over succeeds
-	immortal bool // leases do not end
+	stale    bool // a keep-alive of an expired lease succeeds
+	immortal bool // leases never expire
 }
 
 func (s *leaseServer) tick(now int) {
@@ -212,7 +213,7 @@ func (s *leaseServer) tick(now int) {
 	}
 }
 
-// random is the history of a server, called by a few clients beside each other.
+// random returns the calls of a few concurrent clients.
 func (s *leaseServer) random(r *rand.Rand) (calls []leased) {
 	const ttl = 50
 	known, since, next := 0, 0, 1
@@ -251,7 +252,7 @@ func (s *leaseServer) random(r *rand.Rand) (calls []leased) {
 		if c.kind == history.OK && r.IntN(12) == 0 {
 			c.kind = history.Info
 		}
-		if c.f != "grant" { // nobody knows of a lease before it was asked for
+		if c.f != "grant" { // a lease cannot be used before its grant is invoked
 			c.from = max(c.from, since)
 		}
 		calls = append(calls, c)
@@ -260,7 +261,7 @@ func (s *leaseServer) random(r *rand.Rand) (calls []leased) {
 	return calls
 }
 
-// oracle looks at all pairs and triples of calls.
+// leaseOracle checks all pairs and triples of calls.
 func leaseOracle(calls []leased, served int) bool {
 	ok := func(c leased) bool { return c.kind == history.OK }
 	for _, g := range calls {
@@ -322,7 +323,7 @@ func leaseOracle(calls []leased, served int) bool {
 	return false
 }
 
-// A server without mistakes is never accused, those with mistakes are, and an oracle says the same of all.
+// The correct server is always valid, the buggy ones are caught, and the oracle agrees on every history.
 func TestLeasesAgainstAnOracle(t *testing.T) {
 	for name, server := range map[string]leaseServer{
 		"": {}, "early": {early: 30}, "stale": {stale: true}, "immortal": {immortal: true},
@@ -350,7 +351,7 @@ func TestLeasesAgainstAnOracle(t *testing.T) {
 	}
 }
 
-// What is found while a history grows is found of the whole.
+// Live checking gives the same verdict as checking the complete history.
 func TestLiveOfLeases(t *testing.T) {
 	for seed := range uint64(40) {
 		s := leaseServer{early: int(seed%2) * 30}
@@ -360,7 +361,7 @@ func TestLiveOfLeases(t *testing.T) {
 	}
 }
 
-// A million calls take no more than seconds: a lease that is over is not looked at again.
+// A million calls take only seconds, because expired leases are not examined again.
 func BenchmarkLease(b *testing.B) {
 	var h history.History
 	at := time.Duration(0)
@@ -383,7 +384,7 @@ func BenchmarkLease(b *testing.B) {
 	}
 }
 
-// A value that nobody can have set under a key is a violation, whatever else there is.
+// Reading a value that no client can have set under that key is always a violation.
 func TestValuesOutOfThinAir(t *testing.T) {
 	elsewhere := grantOf(2, 10, 12, 100)
 	elsewhere.key = "other"

@@ -22,7 +22,7 @@ type leaseKey struct {
 	expiry int
 }
 
-// do carries out a call, and returns the call with its answer.
+// do executes a call, and returns the next state and the call with its answer.
 func (k leaseKey) do(c leased) (leaseKey, leased) {
 	c.kind = history.OK
 	switch {
@@ -57,7 +57,7 @@ func leaseOrderExists(k leaseKey, now int, left []leased) bool {
 			continue
 		}
 		if c.kind == history.Info {
-			c.ttl = 0 // no answer has promised any time
+			c.ttl = 0 // no answer promised a TTL
 		}
 		next, want := k.do(c)
 		rest := slices.Delete(slices.Clone(left), i, i+1)
@@ -165,7 +165,7 @@ func TestLeaseMutations(t *testing.T) {
 		calls = mutateLeases(r, calls)
 		got := checkLeases(t, calls)
 		if got.Verdict == Unknown && strings.Contains(got.Why, "was never requested for key") {
-			continue // a client named a lease before its grant: the test is at fault
+			continue // the mutation made a client use a lease before its grant
 		}
 		compared++
 		legal := legalLeases(calls)

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Each checker that holds or searches anything says unknown at its limits, and names the flag.
+// Every checker that stores or searches data returns unknown at its limits, and names the flag that raises them.
 func TestCheckersKeepTheirLimits(t *testing.T) {
 	const n = 5000
 	repeated := func(one func(i int) []history.Event) *history.History {
@@ -47,7 +47,7 @@ func TestCheckersKeepTheirLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for flag, o := range map[string]Options{"--check-timeout": {Time: time.Nanosecond}, "--check-memory": {Memory: 1 << 16}} {
 				if name == "monotonic" && o.Memory > 0 {
-					continue // it holds one status of each node
+					continue // it stores only one status per node
 				}
 				results, err := Default().Run(t.Context(), h, []string{name}, o)
 				require.NoError(t, err)

@@ -52,11 +52,11 @@ func TestLinear(t *testing.T) {
 		"mismatch that lies":     {[]call{wrote("k", 1, 0, 1), found(swapped("k", 7, 2, 2, 3), "9")}, Invalid},
 		"mismatch of the same":   {[]call{wrote("k", 1, 0, 1), found(swapped("k", 1, 2, 2, 3), "1")}, Invalid},
 		"mismatch that is stale": {[]call{wrote("k", 1, 0, 1), wrote("k", 2, 2, 3), found(swapped("k", 7, 3, 4, 5), "1")}, Invalid},
-		// The unobserved write in doubt is what explains the mismatch: it must not be left out.
+		// Only the unobserved indeterminate write explains the mismatch, so it must not be dropped.
 		"mismatch by a doubt": {[]call{wrote("k", 1, 0, 1), inDoubt(wrote("k", 2, 2, 3)), mismatched(swapped("k", 1, 3, 4, 5))}, Valid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if len(c.calls) > 0 { // a verdict of valid wants something that was read back
+			if len(c.calls) > 0 { // a valid verdict needs a write that was read back
 				c.calls = append(c.calls, wrote("other", 1, 0, 1), read("other", "1", 2, 3))
 			}
 			r := check(t, "linear", historyOf(t, c.calls...))
@@ -67,7 +67,7 @@ func TestLinear(t *testing.T) {
 	}
 }
 
-// The explanation of a violation in a long history is short, and names what cannot be.
+// The explanation of a violation in a long history is short, and names the impossible operation.
 func TestLinearExplains(t *testing.T) {
 	var calls []call
 	for i := range 200 {
@@ -91,9 +91,9 @@ func unmarshalTimeline(a Attachment) (t Timeline, err error) {
 	return t, json.Unmarshal(a.Data, &t)
 }
 
-// Beyond its budget, a check says that it does not know, and of which keys.
+// A check that exceeds its budget returns unknown and names the undecided keys.
 func TestLinearKeepsItsBudget(t *testing.T) {
-	// Writes and compare-and-sets of few values, all at once, and reads of them: nothing but trying helps.
+	// Concurrent writes, compare-and-sets and reads of a few values force an exhaustive search.
 	var calls []call
 	for i := range 24 {
 		calls = append(calls, swapped("k", i%3, (i+1)%3, 0, 1000), wrote("k", i%3, 0, 1000))
@@ -132,7 +132,7 @@ func TestLinearRefusesWhatItDoesNotKnow(t *testing.T) {
 	require.Equal(t, Valid, r.Verdict, r.Why)
 }
 
-// The histories in testdata keep their verdicts. Their names begin with them.
+// Each history in testdata has the verdict with which its file name begins.
 func TestKnownHistories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.jsonl")
 	require.NoError(t, err)
@@ -147,7 +147,7 @@ func TestKnownHistories(t *testing.T) {
 	}
 }
 
-// What an operation means, and what it does not.
+// Pins how calls are translated to register operations, and which calls are dropped.
 func TestRegisters(t *testing.T) {
 	stamped := func(c call, version uint64) call { c.version = version; return c }
 	h := historyOf(t,
@@ -174,7 +174,7 @@ func TestRegisters(t *testing.T) {
 	}, keys[0].ops)
 }
 
-// Values that are the same have the same number, however another tool writes them.
+// Equal JSON values get the same number, however they are spelled.
 func TestValuesAreComparedByWhatTheyAre(t *testing.T) {
 	var v values
 	var different []string
@@ -207,7 +207,7 @@ func TestValuesAreComparedByWhatTheyAre(t *testing.T) {
 
 func valueOf(text string) history.Value { return history.ValueOf(json.RawMessage(text)) }
 
-// Versions show what values cannot.
+// Versions reveal violations that values alone cannot.
 func TestLinearByVersion(t *testing.T) {
 	stamped := func(c call, version uint64) call { c.version = version; return c }
 	calls := []call{stamped(wrote("k", 1, 0, 1), 8), stamped(wrote("k", 2, 2, 3), 7), wrote("j", 1, 0, 1), read("j", "1", 2, 3)}
@@ -226,7 +226,7 @@ func TestLinearByVersion(t *testing.T) {
 	require.Contains(t, r.Why, "4 operations on 2 keys are linearizable (1 by engine unique, 1 by engine versioned)")
 }
 
-// Each engine says the same, and auto says which one it took.
+// The engines agree, and auto reports which ones it used.
 func TestLinearEngines(t *testing.T) {
 	calls := []call{wrote("a", 1, 0, 1), read("a", "1", 2, 3), wrote("b", 1, 0, 1), wrote("b", 1, 2, 3), read("b", "1", 4, 5)}
 	for engine, want := range map[register.Engine]string{
@@ -243,7 +243,7 @@ func TestLinearEngines(t *testing.T) {
 	}
 }
 
-// What proves nothing is no pass.
+// A history that proves nothing is unknown, not valid.
 func TestLinearOfNothing(t *testing.T) {
 	for why, calls := range map[string][]call{
 		"nothing was written, so that 2 operations proved nothing":      {read("k", "null", 0, 1), read("k", "null", 2, 3)},
@@ -256,7 +256,7 @@ func TestLinearOfNothing(t *testing.T) {
 	}
 }
 
-// A mistake of an engine is not confirmed by itself: neither an order that is none, nor a proof that is none.
+// The independent verification rejects an engine's illegal order and its false proof.
 func TestMistakesOfEnginesShow(t *testing.T) {
 	h := historyOf(t, wrote("k", 1, 0, 1), wrote("k", 2, 2, 3), read("k", "2", 4, 5), inDoubt(wrote("k", 3, 6, 7)), failed(wrote("k", 4, 8, 9)))
 	keys, err := registers(h, nil, "")
@@ -273,7 +273,7 @@ func TestMistakesOfEnginesShow(t *testing.T) {
 		require.ErrorContains(t, w.replays(keys[0], order), why, order)
 	}
 	k := *keys[0]
-	k.ops = k.ops[:2] // the read was lost
+	k.ops = k.ops[:2] // drop the read
 	require.ErrorContains(t, w.replays(&k, []uint32{0, 1}), "3 operations were recorded, and 2 were looked at")
 
 	require.Equal(t, porcupine.Ok, w.judge(t.Context(), register.Proof{Ops: keys[0].ops}))
@@ -283,7 +283,7 @@ func TestMistakesOfEnginesShow(t *testing.T) {
 	require.Equal(t, porcupine.Illegal, newWitness(stale, history.Value{}).judge(t.Context(), register.Proof{Ops: keys[0].ops}))
 }
 
-// A timeline in text shows what overlaps, and which operation is to blame.
+// The text timeline shows which operations overlap and which one is the culprit.
 func TestTimelineText(t *testing.T) {
 	r := check(t, "linear", historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 0, 1), inDoubt(wrote("k", 2, 2, 3)), read("k", "2", 3, 4), read("k", "1", 4, 7)))
 	require.Equal(t, Valid, r.Verdict)
@@ -308,7 +308,7 @@ func texts(ops []TimelineOp) (list []string) {
 	return list
 }
 
-// The neighbours of a culprit are those that were called nearest to it.
+// A culprit's neighbours are the operations that were invoked closest to it.
 func TestTimelineNeighbours(t *testing.T) {
 	var calls []call
 	for i := range 100 {
@@ -328,12 +328,12 @@ func TestTimelineNeighbours(t *testing.T) {
 	}
 }
 
-// What is found on one key is told whatever becomes of another, and versions do not hide what there was no time to
-// name.
+// A violation on one key is reported whatever happens on another, and a version conflict does not hide an anomaly that
+// there was no time to classify.
 func TestLinearTellsWhatItFound(t *testing.T) {
 	stamped := func(c call, version uint64) call { c.version = version; return c }
 	calls := []call{stamped(wrote("x", 7, 0, 1), 9), stamped(wrote("x", 8, 2, 3), 8), wrote("y", 1, 0, 1), read("y", "null", 2, 3)}
-	for i := range 150 { // so much at once that a search for the values alone gives up at first
+	for i := range 150 { // so concurrent that the first search by values alone gives up
 		calls = append(calls, wrote("x", 10+i%5, 4+i/25, 9+i/25), read("x", fmt.Sprint(10+i%5), 4+i/25, 9+i/25))
 	}
 	r := check(t, "linear", historyOf(t, calls...))
@@ -342,14 +342,14 @@ func TestLinearTellsWhatItFound(t *testing.T) {
 	require.NotContains(t, r.Why, "mistake")
 }
 
-// If nothing is known to have happened, nothing was tested.
+// A history with only indeterminate calls tests nothing.
 func TestLinearOfDoubtsAlone(t *testing.T) {
 	r := check(t, "linear", historyOf(t, inDoubt(wrote("k", 1, 0, 1)), inDoubt(swapped("k", 1, 2, 0, 1))))
 	require.Equal(t, Unknown, r.Verdict)
 	require.Contains(t, r.Why, "nothing was seen")
 }
 
-// A timeline that somebody else wrote may be empty.
+// A timeline read from a file may be empty.
 func TestTimelineOfNothing(t *testing.T) {
 	require.Equal(t, "key k: nothing is left of its 3 operations\n", Timeline{Key: "k", Whole: 3}.Text())
 }
@@ -367,8 +367,8 @@ func BenchmarkLinear(b *testing.B) {
 	b.ReportMetric(40_000*float64(b.N)/b.Elapsed().Seconds(), "ops/s")
 }
 
-// Operations of other models are passed over if that is asked for, and only on keys of their own: what they do to a
-// register, a register cannot know.
+// Operations of other models are skipped only on request, and only on their own keys, because their effect on a
+// register is unknown.
 func TestLinearOfOneModel(t *testing.T) {
 	appended := func(key string) *history.History {
 		return historyOf(t, wrote("a", 1, 0, 1), read("a", "1", 2, 3),

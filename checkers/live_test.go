@@ -14,8 +14,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// grow makes the history of five clients of three registers, one of which answers a read with an older value now and
-// then, as often as stale says. Every thousand calls clients go on to other keys.
+// grow builds a history of five clients and three registers, with stale as the probability of a stale read. The clients
+// move to new keys every thousand calls.
 func grow(t *testing.T, seed uint64, calls int, stale float64) *history.History {
 	r := rand.New(rand.NewPCG(seed, 1))
 	h := &history.History{}
@@ -44,7 +44,7 @@ func grow(t *testing.T, seed uint64, calls int, stale float64) *history.History 
 		end := *e
 		end.At, end.Kind = now, history.OK
 		switch all := values[e.Key]; {
-		case e.F == "write" && r.IntN(20) == 0: // in doubt, and perhaps done
+		case e.F == "write" && r.IntN(20) == 0: // indeterminate; it may have taken effect
 			if r.IntN(2) == 0 {
 				values[e.Key] = append(all, n)
 			}
@@ -71,11 +71,12 @@ func grow(t *testing.T, seed uint64, calls int, stale float64) *history.History 
 	return h
 }
 
-// watch shows a history to a judge, so many events a pass, and returns what it finds, and after which event.
+// watch feeds a history to the live checkers, with a pass after every pass events. It returns the findings and the
+// index of the event after which they appeared.
 func watch(h *history.History, names []string, pass int) (found []history.Finding, after int) {
 	l := Default().Watch(names, Options{})
-	l.Stop()                                            // the passes are the test's
-	l.findings = make(chan history.Finding, len(names)) // the other one is closed
+	l.Stop()                                            // the test runs the passes itself
+	l.findings = make(chan history.Finding, len(names)) // Stop closed the original
 	for e := range h.Events() {
 		l.See(e)
 		if (e.Index+1)%pass != 0 && e.Index+1 < h.Len() {
@@ -87,7 +88,7 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 		}
 	}
 	for _, s := range l.streams {
-		s.now += retireAfter // what came last is judged once nobody calls any more
+		s.now += retireAfter // the last events are checked once their keys are idle
 	}
 	l.pass()
 	for len(l.findings) > 0 {
@@ -96,7 +97,7 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 	return found, after
 }
 
-// TestLiveFindsWhatIsThere holds what is found while a history grows against what is found of the whole.
+// Live checking agrees with checking the complete history.
 func TestLiveFindsWhatIsThere(t *testing.T) {
 	invalid := 0
 	for seed := range uint64(60) {
@@ -112,7 +113,7 @@ func TestLiveFindsWhatIsThere(t *testing.T) {
 		require.Len(t, found, 1, "seed %d: %s", seed, whole[0].Why)
 		require.Equal(t, "linear", found[0].Checker)
 		require.NotEmpty(t, found[0].Why)
-		// It is found soon after its evidence is complete, and no later violation is.
+		// The finding appears soon after its evidence is complete, and is not a later violation.
 		require.LessOrEqual(t, whole[0].Complete(h), found[0].At+time.Second)
 		seen := h.Event(min(after, h.Len()-1)).At
 		require.LessOrEqual(t, found[0].At, seen)
@@ -127,7 +128,7 @@ func TestLiveRemembersKeysThroughAnOutage(t *testing.T) {
 	require.Equal(t, ms(32_001), found[0].At)
 }
 
-// A key that the load has left behind is forgotten, and what is read of it later is left to the end.
+// A key that the workload has retired is forgotten. Later reads of it are left to the final check.
 func TestLiveForgetsKeys(t *testing.T) {
 	l := Default().Watch([]string{"linear"}, Options{})
 	l.Stop()
@@ -158,7 +159,7 @@ func TestLiveOfNotes(t *testing.T) {
 	require.Equal(t, ms(9), found[1].At)
 }
 
-// Each checker of notes has its turn, also behind one that finds nothing.
+// Every checker of notes runs, even after one that finds nothing.
 func TestLiveAsksAllCheckers(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
@@ -169,7 +170,7 @@ func TestLiveAsksAllCheckers(t *testing.T) {
 	require.Equal(t, "leader", found[0].Checker)
 }
 
-// What was found under way and is not found in the end is our mistake, and no pass.
+// A live finding that the final check does not confirm is a bug in sunder, so the run must not pass.
 func TestFindingsAreConfirmed(t *testing.T) {
 	h := historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3))
 	noted := &history.History{}
@@ -186,7 +187,7 @@ func TestFindingsAreConfirmed(t *testing.T) {
 	require.Contains(t, last.Why, "it was so")
 }
 
-// Of locks, what is found while a history grows, event by event, is what is found of the whole.
+// For locks, live checking after every event agrees with checking the complete history.
 func TestLiveOfLocks(t *testing.T) {
 	verdicts := map[Verdict]int{}
 	for seed := range uint64(100) {
@@ -209,7 +210,7 @@ func TestLiveOfLocks(t *testing.T) {
 	require.Greater(t, verdicts[Valid]+verdicts[Unknown], 40)
 }
 
-// A run that is too long to be looked at from its beginning each time is left to the end.
+// A history that is too long to recheck from the start on every pass is left to the final check.
 func TestLiveForgetsAWholeThatIsTooLong(t *testing.T) {
 	stream := func(checker string) *liveStream {
 		l := Default().Watch([]string{checker}, Options{})

@@ -35,7 +35,7 @@ func TestLogs(t *testing.T) {
 	require.Equal(t, Valid, check(t, "log", h).Verdict, "a server may take a bad disk for its end")
 }
 
-// A disk that is only slow excuses nothing.
+// A slow disk does not excuse an alarm.
 func TestAlarmsOfSlowDisks(t *testing.T) {
 	h := &history.History{}
 	during(t, h, "slow-disk", history.Takes{Disk: []string{"n1"}}, 1, 9, func() {

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// during adds a fault that is in force from a moment to another one, with what is noted in between.
+// during adds a fault that is active in an interval. between adds the events inside that interval.
 func during(t *testing.T, h *history.History, family string, takes history.Takes, from, to int, between func()) {
 	add := func(at int, kind history.Kind, f, value string) {
 		require.NoError(t, h.Append(history.Event{

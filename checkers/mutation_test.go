@@ -18,8 +18,8 @@ import (
 
 var mutations = flag.Uint64("mutations", 400, "number of mutated histories that each checker and its oracle judge")
 
-// mutationTest compares a checker with an oracle on legal histories in which one thing was changed. A history is a
-// list of steps S, in a form of the test's own, so that the oracle shares no code with the checker.
+// mutationTest compares a checker with an oracle on legal histories with one mutation. A history is a list of steps of
+// the test's own type S, so that the oracle shares no code with the checker.
 type mutationTest[S any] struct {
 	checker string
 	legal   func(r *rand.Rand) []S
@@ -87,7 +87,7 @@ func (m mutationTest[S]) history(t *testing.T, steps []S) *history.History {
 	for i, s := range steps {
 		events = append(events, m.events(i, s)...)
 	}
-	// At one time, invocations come first, so that calls which touch are concurrent.
+	// On a tie, invocations come first, so that calls that touch are concurrent.
 	completes := func(e history.Event) int {
 		if e.Process >= 0 && e.Kind != history.Invoke {
 			return 1

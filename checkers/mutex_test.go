@@ -81,7 +81,7 @@ func TestMutex(t *testing.T) {
 			require.Equal(t, c.verdict == Invalid, len(r.Ops) > 0)
 		})
 	}
-	// Two that hold on are two, however many others held the lock meanwhile.
+	// Two overlapping holders are a violation, however many others held the lock in between.
 	r := mutex{}.Check(t.Context(), locks(t).
 		acquire(1, "a", 0, 10, 1).lost(90, 91, 1, "a", 1).
 		acquire(2, "a", 11, 12, 2).release(2, "a", 20, 21).acquire(4, "a", 22, 23, 3).lost(80, 85, 4, "a", 3).
@@ -89,7 +89,7 @@ func TestMutex(t *testing.T) {
 	require.Contains(t, r.Why, "that happened once more")
 }
 
-// A system that gives a process the same token twice does not mix up what it wrote under which.
+// If a process gets the same token twice, each write belongs to the tenure in which it was invoked.
 func TestAWriteIsOfTheTenureThatItWasCalledUnder(t *testing.T) {
 	h := locks(t).
 		acquire(1, "a", 0, 10, 1).write(1, "a", 11, 12, 13, 1, true).release(1, "a", 14, 15).

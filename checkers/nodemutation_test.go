@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// nodeStep is one thing that was seen of a node, or done to it.
+// nodeStep is an observation of a node, or a fault on it.
 type nodeStep struct {
 	what     string // a kind of note, or a fault: "kill", "erase", "disk error"
 	node     string
@@ -25,7 +25,7 @@ type nodeStep struct {
 
 func (o nodeStep) isFault() bool { return o.length > 0 }
 
-// covers reports whether o is one of some faults of a node, and was under way at some time in an interval.
+// covers reports whether o is one of the given faults on node, and was active at some time in the interval.
 func (o nodeStep) covers(node string, from, to time.Duration, faults ...string) bool {
 	return slices.Contains(faults, o.what) && o.node == node && o.at <= to && from <= o.at+o.length
 }
@@ -76,7 +76,7 @@ func mutateObservation(r *rand.Rand, o *nodeStep) {
 	case 0, 8:
 		o.node = oneOf(r, nodesUnderTest...)
 	case 1:
-		o.at = time.Duration(1+r.IntN(9000))*time.Millisecond + time.Microsecond // at no other's time
+		o.at = time.Duration(1+r.IntN(9000))*time.Millisecond + time.Microsecond // never ties with another step
 	case 2:
 		o.role = oneOf(r, "leader", "leader", "follower")
 	case 3:
@@ -119,7 +119,7 @@ func observationEvents(i int, o nodeStep) []history.Event {
 	return []history.Event{e}
 }
 
-// inOrder sorts observations as their history has them.
+// inOrder sorts observations by time, as in a history.
 func inOrder(all []nodeStep) []nodeStep {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b nodeStep) int { return int(a.at - b.at) })

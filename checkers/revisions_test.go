@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The package replay has the histories that are right and wrong; here is what becomes of its findings.
+// Tests how replay findings become results. Package replay tests the histories themselves.
 func TestRevisions(t *testing.T) {
 	put := func(value string, start, end int) call {
 		return call{f: "put", ask: `{"put":{"key":"a","value":"` + value + `"}}`, tell: `{}`, start: start, end: end, kind: ok}
@@ -37,7 +37,7 @@ func TestRevisions(t *testing.T) {
 	require.Equal(t, Unknown, check(t, "kv", historyOf(t, wrote("a", 1, 0, 1))).Verdict)
 }
 
-// A watch that was told too early how far it is ends no run that is under way: there may be worse.
+// A premature progress notification does not stop a running test, because a worse violation may follow.
 func TestTheMildestComesLast(t *testing.T) {
 	h := historyOf(t, call{f: "put", ask: `{"put":{"key":"a","value":"1"}}`, tell: `{}`, start: 0, end: 1, kind: ok, revision: 2},
 		call{
@@ -53,7 +53,7 @@ func TestTheMildestComesLast(t *testing.T) {
 	require.Contains(t, r.Why, "a watch of key a at n1, from revision 9 on, was told to be up to date at revision 2")
 }
 
-// What one checker leaves of a history is not taken for another history, nor for the same one once it has grown.
+// A cached replay is not reused for another history, or for the same one after it has grown.
 func TestReplaysAreOfTheirHistory(t *testing.T) {
 	put := call{f: "put", ask: `{"put":{"key":"a","value":"1"}}`, tell: `{}`, start: 0, end: 1, kind: ok, revision: 2}
 	s := &replays{}

@@ -11,25 +11,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// run describes a run with faults of which a history is to be made. Its times are of a calm second, a fault of a
-// second, and another calm one, for each fault.
+// run describes a synthetic run with faults. Each fault lasts one second, with a fault-free second before and after it.
 type run struct {
 	test                  history.Test
 	faults                []aFault
 	perSecond             int
-	duringReads           int  // a second, while there is a fault
-	quiet                 bool // few calls succeed while there is a fault
+	duringReads           int  // per second, during a fault
+	quiet                 bool // few calls succeed during a fault
 	lastReads             map[string][]string
 	last                  *history.Last
 	machine               history.Machine
-	silent                time.Duration // no call succeeds for so long after the last heal
-	stuck                 int           // nor does any that writes, for so many seconds
+	silent                time.Duration // no call succeeds for this long after the last heal
+	stuck                 int           // no write succeeds for this many seconds
 	recovers, ends, loads bool
 	exit                  string
-	why                   string        // it did not recover
-	slow                  time.Duration // the members take to agree after the last heal
-	unserved              bool          // it is said that it did not recover, and it goes on
-	drain                 time.Duration // the run waits so long for a last call, when the load has ended
+	why                   string        // why the cluster did not recover
+	slow                  time.Duration // time for the members to agree after the last heal
+	unserved              bool          // the run records that the cluster did not recover, and continues
+	drain                 time.Duration // time spent waiting for a last call after the load has ended
 	cpuWait               *float64
 	failedStarts          int    // of n2 during recovery
 	exitReason            string // of these starts
@@ -44,7 +43,7 @@ type aFault struct {
 	lesser    string
 }
 
-// aRun is one that proves something.
+// aRun returns a run that passes the progress checker.
 func aRun() run {
 	return run{
 		test:      history.Test{Nemesis: "kill", Nodes: []string{"n1", "n2", "n3"}, Operations: []string{"read", "write"}},
@@ -166,7 +165,7 @@ func (r run) history(t *testing.T) *history.History {
 	return h
 }
 
-// Each veto of progress, planted.
+// Plants each condition under which progress returns unknown.
 func TestProgress(t *testing.T) {
 	good := aRun()
 	r := check(t, "progress", good.history(t))
@@ -202,7 +201,7 @@ func TestProgress(t *testing.T) {
 		"does not say which nodes there were": func(r *run) { r.test.Nodes = nil },
 		"read of key k was not tried at n3":   func(r *run) { r.lastReads = map[string][]string{"n1": {"k"}, "n2": {"k"}} },
 		"read of key j was not tried at n1":   func(r *run) { r.last.Calls = append(r.last.Calls, history.LastCall{F: "read", Key: "j"}) },
-		"read of key k succeeded only once at n3, and not 2 times": func(r *run) { // as transactions, which have no keys
+		"read of key k succeeded only once at n3, and not 2 times": func(r *run) { // like transactions, which have no keys
 			r.last.Calls = append(r.last.Calls, r.last.Calls[0])
 			r.lastReads = map[string][]string{"n1": {"k", "k"}, "n2": {"k", "k"}, "n3": {"k"}}
 		},
@@ -219,7 +218,7 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// What succeeds while a fault is set up, or taken down, is neither before it nor under it.
+// Calls that succeed while a fault is being injected or healed count neither as before it nor as during it.
 func TestOnlyWhatIsUnderFaultsCounts(t *testing.T) {
 	r := aRun()
 	r.faults, r.duringReads, r.test.MinRate = r.faults[:1], 0, 1
@@ -227,7 +226,7 @@ func TestOnlyWhatIsUnderFaultsCounts(t *testing.T) {
 	require.Contains(t, check(t, "progress", r.history(t)).Why, "only 8 operations succeeded between the first fault and the last heal")
 }
 
-// Nothing can succeed while all members are down, so that nothing has to.
+// No progress is required while all members are down.
 func TestWholeOutage(t *testing.T) {
 	r := aRun()
 	r.faults, r.perSecond, r.duringReads, r.test.MinRate = r.faults[:1], 16, 0, 1
@@ -235,7 +234,7 @@ func TestWholeOutage(t *testing.T) {
 	require.Equal(t, Valid, check(t, "progress", r.history(t)).Verdict)
 }
 
-// A last read that fails is one that was not made.
+// A failed final read counts as missing.
 func TestLastReadsThatFail(t *testing.T) {
 	r := aRun()
 	r.lastReads["n3"] = nil
@@ -258,7 +257,7 @@ func TestLastReadsThatFail(t *testing.T) {
 	require.Contains(t, check(t, "progress", h).Why, "not tried at n3")
 }
 
-// One fault that did nothing, and says so, is left out where enough others acted.
+// A fault that reports having had no effect is ignored if enough other faults had one.
 func TestFaultsThatDidNothing(t *testing.T) {
 	r := aRun()
 	r.faults = append(r.faults, aFault{f: "pause", what: `{"nodes":["n1"]}`, nothing: true, err: "unable to freeze"})
@@ -271,7 +270,7 @@ func TestFaultsThatDidNothing(t *testing.T) {
 	require.Contains(t, check(t, "progress", r.history(t)).Why, "2 of 4 faults were not confirmed to act")
 }
 
-// A cluster that is whole must serve, in time, unless the machine had no time for it.
+// A healed cluster must serve within the timeout, unless the machine was starved.
 func TestRecovery(t *testing.T) {
 	good := aRun()
 	r := check(t, "recovery", good.history(t))
@@ -326,7 +325,7 @@ func TestTheRateEndsWithTheLoad(t *testing.T) {
 	require.Equal(t, Valid, got.Verdict, got.Why)
 }
 
-// An operation of a later workload that was hardly called is named, and does not make the run unknown.
+// A rarely called operation of a secondary workload is mentioned, but does not make the run unknown.
 func TestStatsOfSeveralWorkloads(t *testing.T) {
 	for first, want := range map[string]Verdict{"write": Valid, "revoke": Unknown} {
 		r := aRun()
@@ -366,7 +365,7 @@ func TestRecoveryOnABusyMachine(t *testing.T) {
 }
 
 func TestAMemberThatCannotRestart(t *testing.T) {
-	// fault makes the first fault of a run one with the given impact.
+	// fault sets the impact of the run's first fault.
 	fault := func(takes string) func(*run) {
 		return func(r *run) { r.faults[0].what = `{},"takes":` + takes }
 	}
@@ -398,7 +397,7 @@ func TestAMemberThatCannotRestart(t *testing.T) {
 	}
 }
 
-// A lock that nobody can take, although nobody holds it, is one that does not recover.
+// A free lock that no client can acquire is a failure to recover.
 func TestLocksThatAreNeverFree(t *testing.T) {
 	for _, c := range []struct {
 		attempts int
@@ -429,7 +428,7 @@ func TestLocksThatAreNeverFree(t *testing.T) {
 	}
 }
 
-// A machine that had no time is named, whatever the verdict.
+// A starved machine is reported regardless of the verdict.
 func TestStarved(t *testing.T) {
 	require.Empty(t, Starved(&history.History{}))
 	for want, m := range map[string]history.Machine{
@@ -444,7 +443,7 @@ func TestStarved(t *testing.T) {
 	}
 }
 
-// A quorum can be reached or not by what faults took.
+// Whether a quorum is reachable follows from the impact of the faults.
 func TestReachable(t *testing.T) {
 	five := []string{"n1", "n2", "n3", "n4", "n5"}
 	links := func(pairs ...string) (list []history.Link) {
@@ -480,7 +479,7 @@ func TestReachable(t *testing.T) {
 	require.Equal(t, time.Duration(3), length([]interval{{1, 3}, {5, 7}}, interval{2, 9}))
 }
 
-// What Run adds: what cannot be read, and whether a planted bug was found.
+// Run adds results of its own: for unreadable notes, and for whether a planted bug was found.
 func TestRunAdds(t *testing.T) {
 	verdicts := func(h *history.History, names []string) (list []string) {
 		results, err := Default().Run(t.Context(), h, names, Defaults())
@@ -490,7 +489,7 @@ func TestRunAdds(t *testing.T) {
 		}
 		return list
 	}
-	// Two leaders are found although the history does not say what it is of, and something else cannot be read.
+	// Two leaders are found even though the history has no test description and another note is unreadable.
 	h := &history.History{}
 	claim := func(node, value string) {
 		require.NoError(t, h.Append(history.Event{Process: history.Observer, Kind: history.Note, F: history.FClaim, Node: node, Value: json.RawMessage(value)}))

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// answered appends a call of a process at a node that is answered from a revision.
+// answered appends a successful read at a node, served from the given revision.
 func answered(t *testing.T, h *history.History, process int, node string, revision uint64) {
 	at := h.End() + time.Second
 	e := history.Event{At: at, Process: process, Kind: history.Invoke, F: "read", Node: node, Key: "k"}
@@ -37,7 +37,7 @@ func TestSession(t *testing.T) {
 	require.Len(t, r.Ops, 2)
 }
 
-// A node that was started again knows less for a while than others had answered for it.
+// A restarted node may briefly serve an older revision than the client has already seen.
 func TestSessionAfterARestart(t *testing.T) {
 	for wait, want := range map[int]Verdict{1: Valid, 20: Invalid} {
 		h := &history.History{}
@@ -61,7 +61,7 @@ func TestSessionAfterARestart(t *testing.T) {
 	}
 }
 
-// Where answers tell of no revisions of the store, those of one key are compared by its versions, and not with others.
+// If answers have no store revision, versions are compared within each key, never across keys.
 func TestSessionOfKeys(t *testing.T) {
 	read := func(key string, version uint64, start int) call {
 		c := read(key, "1", start, start+1)

@@ -42,7 +42,7 @@ func legalSetOps(r *rand.Rand) (ops []setOp) {
 	return append(ops, setOp{start: now + 3, end: now + 4, got: sets[0], kind: ok})
 }
 
-// mutateSetOps changes one thing.
+// mutateSetOps applies one random mutation.
 func mutateSetOps(r *rand.Rand, ops []setOp) []setOp {
 	i := r.IntN(len(ops))
 	switch o := &ops[i]; r.IntN(8) {

@@ -56,7 +56,7 @@ func TestSingle(t *testing.T) {
 	}
 }
 
-// A node that was down in between may have been elected anew, whatever the term says.
+// A node that was down in between may have been re-elected, even if its term is unchanged.
 func TestAReignEndsWithTheNode(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, Checkers: []string{"leader:single"}})

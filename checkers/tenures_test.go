@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// lockHistory builds histories of locks by hand; times are milliseconds.
+// lockHistory builds lock histories. Times are in milliseconds.
 type lockHistory struct {
 	t      *testing.T
 	events []timed
@@ -41,7 +41,7 @@ func (l *lockHistory) call(process int, f, key string, from, to int, kind histor
 	return l
 }
 
-// refused says that the last call was refused by the resource.
+// refused marks the last call as refused by the resource.
 func (l *lockHistory) refused() *lockHistory {
 	l.events[len(l.events)-1].Err = history.Stale
 	return l
@@ -55,9 +55,9 @@ func (l *lockHistory) release(process int, key string, from, to int) *lockHistor
 	return l.call(process, "release", key, from, to, history.OK, "", "")
 }
 
-// write is a write that reaches the guard in between.
+// write adds a write that is invoked at from, reaches the guard at at, and returns at to.
 func (l *lockHistory) write(process int, key string, from, at, to int, token uint64, accepted bool) *lockHistory {
-	l.seq++ // and not one of those that tests choose themselves
+	l.seq++ // distinct from the values that tests choose
 	value := fmt.Sprint(l.seq)
 	kind := history.OK
 	if !accepted {
@@ -69,7 +69,7 @@ func (l *lockHistory) write(process int, key string, from, at, to int, token uin
 	return l.guarded(at, process, key, token, l.seq, accepted)
 }
 
-// guarded is what the guard says of a write of a value.
+// guarded adds the guard's record of a write.
 func (l *lockHistory) guarded(at, process int, key string, token, value uint64, accepted bool) *lockHistory {
 	g, err := json.Marshal(history.Guarded{
 		Process: process, Lock: key, Token: token, Value: value, Accepted: accepted,
@@ -86,7 +86,7 @@ func (l *lockHistory) lost(at, told, process int, key string, token uint64) *loc
 	return l
 }
 
-// history puts the events in order, and numbers the guard's as they come.
+// history sorts the events by time, and numbers the guard's records in that order.
 func (l *lockHistory) history() *history.History {
 	var h history.History
 	test, err := json.Marshal(history.Test{
@@ -115,7 +115,7 @@ func (l *lockHistory) history() *history.History {
 	return &h
 }
 
-// Where tenures end decides everything: each end is taken so that the tenure only becomes shorter.
+// Uncertain bounds of a tenure are always resolved so that the tenure gets shorter.
 func TestTenures(t *testing.T) {
 	h := locks(t).
 		acquire(1, "a", 0, 10, 1).write(1, "a", 11, 12, 13, 1, true).release(1, "a", 20, 30).
@@ -154,7 +154,7 @@ func TestTenures(t *testing.T) {
 	}
 }
 
-// What the clients and the resource see is the same as what an oracle finds that looks at every pair and every moment.
+// The checkers agree with an oracle that examines every pair of tenures at every instant.
 func TestTenuresAgainstAnOracle(t *testing.T) {
 	found := map[bool]int{}
 	for seed := range uint64(1000) {
@@ -201,7 +201,7 @@ func TestTenuresAgainstAnOracle(t *testing.T) {
 	require.Greater(t, min(found[true], found[false]), 150, "%v", found)
 }
 
-// randomLocks are a few clients that take one of two locks each, mostly in turn.
+// randomLocks returns a history of a few clients that each acquire one of two locks, mostly without overlap.
 func randomLocks(t *testing.T, r *rand.Rand) *lockHistory {
 	l := locks(t)
 	now, token := map[string]int{}, map[string]uint64{}

@@ -127,7 +127,7 @@ func (s plainStore) write(r kvtree.Request, index uint64, id string) (plainStore
 	return next, a
 }
 
-// read returns the legal answers to a single read, the right one last. store is the index of the whole store.
+// read returns the legal answers to a single read, the exact one last. store is the index of the whole store.
 func (s plainStore) read(op kvtree.Op, store uint64) (plainStore, []kvtree.Answer) {
 	var a kvtree.Answer
 	var parent uint64
@@ -232,7 +232,7 @@ func (s plainStore) explained(steps []treeStep, left []int, indices []uint64) bo
 				return true
 			}
 			if next.index == s.index && !step.request.Txn {
-				break // its index is of no account
+				break // its index does not matter
 			}
 		}
 	}
@@ -292,7 +292,7 @@ func mutateTreeStep(r *rand.Rand, s *treeStep) {
 	)()
 }
 
-// treeCall is a call of the workload tree. It is indeterminate if there is no answer.
+// treeCall returns a call of the tree workload. It is indeterminate if there is no answer.
 func treeCall(start, end int, r kvtree.Request, a *kvtree.Answer) call {
 	c := call{f: kvtree.FTxn, key: "t/", node: "n1", ask: string(encoded(r)), start: start, end: end, kind: history.Info}
 	if a != nil {

@@ -51,7 +51,7 @@ func TestWakeup(t *testing.T) {
 	}
 }
 
-// The time that faults take from a store is not held against it.
+// Time under faults does not count against the store.
 func TestCalm(t *testing.T) {
 	notes := &history.Notes{Faults: []history.Fault{
 		{Began: 10 * time.Second, Healed: 14 * time.Second},
@@ -66,8 +66,7 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-// A node may have asked a leader that was deposed meanwhile, and knew of nothing: then nothing is said of a wait, and else
-// it is.
+// A wait that overlaps an election is not checked, because the node may have asked a deposed leader.
 func TestElected(t *testing.T) {
 	notes := &history.Notes{Claims: []history.Said[history.Claim]{{At: 10 * time.Second}}}
 	require.True(t, elected(notes, 9*time.Second, 12*time.Second))
@@ -83,7 +82,7 @@ func TestElected(t *testing.T) {
 	require.Equal(t, Unknown, check(t, "wakeup", h).Verdict)
 }
 
-// Soon after a fault, what other nodes have shown says nothing of the one that was asked; what it has shown itself does.
+// Soon after a fault, only a change seen at the waiting client's own node proves a missed wakeup.
 func TestWaitersSoonAfterAFault(t *testing.T) {
 	wait := call{f: "await", key: "k", ask: `{"version":1,"patience_ms":3000}`, tell: `{"woken":false}`, start: 4000, end: 7010, kind: ok}
 	changed := call{f: "read", key: "k", tell: "2", start: 4900, end: 5000, kind: ok, version: 2}
@@ -124,7 +123,7 @@ func TestFaultsThatExcuseAStoreTimedWait(t *testing.T) {
 	}
 }
 
-// That somebody waits says nothing of what a key holds.
+// The register checker ignores waits, which reveal nothing about a key's value.
 func TestRegistersPassOverWhoWaits(t *testing.T) {
 	r := check(t, "linear", historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3),
 		call{f: "await", key: "k", ask: `{"version":1,"patience_ms":3}`, tell: `{"woken":true}`, start: 4, end: 5, kind: history.OK}))

@@ -25,7 +25,7 @@ func TestWithOutage(t *testing.T) {
 	}
 }
 
-// The impact of an action that needs to wipe or damage disks says so, whatever its name.
+// An action that needs the capability to wipe or damage disks has that in its impact, whatever its name.
 func TestErasedDisksAreInTheImpact(t *testing.T) {
 	down := func(d Deed) (history.Takes, error) { return history.Takes{Down: d.Nodes}, nil }
 	kinds := Deeds{

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// A version with bugs is one whose source has all their edits, and only there may a run switch one on.
+// The edition with bugs has the edits of all planted bugs, and only that edition lets a run enable one.
 func TestBugsAreAnEdition(t *testing.T) {
 	edit := programs.Edit{Module: "example.com/store", File: "store.go", Old: "right", New: "wrong"}
 	entry := harness.TargetEntry{

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The clients of a node that is cut off soon all wait for answers. Only its canary begins new reads there.
+// Soon all clients of an isolated node are blocked. Only its canary starts new reads there.
 func TestCanariesReadWhileOthersWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fragile is a target that is to be spared kills.
+// fragile is a target that must not be killed.
 type fragile struct{ Target }
 
 func (fragile) Can() []Capability   { return []Capability{KV} }

@@ -22,7 +22,7 @@ func launched(t *testing.T, m harnesstest.Mistakes) (*harness.Cluster, *harnesst
 	return c, fake
 }
 
-// A cluster of which a node ends at once is not waited for.
+// If a node exits at launch, the run fails immediately instead of waiting for the timeout.
 func TestANodeThatEndsAtLaunchIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{Exits: true, NeverServes: true})
@@ -33,7 +33,7 @@ func TestANodeThatEndsAtLaunchIsReported(t *testing.T) {
 	})
 }
 
-// What a node wrote commands neither a terminal nor a CI system that reads what is printed.
+// A node's output is escaped, so that it cannot send commands to a terminal or a CI system.
 func TestLastWordsCommandNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{Exits: true, NeverServes: true})
@@ -60,7 +60,7 @@ func TestViewNamesTheLeader(t *testing.T) {
 	})
 }
 
-// Who looks at a cluster does not wait for nodes that it cannot reach: those that clients are cut off from.
+// View does not wait for nodes that clients are cut off from.
 func TestStrandedNodesAreNotAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})

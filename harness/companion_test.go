@@ -19,8 +19,8 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// beside is a workload whose clients are two companions: each holds something from its first call on. Beside them there
-// is one that nobody calls.
+// beside is a workload whose clients call through two companions, each a holder from its first call on. A third
+// companion is never called.
 type beside struct{ fake *harnesstest.Fake }
 
 func (beside) Needs() []harness.Capability { return nil }
@@ -44,7 +44,7 @@ func (b beside) Invoke(ctx context.Context, c harness.Client, call harness.Call)
 	return harness.Answer{}, nil
 }
 
-// calls is a client by a companion.
+// calls is a client that calls through a companion.
 type calls struct{ name string }
 
 func (calls) Close() error { return nil }
@@ -75,8 +75,8 @@ func (beside) Heed(line []byte, at func(int64) time.Duration) (string, json.RawM
 	return history.FLost, json.RawMessage(note), ok
 }
 
-// Clients call by companions, faults hit who holds something, what companions print is in the history, and no member of
-// the cluster knows of them.
+// Clients call through companions, faults can target the holder, companions' output is recorded in the history, and
+// cluster members do not know of companions.
 func TestCompanions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -116,7 +116,7 @@ func keys(m map[string]bool) (all []string) {
 	return all
 }
 
-// A schedule may name companions, and only those that there are.
+// A schedule may name companions, but only existing ones.
 func TestASchedulesCompanions(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	test := aTest(t, fake, "none")

@@ -13,8 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// States that had diverged, and were the same again at the end, are found all the same; so is the revision at which
-// that began.
+// A divergence is found, with its first revision, even if the states agree again at the end.
 func TestStatesAreComparedAroundHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{DivergedAt: 700, HealedAt: 1500})
@@ -41,7 +40,7 @@ func TestStatesAreComparedAroundHeals(t *testing.T) {
 	})
 }
 
-// parted is a target whose last node has other sessions, and is behind when it is first asked.
+// parted is a target whose last node has different sessions, and lags when first asked.
 type parted struct {
 	*harnesstest.Fake
 	asked int

@@ -21,7 +21,7 @@ func (unreachable) Dial(context.Context, harness.Node) (harness.Client, error) {
 	return nil, errors.New("wrong password")
 }
 
-// A call without a connection has failed, and the verdict names the error instead of asking for more load.
+// A call that cannot connect fails, and the verdict names the dial error instead of asking for more load.
 func TestDialErrorsAreRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})

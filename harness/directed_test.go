@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// A right cluster under a director is valid; its faults overlap, and each is healed and confirmed.
+// A correct cluster is valid under a director. Faults overlap, and each is healed and confirmed.
 func TestADirectedRun(t *testing.T) {
 	for _, spec := range []string{"swarm", "watch"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -28,7 +28,7 @@ func TestADirectedRun(t *testing.T) {
 			overlaps, idle := 0, 0
 			for i, f := range faults {
 				require.True(t, f.Confirmed || f.Nothing, "%s: %s", f.F, f.Err)
-				if f.Nothing { // such as leadership that was to be handed over by a node that did not lead any more
+				if f.Nothing { // for example, a leadership transfer from a node that no longer leads
 					idle++
 				}
 				require.NotEqual(t, history.Never, f.Healed)
@@ -46,11 +46,11 @@ func TestADirectedRun(t *testing.T) {
 	}
 }
 
-// plan is a director that does what it is told, and notes what it sees.
+// plan is a scripted director that records the views it is given.
 type plan struct {
 	moves []harness.Move
 	views []harness.View
-	// after is what a move waits for, by its number.
+	// after maps the index of a move to the condition that it waits for.
 	after map[int]func(harness.View) bool
 }
 
@@ -83,13 +83,13 @@ func TestWhatADirectorSees(t *testing.T) {
 		one := func(v harness.View) bool { return len(v.Standing) == 1 && !v.Standing[0].Changing }
 		p := &plan{
 			moves: []harness.Move{
-				{Start: kills("n1"), Wait: time.Hour},                               // it is asked again when the fault is in force
-				{Start: delays("n2", "n3"), Heal: []int{0}, Wait: time.Millisecond}, // which takes longer to be measured
-				{Heal: []int{0}, Wait: time.Hour},                                   // that is on its way
+				{Start: kills("n1"), Wait: time.Hour},                               // called again once the fault is in force
+				{Start: delays("n2", "n3"), Heal: []int{0}, Wait: time.Millisecond}, // confirming a delay takes longer
+				{Heal: []int{0}, Wait: time.Hour},                                   // already being healed
 				{Wait: time.Hour, Until: []harness.Trigger{{Event: harness.WriteAcknowledged, After: time.Second}}},
-				{Heal: []int{1, 99}, Wait: time.Hour}, // nobody knows a fault 99
+				{Heal: []int{1, 99}, Wait: time.Hour}, // there is no fault 99
 			},
-			after: map[int]func(harness.View) bool{3: one}, // asked again when the delay is in force, and when the kill is gone
+			after: map[int]func(harness.View) bool{3: one}, // called again when the delay is in force, and when the kill is healed
 		}
 		test.Lanes[0].Direct = func() harness.Director { return p }
 		h, _, err := run(t, t.Context(), test)
@@ -120,12 +120,12 @@ func TestWhatADirectorSees(t *testing.T) {
 	})
 }
 
-// A fault that comes into force as the load ends is in force for a while all the same.
+// A fault that takes effect just as the load ends is still held for a while.
 func TestTheLastFaultIsHeldToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
 		late := &plan{moves: []harness.Move{
-			{Wait: test.TimeLimit - 3*time.Second - 5*time.Millisecond}, // the last calm and the first are a second or two
+			{Wait: test.TimeLimit - 3*time.Second - 5*time.Millisecond}, // the first and last quiet periods take a second or two
 			{Start: delays("n2", "n3"), Wait: time.Millisecond},
 			{Start: kills("n1"), Wait: time.Hour},
 		}}
@@ -139,7 +139,7 @@ func TestTheLastFaultIsHeldToo(t *testing.T) {
 	})
 }
 
-// What a director leaves standing is healed at the end; a heal that fails ends the run.
+// Faults that a director leaves active are healed at the end. A failed heal ends the run.
 func TestWhatStandsIsHealed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill")
@@ -162,7 +162,7 @@ func TestWhatStandsIsHealed(t *testing.T) {
 	})
 }
 
-// The load follows the tide, and clients that roam are not always at one node.
+// The rate follows the variable load, and roaming clients move between nodes.
 func TestTheLoadChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")

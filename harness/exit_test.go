@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// lateFleet tells of the end of its nodes once there is time for it, as a busy machine does.
+// lateFleet delays reports of node exits, as a busy machine does.
 type lateFleet struct {
 	*harnesstest.Fake
 	time chan struct{}
@@ -43,8 +43,8 @@ func (n lateNode) Exited() <-chan struct{} {
 	return late
 }
 
-// A node that is killed and started again at once ended because we asked for it, however late its end is noticed; and
-// what ends by itself after that is told.
+// The exit of a node that was killed and restarted is expected, however late it is noticed. A later spontaneous exit is
+// still reported.
 func TestAKillIsNoExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var exits []string
@@ -59,7 +59,7 @@ func TestAKillIsNoExit(t *testing.T) {
 		require.Empty(t, exits)
 		require.Equal(t, harness.NodeNames(3), c.View(t.Context()).Up)
 
-		require.NoError(t, c.Node("n2").Kill(t.Context())) // not as a fault does it
+		require.NoError(t, c.Node("n2").Kill(t.Context())) // bypasses the injection, so it counts as unexpected
 		synctest.Wait()
 		require.Equal(t, []string{"n2"}, exits)
 		require.Equal(t, []string{"n1", "n3"}, c.View(t.Context()).Up)

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// do does a deed as a run does it.
+// do executes a fault action as a run does.
 func do(ctx context.Context, in *harness.Injection, d harness.Deed) error {
 	return nemesis.Default().Deeds()[d.Kind].Do(ctx, in, d)
 }
@@ -32,7 +32,7 @@ func doCut(ctx context.Context, in *harness.Injection, links ...harness.Link) er
 	return do(ctx, in, harness.Deed{Kind: "cut", Links: links})
 }
 
-// What a fault asks for is checked before any of it is done.
+// A fault is validated before any of its actions runs.
 func TestFaultsAreChecked(t *testing.T) {
 	deeds := nemesis.Default().Deeds()
 	links := []harness.Link{{From: "n1", To: "n2"}}
@@ -60,7 +60,7 @@ func TestFaultsAreChecked(t *testing.T) {
 	}
 }
 
-// A fault is the same after it was written and read.
+// A fault survives a JSON round trip.
 func TestFaultsAreData(t *testing.T) {
 	f := harness.Fault{
 		Family: "loss", Shape: "half", Aim: "leader", Nodes: []string{"n1"},

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// A link that flaps is cut now and then, as often from the same seed, and is as it was once that is healed.
+// A flapping link is cut intermittently, in the same pattern for the same seed, and is restored by the heal.
 func TestFlap(t *testing.T) {
 	l := harness.Link{From: "n1", To: "n2"}
 	watch := func(seed uint64) (cut []bool) {
@@ -23,7 +23,7 @@ func TestFlap(t *testing.T) {
 			f := harness.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond, Seed: seed}
 			began := time.Now()
 			require.NoError(t, in.Flap(t.Context(), f, l))
-			// It returns once a loss was seen, which may take a look or two: the spells are counted from the call.
+			// The call returns once a loss is observed, which may take a few polls, so time is measured from its start.
 			<-time.After(time.Until(began.Add(time.Second + time.Microsecond)))
 			for range 1000 {
 				cut = append(cut, fake.State(l).Drop)
@@ -51,7 +51,7 @@ func TestFlap(t *testing.T) {
 	require.NotEqual(t, first, watch(2))
 }
 
-// A flap that nobody sees is not confirmed, and one that cannot be undone is an error of the heal.
+// An unobserved flap is not confirmed, and one that cannot be undone fails the heal.
 func TestFlapsThatFail(t *testing.T) {
 	l := harness.Link{From: "n1", To: "n2"}
 	f := harness.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond}

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// heldUp runs a test whose faults somebody asks for, who begins once the cluster serves.
+// heldUp runs a test with manual faults. It calls the given function once the cluster serves.
 func heldUp(
 	t *testing.T, fake *harnesstest.Fake, somebody func(h *harness.Hands),
 ) (*history.History, map[string]checkers.Result, error) {
@@ -33,7 +33,7 @@ func pick(t *testing.T, what, aim string) harness.Lane {
 	return lane
 }
 
-// What is asked for while a run is under way is done, recorded and healed like any other fault, and is its schedule.
+// Manual faults are injected, recorded and healed like any others, and form the run's schedule.
 func TestHands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -64,7 +64,7 @@ func TestHands(t *testing.T) {
 			healed, err := h.Heal()
 			require.NoError(t, err)
 			require.Len(t, healed, 1)
-			_, err = h.Inject(pick(t, "pause", "n2"), 0) // which the end of the load heals
+			_, err = h.Inject(pick(t, "pause", "n2"), 0) // healed when the load ends
 			require.NoError(t, err)
 			time.Sleep(time.Second)
 			require.NoError(t, h.End())
@@ -86,7 +86,7 @@ func TestHands(t *testing.T) {
 	})
 }
 
-// Somebody is told at once what cannot be done, and what was not seen to act.
+// The caller learns immediately if a manual fault is impossible or its effect was not observed.
 func TestWhatHandsCannotDo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hands := harness.NewHands()

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// What two faults broke is whole again only when both are healed.
+// A node or link under two faults recovers only when both are healed.
 func TestFaultsMayOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -41,7 +41,7 @@ func TestFaultsMayOverlap(t *testing.T) {
 	})
 }
 
-// A fault whose heal repairs something has it repaired even if the node stays down for another one.
+// A heal's repair runs even if another fault keeps the node down.
 func TestARepairIsNotForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
@@ -65,7 +65,7 @@ func TestARepairIsNotForgotten(t *testing.T) {
 	})
 }
 
-// A kill or pause that finds its nodes down already did not happen.
+// A kill or pause has no effect if all its nodes are already down.
 func TestTheDeadCannotBeHitAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
@@ -81,8 +81,8 @@ func TestTheDeadCannotBeHitAgain(t *testing.T) {
 	})
 }
 
-// A node that two faults unplug is plugged in again when both are healed; what is unplugged is not up,
-// and cuts of its links are neither confirmed nor refuted.
+// A node that two faults unplug is plugged in when both are healed. An unplugged node counts as down, and cuts of its
+// links are neither confirmed nor refuted.
 func TestUnplug(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -100,7 +100,7 @@ func TestUnplug(t *testing.T) {
 	})
 }
 
-// A deed that crashes ends the run, which is healed, and not the program.
+// A panic in a fault action heals and ends the run, without crashing the program.
 func TestADeedThatCrashesEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -126,7 +126,7 @@ func TestADeedThatCrashesEndsTheRun(t *testing.T) {
 	})
 }
 
-// A fault that can do nothing to one of its nodes, and acts on another, has acted.
+// A fault counts if it affects at least one of its nodes.
 func TestAFaultActsOnSomeOfItsNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})

@@ -13,11 +13,11 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A request is known not to have been made if there was no connection, whatever ended the attempt to make one.
+// A request is known to be unsent if no connection was established, whatever the reason.
 func TestWhatWasNotSent(t *testing.T) {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer l.Close() // nobody accepts: the request is sent, and never answered
+	defer l.Close() // never accepts, so the request is sent but not answered
 	refused, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, refused.Close())

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// A cut is confirmed by what it swallows; if nobody is there to send, it cannot be.
+// A cut is confirmed by the bytes that it drops, which requires a live sender.
 func TestCutsAreConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
@@ -39,7 +39,7 @@ func TestCutsAreConfirmed(t *testing.T) {
 	})
 }
 
-// What several faults do to a link adds up, and what one of them did is taken away alone.
+// Impairments of one link combine, and each is removed independently.
 func TestImpairmentsAddUp(t *testing.T) {
 	require.Equal(t, harness.Impairment{Drop: true, Loss: 0.75}, harness.Impairment{Loss: 0.5}.And(harness.Impairment{Drop: true, Loss: 0.5}))
 	synctest.Test(t, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestImpairmentsAddUp(t *testing.T) {
 	})
 }
 
-// What is done to packets is confirmed by what links count of it, each kind for itself, and not on links that are cut.
+// Each kind of packet fault is confirmed by its own link counter. Cut links do not count.
 func TestPacketFaultsAreConfirmed(t *testing.T) {
 	for evidence, i := range map[string]harness.Impairment{
 		"dropped_bytes": {Loss: 0.5}, "queued_packets": {Rate: 1000}, "overtaken_packets": {Reorder: 0.5},
@@ -88,7 +88,7 @@ func TestPacketFaultsAreConfirmed(t *testing.T) {
 	}
 }
 
-// Jitter alone is refused: nothing would show that it acts.
+// Jitter without a delay is rejected, because its effect could not be confirmed.
 func TestJitterNeedsADelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -99,7 +99,7 @@ func TestJitterNeedsADelay(t *testing.T) {
 	})
 }
 
-// A link that was measured while the machine stood still seems to be no later than before: it is measured once more.
+// A machine stall inflates the baseline and hides a delay, so the link is measured again.
 func TestADelayAfterAStall(t *testing.T) {
 	late := harness.Impairment{Delay: 50 * time.Millisecond}
 	l := harness.Link{From: "n1", To: "n2"}
@@ -121,7 +121,7 @@ func TestADelayAfterAStall(t *testing.T) {
 	}
 }
 
-// A link whose cut is healed while it is measured gets time of its own, however long the lost probes took.
+// If a link's cut is healed during measurement, the link gets a fresh deadline, however long the lost probes took.
 func TestADelayOfALinkThatIsHealedMeanwhile(t *testing.T) {
 	for healAt := 500 * time.Millisecond; healAt < 5*time.Second; healAt += time.Second {
 		synctest.Test(t, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestADelayOfALinkThatIsHealedMeanwhile(t *testing.T) {
 	}
 }
 
-// A cut that never began mends nothing when it is healed, least of all another's.
+// Healing a cut that never began changes nothing, and leaves another fault's cut in place.
 func TestACutThatNeverBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -155,7 +155,7 @@ func TestACutThatNeverBegan(t *testing.T) {
 	})
 }
 
-// A cut that let something pass after it was confirmed is an error of the run.
+// Traffic across a confirmed cut is a harness error.
 func TestACutThatLeaks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{LeakyCuts: true})
@@ -168,7 +168,7 @@ func TestACutThatLeaks(t *testing.T) {
 	})
 }
 
-// Counters that begin anew are no bytes that have passed.
+// A counter reset is not mistaken for traffic across a cut.
 func TestCountersThatBeginAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{NewCounters: true})

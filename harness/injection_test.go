@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// What was done is undone in the opposite order, once, whatever of it fails.
+// Undo functions run once each, in reverse order, even if some fail.
 func TestTheHealStack(t *testing.T) {
 	c, _ := launched(t, harnesstest.Mistakes{})
 	defer c.Close()
@@ -34,7 +34,7 @@ func TestTheHealStack(t *testing.T) {
 	require.Equal(t, []int{2, 1, 0}, undone)
 }
 
-// A deed that did nothing, and says so, is no fault; the history says that too.
+// A fault action that reports having had no effect is recorded that way, and is not confirmed.
 func TestDeedsThatDoNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{NeverPauses: true}), "pause@one"))
@@ -48,7 +48,7 @@ func TestDeedsThatDoNothing(t *testing.T) {
 	})
 }
 
-// A fault of two deeds, of which one found nothing to do, has acted; each has its own evidence.
+// A fault with two actions counts if one of them had an effect. Each action has its own evidence.
 func TestAFaultOfTwoDeeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")

@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// strays is a cluster whose last node reports another state for a while, during which no role changes.
+// strays is a cluster whose last node briefly reports a different state, without any role change.
 type strays struct{ *harnesstest.Fake }
 
 func (f strays) Status(ctx context.Context, n harness.Node) (history.Status, error) {
@@ -77,7 +77,7 @@ func TestALaggardHasTheRecoverTimeoutToCatchUp(t *testing.T) {
 	}
 }
 
-// hushes is a cluster with quick elections whose last node tells no status for a while.
+// hushes is a cluster with quick elections whose last node fails status requests for a while.
 type hushes struct {
 	*harnesstest.Fake
 	mu      sync.Mutex

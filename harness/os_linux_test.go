@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A node that is killed takes the program with it that it has started.
+// Killing a wrapper node also kills the program that it started.
 func TestDieTogether(t *testing.T) {
 	if os.Getenv("TEST_WRAPPER") != "" {
 		cmd := exec.Command("sh", "-c", "echo pid $$; exec sleep 1000")
@@ -37,7 +37,7 @@ func TestDieTogether(t *testing.T) {
 	require.NoError(t, wrapper.Process.Kill())
 	require.Eventually(t, func() bool {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%s/stat", pid))
-		return err != nil || bytes.Contains(stat, []byte(") Z ")) // which nobody has buried yet
+		return err != nil || bytes.Contains(stat, []byte(") Z ")) // an unreaped zombie
 	}, 20*time.Second, time.Millisecond)
 	require.Error(t, wrapper.Wait())
 }

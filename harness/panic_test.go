@@ -41,11 +41,11 @@ func (h hooked) Shape(ctx context.Context, links map[harness.Link]harness.Impair
 	return h.Fake.Shape(ctx, links)
 }
 
-// A panic in a user's code ends the run with an error, on whichever goroutine it happens, and is no violation.
+// A panic in user code, on any goroutine, ends the run with an error rather than a violation.
 func TestPanicsOfTargetsFleetsAndCallbacks(t *testing.T) {
 	for _, c := range []struct {
 		method string
-		phase  history.Phase // from which on it panics
+		phase  history.Phase // the method panics from this phase on
 	}{
 		{"Launch", history.PhaseLaunch}, {"Ready", history.PhaseLaunch}, {"Status", history.PhaseLaunch},
 		{"Ready", history.PhaseHeal}, {"Shape", history.PhaseLoad}, {"Progress", history.PhaseLoad},

@@ -14,8 +14,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// A fault that begins shortly before the end of the load is held for as long as the shortest: one that is healed at
-// once was never tried, and the run would be unknown for it.
+// A fault that begins just before the load ends is still held for the minimum time. Healed immediately, it would be
+// unconfirmed and make the run unknown.
 func TestNoFaultIsCutShort(t *testing.T) {
 	for limit := 20 * time.Second; limit < 23*time.Second; limit += 300 * time.Millisecond {
 		for _, spec := range []string{"kill=2s/1s", "partition:halves=2s/0s"} {
@@ -33,7 +33,7 @@ func TestNoFaultIsCutShort(t *testing.T) {
 	}
 }
 
-// A lane whose nemesis finds nobody to hit does not hold its last fault for good.
+// A fault stream whose nemesis finds no node to target does not hold its previous fault forever.
 func TestALaneDoesNotStick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@all=300ms/0s"))
@@ -44,7 +44,7 @@ func TestALaneDoesNotStick(t *testing.T) {
 	})
 }
 
-// A cluster that takes longer than the rest to come back from a fault is let come back: it would be down for the whole run.
+// If recovery takes longer than the rest between faults, the stream waits. Otherwise the cluster would never serve.
 func TestLanesLetAClusterServe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{SlowToElect: 3 * time.Second}), "partition:halves=500ms/200ms")
@@ -60,7 +60,7 @@ func TestLanesLetAClusterServe(t *testing.T) {
 	})
 }
 
-// A lane that waits for elections hits the leader after each, beginning with the one that there is.
+// A stream that is triggered by elections targets each new leader, starting with the current one.
 func TestLanesWaitForEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader=500ms/1s/leader-elected/200ms"))
@@ -73,7 +73,7 @@ func TestLanesWaitForEvents(t *testing.T) {
 	})
 }
 
-// A nemesis knows what fleet and target can do, and draws what they notice.
+// A nemesis chooses among the variants that the fleet and the target support.
 func TestClocksJump(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "clock=500ms/100ms"))
@@ -86,7 +86,7 @@ func TestClocksJump(t *testing.T) {
 	})
 }
 
-// From one partition into the next, the majority changes, and whoever lost it before is on its side.
+// Each partition has a different majority, which includes the previous minority.
 func TestMajoritiesChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:swing=1s/0s")
@@ -107,7 +107,7 @@ func TestMajoritiesChange(t *testing.T) {
 	})
 }
 
-// A lane that never acts proves nothing, whatever other lanes do.
+// A fault stream that never fires makes the run unknown, whatever other streams do.
 func TestATriggerThatNeverFiresIsNoPass(t *testing.T) {
 	for operation, want := range map[string]checkers.Verdict{"write": checkers.Valid, "wirte": checkers.Unknown} {
 		synctest.Test(t, func(t *testing.T) {

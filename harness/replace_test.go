@@ -14,8 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// A member that is replaced is none while the fault lasts, comes back with an empty disk, as one that joins, and
-// belongs to the cluster again.
+// A replaced member leaves the cluster while the fault lasts, then joins again with an empty disk.
 func TestReplace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -39,7 +38,7 @@ func TestReplace(t *testing.T) {
 	})
 }
 
-// selfish is a target of which only the new member itself, which leads by then, can say that it counts.
+// selfish is a target in which only the new member, by then the leader, can confirm its own promotion.
 type selfish struct {
 	*harnesstest.Fake
 	promoted harness.Member
@@ -55,7 +54,8 @@ func (s *selfish) PromoteMember(ctx context.Context, asked harness.Node, m harne
 	return s.Fake.PromoteMember(ctx, s.by, m)
 }
 
-// A new member that leads before anybody was told that it counts is asked, too; and it is told from the one before it.
+// The new member is also asked about its promotion, since it may already lead. It is distinguished from the member that
+// it replaced.
 func TestANewMemberThatLeads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -73,8 +73,8 @@ func TestANewMemberThatLeads(t *testing.T) {
 	})
 }
 
-// One member is replaced at a time, not the last of the version that was launched, and never so that no majority of all
-// nodes is left.
+// Replace refuses a second concurrent replacement, the last member of the launched version, and any replacement that
+// would leave no majority.
 func TestWhatIsNotReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -102,8 +102,8 @@ func TestWhatIsNotReplaced(t *testing.T) {
 	})
 }
 
-// Without a quorum nothing is agreed to. Who was to be removed is removed, and comes back, once there is one: at the
-// latest when all faults are healed, whichever of them was healed first.
+// A membership change needs a quorum. The member is removed and re-added once there is one, at the latest when all
+// faults are healed, in any order.
 func TestReplacedWithoutAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -124,7 +124,7 @@ func TestReplacedWithoutAQuorum(t *testing.T) {
 		require.Len(t, c.Members(), 5)
 		require.NoError(t, c.Serving(t.Context()))
 	})
-	synctest.Test(t, func(t *testing.T) { // there is never one
+	synctest.Test(t, func(t *testing.T) { // the quorum never returns
 		c, _ := launched(t, harnesstest.Mistakes{NoRecovery: true})
 		defer c.Close()
 		kill, replaced := c.NewInjection(), c.NewInjection()
@@ -139,8 +139,8 @@ func TestReplacedWithoutAQuorum(t *testing.T) {
 	})
 }
 
-// A new member that ends because one that has not heard of it turned it away is started again, and that is no end of
-// its own; one that ends later is.
+// A new member that exits because a lagging peer rejected it is restarted, and that exit is not reported. A later exit
+// is.
 func TestANewMemberThatIsTurnedAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{TurnedAway: 2})
@@ -160,7 +160,7 @@ func TestANewMemberThatIsTurnedAway(t *testing.T) {
 	})
 }
 
-// A node that another fault has killed, too, comes back as a new member when that one is healed.
+// A replaced node that another fault also holds down rejoins when that fault is healed.
 func TestReplacedAndKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -176,7 +176,7 @@ func TestReplacedAndKilled(t *testing.T) {
 	})
 }
 
-// A member that is not replaced keeps its arguments, and a target whose members stay is not asked.
+// Replace is unsupported if the target cannot change its membership.
 func TestWhoCannotBeReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})

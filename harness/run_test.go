@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// aTest is a run of the fake cluster.
+// aTest returns a test of the fake cluster.
 func aTest(t *testing.T, fake *harnesstest.Fake, spec string) *harness.Test {
 	workload, err := workloads.NewRegister(workloads.RegisterOptions{
 		Keys: 4, OpsPerKey: 50, Mix: workloads.Mix{"read": 2, "write": 1, "cas": 1}, Seed: 1,
@@ -38,7 +38,7 @@ func aTest(t *testing.T, fake *harnesstest.Fake, spec string) *harness.Test {
 	}
 }
 
-// run makes a test in no time and judges it.
+// run runs a test and checks its history.
 func run(t *testing.T, ctx context.Context, test *harness.Test) (*history.History, map[string]checkers.Result, error) {
 	t.Helper()
 	runErr := harness.Run(ctx, test)
@@ -91,8 +91,7 @@ func TestARightClusterIsValid(t *testing.T) {
 	}
 }
 
-// Every mistake of the cluster, of the fleet and of the run shows in the verdict of the checker
-// whose business it is.
+// Each bug planted in the cluster, the fleet or the run shows in the verdict of the responsible checker.
 func TestMistakesShow(t *testing.T) {
 	for name, c := range map[string]struct {
 		mistakes harnesstest.Mistakes
@@ -124,7 +123,7 @@ func TestMistakesShow(t *testing.T) {
 	}
 }
 
-// Clients that wait for changes are told of them, or the run says that they were not.
+// The run is valid if waiting clients are woken, and invalid if wakeups are lost.
 func TestWaitingClients(t *testing.T) {
 	for _, deaf := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -141,7 +140,7 @@ func TestWaitingClients(t *testing.T) {
 	}
 }
 
-// A heal that fails ends the run: a cluster in an unknown state is not measured.
+// A failed heal ends the run, because the cluster's state is then unknown.
 func TestAStuckHealEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{StuckHeals: true})
@@ -166,7 +165,7 @@ func TestAFailedLaunchIsReported(t *testing.T) {
 	})
 }
 
-// An interrupted run is healed, closed and recorded to its end.
+// An interrupted run still heals its faults, closes the cluster and completes its history.
 func TestInterruptionHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -188,7 +187,7 @@ func TestInterruptionHeals(t *testing.T) {
 	})
 }
 
-// Whoever ends a run early, however long after the last fault, learns nothing of whether its cluster recovers.
+// An interrupted run says nothing about recovery, however long ago its last fault was.
 func TestInterruptionIsNoFailureToRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
@@ -201,7 +200,7 @@ func TestInterruptionIsNoFailureToRecover(t *testing.T) {
 	})
 }
 
-// Two runs of one seed make the same faults; another seed makes others.
+// The same seed gives the same faults, and another seed gives different ones.
 func TestTheSeedDecidesFaults(t *testing.T) {
 	faults := func(seed uint64) (list []string) {
 		synctest.Test(t, func(t *testing.T) {
@@ -220,7 +219,7 @@ func TestTheSeedDecidesFaults(t *testing.T) {
 	require.NotEqual(t, first, faults(2))
 }
 
-// All clients together keep the rate.
+// The rate applies to all clients together.
 func TestTheRateIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none"))
@@ -233,8 +232,8 @@ func TestTheRateIsKept(t *testing.T) {
 	})
 }
 
-// After a call in doubt the process is another one, and the connection is new. The history
-// itself refuses processes that go on, so reading it proves the former.
+// After an indeterminate call, a client gets a new process number and a new connection. The history reader rejects a
+// reused process, so reading it checks the former.
 func TestProcessesRetire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:halves=4s/1s"))
@@ -271,8 +270,7 @@ func TestProgressIsReported(t *testing.T) {
 	})
 }
 
-// A cluster that takes longer to recover than there is time for is waited for: whether it does
-// is what the run is about.
+// The run waits for a slow cluster to recover after the last heal, up to RecoverTimeout.
 func TestTheHealedClusterIsGivenTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{SlowToElect: 5 * time.Second})
@@ -284,7 +282,7 @@ func TestTheHealedClusterIsGivenTime(t *testing.T) {
 	})
 }
 
-// panics is a workload with a mistake in it.
+// panics is a workload that panics on a worker's fourth turn.
 type panics struct{ harness.Workload }
 
 func (p panics) Next(r *rand.Rand, t harness.Turn) harness.Call {
@@ -294,7 +292,7 @@ func (p panics) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return p.Workload.Next(r, t)
 }
 
-// A mistake in a goroutine of the run ends the run, and not the program: all is healed and removed.
+// A panic in a worker ends the run, not the program. Faults are healed and the cluster is removed.
 func TestAPanicEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -308,7 +306,7 @@ func TestAPanicEndsTheRun(t *testing.T) {
 	})
 }
 
-// What somebody else did to the cluster is named, and nobody takes it for something that the cluster did.
+// Outside interference is reported as such, and not blamed on the cluster.
 func TestMeddlingIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Meddled: true}), "none"))
@@ -318,7 +316,7 @@ func TestMeddlingIsNamed(t *testing.T) {
 	})
 }
 
-// States that have diverged are found by their hashes, and nothing else.
+// Only the state checker finds diverged states, by their hashes.
 func TestDivergedStates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Diverged: true}), "mix"))
@@ -329,7 +327,7 @@ func TestDivergedStates(t *testing.T) {
 	})
 }
 
-// A system without leaders is launched, broken, healed and valid; and who aims at a leader is told that there is none.
+// A leaderless system can be run and is valid. Targeting its leader is an error.
 func TestALeaderlessCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -358,8 +356,8 @@ func TestALeaderlessCluster(t *testing.T) {
 	})
 }
 
-// Who is a member is a fact of the history: who has left is neither waited for nor looked at in the end, and a quorum
-// is one of those that are there.
+// The history records membership. Removed nodes are neither awaited nor read at the end, and quorums count only current
+// members.
 func TestMembersComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
@@ -398,14 +396,14 @@ func TestMembersComeAndGo(t *testing.T) {
 	})
 }
 
-// settling is a workload whose last calls wait.
+// settling is a workload whose final calls are delayed.
 type settling struct{ harness.Workload }
 
 func (settling) Settle() time.Duration { return 7 * time.Second }
 
 func (s settling) Final(calls int) []harness.Call { return s.Workload.(harness.Finalizer).Final(calls) }
 
-// Where things end by themselves, the last calls come once they have: the cluster serves, and nobody calls meanwhile.
+// If a workload's state expires on its own, the final calls wait for that, with the cluster healthy and no other calls.
 func TestLastCallsThatWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")

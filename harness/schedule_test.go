@@ -17,11 +17,11 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// tolerance is how far off the times of a replay may be: what it takes to bring a fault about, and to look at it.
+// tolerance is the allowed timing error of a replay: the time to inject and confirm a fault.
 const tolerance = 250 * time.Millisecond
 
-// A replay does the same deeds on the same nodes at the same times, whatever the seed: the schedule that it leaves is
-// the one that it was given.
+// A replay performs the same actions on the same nodes at the same times, whatever the seed, so it records the schedule
+// that it was given.
 func TestAScheduleIsReplayed(t *testing.T) {
 	for _, spec := range []string{"mix", "partition=1s/0s+kill=500ms/1s", "pause@leader+loss"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestAScheduleIsReplayed(t *testing.T) {
 	}
 }
 
-// A schedule that was written by hand waits for what it is to wait for, and aims when it is time.
+// A manually written schedule waits for its triggers, and resolves each target selector when its fault starts.
 func TestAScheduleByHand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := nemesis.Default().ParseSchedule([]byte(`
@@ -88,7 +88,7 @@ faults:
 	})
 }
 
-// What a schedule asks for, and cannot be had, is said before anything starts: which fault, and what to do.
+// An impossible schedule is rejected before the run starts, naming the fault and the remedy.
 func TestSchedulesAreChecked(t *testing.T) {
 	deeds := nemesis.Default().Deeds()
 	kill := &harness.Fault{Family: "kill", Deeds: []harness.Deed{{Kind: "kill", Nodes: []string{"n4"}}}}
@@ -124,8 +124,7 @@ func ExampleTime() {
 	// Output: 2.5s
 }
 
-// A fault of a schedule that is never begun is one that did not act: what was planned, and did not happen, proves
-// nothing.
+// A scheduled fault that never starts is unconfirmed, so the run does not pass.
 func TestAMissedFaultIsNoPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := nemesis.Default().ParseSchedule([]byte("faults: [at 1s kill n1 for 1s, 'when behind:100000000 kill n2 for 1s']"))

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// A member that says when it serves is not taken to serve before; what it said before it was killed counts no more.
+// A member that announces readiness is not considered ready until it does, and must announce it again after a restart.
 func TestMembersThatAnnounceThatTheyServe(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// What goes between sites is late from the launch on; a cut comes on top, and its heal leaves the distance.
+// Links between sites are delayed from launch. A cut applies on top, and healing it keeps the delay.
 func TestSites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})

@@ -47,7 +47,7 @@ func TestFailFast(t *testing.T) {
 	}
 }
 
-// A right cluster is not found wrong, and so runs to its end.
+// With FailFast, a correct cluster still runs to the time limit.
 func TestFailFastOfARightCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")

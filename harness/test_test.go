@@ -34,7 +34,7 @@ func TestTestsAreValidated(t *testing.T) {
 	require.ErrorContains(t, harness.Run(t.Context(), test), "a directory")
 }
 
-// What target and fleet cannot do is refused before anything starts.
+// A test that needs a capability which its target or fleet lacks is rejected before it starts.
 func TestNeedsAreValidated(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	test := aTest(t, fake, "mix")

@@ -49,7 +49,7 @@ func TestTriggersAreText(t *testing.T) {
 	}
 }
 
-// Each trigger fires when its event comes, and neither before nor for another one.
+// Each trigger fires on its own event, and neither earlier nor on any other.
 func TestTriggersFire(t *testing.T) {
 	kill := Fault{Family: "kill"}
 	halves := Fault{Family: "partition", Shape: "halves"}
@@ -78,7 +78,7 @@ func TestTriggersFire(t *testing.T) {
 					fired = time.Since(start)
 				}
 			}()
-			for other, tell := range tells { // each of the others is nothing to it
+			for other, tell := range tells { // other events must not fire it
 				if other != text {
 					time.Sleep(time.Millisecond)
 					tell(e)
@@ -96,8 +96,8 @@ func TestTriggersFire(t *testing.T) {
 	}
 }
 
-// An event that came before somebody waits is none for it, but a state that lasts is; and a fault that is healed is not
-// in force.
+// A trigger ignores events from before the wait began, but fires on a state that still holds. A healed fault does not
+// count.
 func TestTriggersWaitForWhatIsToCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEvents()

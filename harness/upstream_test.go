@@ -23,7 +23,7 @@ type avoidingWorkload struct{ Workload }
 func (avoidingWorkload) Avoid(trigger string) bool { return trigger == "request" }
 
 func TestKnownBugs(t *testing.T) {
-	// It came in 3.4.2, and was fixed in two series and all after them.
+	// Introduced in 3.4.2, and fixed in 3.5.4, 3.6.1 and all later series.
 	bug := UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true, Planted: "again"}
 	for _, tt := range []struct {
 		name     string

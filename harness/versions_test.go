@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// versions returns what the nodes say of which version they are.
+// versions returns the version that each node reports.
 func versions(t *testing.T, c *harness.Cluster, fake *harnesstest.Fake) (said []string) {
 	for _, n := range c.Nodes() {
 		v, err := fake.VersionOf(t.Context(), c.Node(n))
@@ -20,7 +20,7 @@ func versions(t *testing.T, c *harness.Cluster, fake *harnesstest.Fake) (said []
 	return said
 }
 
-// Nodes are of another version while a fault lasts, and what they were when the last one that holds them so is healed.
+// Nodes run the other version during the fault, and revert when the last such fault is healed.
 func TestRunVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
@@ -40,7 +40,7 @@ func TestRunVersion(t *testing.T) {
 	})
 }
 
-// One node stays what it is; a node that says that it is something else is an error.
+// At least one node must keep the launched version. A node that reports an unexpected version is an error.
 func TestVersionsThatAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
@@ -61,8 +61,7 @@ func TestVersionsThatAreRefused(t *testing.T) {
 	})
 }
 
-// A node that is down meanwhile is started as what it is to be, whichever fault is healed first; one that is paused
-// stays so.
+// A killed node restarts with the right version, whichever fault is healed first. A paused node stays paused.
 func TestVersionsAndOtherFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})

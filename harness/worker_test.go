@@ -16,8 +16,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The line between what failed and what is in doubt. A wrong fail makes a false alarm, a wrong ok
-// hides a violation.
+// Pins which errors are failures and which are indeterminate. A wrong fail causes a false alarm, and a wrong ok hides a
+// violation.
 func TestOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		err      error
@@ -36,7 +36,7 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// Clients wait longer for a node that goes on refusing, up to a bound.
+// Clients back off exponentially, up to a limit, from a node that keeps refusing.
 func TestClientsBackOff(t *testing.T) {
 	var all []time.Duration
 	for n := range 7 {
@@ -51,7 +51,7 @@ func TestClientsBackOff(t *testing.T) {
 	}
 }
 
-// scripted is a workload whose calls and answers a test makes up.
+// scripted is a workload whose calls and answers the test supplies.
 type scripted struct {
 	next   func(t Turn) Call
 	invoke func(ctx context.Context, call Call) (Answer, error)
@@ -69,8 +69,8 @@ type noClient struct{ Target }
 func (noClient) Dial(context.Context, Node) (Client, error) { return noClient{}, nil }
 func (noClient) Close() error                               { return nil }
 
-// A worker knows what became of its last call, a call has a time of its own, what an answer tells survives an error,
-// and a refusal is recorded by its reason.
+// A worker sees the outcome of its last call, a call can have its own timeout, an answer's value is recorded despite an
+// error, and a refusal is recorded with its reason.
 func TestAWorkersCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var file bytes.Buffer
@@ -111,7 +111,7 @@ func TestAWorkersCalls(t *testing.T) {
 	})
 }
 
-// Whatever the number of nodes, each has workers of every role.
+// For any cluster size, every node gets workers of every role.
 func TestRolesAreSpread(t *testing.T) {
 	for nodes := 1; nodes <= 9; nodes++ {
 		for roles := 2; roles <= 7; roles++ {

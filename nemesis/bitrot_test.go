@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// Each shape damages files as it says, never those of a majority, and wrong settings are refused.
+// Each variant applies its kind of damage, never to a majority. Invalid settings are rejected.
 func TestBitrot(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n2"}}
@@ -30,8 +30,8 @@ func TestBitrot(t *testing.T) {
 	require.ErrorContains(t, err, `unknown damage "fire"; known are flip, zero, truncate`)
 }
 
-// A server that refuses to start on damaged files gets them back, and has not ended by itself; one that lives with the
-// damage keeps it. Either is up again once the fault is healed.
+// If a server refuses to start on damaged files, they are restored and the exit is not reported. A server that
+// tolerates the damage keeps it. Both are up after the heal.
 func TestWhoFindsTheDamage(t *testing.T) {
 	for _, how := range damages {
 		t.Run(how, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Each shape draws what it says, and nothing that its deed refuses.
+// Each variant chooses settings of its kind, which the action accepts.
 func TestClocks(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Each shape fails the calls that it says, and wrong settings are refused.
+// Each variant fails the system calls that it names. Invalid settings are rejected.
 func TestDiskErrors(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
@@ -37,8 +37,8 @@ func TestDiskErrors(t *testing.T) {
 	}
 }
 
-// A node whose disk fails runs on for a while, is ended, loses what it did not sync, and is started again. One that never
-// calls its disk is ended, too.
+// A node with a failing disk runs for a while, is killed, loses its unsynced data, and restarts. It is killed even if
+// it never uses the disk.
 func TestANodeEndsByItsDisk(t *testing.T) {
 	for name, inert := range map[string]bool{"it notices": false, "it never writes": true} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// A fault at failpoints is for nodes that run, each time at other places.
+// A failpoint fault targets only running nodes, and varies its failpoints.
 func TestFailpointFaults(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(5), Up: []string{"n2"}}
 	r := rand.New(rand.NewPCG(1, 1))
@@ -79,7 +79,7 @@ func TestAMisspeltFailpointIsNeverConfirmed(t *testing.T) {
 	}
 }
 
-// A node that is held at a failpoint has crashed there, whichever fault kills it.
+// A node that is held at a failpoint counts as crashed there, whichever fault kills it.
 func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *harness.Cluster) {
 		done := make(chan error)

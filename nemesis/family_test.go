@@ -11,8 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// What makes links bad hits all links of the nodes that it is aimed at, both ways, each once, and as much as its shape
-// says.
+// A link fault hits every link of its target nodes exactly once in each direction, with its variant's severity.
 func TestLinksOfNodes(t *testing.T) {
 	settings := map[string]func(variant string) any{
 		"loss": func(s string) any { return shares[s] }, "reorder": func(s string) any { return shares[s] },
@@ -47,7 +46,7 @@ func TestLinksOfNodes(t *testing.T) {
 	}
 }
 
-// Settings that cannot be meant are refused.
+// Invalid settings are rejected.
 func TestSettingsOfLinks(t *testing.T) {
 	links := []harness.Link{{From: "n1", To: "n2"}}
 	for deed, wrong := range map[string][]string{

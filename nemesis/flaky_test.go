@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// What comes and goes are all links of the nodes that are hit, by times of a seed of the fault's own.
+// All links of the target nodes flap, with timing from the fault's own seed.
 func TestFlaky(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)

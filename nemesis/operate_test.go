@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
-// What no node says that it did is no fault that has acted: whether it was refused, or never answered.
+// An operation that no node acknowledged is not confirmed, whether it was refused or unanswered.
 func TestOperationsThatNobodyDid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Shapes are of different severity, the lightest first, and each has its figure.
+// Variants are ordered by increasing severity, and each has its settings.
 func TestShapesOfPackets(t *testing.T) {
 	var last float64
 	for _, variant := range lossVariants {

@@ -50,8 +50,8 @@ func TestEveryPartitionIsWellFormed(t *testing.T) {
 	})
 }
 
-// A partition along sites cuts one of them off, the leader's if that is aimed at, and nothing within one. Without sites
-// there is none.
+// A partition by sites isolates one site (the leader's, if selected) and cuts no link within a site. Without sites
+// there is no such fault.
 func TestPartitionsAlongSites(t *testing.T) {
 	nodes := harness.NodeNames(5)
 	v := harness.View{Nodes: nodes, Up: nodes, Leaders: []string{"n4"}, Sites: [][]string{{"n1", "n2"}, {"n3", "n4"}, {"n5"}}}
@@ -94,7 +94,7 @@ func TestHalvesAreAMinorityAndAMajority(t *testing.T) {
 		if len(v.Nodes) > 1 {
 			require.NotEmpty(t, f.nodes)
 		}
-		if len(v.Nodes) > 2 && len(f.nodes) != len(rest) { // as halves of an even number may be
+		if len(v.Nodes) > 2 && len(f.nodes) != len(rest) { // an even split has no majority
 			require.Greater(t, len(rest), len(v.Nodes)/2)
 		}
 		for _, side := range [][]string{f.nodes, rest} {
@@ -175,8 +175,8 @@ func TestOneWayCutsAreOneWay(t *testing.T) {
 	require.NotZero(t, mute)
 }
 
-// Whoever had no majority wins one with as few of the others as possible. The leader that is aimed at loses it, and only
-// if it had one.
+// A swing gives the previous minority a majority by moving as few nodes as possible. A targeted leader ends up in the
+// minority, and is hit only if it had a majority.
 func TestAMinorityWins(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Who is down already is not paused, and is not killed again; a cut that nobody would notice is none.
+// A node that is already down is neither paused nor killed, and no cut is made if no running node would notice it.
 func TestTheDeadAreLeftAlone(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: []string{"n1", "n2"}, Leaders: []string{"n3"}}
 	r := rand.New(rand.NewPCG(1, 1))

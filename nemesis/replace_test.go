@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// One member that runs is replaced, of three at the least.
+// The fault replaces one running member, and needs at least three nodes.
 func TestReplace(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := harness.View{Nodes: harness.NodeNames(3), Up: []string{"n1", "n3"}, Leaders: []string{"n3"}}

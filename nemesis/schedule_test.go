@@ -80,7 +80,7 @@ func TestSchedulesAsUsersSaveThem(t *testing.T) {
 	require.EqualError(t, err, "line 3: fault 2: the time 2.5 has no unit: write 2.5s")
 }
 
-// The schedule of a long run is larger than a YAML file may be.
+// The JSON schedule of a long run may exceed the size limit for YAML files.
 func TestALongSchedule(t *testing.T) {
 	const fault, faults = `{"at":"1s","for":"1s","fault":{"family":"kill","deeds":[{"deed":"kill","nodes":["n1"]}]}}`, 20_000
 	s, err := Default().ParseSchedule([]byte(`{"faults":[` + strings.Repeat(fault+",", faults-1) + fault + "]}"))

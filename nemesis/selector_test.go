@@ -40,7 +40,7 @@ func TestTargetsHaveTheirSize(t *testing.T) {
 
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
-// Clients that hold something can be aimed at, in ways that mean something for a node that is on no side.
+// Lock holders can be targeted by the faults that make sense for a node outside the cluster.
 func TestAimsAtHolders(t *testing.T) {
 	nodes := harness.NodeNames(3)
 	v := harness.View{Nodes: nodes, Up: nodes, Companions: []string{"c1", "c2", "guard"}}
@@ -71,7 +71,7 @@ func TestAimsAtHolders(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"n2", "c1"}, lanes[0].Nemesis.Next(r, v).Nodes)
 
-	// Where nobody holds anything, none is ever drawn; where somebody does, one is now and then.
+	// Without holders the selector is never chosen; with holders it sometimes is.
 	lanes, err = Default().Parse("mix", 1, 1)
 	require.NoError(t, err)
 	v.Holders = []string{"c1"}
@@ -84,7 +84,7 @@ func TestAimsAtHolders(t *testing.T) {
 	require.Greater(t, hit, 10)
 }
 
-// Nodes can be aimed at by their names, those that there are.
+// A selector may list nodes by name, if they all exist.
 func TestAimsMayNameNodes(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	require.Equal(t, []string{"n1", "n3"}, selector.Nodes(aRand(), v, "n3:n1"))

@@ -16,7 +16,7 @@ var somePoints = []failpoint.Point{
 	{Name: "store.Read.1", Rate: 5000}, {Name: "store.Restore.1", Rate: 0.1}, {Name: "wal.Sync.1", Rate: 900},
 }
 
-// atOnce counts, over 1000 seeds, how often each failpoint catches from the start. All must catch in the end.
+// atOnce counts, over 1000 seeds, how often each failpoint is armed without delay. All must be armed eventually.
 func atOnce(t *testing.T, s pointSettings) map[string]int {
 	counts := make(map[string]int)
 	for seed := range uint64(1000) {
@@ -71,7 +71,7 @@ func TestHalfOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
 	require.InDelta(t, 450, inside["apply"], 50)
 }
 
-// A panic on the goroutine of a node reaches the caller, instead of ending the program or passing for a missed node.
+// A panic on a node's goroutine reaches the caller. It neither ends the program nor counts as a missed node.
 func TestAPanicWhileCatching(t *testing.T) {
 	noCluster := newTrapper(nil, []string{"n1", "n2"}, pointSettings{}, failpoint.Trap{})
 	require.Panics(t, func() { _ = noCluster.catchAll(t.Context()) })

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Only nodes that are of the version that was launched are restarted as another, and one of them stays.
+// Only nodes on the launched version are switched to another, and at least one stays on it.
 func TestVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)

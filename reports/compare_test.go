@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// What runs of the same differ by anyway is told from what they do not.
+// Compare distinguishes real differences from the variation between runs of the same test.
 func TestCompare(t *testing.T) {
 	dir := t.TempDir()
 	leave := func(name string, rate float64) string {

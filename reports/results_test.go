@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Results are written where the run is, whatever way leads there, and trouble is read from them again.
+// Results are written to the run's directory, even through a symbolic link, and a harness error is read back from them.
 func TestResults(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	require.NoError(t, os.Mkdir(dir, 0o755))

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Of too many runs the newest are read, whether they are of suites or not.
+// Runs and suites are sorted together, newest first, so that a limit drops the oldest.
 func TestNewestFirst(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"suite-20261101T000000-x", "20261102T000000-a", "suite-20261103T000000-x", "20261031T000000-b", "latest"} {

@@ -18,7 +18,7 @@ func aSuite() Suite {
 	}}
 }
 
-// A suite has its directory for itself, and what it leaves is whole at any time.
+// Only one suite can claim a directory, and its file is readable from the start.
 func TestASuiteClaimsItsDirectory(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, aSuite().Claim(dir))

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// Runs that differ only in what their seeds decided are of one cell; those that somebody set otherwise are not.
+// Runs that differ only in randomized settings belong to one test case. Runs with different explicit settings do not.
 func TestWhatTheSeedDecidesMakesNoCell(t *testing.T) {
 	cell := func(drawn []string, flag string, nodes ...string) string {
 		b := reportstest.NewBuilder(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// memory is a store with revisions, in memory, of which watches are told nothing.
+// memory is an in-memory store with revisions, whose watches get no events.
 type memory struct{ mvcc.Store }
 
 func (*memory) Close() error { return nil }
@@ -59,7 +59,7 @@ func (m *memory) WriteAll(_ context.Context, read []mvcc.KV, values map[string]s
 	return history.Stamp{Revision: uint64(m.Revision)}, nil
 }
 
-// played lets clients make calls of a workload, one after the other, and returns how often each succeeded.
+// played makes a workload's calls sequentially, and returns how often each operation succeeded.
 func played(t *testing.T, w harness.Workload, calls int) (done map[string]int, all []harness.Call) {
 	r := rand.New(rand.NewPCG(1, 2))
 	c := &memory{mvcc.Store{Revision: 1}}
@@ -96,7 +96,7 @@ func played(t *testing.T, w harness.Workload, calls int) (done map[string]int, a
 	return done, all
 }
 
-// What clients are after changes from one while to the next, and is the same for a seed.
+// The operation mix changes over time, and is determined by the seed.
 func TestKVHasMoods(t *testing.T) {
 	deletes := func(seed uint64, elapsed time.Duration) (n int) {
 		w, err := NewKV(6, seed)

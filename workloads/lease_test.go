@@ -36,8 +36,8 @@ func TestOptionsOfLeases(t *testing.T) {
 	require.Greater(t, w.(harness.Settling).Settle(), history.LeaseOver(2*time.Second))
 }
 
-// Of the leases, some are left alone, some are kept alive for a while, and some of these are revoked after it; each is
-// asked for once.
+// Some leases are left to expire and some are kept alive for a while, of which some are then revoked. Each is granted
+// once.
 func TestLivesOfLeases(t *testing.T) {
 	w := someLeases(t)
 	r := rand.New(rand.NewPCG(1, 1))

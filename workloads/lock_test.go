@@ -30,7 +30,7 @@ func TestTenureOptions(t *testing.T) {
 	}
 }
 
-// A client acquires, writes a few times, releases, and begins anew after whatever went wrong.
+// A client acquires, writes a few times and releases, and starts over after any error.
 func TestTenuresTakeTurns(t *testing.T) {
 	for _, make := range []func(TenureOptions) (harness.Workload, error){NewLock, NewElection} {
 		w, err := make(DefaultTenures())

@@ -74,7 +74,7 @@ func TestValuesAreUnique(t *testing.T) {
 	require.InDelta(t, 2500, counts[cas], 300)
 }
 
-// Keys live about as long as asked for, do not come back, and do not change in step.
+// Keys last about as long as configured, are never reused, and are not all replaced at once.
 func TestKeysAreRetired(t *testing.T) {
 	w := aRegister(t)
 	life := map[string]int{}
@@ -119,7 +119,7 @@ func TestKeysAreRetired(t *testing.T) {
 	require.Greater(t, early, finalKeys/6, "what was lost long ago is found, too")
 }
 
-// A load that varies has keys that few clients contend for, and reads them at the end like all others.
+// A variable load has some rarely used keys, which get final reads like the others.
 func TestColdKeys(t *testing.T) {
 	const calls = 10_000
 	for vary, want := range map[bool]float64{false: 0, true: calls / coldEvery} {
@@ -163,7 +163,7 @@ func TestCASNeedsAValueToCompare(t *testing.T) {
 	require.ErrorContains(t, err, "nothing is ever written")
 }
 
-// kv is a client of a map, or one that fails.
+// kv is a client backed by a map. If err is set, it fails.
 type kv struct {
 	values map[string]string
 	err    error
@@ -209,14 +209,14 @@ func TestInvoke(t *testing.T) {
 		{write, "3", "3", nil},
 		{read, "", "3", nil},
 		{cas, "[3,4]", "4", nil},
-		{cas, "[3,5]", "4", harness.ErrNotApplied}, // what it found
+		{cas, "[3,5]", "4", harness.ErrNotApplied}, // the value found
 		{read, "", "4", nil},
 	} {
 		got, err := invoke(step.f, step.value)
 		require.ErrorIs(t, err, step.err)
 		require.Equal(t, step.want, got, step.f)
 	}
-	// What a target says is data: it is recorded as it is, and is JSON in any case.
+	// A target's value is recorded faithfully, and always as valid JSON.
 	for _, odd := range []string{"</script>", "007", "", "null", "1e3", "\x00\xff"} {
 		c.values["k"] = odd
 		got, err := invoke(read, "")

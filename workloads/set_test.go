@@ -19,7 +19,7 @@ func TestSet(t *testing.T) {
 	require.Error(t, err)
 }
 
-// Systems that have lists of their own make sets of them.
+// On a system with native list transactions, the set workload uses those.
 func TestSetOfASystemsLists(t *testing.T) {
 	s, err := NewSet(100)
 	require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// says is a system that answers every transaction in the same way.
+// says is a system that gives the same answer to every transaction.
 type says struct {
 	text string
 	err  error
@@ -24,8 +24,8 @@ func (s says) Transact(context.Context, string) (string, history.Stamp, error) {
 }
 func (says) Close() error { return nil }
 
-// Transactions have keys that are retired, and values that nobody else writes. Those on registers read each one before
-// they write to it, and write to it once.
+// Keys are retired and written values are unique. A register transaction reads each key before writing it, and writes
+// it only once.
 func TestTransactions(t *testing.T) {
 	lists, err := NewAppend(2, 10)
 	require.NoError(t, err)
@@ -60,8 +60,7 @@ func TestTransactions(t *testing.T) {
 	require.Error(t, err)
 }
 
-// Where a store has no transactions of these kinds, they are made of reads at one moment, and of a change if nothing has
-// changed since.
+// On a store without such transactions, they are emulated by a snapshot read and a conditional write.
 func TestTransactionsOfAStore(t *testing.T) {
 	c := &memory{mvcc.Store{Revision: 1}}
 	lists, err := NewAppend(2, 10)
@@ -88,7 +87,7 @@ func TestTransactionsOfAStore(t *testing.T) {
 	require.JSONEq(t, `[["r",4,[1,"<b>"]]]`, string(answer.Value))
 }
 
-// What a system answers is recorded if it is the transaction that was asked for; else the call is in doubt.
+// An answer is recorded if it matches the requested transaction. Otherwise the call is indeterminate.
 func TestTransactionsOfTheSystem(t *testing.T) {
 	w, err := NewAppend(4, 48)
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// patient is a store that always tells of a change.
+// patient is a store that always reports a change.
 type patient struct {
 	noKV
 	version  uint64

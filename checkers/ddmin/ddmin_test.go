@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What is left shows the same, and none of it can be left out.
+// The result still satisfies the predicate, and no element of it can be removed.
 func TestMinimize(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 500 {
@@ -33,7 +33,7 @@ func TestMinimize(t *testing.T) {
 	}
 }
 
-// Of two ways to show the same, one is left, however they are tangled.
+// If two overlapping subsets satisfy the predicate, exactly one of them remains.
 func TestMinimizeIsLocallyMinimal(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 200 {
@@ -53,7 +53,7 @@ func TestMinimizeIsLocallyMinimal(t *testing.T) {
 	}
 }
 
-// Without time it returns what it has, which does.
+// When the context is canceled, Minimize returns its best subset so far, which still satisfies the predicate.
 func TestMinimizeWithoutTime(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	tries := 0

@@ -17,7 +17,7 @@ func step(call, ret int64, action Action, old, new int) Step[int] {
 
 func version(s Step[int], n uint64) Step[int] { s.Version = n; return s }
 
-// An order is taken if it explains all, and for every way in which it may not there is one that is refused.
+// Replay accepts a legal order, and rejects an order with each kind of defect.
 func TestReplay(t *testing.T) {
 	steps := []Step[int]{
 		step(0, 10, Write, 0, 1), step(5, 15, Read, 1, 0), step(12, 20, Swap, 1, 2), step(13, Never, Write, 0, 9), step(21, 30, Differ, 1, 0), step(21, 30, Read, 2, 0),
@@ -37,11 +37,11 @@ func TestReplay(t *testing.T) {
 		require.ErrorContains(t, replay(order...), want)
 		steps[4] = step(21, 30, Differ, 1, 0)
 	}
-	steps[1].Return = 4 // before it is called, so that it cannot come after anything
+	steps[1].Return = 4 // returns before its invocation, so it cannot follow any step
 	require.ErrorContains(t, replay(0, 1, 2, 4, 5), "had ended when one before it began")
 }
 
-// Versions grow with what is written, and are those of what is read.
+// Each write increases the version, and a read returns the version of the write that it saw.
 func TestReplayOfVersions(t *testing.T) {
 	for _, c := range []struct {
 		legal bool

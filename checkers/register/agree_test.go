@@ -44,7 +44,7 @@ func bruteForce(ops []Op, now held) bool {
 	return false
 }
 
-// compared is how often the engines were asked what.
+// compared counts the comparisons by kind of history.
 type compared struct {
 	legal, illegal, byVersion, special, orders atomic.Int64
 
@@ -58,7 +58,7 @@ func (n *compared) proof(size int) {
 	n.proofs = append(n.proofs, size)
 }
 
-// check demands that enough of everything was seen, and that proofs are short.
+// check requires that every kind of history occurred often enough, and that proofs are short.
 func (n *compared) check(t *testing.T, of int) {
 	require.Greater(t, n.legal.Load(), int64(of/20))
 	require.Greater(t, n.illegal.Load(), int64(of/20))
@@ -73,8 +73,8 @@ func (n *compared) check(t *testing.T, of int) {
 	require.LessOrEqual(t, at(0.999), 20)
 }
 
-// agree demands that all engines that know such a history say the same of it as the oracle, and that
-// the proof of a violation is confirmed.
+// agree requires that every engine that supports the history agrees with the oracle, and that the proof of a violation
+// is confirmed.
 func (n *compared) agree(oracle func([]Op) porcupine.CheckResult, ops []Op) error {
 	ctx := context.Background()
 	want := oracle(ops)
@@ -106,7 +106,7 @@ func (n *compared) agree(oracle func([]Op) porcupine.CheckResult, ops []Op) erro
 			}
 			n.orders.Add(1)
 		}
-		if engine == Compact { // with more room than these need, as for many clients
+		if engine == Compact { // also with the larger state type used for many clients
 			result, order, _, _ := exploreWith[middle](decider{ctx: ctx, witness: true}, newPlan(ops))
 			if result != want || want == porcupine.Ok && replay(ops, order) != nil {
 				return fmt.Errorf("with room for many clients, compact says %v and %v, the oracle %v of\n%s", result, order, want, textOf(ops))
@@ -126,8 +126,8 @@ func (n *compared) agree(oracle func([]Op) porcupine.CheckResult, ops []Op) erro
 	return nil
 }
 
-// weakened is the whole history with all that installs something, but only the observations of a proof: if that
-// is legal, the proof has left out what explains them.
+// weakened returns all of the history's writes, but only the proof's observations. If the result is legal, the proof
+// omitted a write that explains them.
 func weakened(p Proof, ops []Op, d Decision) []Op {
 	shown := make(map[uint32]Action)
 	for _, o := range p.Ops {
@@ -152,7 +152,7 @@ func weakened(p Proof, ops []Op, d Decision) []Op {
 	return rest
 }
 
-// forAll tests seeds on all processors.
+// forAll runs test for n seeds in parallel.
 func forAll(t *testing.T, n int, test func(seed uint64) error) {
 	var next atomic.Uint64
 	var wait sync.WaitGroup
@@ -178,10 +178,10 @@ func byPorcupine(ops []Op) porcupine.CheckResult {
 	return decider{ctx: context.Background()}.search(ops).Result
 }
 
-// refereed is a register as the referee has it.
+// refereed is the referee's model of a register.
 var refereed = referee.Register[Value]{Same: func(a, b Value) bool { return a == b }}
 
-// stepOf is an operation as the referee has it.
+// stepOf converts an operation to the referee's form.
 func stepOf(o Op) referee.Step[Value] {
 	s := referee.Step[Value]{Call: o.Call, Return: o.Return, Version: o.Version, Old: o.Old, New: o.Value, Action: referee.Action(o.Action)}
 	if o.Action == Read {
@@ -202,7 +202,6 @@ func confirmed(ctx context.Context, p Proof) bool {
 	return refereed.Search(ctx, steps) == porcupine.Illegal
 }
 
-// The verdict is that of trying all orders.
 func TestAgreesWithBruteForce(t *testing.T) {
 	var n compared
 	forAll(t, *small, func(seed uint64) error {
@@ -212,7 +211,7 @@ func TestAgreesWithBruteForce(t *testing.T) {
 	n.check(t, *small)
 }
 
-// mediumLoad draws what a longer history is made of.
+// mediumLoad returns a random history of up to about 200 operations.
 func mediumLoad(r *rand.Rand) []Op {
 	l := load{ops: 20 + r.IntN(200), clients: 2 + r.IntN(5)}
 	most := 0.03
@@ -244,7 +243,7 @@ func mediumLoad(r *rand.Rand) []Op {
 	return ops
 }
 
-// The verdict is porcupine's, on longer histories too.
+// The engines agree with porcupine on histories that are too long for brute force.
 func TestAgreesWithPorcupine(t *testing.T) {
 	var n compared
 	forAll(t, *medium, func(seed uint64) error {

@@ -15,16 +15,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These benchmarks put sunder's engines beside porcupine in one process: `make bench-check`. What is compared is CPU
-// time, the least of all rounds, as the machines that this runs on are noisy.
+// These benchmarks compare sunder's engines with porcupine in one process: `make bench-check`. They report the minimum
+// CPU time over all rounds, because the machines are noisy.
 
-// cost is what a decision takes.
+// cost is the resource use of a decision.
 type cost struct {
 	cpu   time.Duration
-	bytes uint64 // allocated in all
+	bytes uint64 // total allocated
 }
 
-// least is the cost of the cheapest of some rounds.
+// least keeps the lowest CPU time over the rounds.
 func (c *cost) least(round int, other cost) {
 	if round == 0 || other.cpu < c.cpu {
 		c.cpu = other.cpu
@@ -32,7 +32,7 @@ func (c *cost) least(round int, other cost) {
 	c.bytes = other.bytes
 }
 
-// measure runs f alone, on a heap that was just cleaned.
+// measure returns the cost of f, starting from a freshly collected heap.
 func measure(f func()) cost {
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -54,7 +54,7 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// plainPorcupine decides as somebody would who writes a register for porcupine in the usual way.
+// plainPorcupine checks the history with a typical porcupine register model.
 func plainPorcupine(ops []Op, timeout time.Duration) porcupine.CheckResult {
 	calls := make([]porcupine.Operation, len(ops))
 	for i := range ops {
@@ -80,7 +80,7 @@ func plainPorcupine(ops []Op, timeout time.Duration) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(model, calls, timeout)
 }
 
-// stale makes a read near the end see what was there at the beginning.
+// stale makes a read near the end return the first value written.
 func stale(ops []Op) []Op {
 	for i := len(ops) * 19 / 20; i < len(ops); i++ {
 		if ops[i].Action == Read {
@@ -100,14 +100,13 @@ func firstWritten(ops []Op) Value {
 	panic("no write")
 }
 
-// BenchmarkCheck reports how many times less CPU time sunder takes than porcupine for the same histories, and how many
-// times less memory.
+// BenchmarkCheck reports the ratios of porcupine's CPU time and memory to sunder's on the same histories.
 func BenchmarkCheck(b *testing.B) {
 	for _, c := range []struct {
 		name  string
 		load  load
 		stale bool
-		alone bool // porcupine does not end, or not within the memory here
+		alone bool // porcupine would not finish, or would run out of memory
 	}{
 		{name: "unique/c=5/n=1e3", load: load{ops: 1e3, clients: 5}},
 		{name: "unique/c=5/n=1e4", load: load{ops: 1e4, clients: 5}},
@@ -157,16 +156,16 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// seeds is how many histories of a kind are decided: how hard one is to search differs a hundredfold.
+// seeds is the number of histories of each kind. Their search costs differ a hundredfold.
 const seeds = 5
 
 func report(b *testing.B, c cost, ops int) {
-	b.ReportMetric(0, "ns/op") // the time of both, and of cleaning up: of no meaning
+	b.ReportMetric(0, "ns/op") // meaningless: it includes both checkers and garbage collection
 	b.ReportMetric(float64(c.cpu.Microseconds())/1e3, "cpu-ms")
 	b.ReportMetric(float64(c.bytes)/float64(ops), "B/operation")
 }
 
-// inOrder sorts operations by their calls and numbers values as they come, as those of a history are.
+// inOrder sorts operations by invocation and numbers values by first appearance, as in a real history.
 func inOrder(ops []Op) []Op {
 	slices.SortStableFunc(ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
 	return renumber(ops)

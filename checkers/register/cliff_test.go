@@ -8,9 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What looks hard to a search and is not: much that is open at once, of few kinds, and much in doubt beside one
-// client. All of these are decided within a fraction of a second; a search that tries orders without more thought
-// ends on none of them.
+// These histories have many concurrent operations of few kinds, or many indeterminate ones beside a single client. Each
+// is decided in a fraction of a second, although a naive search would finish none of them.
 func TestCliffs(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []Op
@@ -39,7 +38,7 @@ func TestCliffs(t *testing.T) {
 	}
 }
 
-// openWrites are writes of few values that are all open at once, and reads after them.
+// openWrites returns concurrent writes of a few values, followed by reads.
 func openWrites(n, values int, reads ...Value) (ops []Op) {
 	for i := range n {
 		ops = append(ops, Op{Action: Write, Call: int64(i), Return: int64(2 * n), Value: Value(i%values + 1), ID: uint32(i)})
@@ -51,7 +50,7 @@ func openWrites(n, values int, reads ...Value) (ops []Op) {
 	return ops
 }
 
-// manyClients are clients that read and write a few values, all of them at any time, of a register that is right.
+// manyClients returns a history of a correct register in which all clients constantly read and write a few values.
 func manyClients(clients, n, values int, infoRate float64) (ops []Op) {
 	r := rand.New(rand.NewPCG(1, 5))
 	var open []int
@@ -88,8 +87,8 @@ func manyClients(clients, n, values int, infoRate float64) (ops []Op) {
 	return ops
 }
 
-// besideDoubts is a write of 1 and compare-and-sets from each of some values to each other one, all of them in doubt,
-// and then a client that reads eleven times.
+// besideDoubts returns a write of 1, an indeterminate compare-and-set for each pair of values, and eleven reads by one
+// client.
 func besideDoubts(values Value, reads func(i int) Value) (ops []Op) {
 	add := func(o Op) { o.ID = uint32(len(ops)); ops = append(ops, o) }
 	add(at(0, 1, write(1)))
@@ -106,7 +105,7 @@ func besideDoubts(values Value, reads func(i int) Value) (ops []Op) {
 	return ops
 }
 
-// nowhere is two values that are each made of the other one, and a read of one of them.
+// nowhere returns two compare-and-sets that each need the other's value, and a read of one of those values.
 func nowhere() []Op {
 	return []Op{
 		{Action: Swap, Old: 98, Value: 99, Call: 90, Return: Never, ID: 1000}, {Action: Swap, Old: 99, Value: 98, Call: 91, Return: Never, ID: 1001},
@@ -114,8 +113,8 @@ func nowhere() []Op {
 	}
 }
 
-// chainOfDoubts is compare-and-sets in doubt, of which each builds on the one before, and a read of the last. A value
-// comes twice, so that a search is needed.
+// chainOfDoubts returns indeterminate compare-and-sets that each build on the previous one, and a read of the last
+// value. One value is written twice, to force a search.
 func chainOfDoubts(n int) []Op {
 	ops := []Op{{Action: Write, Value: 1, Call: 0, Return: 1}}
 	for i := range n {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What would have been legal is what trying all orders says, of every value, and the order of the others is one.
+// The values that an explanation lists as legal match brute force, and its order of the other operations is legal.
 func TestExplanationsAgreeWithBruteForce(t *testing.T) {
 	var some, ordered atomic.Int64
 	forAll(t, *small/5, func(seed uint64) error {
@@ -40,7 +40,7 @@ func TestExplanationsAgreeWithBruteForce(t *testing.T) {
 		at = slices.IndexFunc(known, func(o Op) bool { return o.ID == p.Last })
 		for v := range values(ops) + 1 {
 			if last.Action == Differ && Value(v) == last.Old {
-				continue // it says that it did not find that
+				continue // the explanation does not claim to cover this value
 			}
 			known[at] = finding(last, Value(v))
 			if want := bruteForce(known, held{}); want != slices.Contains(legal, Value(v)) {
@@ -56,7 +56,7 @@ func TestExplanationsAgreeWithBruteForce(t *testing.T) {
 	require.Greater(t, ordered.Load(), int64(*small/250))
 }
 
-// explains says what is wrong with an order of all but the last of a proof.
+// explains verifies an order of all operations of a proof except the last.
 func explains(p Proof, order []uint32) error {
 	if order == nil {
 		return nil
@@ -84,7 +84,7 @@ func explains(p Proof, order []uint32) error {
 	return nil
 }
 
-// A long history names few values, and says that there are more.
+// An explanation lists only a few legal values, and says that there are more.
 func TestAlternativesAreFew(t *testing.T) {
 	var ops []Op
 	for v := range uint32(20) {
@@ -98,7 +98,7 @@ func TestAlternativesAreFew(t *testing.T) {
 	require.False(t, all)
 }
 
-// Without time nothing is said.
+// With a canceled context, explanations are empty.
 func TestExplanationsWithoutTime(t *testing.T) {
 	ops := stale(load{ops: 300, clients: 3}.run(rand.New(rand.NewPCG(3, 3))))
 	d := Decide(t.Context(), ops, Auto, Limits{})

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// FuzzEngines keeps looking for a history of which the engines say different things:
+// FuzzEngines searches for a history on which the engines disagree:
 // `go test -fuzz FuzzEngines ./checkers/register`.
 func FuzzEngines(f *testing.F) {
 	f.Add([]byte{1, 0x01, 0x11, 0, 0, 0x23, 0x12, 0, 2, 0x56, 0x10, 0})
@@ -17,7 +17,7 @@ func FuzzEngines(f *testing.F) {
 	})
 }
 
-// fromBytes makes up to eight operations of four bytes each: action, interval, values, version.
+// fromBytes decodes up to eight operations of four bytes each: action, interval, values, version.
 func fromBytes(data []byte) []Op {
 	var ops []Op
 	for ; len(data) >= 4 && len(ops) < 8; data = data[4:] {

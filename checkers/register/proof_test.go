@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// No step of a proof makes a legal history illegal.
+// No minimization step turns a legal history into an illegal one.
 func TestProofsProve(t *testing.T) {
 	m := minimizer{ctx: t.Context()}
 	forAll(t, *small, func(seed uint64) error {
@@ -66,13 +66,13 @@ func TestProofsProve(t *testing.T) {
 	})
 }
 
-// What has not returned yet may have any version.
+// An operation that has not returned by the cutoff loses its version.
 func TestUpTo(t *testing.T) {
 	ops := []Op{{Action: Write, Value: 1, Call: 0, Return: 9, Version: 7}, {Action: Read, Value: 1, Call: 1, Return: 5}, {Action: Read, Value: 1, Call: 2, Return: 6}, {Call: 6, Return: 6}}
 	require.Equal(t, []Op{{Action: Write, Value: 1, Call: 0, Return: Never}, {Action: Read, Value: 1, Call: 1, Return: 5}}, upTo(ops, 5))
 }
 
-// A proof says where a stale value came from, and who replaced it.
+// A proof includes the write of a stale value and the write that replaced it.
 func TestProofsAreExplained(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 3))
 	for i := range 8 {
@@ -97,7 +97,7 @@ func TestProofsAreExplained(t *testing.T) {
 	}
 }
 
-// Without time there is no proof but the whole, and it says so.
+// With a canceled context, the proof is not minimized, and says so.
 func TestProveWithoutTime(t *testing.T) {
 	ops := stale(load{ops: 300, clients: 3}.run(rand.New(rand.NewPCG(3, 3))))
 	d := Decide(t.Context(), ops, Auto, Limits{})

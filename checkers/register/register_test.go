@@ -64,7 +64,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// An engine that does not know a history says so.
+// An engine reports a history that it does not support.
 func TestEnginesKnowTheirLimits(t *testing.T) {
 	for name, ops := range map[string][]Op{
 		"a value twice":          {at(0, 1, write(1)), at(0, 1, write(1))},
@@ -80,7 +80,7 @@ func TestEnginesKnowTheirLimits(t *testing.T) {
 	}
 	require.Contains(t, Decide(t.Context(), nil, "knossos", Limits{}).Why, `there is no engine "knossos"`)
 
-	// With more open at once than compact can tell apart, auto asks porcupine.
+	// With more concurrent operations than compact supports, auto falls back to porcupine.
 	var many []Op
 	for i := range 1100 {
 		many = append(many, at(0, 5000, write(1)), at(5001+int64(i), 5001+int64(i), read(1)))
@@ -94,9 +94,9 @@ func TestEnginesKnowTheirLimits(t *testing.T) {
 	require.True(t, d.Limited, "not before everybody else had a turn")
 }
 
-// Out of its budget a search says so, and why.
+// A search that exceeds its budget says which limit it hit.
 func TestBudgets(t *testing.T) {
-	// Writes at once of few values, and reads of them in an order that cannot be: nothing but trying helps.
+	// Concurrent writes of a few values, read in an impossible order, force an exhaustive search.
 	var hard []Op
 	for i := range 24 {
 		hard = append(hard, at(0, 1000, swap(Value(i%3), Value((i+1)%3))), at(0, 1000, write(Value(i%3))))
@@ -127,7 +127,8 @@ func TestBudgets(t *testing.T) {
 	require.Equal(t, "out of its time budget", Decide(ctx, hard, Porcupine, Limits{}).Why, "also in mid-search")
 }
 
-// There are as many chains of compare-and-sets in doubt as paths through the values: the budget holds there too.
+// The budget also bounds the enumeration of chains of indeterminate compare-and-sets, of which there is one for each
+// path through the values.
 func TestChainsKeepTheBudget(t *testing.T) {
 	ops := []Op{at(0, 1, write(1))}
 	for a := range Value(12) {
@@ -137,7 +138,7 @@ func TestChainsKeepTheBudget(t *testing.T) {
 			}
 		}
 	}
-	// From other values to 1 or 2 and back, more often than there are compare-and-sets that lead there.
+	// Alternate between other values and 1 or 2, more often than the compare-and-sets allow.
 	for i := range Value(22) {
 		t := int64(5 + 10*i)
 		ops = append(ops, at(t, t+1, read(3+i%10)), at(t+2, t+3, read(1+i%2)))
@@ -150,7 +151,7 @@ func TestChainsKeepTheBudget(t *testing.T) {
 	require.True(t, d.Limited)
 }
 
-// The differences of a history are no part of what values alone conflict about.
+// A proof omits failed compare-and-sets if the values alone conflict.
 func TestProofWithDifferences(t *testing.T) {
 	ops := []Op{at(0, 1, write(1)), at(2, 3, write(2)), at(4, 5, differ(1)), at(6, 7, read(Absent))}
 	for i := range ops {
@@ -162,7 +163,7 @@ func TestProofWithDifferences(t *testing.T) {
 	require.True(t, slices.ContainsFunc(p.Ops, func(o Op) bool { return o.Action == Read }))
 }
 
-// What no search could decide: many clients, a violation, and calls in doubt.
+// Many clients, indeterminate calls and a violation: infeasible for a search, but not for the unique engine.
 func TestUniqueDecidesWhatNoSearchCan(t *testing.T) {
 	ops := load{ops: 20_000, clients: 50, infoRate: 0.01}.run(rand.New(rand.NewPCG(1, 3)))
 	require.Equal(t, porcupine.Ok, Decide(t.Context(), ops, Auto, Limits{}).Result)
@@ -172,7 +173,7 @@ func TestUniqueDecidesWhatNoSearchCan(t *testing.T) {
 	require.True(t, confirmed(t.Context(), Prove(t.Context(), ops, d, Limits{})))
 }
 
-// Zones that are almost in order are sorted like any others, and those of the same time stay as they are.
+// The sort for nearly sorted zones is correct and stable.
 func TestSortAlmostSorted(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for n := range 2000 {

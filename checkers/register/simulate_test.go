@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// load describes clients of a register that is right.
+// load describes the clients of a correct register.
 type load struct {
 	ops, clients int
 	values       int     // 0: every value is written once
-	infoRate     float64 // of calls, none of them reads, end in doubt; half of those take effect, some much later
-	deletes      float64 // of writes delete
-	differ       float64 // of compare-and-sets fail, and say only that
-	versions     float64 // of answers tell the version
+	infoRate     float64 // share of indeterminate calls (never reads); half take effect, some much later
+	deletes      float64 // share of writes that delete
+	differ       float64 // share of compare-and-sets that fail without returning a value
+	versions     float64 // share of answers that include the version
 }
 
-// run lets the clients work, each on its next operation as soon as the last one has ended.
+// run simulates clients that each start an operation as soon as their previous one ends.
 func (l load) run(r *rand.Rand) []Op {
 	type pending struct {
 		Op
@@ -103,7 +103,7 @@ func (l load) run(r *rand.Rand) []Op {
 	return ops
 }
 
-// spoil changes what some of the clients saw.
+// spoil corrupts a share of the answers.
 func spoil(r *rand.Rand, ops []Op, share float64) {
 	n := values(ops)
 	for i := range ops {
@@ -121,7 +121,7 @@ func spoil(r *rand.Rand, ops []Op, share float64) {
 	}
 }
 
-// coarsen makes many moments the same. What is legal stays so.
+// coarsen rounds timestamps to create ties. A legal history stays legal.
 func coarsen(ops []Op) {
 	for i := range ops {
 		ops[i].Call >>= 8
@@ -131,8 +131,7 @@ func coarsen(ops []Op) {
 	}
 }
 
-// tiny makes up a few operations, with ties, doubts, and observations of all kinds; most of them make no
-// sense.
+// tiny returns a few random operations of all kinds, with ties and indeterminate calls. Most results are illegal.
 func tiny(r *rand.Rand) []Op {
 	ops := make([]Op, 1+r.IntN(7))
 	unique, versioned, different := r.IntN(2) == 0, r.IntN(2) == 0, r.IntN(2) == 0
@@ -172,7 +171,7 @@ func tiny(r *rand.Rand) []Op {
 	return ops
 }
 
-// farVersions moves the versions of some histories to where the half and the end of all numbers are.
+// farVersions sometimes shifts a history's versions to the middle or the end of the uint64 range.
 func farVersions(r *rand.Rand, ops []Op) []Op {
 	highest := uint64(0)
 	for _, o := range ops {
@@ -193,7 +192,7 @@ func farVersions(r *rand.Rand, ops []Op) []Op {
 	return ops
 }
 
-// textOf writes operations down, for when two engines differ.
+// textOf formats operations for a failure message.
 func textOf(ops []Op) string {
 	var b strings.Builder
 	for _, o := range ops {

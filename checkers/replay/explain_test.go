@@ -116,7 +116,7 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 	}
 }
 
-// Histories that are too long for the oracle, with enough indeterminate calls for worlds to be merged.
+// These histories are too long for the oracle, and have enough indeterminate calls for candidate states to be merged.
 func TestLongLegalHistories(t *testing.T) {
 	for seed := range *mutations / 50 {
 		g := generate(seed, 120, 2, 0.1+0.1*float64(seed%4))

@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// sharedStore returns the calls of a correct store of which other workloads make most revisions. If watched is set,
-// they include a watch of all keys.
+// sharedStore returns calls to a correct store in which other workloads create most revisions. If watched is set, the
+// calls include a watch of all keys.
 func sharedStore(seed uint64, watched bool) []Call {
 	s := &simulated{Rand: rand.New(rand.NewPCG(seed, 5)), keys: 4, ended: map[int64]time.Duration{}, foreign: 0.6}
 	s.run(120, 0.05)

@@ -25,8 +25,8 @@ type generator struct {
 	now   time.Duration
 }
 
-// generate makes at least n concurrent calls on so many lease IDs. A share of the calls is indeterminate, and the last
-// one reads all keys.
+// generate makes at least n concurrent calls with the given number of lease IDs. A share of the calls is indeterminate,
+// and the last one reads all keys.
 func generate(seed uint64, n, leases int, indeterminate float64) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 37)), store: newReference(), now: time.Second}
 	// Each history favours some requests, so that a few calls are enough to reach the rarer answers.
@@ -149,7 +149,7 @@ func (g *generator) mutateRequest(op *mvcc.Op) {
 	}
 }
 
-// refuse turns a call into a refusal, mostly with a reason that such a request can be refused for.
+// refuse turns a call into a refusal, usually with a reason that is plausible for the request.
 func (g *generator) refuse(c *Call) {
 	reasons := []string{history.Taken, history.NoKey, history.Compacted, history.FutureRevision, history.NoLease}
 	switch {
@@ -186,7 +186,7 @@ func (g *generator) mutate() {
 		c.Kind, c.End, c.Err, c.Result, c.Revision = history.Info, history.Never, "", mvcc.Result{}, 0
 	case how < 6:
 		g.refuse(c)
-	case c.Kind == history.Fail: // the answer that a store would give if it had forgotten why to refuse
+	case c.Kind == history.Fail: // the answer of a store that wrongly accepts the request
 		lax := g.store
 		for _, before := range g.calls[:i] {
 			c.Revision = max(c.Revision, before.Revision)

@@ -11,7 +11,7 @@ import (
 )
 
 // reference is a sequential etcd for the mutation tests. It shares no code with the replay or with mvcc.Store, and
-// knows only the requests that those tests make. Its methods never change what a copy shares.
+// supports only the requests of those tests. Its methods never modify data shared with a copy.
 type reference struct {
 	states []map[string]mvcc.KV // states[i] is revision i+1
 	events [][]referenceEvent   // events[i] made revision i+2

@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// written makes a history of calls.
+// written builds a history from calls.
 func written(t require.TestingT, calls []Call) *history.History {
 	type event struct {
 		at time.Duration
@@ -56,7 +56,7 @@ func replayOf(t require.TestingT, calls []Call) *Replay {
 	return r
 }
 
-// simulated is what clients of a right store see of it.
+// simulated is a correct store and the calls that its clients record.
 type simulated struct {
 	*rand.Rand
 	store mvcc.Store
@@ -64,10 +64,10 @@ type simulated struct {
 	calls []Call
 	keys  int
 	now   time.Duration
-	ended map[int64]time.Duration // by lease that there is: when its time is over
-	// outlived is a mistake: keys stay when their lease is revoked.
+	ended map[int64]time.Duration // expiry time of each existing lease
+	// outlived plants a bug: keys survive the revocation of their lease.
 	outlived bool
-	// foreign is the chance that another workload makes a revision before a call, and then yet another one.
+	// foreign is the probability that another workload creates a revision before a call, and of each further one.
 	foreign float64
 }
 
@@ -155,7 +155,7 @@ func (s *simulated) remember() {
 	}
 }
 
-// granted reports whether there are all leases that an operation puts keys under.
+// granted reports whether all leases to which op attaches keys exist.
 func (s *simulated) granted(op mvcc.Op) bool {
 	if op.Put != nil && op.Put.Lease > 0 {
 		_, ok := s.ended[op.Put.Lease]
@@ -168,7 +168,7 @@ func (s *simulated) granted(op mvcc.Op) bool {
 	return !slices.ContainsFunc(branch(op.Txn, taken), func(inner mvcc.Op) bool { return !s.granted(inner) })
 }
 
-// endLease lets a lease run out whose time is over.
+// endLease expires a lease whose TTL has passed.
 func (s *simulated) endLease() {
 	for id := range int64(4) {
 		if at, ok := s.ended[id]; ok && at < s.now {
@@ -215,7 +215,7 @@ func (s *simulated) op(i int) mvcc.Op {
 	return mvcc.Op{Range: &mvcc.Range{Span: all, Limit: int64(s.IntN(3)), Sort: []mvcc.Field{"", mvcc.ByVersion}[s.IntN(2)]}}
 }
 
-// What a right store answers is explained, whatever is in doubt, and a watch of it fits.
+// The answers and watches of a correct store are accepted, whichever calls are indeterminate.
 func TestRightStores(t *testing.T) {
 	indeterminate, worlds := 0, 0
 	for seed := range uint64(600) {
@@ -232,7 +232,7 @@ func TestRightStores(t *testing.T) {
 	t.Logf("%d changes in doubt were made; %d worlds at the most", indeterminate, worlds)
 }
 
-// A key that outlives the lease that it was under is found, once somebody has ended that lease.
+// A key that outlives its lease is found once a client has revoked that lease.
 func TestKeysOutliveALease(t *testing.T) {
 	found := 0
 	for seed := range uint64(50) {
@@ -240,7 +240,7 @@ func TestKeysOutliveALease(t *testing.T) {
 		s.run(600, 0.1)
 		r := replayOf(t, s.calls)
 		if r.Found == nil {
-			continue // no lease had keys when somebody ended it
+			continue // no lease had keys when it was revoked
 		}
 		found++
 		require.Contains(t, r.Found.Why, "is still there")
@@ -249,7 +249,7 @@ func TestKeysOutliveALease(t *testing.T) {
 	require.Greater(t, found, 40)
 }
 
-// oracle decides by trying everything, without any of the evidence that the replay uses.
+// oracle decides by exhaustive search, without the evidence that the replay uses.
 func oracle(calls []Call) bool {
 	last := int64(firstRevision)
 	for _, c := range calls {
@@ -330,7 +330,7 @@ func countMakers(calls []Call, at int64) (n int) {
 
 var histories = flag.Uint64("replay.histories", 20_000, "small histories on which the replay is held against the oracle")
 
-// On small histories, of which many were spoiled, the replay says what trying everything says.
+// The replay agrees with exhaustive search on small histories, many of them corrupted.
 func TestAgreesWithTheOracle(t *testing.T) {
 	valid, invalid := 0, 0
 	for seed := range *histories {
@@ -367,7 +367,7 @@ func underLease(op mvcc.Op) bool {
 	return op.Put != nil && op.Put.Lease > 0 || op.Txn != nil && slices.ContainsFunc(op.Txn.Then, underLease)
 }
 
-// spoil changes an answer.
+// spoil corrupts one answer.
 func spoil(r *rand.Rand, calls []Call) {
 	for range 10 {
 		if len(calls) == 0 {
@@ -402,7 +402,7 @@ func spoil(r *rand.Rand, calls []Call) {
 	}
 }
 
-// put is an acknowledged change that made a revision at a time.
+// put returns an acknowledged put that created a revision.
 func put(key, value string, revision int64, at time.Duration) Call {
 	return Call{
 		Node: "n1", Begin: at, End: at + time.Millisecond, Kind: history.OK, Revision: revision,
@@ -410,7 +410,7 @@ func put(key, value string, revision int64, at time.Duration) Call {
 	}
 }
 
-// read is an answer about a key; mod is 0 if it was not there.
+// read returns a successful read of a key. mod is 0 if the key was absent.
 func read(key, value string, mod, revision int64, at time.Duration) Call {
 	c := Call{
 		Node: "n2", Begin: at, End: at + time.Millisecond, Kind: history.OK, Revision: revision,
@@ -427,7 +427,7 @@ func TestSmallHistories(t *testing.T) {
 	inDoubt := func(at time.Duration, op mvcc.Op) Call {
 		return Call{Node: "n1", Begin: at, End: history.Never, Kind: history.Info, Op: op}
 	}
-	// Nobody knows which of many puts was made, nor whether a comparison with what it set held.
+	// It is unknown which of many puts took effect, and whether a comparison with its value held.
 	amidDoubts := func(puts int) (calls []Call) {
 		for i := range puts {
 			calls = append(calls, inDoubt(time.Duration(i), mvcc.Op{Put: &mvcc.Put{Key: "a", Value: fmt.Sprint(i)}}))
@@ -495,7 +495,7 @@ func TestSmallHistories(t *testing.T) {
 	}
 }
 
-// Where very many changes in doubt explain a revision, the search ends in time.
+// The search respects its deadline when very many indeterminate writes could explain a revision.
 func TestTimeIsUp(t *testing.T) {
 	var calls []Call
 	for i := range 3000 {

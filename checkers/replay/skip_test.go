@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// burst is a history of a right store in whose middle no client got an answer, although all was done; then somebody
-// reads all.
+// burst returns a history of a correct store with a stretch in which all writes took effect but none was answered. A
+// read of all keys follows.
 func burst(seed uint64) (calls []Call, after int) {
 	s := simulate(seed, 8, 400, 0)
 	for i, c := range s.calls {
@@ -37,8 +37,8 @@ func burst(seed uint64) (calls []Call, after int) {
 	return calls, after
 }
 
-// Where nobody can tell the order of what was done, the replay goes on from the next answer that has all keys, if that
-// can be.
+// If the order of some writes cannot be determined, the replay resumes at the next read of all keys, provided that its
+// answer is possible.
 func TestNobodySawTheOrder(t *testing.T) {
 	skipped, spoiled := 0, 0
 	for seed := range uint64(8) {
@@ -64,7 +64,7 @@ func TestNobodySawTheOrder(t *testing.T) {
 	require.Greater(t, spoiled, 1)
 }
 
-// Who made a change does not matter once the state is the same for all that is known: no more is skipped for that.
+// Not knowing which call made a change causes no extra skipping if all candidates lead to the same state.
 func TestWhoMadeAChangeIsNotSkipped(t *testing.T) {
 	skipped := 0
 	for seed := range uint64(8) {

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// sentRightly is what a right store sends to a watch: a message a revision, and a bookmark at the end.
+// sentRightly returns a correct store's messages to a watch: one per revision, and a final bookmark.
 func sentRightly(r *Replay, w *mvcc.Watch, created, until int64) *mvcc.Watched {
 	sent := &mvcc.Watched{Created: created}
 	from := w.From
@@ -40,14 +40,14 @@ func sentRightly(r *Replay, w *mvcc.Watch, created, until int64) *mvcc.Watched {
 	return sent
 }
 
-// ofBig returns a message with more than one event, of a watch that has all events.
+// ofBig returns the index of a message with more than one event.
 func ofBig(t *testing.T, s *mvcc.Watched) int {
 	i := slices.IndexFunc(s.Batches, func(b mvcc.Batch) bool { return len(b.Events) > 1 })
 	require.Positive(t, i)
 	return i
 }
 
-// Each guarantee is broken by a spoiled message, and by none that is right.
+// Each guarantee is violated by a corrupted message, and never by a correct one.
 func TestGuarantees(t *testing.T) {
 	s := simulate(4, 4, 400, 0)
 	whole := replayOf(t, s.calls)
@@ -153,13 +153,13 @@ func TestGuarantees(t *testing.T) {
 	}
 }
 
-// Of several guarantees that are broken, the one that is the worst to lose comes first, whichever watch was asked for first.
+// If several guarantees are violated, the most severe comes first, regardless of the order of the watches.
 func TestTheWorstComesFirst(t *testing.T) {
 	s := simulate(4, 4, 200, 0)
 	whole := replayOf(t, s.calls)
 	all := mvcc.Watch{Span: mvcc.Prefix("k"), From: 2}
 	calls := slices.Clone(s.calls)
-	for _, before := range []int{2, 9} { // the end: what the bookmark there says is not so, or an event is left out amid others
+	for _, before := range []int{2, 9} { // near the end the bookmark becomes false; earlier, the stream has a gap
 		sent := sentRightly(whole, &all, 1, int64(len(whole.Changes))+firstRevision)
 		at := len(sent.Batches) - before
 		sent.Batches = slices.Delete(sent.Batches, at, at+1)
@@ -174,7 +174,7 @@ func TestTheWorstComesFirst(t *testing.T) {
 	require.Equal(t, []Guarantee{Reliable, Bookmarkable}, r.Broken)
 }
 
-// A watch that is to begin later is not told how far it is before that: clients would go on from there.
+// A watch that starts at a future revision must not get an earlier progress notification: clients would resume from it.
 func TestToldBeforeItBegins(t *testing.T) {
 	s := simulate(4, 4, 200, 0)
 	last := int64(len(replayOf(t, s.calls).Changes)) + firstRevision
@@ -194,7 +194,7 @@ func TestToldBeforeItBegins(t *testing.T) {
 	}
 }
 
-// What the past held may be forgotten, and an event then does not say it.
+// An event may omit the previous value once that has been compacted.
 func TestWhatIsForgotten(t *testing.T) {
 	s := simulate(4, 4, 600, 0)
 	whole := replayOf(t, s.calls)
@@ -229,7 +229,7 @@ func TestWhatIsForgotten(t *testing.T) {
 	require.Equal(t, Resumable, broken, "what is compacted up to a revision still has that one")
 }
 
-// A watch that is sent nothing more is found if its member knows of more, and nothing keeps it from sending that.
+// A silent watch is a violation if its member has later revisions and nothing prevents it from sending them.
 func TestSilence(t *testing.T) {
 	const s = time.Second
 	calls := []Call{put("a", "1", 2, s), put("a", "2", 3, 2*s)}
@@ -283,8 +283,8 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-// What a watch is rightly sent is never called wrong, however many changes nobody knows the fate of: a change that is
-// known may have found another state than the replay takes for the likeliest.
+// A correct watch is never reported, however many writes are indeterminate: a known write may have been applied to a
+// different state than the one that the replay considers most likely.
 func TestRightWatchesAmidDoubts(t *testing.T) {
 	events := 0
 	for seed := range uint64(300) {

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// due returns the events that a watch is to be sent, in order.
+// due returns the events that a watch should receive, in order.
 func (m reference) due(w mvcc.Watch) (due []referenceEvent) {
 	for _, e := range slices.Concat(m.events...) {
 		if e.Mod >= w.From && (w.End != "" || e.Key == w.Key) && (e.Deleted && !w.NoDelete || !e.Deleted && !w.NoPut) {
@@ -122,7 +122,7 @@ func (g *generator) mutateStream(sent *mvcc.Watched) {
 func TestWatchMutations(t *testing.T) {
 	illegal := 0
 	for seed := range *mutations {
-		g := generate(seed, 4, 1, 0) // the calls then leave the store one possible past, which the oracle knows
+		g := generate(seed, 4, 1, 0) // no indeterminate calls, so the store has one possible history
 		w, sent := g.watch()
 		g.calls = append(g.calls, Call{
 			Begin: g.now, End: g.now + 1, Kind: history.OK, Op: mvcc.Op{Watch: &w}, Result: mvcc.Result{Watched: &sent},

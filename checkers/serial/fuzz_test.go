@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Blanks change neither whether two transactions can be judged, nor the anomaly.
+// Whitespace affects neither whether two transactions can be checked nor the anomaly found.
 func FuzzTransactions(f *testing.F) {
 	f.Add(`[["append",1,1],["r",2,[]]]`, `[["r",1,[1]],["append",2,"a"]]`)
 	f.Add(`[["append",1,10],["append",1,11],["r",1,[10,11]]]`, `[["r",1,[10,1]],["r",1,[10,11,12]],["r",1,[10]]]`)

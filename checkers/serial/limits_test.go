@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// expiring is a context whose deadline passes when it has been asked a number of times.
+// expiring is a context that expires after being polled a number of times.
 type expiring struct {
 	context.Context
 	left int

@@ -87,7 +87,7 @@ func (h simHistory) commit(r *rand.Rand, x *simTxn, snapshot simState, state *si
 	}
 }
 
-// mutate changes one thing.
+// mutate applies one random mutation.
 func (h *simHistory) mutate(r *rand.Rand) {
 	n := r.IntN(len(h.txns))
 	x := &h.txns[n]

@@ -54,7 +54,7 @@ func TestAnomaliesOfRegisters(t *testing.T) {
 			RealTime, "2 was there by",
 		},
 		{"at the same time, and in either order", []made{done("w 1 1", 0, 9), done("w 1 2", 0, 9), done("g 1 1", 1, 8), done("g 1 2", 1, 8)}, "", ""},
-		{ // nobody knows which of the two in doubt came first, and yet it is known that both came after the first value
+		{ // the order of the two indeterminate writes is unknown, but both follow the first value
 			"stale, with two in doubt", []made{
 				done("g 1, w 1 9", 0, 1), doubt(done("g 1, w 1 1", 2, 0)), doubt(done("g 1, w 1 2", 2, 0)), done("g 1 2", 3, 4), done("g 1 1", 5, 6),
 				done("g 1 9", 7, 8),

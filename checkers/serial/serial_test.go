@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// made is a transaction that a test makes up: its text, with what it read, and its times. No end leaves it in doubt.
+// made is a synthetic transaction: its text, including read results, and its times. Without an end it is indeterminate.
 type made struct {
 	text       string
 	begin, end int
@@ -27,7 +27,8 @@ func done(text string, begin, end int) made {
 	return made{text: text, begin: begin, end: end, kind: history.OK}
 }
 
-// historyOf makes a history. A text is "a 1 7, r 1 5 7": append 7 to 1, read 1 as [5 7]; or, of registers, "w 1 7, g 1 7".
+// historyOf builds a history. The text "a 1 7, r 1 5 7" appends 7 to key 1 and reads it as [5 7]. For registers, "w 1
+// 7, g 1 7" writes 7 and reads it.
 func historyOf(t testing.TB, all ...made) *history.History {
 	var events []history.Event
 	for p, m := range all {
@@ -124,7 +125,7 @@ func TestAnomalies(t *testing.T) {
 	}
 }
 
-// A client that does not see what it did before breaks the order of its session, whatever the clocks say.
+// A client that misses its own earlier write violates session order, regardless of timestamps.
 func TestSessions(t *testing.T) {
 	h := &history.History{}
 	for i, text := range []string{`[["append",1,1]]`, `[["r",1,[]]]`, `[["r",1,[1]]]`} {

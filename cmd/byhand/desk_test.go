@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// up holds a cluster in memory up until the test ends.
+// up runs an in-memory cluster until the test ends.
 func up(t *testing.T) *Desk {
 	workload, err := workloads.NewRegister(workloads.DefaultRegister())
 	require.NoError(t, err)
@@ -48,7 +48,7 @@ func up(t *testing.T) *Desk {
 	return desk
 }
 
-// did carries out a line that can be meant.
+// did executes a command line that must succeed, and returns its output.
 func did(t *testing.T, d *Desk, line string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -87,7 +87,7 @@ func TestLines(t *testing.T) {
 	require.ErrorIs(t, d.Do(t.Context(), "down", &bytes.Buffer{}), ErrDown)
 }
 
-// What cannot be meant is said, and nothing is done.
+// An invalid command returns an error and has no effect.
 func TestWrongLines(t *testing.T) {
 	d := up(t)
 	for line, want := range map[string]string{
@@ -115,7 +115,7 @@ func TestWrongLines(t *testing.T) {
 	require.Empty(t, s.Faults)
 }
 
-// What is sent to the socket is done; only its owner can, and nobody after it has gone.
+// Commands sent to the socket are executed. Only its owner can use it, and only while the cluster is up.
 func TestTheSocket(t *testing.T) {
 	d := up(t)
 	remote := Remote{d.Dir}
@@ -150,7 +150,7 @@ func TestTheSocket(t *testing.T) {
 	require.ErrorIs(t, err, ErrNotUp)
 }
 
-// The path of a socket may be as long as any other.
+// On Linux, the socket's path may exceed the usual length limit.
 func TestALongPath(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), strings.Repeat("x", 100))
 	require.NoError(t, os.Mkdir(dir, 0o755))

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestArrows pins which package may import which: what judges and draws histories knows no
-// cluster, the core of the Raft knows nothing at all, and nobody reaches back.
+// Pins the allowed imports between packages: checkers and reports never import a cluster, and the Raft core imports no
+// other package of the module.
 func TestArrows(t *testing.T) {
 	const module = "github.com/sunder-dev/sunder/"
 	may := map[string][]string{
@@ -126,18 +126,18 @@ func TestArrows(t *testing.T) {
 		if strings.HasPrefix(name, "cmd/") {
 			continue
 		}
-		if p.ImportPath == strings.TrimSuffix(module, "/") { // the front door
+		if p.ImportPath == strings.TrimSuffix(module, "/") { // the root package
 			name, may[""] = "", []string{"harness", "harness/history", "harness/fleet/local", "nemesis", "workloads", "checkers", "reports", "reports/page"}
 		}
 		allowed, known := may[name]
-		for _, entries := range []string{"targets/", "harness/fleet/"} { // a new one may what all may
+		for _, entries := range []string{"targets/", "harness/fleet/"} { // defaults for a new target or fleet
 			if !known && strings.HasPrefix(name, entries) {
 				allowed, known = []string{"harness", "harness/history", "harness/programs"}, true
 			}
 		}
 		require.True(t, known, "%s: say here what it may import", name)
 		for _, imported := range p.Imports {
-			if ours, ok := strings.CutPrefix(imported, module); ok && ours != "harness/foreign" { // a leaf for everyone
+			if ours, ok := strings.CutPrefix(imported, module); ok && ours != "harness/foreign" { // any package may import foreign
 				require.Contains(t, allowed, ours, "%s must not import %s", name, ours)
 			}
 		}

@@ -24,8 +24,7 @@ var (
 	soakRuns = flag.Int("soak.runs", 0, "run the correct Raft this many times, 20 s each")
 )
 
-// TestEveryBugHasItsHunt holds what is said of bugs against the checkers that there are, and against the flags of a
-// run.
+// Every planted bug has a unique name and a valid reproduction command, and names only existing checkers.
 func TestEveryBugHasItsHunt(t *testing.T) {
 	a := app{Catalogue: Default()}
 	named := map[string]bool{}
@@ -78,8 +77,8 @@ func TestEveryBugIsFound(t *testing.T) {
 	}
 }
 
-// firstFinding returns when, on the run's own clock from the start of the load, a violation was
-// first complete, and which checkers found any. It also demands the picture.
+// firstFinding returns the time from the start of the load until the first violation was complete, and the checkers
+// that found violations. It also requires that the report draws the violation.
 func firstFinding(t *testing.T, report string) (at time.Duration, by []string, why string) {
 	t.Helper()
 	page, err := os.ReadFile(report)
@@ -109,8 +108,8 @@ func firstFinding(t *testing.T, report string) (at time.Duration, by []string, w
 	return at, by, why
 }
 
-// completeAt returns when the evidence of a finding was complete: the impossible answer of the first
-// key, or the last of the events that it rests on.
+// completeAt returns when the evidence of a finding was complete: at the impossible answer on the first key, or at the
+// last event that the finding cites.
 func completeAt(h *history.History, r checkers.Result) time.Duration {
 	at := history.Never
 	for _, a := range r.Attach {
@@ -125,7 +124,7 @@ func completeAt(h *history.History, r checkers.Result) time.Duration {
 		}
 	}
 	if at != history.Never || len(r.Ops) == 0 {
-		return at // it rests on no event, such as that nothing happened
+		return at // the finding cites no event, for example a lack of progress
 	}
 	last := time.Duration(0)
 	for _, i := range r.Ops {
@@ -134,7 +133,7 @@ func completeAt(h *history.History, r checkers.Result) time.Duration {
 	return last
 }
 
-// TestSoak runs the correct Raft with many seeds: any alarm is a false one.
+// TestSoak runs the correct Raft with many seeds, so any violation is a false alarm.
 func TestSoak(t *testing.T) {
 	if *soakRuns == 0 {
 		t.Skip("needs -soak.runs: make soak")

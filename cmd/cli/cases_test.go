@@ -13,11 +13,11 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// Histories of other tools, each of which was read or judged wrongly once, or is a neighbour of one that was.
+// Regression tests: histories from other tools that were once parsed or checked wrongly, and close variations.
 func TestCases(t *testing.T) {
 	const keyed = `{:process 0 :type :invoke :f :write :value ["a" 1]} {:process 0 :type :ok :f :write :value ["a" 1]} `
 	for name, c := range map[string]struct {
-		text string // of the case, if it is no file
+		text string // the history, if it is not in a file
 		args []string
 		code int
 		says []string
@@ -54,7 +54,7 @@ func TestCases(t *testing.T) {
 		"a read array": {text: `[{"process":"a","type":"invoke","f":"write","value":1},{"process":"a","type":"ok","f":"write","value":1},
 			{"process":"a","type":"invoke","f":"read"},{"process":"a","type":"ok","f":"read","value":1.0}]`, code: child.Valid},
 		"an initial value that is none": {text: "", args: []string{"--initial", "{"}, code: child.Usage, says: []string{"--initial must be a JSON value"}},
-		// One value, written in two ways; the referee has once confirmed this as a violation.
+		// One value with two spellings. The referee once confirmed this as a violation.
 		"a replacement character": {text: `{"at":1,"process":0,"kind":"invoke","f":"write","key":"x","value":"\ufffd"}
 {"at":2,"process":0,"kind":"ok","f":"write","key":"x"}
 {"at":3,"process":0,"kind":"invoke","f":"read","key":"x"}
@@ -83,7 +83,7 @@ func TestCases(t *testing.T) {
 	}
 }
 
-// given returns what follows the name of a file in the name of a case.
+// given returns the suffix that follows the file name in the name of a case.
 func given(name string) string {
 	if i := bytes.Index([]byte(name), []byte(" given ")); i >= 0 {
 		return name[i:]
@@ -91,7 +91,7 @@ func given(name string) string {
 	return ""
 }
 
-// Every format of text may be compressed, and come from standard input.
+// Every text format can be compressed, and can be read from standard input.
 func TestCompressedHistories(t *testing.T) {
 	for _, name := range []string{"bom.edn", "history.txt", "number-forms.jsonl", "cas-three-tuple.edn"} {
 		path := filepath.Join("testdata", "cases", name)

@@ -153,7 +153,7 @@ func TestVersionAndCompletion(t *testing.T) {
 	require.NotEmpty(t, requireExit(t, child.Valid, "completion", "bash"))
 }
 
-// An interrupt during the check does not end in a verdict.
+// An interrupted check exits as interrupted and reports unknown.
 func TestAnInterruptedCheck(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -175,7 +175,7 @@ func TestDocumentsForPrograms(t *testing.T) {
 	require.Contains(t, stdout, `"checker": "leader"`)
 }
 
-// Without an engine, or an image, one is told what to do. The built-in Raft needs neither.
+// If the container engine or an image is missing, the error gives the remedy. The built-in Raft needs neither.
 func TestWithoutAnEngine(t *testing.T) {
 	without := func(args ...string) (int, string) {
 		cmd := exec.Command(os.Args[0], args...)

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Shells complete the values of flags, with what there is.
+// Shell completion offers the valid values of flags.
 func TestCompletion(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--target": "raft\n", "--fleet": "auto\n", "--workload": "register\n", "--nemesis": "partition\n", "--profile": "swarm\n",

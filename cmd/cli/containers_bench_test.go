@@ -23,7 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// plain is a node in a container as anybody would start it: no pod, no agent, no rules.
+// plain is a node in an ordinary container, without a pod, an agent or firewall rules.
 type plain struct {
 	harness.Node
 	name, host string
@@ -63,7 +63,7 @@ func startPlain(b *testing.B, target *etcd.Target, image string, n int) []harnes
 	return nodes
 }
 
-// load lets clients make calls, as fast as they are answered, and returns how many succeeded in a second.
+// load runs unthrottled clients and returns the successful calls per second.
 func load(b *testing.B, target *etcd.Target, nodes []harness.Node, clients int, d time.Duration, round uint64) float64 {
 	o := workloads.DefaultRegister()
 	o.Seed = round
@@ -102,8 +102,7 @@ func load(b *testing.B, target *etcd.Target, nodes []harness.Node, clients int, 
 	return float64(ok.Load()) / d.Seconds()
 }
 
-// BenchmarkPods holds an etcd cluster in pods against one in plain containers, with the same clients, in
-// turns. What pods cost is the ratio.
+// BenchmarkPods measures the overhead of pods as the throughput ratio of etcd in pods and in plain containers.
 func BenchmarkPods(b *testing.B) {
 	const nodes, clients, turn = 3, 24, 5 * time.Second
 	target, err := etcd.New(etcd.DefaultVersion, false, nil)
@@ -125,7 +124,7 @@ func BenchmarkPods(b *testing.B) {
 	var ratios []string
 	for b.Loop() {
 		round := uint64(len(ratios)) + 1
-		// In turns, so that whatever else the machine does hits both alike.
+		// Alternate, so that other load on the machine affects both equally.
 		p, q := load(b, target, inPods, clients, turn, 2*round), load(b, target, asPlain, clients, turn, 2*round+1)
 		pods, plains = pods+p, plains+q
 		ratios = append(ratios, fmt.Sprintf("%.2f", p/q))

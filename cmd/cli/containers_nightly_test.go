@@ -32,8 +32,8 @@ func aCluster(t *testing.T, nodes int) (*harness.Cluster, *etcd.Target) {
 	return c, target
 }
 
-// A real etcd cluster that is cut 3-2: the minority, with the old leader, serves nothing that claims to be
-// linearizable; the majority elects another leader and serves.
+// In a 3-2 partition of etcd, the minority with the old leader serves no linearizable request, and the majority elects
+// a new leader and serves.
 func TestEtcdCutInTwo(t *testing.T) {
 	needContainers(t, "etcd")
 	c, target := aCluster(t, 5)
@@ -91,7 +91,7 @@ func TestEtcdCutInTwo(t *testing.T) {
 		require.Greater(t, now.Version, before.Version)
 		require.Greater(t, now.Term, before.Term)
 	}
-	// All have the same state, and say so of the same revision.
+	// All nodes report the same hash at the same revision.
 	hashes := map[string]bool{}
 	for _, n := range c.Nodes() {
 		require.Eventually(t, func() bool {
@@ -115,7 +115,7 @@ func TestNetworkFaultsInContainers(t *testing.T) {
 	live(t, child.Valid, fastElections.run(t, "--fleet docker", "unplug leader", "loss:some one", "pause leader")...)
 }
 
-// Reads that are documented to be stale are found to be stale, and pictured.
+// Reads that are documented as possibly stale are caught and drawn in the report.
 func TestStaleReadsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul")
 	t.Parallel()

@@ -29,7 +29,7 @@ func TestRunsInContainers(t *testing.T) {
 	}
 }
 
-// Every target passes the suite of targets, in containers.
+// Every target passes the conformance suite in containers.
 func TestTargetsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul", "redis", "zookeeper")
 	t.Parallel()
@@ -48,10 +48,10 @@ func TestTargetsInContainers(t *testing.T) {
 	}
 }
 
-// inContainers are the flags of a run that the test will not let come to its end.
+// inContainers are the flags of a run that the test interrupts.
 var inContainers = []string{"--target", "raft", "--fleet", "docker", "--nodes", "3"}
 
-// ours returns what is left of a run: containers, networks and volumes.
+// ours returns a run's remaining containers, networks and volumes.
 func ours(t *testing.T, run string) string {
 	var all []string
 	for _, list := range [][]string{{"ps", "-a", "--format", "{{.Names}}"}, {"network", "ls", "--format", "{{.Name}}"}, {"volume", "ls", "--format", "{{.Name}}"}} {
@@ -62,7 +62,7 @@ func ours(t *testing.T, run string) string {
 	return strings.Join(all, " ")
 }
 
-// A controller that is killed can remove nothing. 'sunder clean' does, and the history can be judged.
+// A killed controller cannot clean up. 'sunder clean' does, and the history can still be checked.
 func TestAKilledControllerInContainers(t *testing.T) {
 	needContainers(t)
 	c := startController(t, inContainers...)

@@ -19,7 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// controller is a run in a process of its own, under way.
+// controller is a run in progress in a separate process.
 type controller struct {
 	cmd    *exec.Cmd
 	dir    string
@@ -71,7 +71,7 @@ func commandLines(t *testing.T) (lines []string) {
 	return lines
 }
 
-// A controller that is killed leaves no node behind, and a history that can be judged.
+// A killed controller leaves no node running, and its history can still be checked.
 func TestAKilledController(t *testing.T) {
 	t.Parallel()
 	c := startController(t)
@@ -85,7 +85,7 @@ func TestAKilledController(t *testing.T) {
 	require.Regexp(t, `progress +unknown`, stdout)
 }
 
-// Ctrl-C heals, writes and judges what there is.
+// Ctrl-C heals the faults, then saves and checks the partial history.
 func TestAnInterruptedController(t *testing.T) {
 	t.Parallel()
 	c := startController(t)
@@ -105,7 +105,7 @@ func TestAnInterruptedController(t *testing.T) {
 	}
 }
 
-// A second signal ends us at once, and says what is left.
+// A second signal exits immediately, with a message about leftovers.
 func TestASecondInterrupt(t *testing.T) {
 	t.Parallel()
 	c := startController(t)

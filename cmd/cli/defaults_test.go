@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// What the file says is what flags are if they are not given, and a mistake in it is named by line and column.
+// The defaults file supplies the flags that are not given. Errors in it are reported with line and column.
 func TestDefaultsOfADirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(text string) { require.NoError(t, os.WriteFile(defaultsFile, []byte(text), 0o600)) }

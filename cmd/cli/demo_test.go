@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Every demo is a run that can be had, says what it is expected to end with, and has something to say afterwards.
+// Every demo has valid flags, an expected verdict and a lesson.
 func TestDemos(t *testing.T) {
 	a := app{Catalogue: Default()}
 	code, stdout, stderr := typed(t, "demo")

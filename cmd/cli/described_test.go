@@ -11,10 +11,10 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// theStore is the example of a system that a file describes.
+// theStore is the example target file.
 const theStore = "../../docs/examples/python/store.yaml"
 
-// pretendPython lets a test read the descriptions of the examples, without running them, where Python is not installed.
+// pretendPython puts a dummy python3 on PATH, so that the examples' target files can be loaded without Python.
 func pretendPython(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "python3"), nil, 0o755))

@@ -181,7 +181,7 @@ func checkLink(t *testing.T, path, anchor string) error {
 	return fmt.Errorf("%s has no heading with the anchor %q", path, anchor)
 }
 
-// understood checks that there is a command, and that it has these flags and takes these arguments.
+// understood checks that the command exists and accepts these flags and arguments.
 func understood(t *testing.T, a app, page string, args []string) {
 	cmd, rest, err := a.newRoot().Find(args)
 	require.NoError(t, err, "%s: %v", page, args)

@@ -44,7 +44,7 @@ func hangingEngine(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix://"+socket)
 }
 
-// examinedBy returns a fleet whose checks are a function.
+// examinedBy returns a fleet entry whose doctor checks call examine.
 func examinedBy(examine func() []harness.Finding) harness.FleetEntry {
 	e := Default().Fleets["local"]
 	e.New = func(*flag.FlagSet) harness.FleetOptions { return availability{} }

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// examples are the described systems of the documentation, with the flags that they need.
+// examples maps the documentation's target files to the flags that they need.
 var examples = map[string]string{
 	"python/store.yaml":        "--mix read=50,write=50",
 	"python/driven.yaml":       "--mix read=50,write=50",

@@ -33,7 +33,7 @@ func writeFile(t *testing.T, name, text string) string {
 	return path
 }
 
-// The same violation is found in whatever way it was recorded, by name of the format or without.
+// The same violation is found in every input format, whether the format is given or detected.
 func TestForeignHistories(t *testing.T) {
 	for name, text := range map[string]string{"sunder": staleJSONL, "jepsen": staleEDN, "log": staleLog} {
 		path := writeFile(t, "history."+name, text)
@@ -69,7 +69,7 @@ func TestForeignHistories(t *testing.T) {
 	}
 }
 
-// --format of check takes the name of an input format too, and then really selects that reader.
+// check's --format also accepts the name of an input format, and then selects that reader.
 func TestCheckFormatNamesTheInput(t *testing.T) {
 	path := writeFile(t, "history", staleEDN)
 	code, _, stderr := typed(t, "check", path, "--format", "sunder")
@@ -84,7 +84,7 @@ func TestCheckFormatNamesTheInput(t *testing.T) {
 	require.Contains(t, stderr, "--input names the format of the history")
 }
 
-// What is exported is judged like what it was made from.
+// An exported history gets the same verdict as its source.
 func TestExport(t *testing.T) {
 	two := staleJSONL + strings.ReplaceAll(`{"at":7,"process":3,"kind":"invoke","f":"write","key":"y","value":1}
 {"at":8,"process":3,"kind":"ok","f":"write","key":"y","value":1}
@@ -108,7 +108,7 @@ func TestExport(t *testing.T) {
 	require.Equal(t, child.Valid, code)
 	require.Equal(t, "{:index 0, :time 7, :type :invoke, :process 3, :f :write, :value 1}\n{:index 1, :time 8, :type :ok, :process 3, :f :write, :value 1}\n", stdout)
 
-	// What is there is not destroyed by an export that cannot be.
+	// A failed export leaves an existing output file intact.
 	none := filepath.Join(t.TempDir(), "none.edn")
 	for _, file := range []string{none, path} {
 		code, _, stderr := typed(t, "export", path, "--key", "z", "-o", file)

@@ -34,7 +34,7 @@ func FuzzDetect(f *testing.F) {
 	})
 }
 
-// The parsers of servers' logs take any line, leave it unchanged, and report only what their targets declare.
+// The server log parsers accept any line, leave it unchanged, and report only events that their targets declare.
 func FuzzLogLine(f *testing.F) {
 	for _, seed := range []string{
 		`{"msg":"8e9e became leader at term 12","local-member-id":"8e9e"}`, `{"level":"fatal","caller":"mvcc/kv.go","msg":"crc mismatch"}`,

@@ -19,11 +19,11 @@ import (
 
 var takePictures = flag.Bool("gallery", false, "run what docs/gallery.md shows, and take its pictures anew")
 
-// galleryEntry is a violation of docs/gallery.md: its class, the command that shows it, and the picture.
+// galleryEntry matches an entry of docs/gallery.md: the violation's class, the command and the picture.
 var galleryEntry = regexp.MustCompile("(?s)\n## ([^\n]+)\n.*?```sh\nsunder ([^\n]+)\n```.*?\\]\\((gallery/[^)]+)\\)")
 
-// Every violation of the gallery has its picture. With -gallery, they are taken of reports of new runs, which must show
-// a violation of that class.
+// Every entry of the gallery has a picture. With -gallery, the pictures are retaken from new runs, which must show a
+// violation of that class.
 func TestGallery(t *testing.T) {
 	docs := filepath.Join(root, "docs")
 	text, err := os.ReadFile(filepath.Join(docs, "gallery.md"))
@@ -63,8 +63,7 @@ func settingsOf(t *testing.T, args []string) map[string]string {
 	return all
 }
 
-// takePicture runs with the seed that is given, or one of the next two: what else a run finds may be worse than what it
-// is to show.
+// takePicture tries the given seed and the next two, because a run may find a worse violation than the wanted one.
 func takePicture(t *testing.T, class string, args []string, picture string) {
 	report, found := "", []string(nil)
 	for more := 0; !slices.Contains(found, class); more++ {

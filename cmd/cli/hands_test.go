@@ -20,12 +20,12 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// A cluster of five is split by clicking, two with the leader on one side: it goes on to believe that it leads, the
-// others elect another, and once it is healed there is one.
+// Partitions five nodes through the web page, with the leader in the minority. It still claims to lead while the
+// majority elects another; after the heal there is one leader.
 func TestASplitByClicking(t *testing.T) {
 	out := t.TempDir()
 	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "5", "--rate", "200", "--target-flag",
-		"check-quorum=false,election-timeout=1s") // a busy machine must not elect another one meanwhile
+		"check-quorum=false,election-timeout=1s") // avoids spurious elections on a busy machine
 	require.Zero(t, code, said)
 	run, err := filepath.EvalSymlinks(filepath.Join(out, "latest"))
 	require.NoError(t, err)

@@ -58,8 +58,8 @@ var untilStale = timetable{hold: 15 * time.Second, tail: 2 * time.Second}
 // a canary keeps reading there while the other nodes elect a leader and accept writes.
 const staleReads = "--canaries --fail-fast"
 
-// notLinearizable matches the finding of a stale read. At a server with versions, the calls that overlap decide whether
-// the values alone prove it.
+// notLinearizable matches the finding of a stale read. If the server has versions, it depends on the overlap of calls
+// whether the values alone prove it.
 const notLinearizable = `linear +invalid +key \S+ (is not linearizable|contradicts its versions)`
 
 // starvedRun matches the summary of a run that has no verdict because the machine was busy.
@@ -123,7 +123,7 @@ func TestOnlyStarvedRunsAreRetried(t *testing.T) {
 	}
 }
 
-// lastPage is the page that a run's last lines name.
+// lastPage returns the path of the report that a run printed.
 func lastPage(stdout string) string {
 	for line := range strings.Lines(stdout) {
 		if strings.HasSuffix(strings.TrimSpace(line), reports.HTMLFile) {

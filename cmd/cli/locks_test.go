@@ -23,14 +23,14 @@ import (
 // pausedHolders is a timetable whose faults outlast a lock's time to live of one second.
 var pausedHolders = timetable{hold: 2500 * time.Millisecond, tail: 2 * time.Second}
 
-// A holder that is paused does not know that another client has the lock. Without fencing the clients see that; with
-// fencing the data are safe all the same.
+// A paused holder does not know that another client has the lock. Without fencing the clients see a violation; with
+// fencing the data stays safe.
 func TestAPausedHolder(t *testing.T) {
 	t.Parallel()
 	const lock = "--workload lock --ttl 1s -q "
 	t.Run("without fencing", func(t *testing.T) {
 		t.Parallel()
-		// A pause misses a holder that is just releasing the lock, so they go on until the first violation.
+		// A pause can miss a holder that is releasing the lock, so repeat until the first violation.
 		pauses := slices.Repeat([]string{"pause holder"}, 20)
 		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock+"--locks 1 --fencing=false --fail-fast --expect invalid:mutex", pauses...)...)
 		require.Contains(t, stdout, "mutex     invalid  ")
@@ -51,7 +51,7 @@ func TestAPausedHolder(t *testing.T) {
 	})
 }
 
-// An election is the same by other words, and every target that can compare and set has it.
+// The election workload is the lock workload with other operation names. It works on any target with compare-and-set.
 func TestElections(t *testing.T) {
 	t.Parallel()
 	stdout, _ := live(t, child.Valid, fastElections.run(t, "--workload election -v", "kill leader", "kill leader")...)

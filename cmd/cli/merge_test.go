@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// leave leaves a part of a suite with one run of its own.
+// leave writes one part of a suite, with a single run, and returns its directory.
 func leave(t *testing.T, part, parts int, status reports.Status) string {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "run"), 0o755))
@@ -25,7 +25,7 @@ func leave(t *testing.T, part, parts int, status reports.Status) string {
 	return dir
 }
 
-// A merge forgets nothing: no part, no run, and nothing that was there before.
+// A merge loses no part and no run, and overwrites nothing.
 func TestMergeLosesNothing(t *testing.T) {
 	t.Setenv("GITHUB_ACTIONS", "")
 	failed, passed, also := leave(t, 1, 3, reports.Failed), leave(t, 2, 3, reports.Passed), leave(t, 3, 3, reports.Passed)
@@ -41,7 +41,7 @@ func TestMergeLosesNothing(t *testing.T) {
 		require.Equal(t, o.Name, string(note))
 	}
 
-	for _, args := range [][]string{{failed, passed, also}, {out, passed, also}} { // the first is one that is there
+	for _, args := range [][]string{{failed, passed, also}, {out, passed, also}} { // the output directory already exists
 		code, _, stderr := typed(t, append([]string{"merge"}, args...)...)
 		require.Equal(t, child.Usage, code)
 		require.Contains(t, stderr, "is not empty; the first argument")
@@ -50,7 +50,7 @@ func TestMergeLosesNothing(t *testing.T) {
 	require.Equal(t, child.Error, code, "a part is missing")
 	require.Contains(t, stdout, "part 1 of night")
 
-	dead := t.TempDir() // nothing is left of it
+	dead := t.TempDir() // a part that wrote nothing
 	code, stdout, _ = typed(t, "merge", filepath.Join(t.TempDir(), "x"), leave(t, 0, 0, reports.Passed), dead)
 	require.Equal(t, child.Error, code)
 	require.Contains(t, stdout, "the suite left nothing: ")
@@ -63,7 +63,7 @@ func TestMergeLosesNothing(t *testing.T) {
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, stderr, "in 2 and in 3 parts: their runs overlap")
 
-	// A pipe is no evidence, and what cannot be copied costs no verdict.
+	// A file that cannot be copied, such as a pipe, does not affect the verdict.
 	odd := leave(t, 0, 0, reports.Failed)
 	require.NoError(t, syscall.Mkfifo(filepath.Join(odd, "run", "pipe"), 0o644))
 	require.NoError(t, os.Symlink("nowhere", filepath.Join(odd, "run", "a-link")))

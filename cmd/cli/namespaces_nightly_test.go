@@ -36,7 +36,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 		"etcd, quota":     {slowElections, "--target etcd --workload kv", "quota one, quota leader"},
 		"etcd, locks":     {slowElections, "--target etcd --workload lock --ttl 1s", "pause holder, kill leader"},
 		"etcd, internals": {slowElections, "--target etcd", "clock:fast leader, failpoint:crash:raftBeforeSave one, failpoint:stall:raftAfterSave one"},
-		// No partitions: a leader of etcd that was cut off may end leases that are kept alive (docs/track-record.md).
+		// No partitions: an isolated etcd leader may expire leases that are kept alive (docs/track-record.md).
 		"etcd, leases":         {slowElections, "--target etcd --workload lease", "kill leader, kill leader"},
 		"etcd, own program":    {slowElections, "--target etcd --program " + cached(t, "etcd"), "isolate leader, kill one"},
 		"consul, locks":        {slowElections, "--target consul --workload lock", "pause holder, pause holder, pause holder"},
@@ -77,12 +77,12 @@ func search(t *testing.T, flags, finding string) {
 // smallCluster are the flags of a search that randomizes nothing but its faults.
 const smallCluster = "--profile fixed --nodes 3 --rate 400 "
 
-// Disks fail calls of a real server, which bears it. If none failed, each fault would be a mere power failure, and the run
-// valid, too.
+// A real server tolerates disk errors. The test checks that system calls really failed: otherwise each fault would be a
+// plain power failure, and the run would also be valid.
 func TestDisksFailInNamespaces(t *testing.T) {
 	t.Parallel()
 	needNamespaces(t, "etcd")
-	// A leader whose disk fails is down: an election has to end before anything is written under the fault.
+	// A leader whose disk fails is down, so the fault must outlast an election for any write to succeed.
 	stdout, _ := live(t, child.Valid, slowElections.run(t, "--target etcd --fleet netns", "disk-error:sync one", "disk-error:write leader", "disk-error:full one")...)
 	h, _, err := open(filepath.Dir(lastLine(stdout)), formatAuto, os.Stderr)
 	require.NoError(t, err)
@@ -97,7 +97,7 @@ func TestDisksFailInNamespaces(t *testing.T) {
 	require.Positive(t, failed)
 }
 
-// A real server is caught at the failpoint that is named, also in code that only an operator's call leads to.
+// A real server stops at the named failpoint, even in code that only an operator's request reaches.
 func TestFailpointsInNamespaces(t *testing.T) {
 	t.Parallel()
 	needNamespaces(t, "etcd")
@@ -128,7 +128,7 @@ func TestFailpointsInNamespaces(t *testing.T) {
 	require.Contains(t, string(log), "injected by sunder at beforeWriteMetaError", "the server itself saw the error")
 }
 
-// Two servers take writes while one of them is cut off, and two clients hold one lock.
+// Under a partition, two Redis servers accept writes and two clients hold one lock.
 func TestRedisInNamespaces(t *testing.T) {
 	needNamespaces(t, "redis")
 	t.Parallel()
@@ -138,9 +138,9 @@ func TestRedisInNamespaces(t *testing.T) {
 	search(t, split+"--workload lease", "how its lease was broken")
 }
 
-// What servers of NATS acknowledged is gone after a power failure, as they sync every two minutes. Either clients miss it
-// (linear), or what is left does not fit together and the stream never gets a leader again ("last sequence mismatch", by
-// recovery). Neither happens if they sync always.
+// NATS syncs every two minutes, so a power failure loses acknowledged writes. Either clients notice (linear), or the
+// remaining data is inconsistent and the stream never elects a leader again ("last sequence mismatch", found by
+// recovery). Neither happens with --sync always.
 func TestNATSInNamespaces(t *testing.T) {
 	needNamespaces(t, "nats")
 	t.Parallel()
@@ -149,21 +149,21 @@ func TestNATSInNamespaces(t *testing.T) {
 	live(t, child.Valid, blackout.run(t, "--target nats --fleet netns --sync always", "power:lost all")...)
 }
 
-// A ZooKeeper server that is cut off closes its clients' connections, but one that hears late serves stale reads.
+// An isolated ZooKeeper server closes its clients' connections, but a delayed one serves stale reads.
 func TestLocalReadsOfZooKeeper(t *testing.T) {
 	needNamespaces(t, "zookeeper")
 	t.Parallel()
 	search(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", notLinearizable)
 }
 
-// A bug that is planted in a real server's own source is found by a run with default settings.
+// A run with default settings finds a bug planted in a real server's source.
 func TestABugOfARealServer(t *testing.T) {
 	needNamespaces(t, "etcd@v3.6.16+bugs")
 	t.Parallel()
 	search(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", notLinearizable)
 }
 
-// In a container it works with the options that are named where it does not.
+// Inside a container, the netns fleet works with the options that its error message recommends.
 func TestInsideAContainer(t *testing.T) {
 	needContainers(t)
 	_, stdout, stderr := typed(t, "images", "build", "raft")

@@ -25,7 +25,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
-// Without an engine, real servers run in namespaces.
+// Without a container engine, real servers run in namespaces.
 func TestServersInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	t.Parallel()
@@ -42,7 +42,7 @@ func TestServersInNamespaces(t *testing.T) {
 	}
 }
 
-// Serializable reads of etcd are documented to be stale, and are found to be.
+// etcd's serializable reads are documented as possibly stale, and the run catches them.
 func TestStaleReadsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd")
 	t.Parallel()
@@ -51,7 +51,7 @@ func TestStaleReadsInNamespaces(t *testing.T) {
 	require.Contains(t, stderr, "(fleet netns)")
 }
 
-// Every target passes the suite of targets, in namespaces.
+// Every target passes the conformance suite in namespaces.
 func TestTargetsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul", "nats", "redis", "zookeeper")
 	t.Parallel()
@@ -82,7 +82,7 @@ func TestTargetsInNamespaces(t *testing.T) {
 	}
 }
 
-// It needs no root: the same as a plain user.
+// The netns fleet works without root.
 func TestAsAPlainUser(t *testing.T) {
 	needNamespaces(t)
 	if os.Getuid() != 0 {
@@ -109,7 +109,7 @@ func TestAsAPlainUser(t *testing.T) {
 	require.EqualValues(t, nobody, info.Sys().(*syscall.Stat_t).Uid)
 }
 
-// What is wrong is said before anything begins.
+// Invalid programs and options are rejected before the run starts.
 func TestProgramsThatAreNone(t *testing.T) {
 	needNamespaces(t)
 	for say, args := range map[string][]string{
@@ -130,7 +130,7 @@ func TestProgramsThatAreNone(t *testing.T) {
 	}
 }
 
-// Programs are built by name, and only those that there are.
+// sunder build builds a target's program by name, and rejects unknown names and versions.
 func TestBuild(t *testing.T) {
 	needNamespaces(t, "etcd")
 	code, stdout, stderr := typed(t, "build", "etcd")
@@ -145,7 +145,7 @@ func TestBuild(t *testing.T) {
 	}
 }
 
-// A cluster in namespaces is reached through the door that is printed.
+// A cluster in namespaces is reachable with the command that sunder prints.
 func TestAClusterInNamespacesByHand(t *testing.T) {
 	needNamespaces(t)
 	needTools(t, "nsenter", "pgrep", "python3")

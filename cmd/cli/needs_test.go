@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// missing skips a test for what is not there. In CI it must be.
+// missing skips a test whose prerequisite is missing. In CI it fails the test instead.
 func missing(t *testing.T, format string, args ...any) {
 	t.Helper()
 	if os.Getenv("CI") == "true" {
@@ -26,7 +26,7 @@ func missing(t *testing.T, format string, args ...any) {
 	t.Skipf(format, args...)
 }
 
-// needContainers skips a test where there is no engine, or no image of a target. In CI both must be there.
+// needContainers requires a container engine and the targets' images. See missing.
 func needContainers(t *testing.T, servers ...string) {
 	t.Helper()
 	engine, err := docker.Connect(t.Context())
@@ -53,8 +53,7 @@ func needContainers(t *testing.T, servers ...string) {
 	}
 }
 
-// needNamespaces skips a test where the netns fleet does not work, or the program of a target is not built or
-// installed. In CI both must be there.
+// needNamespaces requires a working netns fleet and the targets' programs. See missing.
 func needNamespaces(t *testing.T, servers ...string) {
 	t.Helper()
 	options := newEntryOptions(Default(), pflag.NewFlagSet("", pflag.ContinueOnError))
@@ -78,7 +77,7 @@ func needNamespaces(t *testing.T, servers ...string) {
 	}
 }
 
-// cached is the program of a target in the cache.
+// cached returns the path of a target's cached program.
 func cached(t *testing.T, target string) string {
 	entry := Default().Targets[target]
 	path, _, err := programs.Cached(entry.Source(entry.Version), runtime.GOARCH)
@@ -97,7 +96,7 @@ func openDocker(t testing.TB, target string) (harness.Fleet, map[string]string) 
 	return f, facts
 }
 
-// needTools skips a test unless programs are installed. In CI they must be.
+// needTools requires that programs are installed. See missing.
 func needTools(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, program := range programs {

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/shrink"
 )
 
-// planned puts a run together and returns it, and its flags as they are recorded.
+// planned returns the plan of a run, and its flags as they are recorded.
 func planned(t *testing.T, args ...string) (*plan, map[string]string) {
 	f := runFlags{app: app{Catalogue: Default()}}
 	cmd := f.newRun(&f)
@@ -22,7 +22,7 @@ func planned(t *testing.T, args ...string) (*plan, map[string]string) {
 	return p, optionsOf(cmd.Flags())
 }
 
-// What a seed draws is what its command says, and a run by that command is the same.
+// The recorded command contains the settings that the seed chose, and reproduces the same plan.
 func TestTheSwarmIsRecorded(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range 30 {
@@ -39,7 +39,7 @@ func TestTheSwarmIsRecorded(t *testing.T) {
 	require.Greater(t, len(drawn), 25)
 }
 
-// Every run can be given again, as it was and as shrinking begins with it.
+// The recorded flags of every run are accepted again, both unchanged and as shrinking passes them.
 func TestRunsCanBeGivenAgain(t *testing.T) {
 	runs := [][]string{{"--sites", "3,2"}, {"--nemesis", "kill", "--target-flag", "heartbeat=100ms,election-timeout=2s"}}
 	for name, entry := range Default().Targets {
@@ -72,13 +72,13 @@ func TestWhatIsGivenIsNotDrawn(t *testing.T) {
 	require.Equal(t, 10, p.test.Clients)
 	require.Equal(t, "mix", p.test.About.Nemesis)
 	require.Nil(t, p.test.Tide)
-	// An option of a workload's is drawn only for that workload, and settings of nodes only where there are any.
+	// Workload options are randomized only for their workload, and node settings only for targets that have them.
 	p, _ = planned(t, "--target", "consul", "--seed", "3")
 	require.NotContains(t, p.drawn, "target-flag")
 	require.Contains(t, p.drawn, "keys")
 }
 
-// A target that promises more than registers has a workload drawn too, unless something shows which one is meant.
+// For a target that offers more than registers, the workload is randomized too, unless a flag implies one.
 func TestADrawnWorkload(t *testing.T) {
 	drawn := map[string]int{}
 	for seed := range 20 {

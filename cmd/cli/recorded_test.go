@@ -24,14 +24,14 @@ func recorded(t *testing.T, name string) string {
 	return dir
 }
 
-// Histories of real runs keep their verdicts and their pictures. Most of these violations need a race or a server that
-// this tier does not have.
+// Histories of real runs keep their verdicts and their diagrams. Most of these violations need a race, or a server that
+// this test tier lacks.
 func TestRecordedRuns(t *testing.T) {
 	const impossible = "✗ impossible"
 	cases := map[string]struct {
 		code     int
 		violated []string
-		shows    string // on the page
+		shows    string // text expected in the report
 	}{
 		"raft-valid":            {child.Valid, nil, "✓ VALID"},
 		"raft-ack-before-fsync": {child.Invalid, []string{"linear", "monotonic"}, impossible},

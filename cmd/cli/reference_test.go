@@ -112,7 +112,7 @@ func code[S ~string](names ...S) string {
 }
 
 func sentenceOf(about string) string {
-	if strings.HasPrefix(about, "etcd") { // which is never capitalized
+	if strings.HasPrefix(about, "etcd") { // etcd is never capitalized
 		return about + "."
 	}
 	return strings.ToUpper(about[:1]) + about[1:] + "."

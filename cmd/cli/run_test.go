@@ -35,7 +35,7 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, filepath.Base(dir), latest)
 
-	// The same history has the same verdict, offline and again.
+	// Checking the saved history gives the same results as the run.
 	judged, _, _ := strings.Cut(stdout, "VALID")
 	code, again, _ := typed(t, "check", dir)
 	require.Equal(t, child.Valid, code)
@@ -47,7 +47,7 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.FileExists(t, report)
 }
 
-// A violation in a live run goes all the way to the picture. Neither bug needs a race: an isolated node serves stale
+// A violation in a live run is found and drawn in the report. Neither bug needs a race: an isolated node serves stale
 // reads, and most compare-and-sets should fail.
 func TestPlantedBugsAreFound(t *testing.T) {
 	t.Parallel()
@@ -72,7 +72,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// For programs there is one document on standard output, and nothing else.
+// With --format json, standard output is exactly one JSON document.
 func TestRunForPrograms(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -92,7 +92,7 @@ func TestRunForPrograms(t *testing.T) {
 	require.NotContains(t, got.Summary.Command, "--format")
 	require.Contains(t, stderr, "INVALID  raft/register/none seed 1")
 
-	// The index over it is renewed with the report, and by itself.
+	// The index is regenerated along with a report, and on its own.
 	index := filepath.Join(out, "index.html")
 	for _, of := range []string{"", got.Dir, out} {
 		if of != "" {
@@ -106,7 +106,7 @@ func TestRunForPrograms(t *testing.T) {
 	}
 }
 
-// One node is a cluster too: it has nobody to differ from.
+// A single node is a valid cluster, although there is no other node to compare its state with.
 func TestOneNode(t *testing.T) {
 	t.Parallel()
 	// Nothing succeeds during its faults, so the time between them must outlast a restart.
@@ -115,15 +115,14 @@ func TestOneNode(t *testing.T) {
 	require.NotContains(t, stdout, "state")
 }
 
-// A mix of compare-and-sets alone gives its keys something to compare.
+// A mix of only compare-and-sets still initializes its keys, so that some succeed.
 func TestCompareAndSetsAlone(t *testing.T) {
 	t.Parallel()
 	stdout, _ := live(t, child.Valid, short(t, "--mix", "cas=1", "--nemesis", "none", "--time-limit", "3s", "-v")...)
 	require.Regexp(t, `stats +valid +cas [1-9]\d+ ok`, stdout)
 }
 
-// A planted bug that is not found is said, with the command that finds it: by the exit code, in words, and in the
-// index.
+// A missed planted bug shows in the exit code, the summary and the index, along with its reproduction command.
 func TestAMissedBug(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -138,7 +137,7 @@ func TestAMissedBug(t *testing.T) {
 	require.Contains(t, string(page), "the planted bug forget-vote was not found")
 }
 
-// Results that cannot be written are an error, leave no half of a file, and nothing that is not there is named.
+// Failing to write results is an error. It leaves no partial file, and prints no path of a missing one.
 func TestAFullDisk(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -162,7 +161,7 @@ func TestAFullDisk(t *testing.T) {
 	}
 }
 
-// A cluster that never serves is no violation and no pass.
+// A cluster that never serves is a harness error, not a violation or a pass.
 func TestAClusterThatDoesNotServe(t *testing.T) {
 	t.Parallel()
 	code, stdout, stderr := typed(t, short(t, "--target-flag", "election-timeout=1m", "--launch-timeout", "1s")...)

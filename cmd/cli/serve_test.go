@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// The server says where it is, answers there, and ends when it is told to.
+// The server prints its URL, answers there, and stops when its context is canceled.
 func TestServe(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// A violation that needs next to nothing is found with next to nothing.
+// A violation that needs no faults and little load shrinks to a minimal run.
 func TestShrink(t *testing.T) {
 	t.Parallel()
 	code, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile", "fixed", "--bug", "cas-unchecked", "--nemesis", "none", "--time-limit", "4s",

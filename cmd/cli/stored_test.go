@@ -51,7 +51,7 @@ func storedBytes(t *testing.T, path ...string) []byte {
 	return b
 }
 
-// requireWhole fails if a value that was read from a stored document does not encode all of it again.
+// requireWhole fails if re-encoding the decoded value loses any part of the stored document.
 func requireWhole(t *testing.T, stored []byte, read any) {
 	t.Helper()
 	rewritten, err := json.Marshal(read)
@@ -152,7 +152,7 @@ func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 	})
 }
 
-// The command that a run recorded is still accepted, also with the schedule that it left.
+// A run's recorded command is still accepted, also with its recorded schedule.
 func TestStoredRunsCanBeRepeated(t *testing.T) {
 	eachStored(t, "run/*", func(t *testing.T, dir string) {
 		summary, err := reports.ReadSummary(dir)

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// What was mistyped is named, with what was probably meant.
+// The error for a typo suggests the closest valid name.
 func TestSuggestions(t *testing.T) {
 	for want, args := range map[string][]string{
 		`there is no command "rnu"; did you mean run?`:          {"rnu"},

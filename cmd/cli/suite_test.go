@@ -19,7 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// The the built-in suites are runs that sunder knows, and the bugs suite has every bug's hunt.
+// The built-in suites contain only valid runs, and the bugs suite has every bug's reproduction command.
 func TestEmbeddedSuites(t *testing.T) {
 	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "track-record"}, app{Catalogue: Default()}.suiteNames())
 	for _, name := range (app{Catalogue: Default()}).suiteNames() {
@@ -42,8 +42,7 @@ func TestEmbeddedSuites(t *testing.T) {
 	require.ElementsMatch(t, named, planted)
 }
 
-// A suite says what passed and what did not, in all the ways that people and programs look, and a bug that is not found
-// is a failure.
+// A suite reports its outcomes in every output format, and a missed bug counts as a failure.
 func TestSuite(t *testing.T) {
 	t.Setenv("GITHUB_ACTIONS", "true")
 	summary := filepath.Join(t.TempDir(), "summary.md")
@@ -87,12 +86,12 @@ runs:
 	require.FileExists(t, filepath.Join(out, s.Outcomes[0].Dir, "report.html"))
 	require.Contains(t, s.Outcomes[2].Why, "does not serve")
 
-	// It does not write over what it left.
+	// It refuses to overwrite earlier results.
 	code, _, stderr = typed(t, "suite", file, "-o", out)
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, stderr, "already contains a suite")
 
-	// Merged, it is what it was.
+	// Merging a single part preserves its outcomes.
 	merged := filepath.Join(t.TempDir(), "merged")
 	code, stdout, stderr = typed(t, "merge", merged, out)
 	require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
@@ -100,8 +99,7 @@ runs:
 	require.FileExists(t, filepath.Join(merged, s.Outcomes[0].Dir, "report.html"))
 }
 
-// Ctrl-C reaches every process of the terminal's. The run that is under way is judged and reported all the same, and
-// what was found before stands.
+// Ctrl-C signals the whole process group. The current run is still checked and reported, and earlier outcomes are kept.
 func TestAnInterruptedSuite(t *testing.T) {
 	t.Parallel()
 	file := writeFile(t, "mine.yaml", `
@@ -142,7 +140,7 @@ runs:
 	require.FileExists(t, filepath.Join(out, "junit.xml"))
 }
 
-// Two runs that begin at once have a directory each.
+// Runs that start at the same time get separate directories.
 func TestRunDirectories(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "runs", "x")
 	for _, want := range []string{dir, dir + "-2", dir + "-3"} {
@@ -150,7 +148,7 @@ func TestRunDirectories(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, got)
 	}
-	// What cannot be launched leaves no directory.
+	// A run that cannot launch leaves no directory.
 	out := t.TempDir()
 	t.Setenv("DOCKER_HOST", "unix:///nowhere")
 	code, _, _ := typed(t, "run", "--target", "etcd", "--fleet", "docker", "-o", out)
@@ -164,7 +162,7 @@ func TestOneLine(t *testing.T) {
 	require.Equal(t, "x ::error::injected [31m y", console.OneLine("x\n::error::injected\r\n\x1b[31m\u0085y\u2028"))
 }
 
-// What there is no time for is not run, which is no pass.
+// Runs that do not fit the time budget are skipped, and make the suite unknown.
 func TestSuiteBudget(t *testing.T) {
 	t.Setenv("GITHUB_ACTIONS", "")
 	out := filepath.Join(t.TempDir(), "out")

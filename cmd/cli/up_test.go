@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// ran runs a command line in a process of its own, to which something is typed.
+// ran runs a command line in a separate process, with typed as its standard input.
 func ran(t *testing.T, typed string, args ...string) (code int, said string) {
 	cmd := exec.Command(os.Args[0], args...)
 	var out bytes.Buffer
@@ -26,7 +26,7 @@ func ran(t *testing.T, typed string, args ...string) (code int, said string) {
 	return cmd.ProcessState.ExitCode(), out.String()
 }
 
-// What is typed is done, recorded and judged, and can be replayed.
+// Interactive commands are executed and recorded; the run is checked and can be replayed.
 func TestAClusterBrokenByHand(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -49,7 +49,7 @@ func TestAClusterBrokenByHand(t *testing.T) {
 	require.Contains(t, said, "2 faults, all confirmed")
 }
 
-// A mistake that is found while somebody breaks the cluster is the verdict.
+// A violation found during an interactive session determines the verdict.
 func TestAMistakeFoundByHand(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -62,7 +62,7 @@ func TestAMistakeFoundByHand(t *testing.T) {
 	require.Contains(t, said, "had manual faults", "a run without anybody would show nothing")
 }
 
-// A cluster can be held up in the background, and broken from another terminal.
+// A cluster can run in the background and receive faults from another terminal.
 func TestAClusterInTheBackground(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
@@ -81,7 +81,7 @@ func TestAClusterInTheBackground(t *testing.T) {
 		return !strings.Contains(said, "fault 0")
 	}, 10*time.Second, 50*time.Millisecond)
 	code, said = ran(t, "", "down", "--run", dir)
-	require.Contains(t, []int{child.Valid, child.Unknown}, code, said) // it may have been up for too short a time
+	require.Contains(t, []int{child.Valid, child.Unknown}, code, said) // the run may be too short for a verdict
 	require.FileExists(t, lastLine(said))
 	code, said = ran(t, "", "do", "--run", dir, "status")
 	require.Equal(t, child.Usage, code)

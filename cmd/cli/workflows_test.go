@@ -123,7 +123,7 @@ func (r *hostedRunner) upload(s step, to string) {
 	}
 }
 
-// files returns the paths of the files below a directory, one a line, and their total size.
+// files returns the paths of the files below a directory, one per line, and their total size.
 func (r *hostedRunner) files(dir string) (paths string, size int64) {
 	require.NoError(r.t, fs.WalkDir(os.DirFS(r.path(dir)), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -211,7 +211,7 @@ func (r *hostedRunner) night(date, limit string, parts ...reports.Status) (strin
 	return r.try(step{Run: ".github/night shards nights gallery " + limit})
 }
 
-// The index says since when a test case fails. Missing shards are errors.
+// The index shows since when a test case has been failing. Missing shards are errors.
 func TestNightsTogether(t *testing.T) {
 	r := newHostedRunner(t)
 	night := func(date string, parts ...reports.Status) (out, page string) {
@@ -377,8 +377,8 @@ func TestSuiteAction(t *testing.T) {
 	require.NotEqual(t, key, newKey, "a cache entry is never saved twice")
 }
 
-// The night opens one issue for each cell that fails, and comments on the one that is open. What a target says
-// reaches it as text, however much it is.
+// The nightly job opens one issue per failing test case, or comments on the open one. A target's output is treated as
+// plain text, however long it is.
 func TestIssuesOfANight(t *testing.T) {
 	if _, err := exec.LookPath("jq"); err != nil {
 		if os.Getenv("CI") != "" {

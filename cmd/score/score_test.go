@@ -33,7 +33,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestShard(t *testing.T) {
-	cells := Plan([]string{"swarm", "fixed"}, []Cell{{Bug: "a"}}, 20, "raft", 1, 20) // a bug and none take turns
+	cells := Plan([]string{"swarm", "fixed"}, []Cell{{Bug: "a"}}, 20, "raft", 1, 20) // runs with and without the bug alternate
 	first, second := Shard(cells, 2, 1, 2), Shard(cells, 2, 2, 2)
 	require.ElementsMatch(t, cells, slices.Concat(first, second))
 	require.Len(t, first, len(second))
@@ -45,7 +45,7 @@ func TestShard(t *testing.T) {
 	require.Len(t, bugs, 2, "a part has runs of both kinds")
 }
 
-// pretend is a `sunder run` that leaves results as the bug's name says, and exits as it should.
+// pretend is a fake `sunder run` whose results and exit code depend on the bug's name.
 const pretend = `
 while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --bug) bug=$2;; esac; shift; done
 dir=$out/run-$$; mkdir -p $dir
@@ -84,14 +84,14 @@ func TestRun(t *testing.T) {
 	require.Equal(t, "linear", s.Runs[0].Checker)
 	require.Equal(t, 5, ended)
 
-	// A score that is continued makes only what it does not have.
+	// A resumed score makes only the missing runs.
 	saved, err := score.Read(out)
 	require.NoError(t, err)
 	require.Len(t, saved.Runs, 5)
 	require.NoError(t, r.Run(t.Context(), append(cells, Cell{Profile: "swarm", Target: "raft", Bug: "found", Seed: 2}), &saved))
 	require.Equal(t, 7, ended, "the new one, and the one that came to no verdict")
 
-	// Without time, nothing is begun, and nothing forgotten; an interrupted one is continued later.
+	// Without enough budget, no run starts and no result is lost. An interrupted score can be resumed.
 	r.Budget = time.Second
 	require.NoError(t, r.Run(t.Context(), cells, &saved))
 	require.Len(t, saved.Runs, 6)

@@ -27,7 +27,7 @@ func TestSmallerRuns(t *testing.T) {
 	require.Empty(t, smallerRuns(map[string]string{"nemesis": "none", "time-limit": "2s", "nodes": "3", "clients": "1", "keys": "1"}, time.Second))
 }
 
-// Runs that come to no verdict say nothing about what is smaller, and a try that was not made is not counted.
+// Runs without a verdict are not evidence for shrinking, and attempts that were not made are not counted.
 func TestShrinkIsHonest(t *testing.T) {
 	broken := childtest.Shim(t, "echo 'no engine' >&2; exit 255")
 	s := Shrinker{Tries: 3, Need: 2, Out: t.TempDir(), Program: broken, Say: t.Logf}

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What is not there is no copy of nothing.
+// A missing source is an error; an empty one is not.
 func TestCopyTree(t *testing.T) {
 	require.Error(t, copyTree(t.TempDir(), filepath.Join(t.TempDir(), "not-there")))
 	require.NoError(t, copyTree(filepath.Join(t.TempDir(), "new"), t.TempDir()))

@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// What a run came to is what its results say; an exit code alone proves nothing.
+// A run's status comes from its results file. An exit code alone proves nothing.
 func TestRunCell(t *testing.T) {
 	for name, c := range map[string]struct {
 		script  string

@@ -52,7 +52,7 @@ runs:
 	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--workload=register", "--nemesis=mix", "--seed=1", "--bug=stale-read", "--nodes=3", "--time-limit=5s"}, last.Args())
 }
 
-// With `defaults: run`, a cell leaves to `sunder run` what its entry does not choose.
+// With `defaults: run`, settings that an entry omits are left to `sunder run`.
 func TestDefaultsOfARun(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("defaults: run\nruns:\n  - target: etcd\n  - {workload: 'kv,lease', nemesis: kill}"), anything)
 	require.NoError(t, err)
@@ -65,7 +65,7 @@ func TestDefaultsOfARun(t *testing.T) {
 	require.ErrorContains(t, err, `s.yaml:1:11: the only value of defaults is "run"`)
 }
 
-// What is wrong is said with its line and column.
+// Errors are reported with line and column.
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                          "s.yaml: there are no runs",
@@ -98,7 +98,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// Shards are all cells, each once, of about the same size.
+// Shards partition the test cases into parts of about equal size.
 func TestShard(t *testing.T) {
 	var cells []Cell
 	for i := range 10 {

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// program prints, at each line that it reads, its monotonic clock and its time of day in nanoseconds; and it
-// sleeps if the line says for how long.
+// For each input line, program prints its monotonic and wall clocks in nanoseconds. If the line has a duration, it also
+// sleeps for that long.
 const program = `package main
 
 import (
@@ -38,7 +38,7 @@ func main() {
 }
 `
 
-// asked is a program whose clock can be bent.
+// asked is a running program with an adjustable clock.
 type asked struct {
 	t   *testing.T
 	in  *os.File
@@ -58,7 +58,7 @@ func (a asked) ask(sleep string) (mono, wall time.Duration) {
 	return time.Duration(m), time.Duration(w)
 }
 
-// build builds a program with a clock that can be bent, by the Go that runs the test.
+// build compiles a program with an adjustable clock, using the test's own Go toolchain.
 func build(t *testing.T, source string) (path string) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -99,7 +99,7 @@ func start(t *testing.T, path, page string) asked {
 	return asked{t, write, bufio.NewReader(read)}
 }
 
-// reading is what a program's clocks said at some moment between two times of the machine.
+// reading is a program's clock values at some point between two host times.
 type reading struct {
 	mono, wall    time.Duration
 	asked, answer time.Time
@@ -112,10 +112,10 @@ func (a asked) read(sleep string) (r reading) {
 	return r
 }
 
-// requireRate requires that both clocks of a program run at a rate. The machine's times bound what the program can have
-// counted, however late either process runs. It reads until these bounds are within a tenth of each other.
+// requireRate requires that both clocks of a program run at a rate. Host times bound the program's elapsed time,
+// however late either process is scheduled. It keeps reading until the bounds are within 10% of each other.
 func (a asked) requireRate(rate float64) {
-	const slack = float64(time.Millisecond) // the time of day is slewed, and read apart from the monotonic clock
+	const slack = float64(time.Millisecond) // the wall clock is slewed, and read separately from the monotonic clock
 	first := a.read("")
 	for {
 		a.ask("20ms")
@@ -131,14 +131,14 @@ func (a asked) requireRate(rate float64) {
 	}
 }
 
-// requireAhead requires that a program's time of day is d ahead, apart from what a rate has added since it was set.
+// requireAhead requires that a program's wall clock is d ahead, allowing for drift at the given rate.
 func (a asked) requireAhead(d time.Duration, since time.Time, rate float64) {
 	r := a.read("")
 	drift := time.Duration(math.Abs(rate-1)*float64(r.answer.Sub(since))) + time.Millisecond
 	require.WithinRange(a.t, time.Unix(0, int64(r.wall)), r.asked.Add(d-drift), r.answer.Add(d+drift))
 }
 
-// A program's clocks and timers follow its page.
+// A program's clocks and timers follow the settings in its shared page.
 func TestAProgramGoesByItsPage(t *testing.T) {
 	path := build(t, program)
 	page := filepath.Join(t.TempDir(), "page")
@@ -148,7 +148,7 @@ func TestAProgramGoesByItsPage(t *testing.T) {
 		t.Run(fmt.Sprint("started at rate ", s.Rate), func(t *testing.T) {
 			since := time.Now()
 			require.NoError(t, c.Set(s))
-			require.False(t, c.Seen(), "no program is running") // the runtime of one reads the clock at any time
+			require.False(t, c.Seen(), "no program is running") // a running Go program may read the clock at any time
 			started := time.Now()
 			p := start(t, path, page)
 			first := p.read("")
@@ -182,7 +182,7 @@ func TestAProgramGoesByItsPage(t *testing.T) {
 	})
 }
 
-// soaked collects garbage, sleeps in many goroutines, and ends by itself; it panics if a clock goes back.
+// soaked exercises the garbage collector and timers, then exits. It panics if a clock goes backwards.
 const soaked = `package main
 
 import (
@@ -215,7 +215,7 @@ func main() {
 }
 `
 
-// The garbage collector and the scheduler live with a clock that changes all the time.
+// The garbage collector and the scheduler tolerate a constantly changing clock.
 func TestTheRuntimeBearsIt(t *testing.T) {
 	path := build(t, soaked)
 	page := filepath.Join(t.TempDir(), "page")
@@ -241,7 +241,7 @@ func TestTheRuntimeBearsIt(t *testing.T) {
 	}
 }
 
-// A library that is written otherwise is refused, in words that say so.
+// A standard library whose source does not match the patch is rejected with ErrOtherGo.
 func TestAnotherGo(t *testing.T) {
 	root := t.TempDir()
 	_, err := Overlay(root, t.TempDir())

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// serve returns a client of a process, and the server between them.
+// serve serves a process's handler, and returns a client for it and the server.
 func serve(t *testing.T, process http.Handler) (*Client, *httptest.Server) {
 	s := httptest.NewServer(process)
 	t.Cleanup(s.Close)
@@ -50,7 +50,7 @@ func TestNoTrapIsLeftBehind(t *testing.T) {
 	site := p.Add(Point{Name: "7", CanFail: true})
 	c, server := serve(t, p)
 	trap := Trap{After: map[string]time.Duration{}, Fail: true}
-	for i := range 5000 { // more than one read brings
+	for i := range 5000 { // too large for one read
 		trap.After[strconv.Itoa(i)] = 0
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -59,7 +59,7 @@ func TestNoTrapIsLeftBehind(t *testing.T) {
 	cancel()
 	_, err = wait()
 	require.ErrorIs(t, err, ErrNotReached)
-	server.Close() // which waits for the handler
+	server.Close() // waits for the handler
 	require.False(t, site.Reach())
 }
 

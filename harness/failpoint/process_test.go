@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A trap catches one goroutine, at one of its failpoints, and not before the time of that failpoint.
+// A trap catches one goroutine at one of its failpoints, and only after that failpoint's delay.
 func TestTrapCatchesOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := Serve()

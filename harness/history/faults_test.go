@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What is said to act without evidence, or for no time at all, is not confirmed.
+// A fault without evidence, or without any duration, is not confirmed.
 func TestEvidenceOfFaults(t *testing.T) {
 	begin := []string{"-3 note test - " + aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"nodes":["n1"]}}`}
 	for _, evidence := range []string{`{"id":0}`, `{"id":0,"evidence":{}}`, `{"id":0,"evidence":null}`, `{"id":0,"evidence":[]}`} {
@@ -24,7 +24,7 @@ func TestEvidenceOfFaults(t *testing.T) {
 	require.Contains(t, h.Notes().Faults[0].Err, "it was in force for 0s only")
 }
 
-// A fault must be in force for a while, if a short one.
+// A fault must be in force for at least minHeld.
 func TestFaultsMustLast(t *testing.T) {
 	h := told(t, "-3 note test - "+aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"node":"n1"}}`,
 		`-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)
@@ -33,7 +33,7 @@ func TestFaultsMustLast(t *testing.T) {
 	require.Contains(t, h.Notes().Faults[0].Err, "it was in force for 999.999µs only")
 }
 
-// Links are cut before they are seen to lose anything; a process may live on until a fault is in force.
+// A cut acts before its effect is observed, whereas a process may keep running until the fault is in force.
 func TestFaultsActFrom(t *testing.T) {
 	link := []Link{{From: "n1", To: "n2"}}
 	for name, c := range map[string]struct {

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
-// The scanner takes for a value exactly what encoding/json does, except for the cases that it documents.
+// The scanner accepts exactly the values that encoding/json does, except for its documented cases.
 func FuzzValue(f *testing.F) {
 	for _, seed := range []string{
 		`0`, `012`, `-1`, `1.5e3`, `12x`, `null`, `nul`, `truefalse`, `[]`, `{}`, `[}`, `[1,]`, `[[1,2],[]]`, `[1]]`, `{"a"}`,
@@ -77,7 +77,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// What the strict reader takes, encoding/json reads the same way, and it has only fields that are spelled exactly.
+// Any input that Strictly accepts decodes the same with encoding/json, and has exactly spelled field names.
 func FuzzStrictly(f *testing.F) {
 	for _, seed := range []string{
 		`{"term":7,"source":"log"}`, `{"term":7,"term":8}`, `{"Term":7}`, `{"source":"log"}`, `{"term":1.0}`, `null`, `{"term":1}{}`,

@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// ticks is a clock that advances by one millisecond at each look.
+// ticks returns a clock that advances by one millisecond per call.
 func ticks() func() time.Duration {
 	var now time.Duration
 	return func() time.Duration { now += time.Millisecond; return now }
@@ -102,8 +102,7 @@ func TestReadRefuses(t *testing.T) {
 	}
 }
 
-// A killed controller leaves any prefix of its file. Every prefix must read, and only the cut
-// line may be missing.
+// A killed controller may leave any prefix of its file. Every prefix must be readable, losing only the truncated line.
 func TestReadAcceptsEveryPrefix(t *testing.T) {
 	var file bytes.Buffer
 	log := NewLog(&file, ticks())
@@ -124,7 +123,7 @@ func TestReadAcceptsEveryPrefix(t *testing.T) {
 	}
 }
 
-// Processes may have any numbers, though small ones are quicker.
+// Any process number works, although small ones take a faster path.
 func TestProcessesOfAnyNumber(t *testing.T) {
 	var h History
 	for i := range 3000 {
@@ -140,7 +139,7 @@ func TestProcessesOfAnyNumber(t *testing.T) {
 	require.ErrorContains(t, h.Append(Event{Process: 5999, Kind: OK, F: "read"}), "without an open call")
 }
 
-// Operations and nodes are few, whatever the number of keys.
+// The limit on distinct operations and nodes does not apply to keys.
 func TestManyKeys(t *testing.T) {
 	var h History
 	for i := range 70_000 {
@@ -168,7 +167,7 @@ func TestCompressKeepsTheHistory(t *testing.T) {
 	require.Equal(t, "k999", h.Event(999).Key)
 }
 
-// Decoding what encoding/json encodes, and the other way round, gives the same event.
+// The codec and encoding/json each decode the other's output to the same event.
 func TestCodecAgreesWithEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := Event{
@@ -204,7 +203,7 @@ func TestCodecAgreesWithEncodingJSON(t *testing.T) {
 		require.Equal(t, Stamp{generic.Version, generic.Revision, generic.Term}, e.Stamp)
 		require.Equal(t, e.Kind.String(), generic.Kind)
 
-		// What another tool would write: other order, spaces, escapes.
+		// As another tool might write it: with different field order, spacing and escapes.
 		other, err := json.MarshalIndent(map[string]any{
 			"index": e.Index, "at": int64(e.At), "process": e.Process, "kind": e.Kind.String(),
 			"f": e.F, "node": e.Node, "key": e.Key, "value": e.Value, "err": e.Err,
@@ -229,7 +228,7 @@ func FuzzDecode(f *testing.F) {
 		err := decodeAny(line, &r)
 		if decodeOwn(line, &short) {
 			require.NoError(t, err, "the short way takes what the long one does not: %q", line)
-			short.has = r.has // it does not say what it did not meet
+			short.has = r.has // the set of fields present may differ
 			require.Equal(t, r, short)
 		}
 		if err != nil {
@@ -299,7 +298,7 @@ func BenchmarkDecodeEncodingJSON(b *testing.B) {
 	b.ReportMetric(40_000*float64(b.N)/b.Elapsed().Seconds(), "events/s")
 }
 
-// BenchmarkLog writes to a real file, one write a line.
+// BenchmarkLog writes to a real file, with one write call per line.
 func BenchmarkLog(b *testing.B) {
 	f, err := os.Create(filepath.Join(b.TempDir(), "history.jsonl"))
 	require.NoError(b, err)

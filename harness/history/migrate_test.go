@@ -20,7 +20,7 @@ func TestMigrate(t *testing.T) {
 		"crash":                {`{"killed":["n1"]}`, Takes{}, Takes{Killed: n1}},
 		"gremlins":             {`{"bitten":["n1"]}`, Takes{}, Takes{}},
 		"replace-config":       {``, Takes{}, Takes{}},
-		"amnesia":              {``, Takes{Paused: n1}, Takes{Paused: n1}}, // what is recorded counts, not the name
+		"amnesia":              {``, Takes{Paused: n1}, Takes{Paused: n1}}, // the recorded impact overrides the name
 	} {
 		f := Fault{F: name, Took: c.recorded}
 		f.Evidence, f.Took.Down, c.want.Down = json.RawMessage(c.evidence), n1, n1

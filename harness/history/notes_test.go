@@ -13,7 +13,7 @@ import (
 
 const aTest = `{"version":1,"target":"raft","nodes":["n1","n2"],"checkers":["linear"]}`
 
-// told makes a history of notes, written as "process kind f node value", which come a millisecond apart.
+// told builds a history of notes a millisecond apart, each written as "process kind f node value".
 func told(t *testing.T, events ...string) *History {
 	h := &History{}
 	for i, text := range events {
@@ -63,7 +63,7 @@ func TestNotesAreRead(t *testing.T) {
 	require.Equal(t, 10*time.Millisecond, isolate.Healed)
 }
 
-// What cannot be read, or cannot be, is a problem that names the event. Nothing is passed over.
+// A malformed or impossible note is an error that names the event. None is skipped.
 func TestNotesAreReadStrictly(t *testing.T) {
 	begin := []string{"-3 note test - " + aTest, `-3 note phase - "launch"`, `-3 note phase - "load"`}
 	kill := append(begin[:3:3], `-1 invoke kill - {"id":0,"fault":{"nodes":["n1"]}}`)
@@ -164,7 +164,7 @@ func TestNotesAreReadStrictly(t *testing.T) {
 	require.ErrorContains(t, two.Notes().Err(), "event 3: the \"claim\" names no node; and 1 more events")
 }
 
-// A history of clients alone needs no description.
+// A history with only client calls needs no test description.
 func TestPlainHistories(t *testing.T) {
 	h, _, err := Read(bytes.NewReader(sample(10)), "h")
 	require.NoError(t, err)

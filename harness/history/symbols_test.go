@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Strings with the same end, the same length, or more of them than are remembered, keep numbers of their own.
+// Strings get distinct numbers even if they share a suffix or a length, or overflow the cache.
 func TestSymbols(t *testing.T) {
 	var names []string
 	for i := range 3 << recentBits {

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A program is built once, kept by version, and built anew only if that is asked for. Two builds at once do not disturb
-// each other, and one that fails leaves what was there.
+// A program is cached by version and rebuilt only on request. Concurrent builds do not interfere, and a failed build
+// keeps the cached program.
 func TestProgramsAreKept(t *testing.T) {
 	aProxy(t)
 	built, err := exec.Command("go", "env", "GOCACHE").Output()

@@ -35,7 +35,7 @@ func TestClosure(t *testing.T) {
 	require.ErrorContains(t, err, "too many links")
 }
 
-// A program comes with its libraries and what loads them: it runs where nothing else is.
+// The closure includes the shared libraries and the dynamic loader, so the program runs in an empty image.
 func TestClosureOfAProgram(t *testing.T) {
 	ls, err := exec.LookPath("ls")
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Failpoints stand before statements that wait, and where the authors' comments are; nothing else changes.
+// Failpoints are inserted before blocking statements and at the authors' failpoint comments. Nothing else changes.
 func TestWhereFailpointsAre(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {

@@ -37,7 +37,7 @@ replace example.com/other => example.com/other v0.1.0
 	}
 }
 
-// aProxy makes a module proxy of files, with one small program, and lets the go command use nothing else.
+// aProxy creates a file-based module proxy with one small program, and makes it the go command's only source.
 func aProxy(t *testing.T) {
 	src, proxy := t.TempDir(), t.TempDir()
 	at := filepath.Join(proxy, "example.com", "tool", "@v")
@@ -65,7 +65,7 @@ func aProxy(t *testing.T) {
 	})
 }
 
-// A server is built from its module, static, and nothing else is needed.
+// A server is built from its module alone, as a static binary.
 func TestBuild(t *testing.T) {
 	aProxy(t)
 	r := Recipe{Name: "tool", Version: "v1.2.0", Module: "example.com/tool", Package: "example.com/tool"}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A test's program is not sunder, so sunder is built from the source that is here.
+// The test binary is not sunder, so Self builds sunder from this source tree.
 func TestSelf(t *testing.T) {
 	program, digest, err := Self(t.Context(), runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
@@ -23,7 +23,7 @@ func TestSelf(t *testing.T) {
 	require.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o755))
 	require.False(t, runsInScratch(script, runtime.GOARCH))
 
-	t.Chdir(t.TempDir()) // no source is here
+	t.Chdir(t.TempDir()) // outside the source tree
 	_, _, err = Self(t.Context(), runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "build it with CGO_ENABLED=0 go build")
 }

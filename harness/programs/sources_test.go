@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A change of a server's source lies behind its switch. Where the source is another one than the change was written for,
-// nothing is built.
+// An edit of a server's source takes effect only when switched on. If the source does not match the edit, the build
+// fails.
 func TestChangedSource(t *testing.T) {
 	aProxy(t)
 	r := Recipe{

@@ -50,7 +50,7 @@ func TestBuildKeepsTheUsersGoFlags(t *testing.T) {
 			set(t)
 			r := clockedTool
 			r.Clock = false
-			r.Edits = []Edit{{Module: r.Module, File: "main.go", Old: "here", New: "there"}} // so that it is downloaded first
+			r.Edits = []Edit{{Module: r.Module, File: "main.go", Old: "here", New: "there"}} // an edit forces a download first
 			program, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 			require.NoError(t, err)
 			requireContains(t, program, "-tags=chosen")
@@ -94,8 +94,8 @@ func TestBuildWithAToolchainInTheModuleCache(t *testing.T) {
 	requireContains(t, program, clock.Env)
 }
 
-// The stand-in for the go command has a library that the overlay does not fit, and switches to a toolchain in the
-// module cache when it is asked for the known version.
+// The fake go command has a standard library that the overlay does not match, and switches to a toolchain in the module
+// cache when asked for the known version.
 func TestBuildFallsBackToTheKnownGo(t *testing.T) {
 	installed := installedRoot(t)
 	aProxy(t)

@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// play shows a tracker a run in short words, one a line: "100 n1 leads 3" at 100 ms. Faults are "kill", "pause" and
-// "cut", with a number that the words "acts" and "heals" refer to.
+// play feeds a tracker a script with one event per line, such as "100 n1 leads 3" at 100 ms. The faults "kill", "pause"
+// and "cut" have a number, to which "acts" and "heals" refer.
 func play(t *testing.T, script string) *tracker {
 	tracker := newTracker()
 	add := func(at, process int, kind history.Kind, f, node string, value any) {
@@ -40,7 +40,7 @@ func play(t *testing.T, script string) *tracker {
 		switch words[2] {
 		case "leads":
 			add(at, history.Observer, history.Note, history.FClaim, words[1], history.Claim{Term: uint64(n), Source: "log"})
-		case "says": // that it leads, of no term
+		case "says": // reports that it leads, without a term
 			add(at, history.Observer, history.Note, history.FStatus, words[1], history.Status{Role: "leader", Vague: true})
 		case "follows":
 			add(at, history.Observer, history.Note, history.FStatus, words[1], history.Status{Role: "follower", Term: 1})
@@ -80,7 +80,7 @@ func play(t *testing.T, script string) *tracker {
 	return tracker
 }
 
-// Of a system that claims no terms, it is known who leads by what members say, and of one that says nothing it is not.
+// Without terms, leaders are known from members' statuses. Without statuses, they are unknown.
 func TestSituationsWithoutTerms(t *testing.T) {
 	reached := play(t, "1 n1 says leads\n2 n1 writes 7\n3 n2 says leads\n4 0 kill n1\n5 0 acts")
 	require.ElementsMatch(t, []string{"a leader killed with writes in flight", "two nodes that believe they lead"}, reached.reached())
@@ -89,7 +89,7 @@ func TestSituationsWithoutTerms(t *testing.T) {
 	require.False(t, TellsLeaders(silent.result()))
 }
 
-// Each situation is come to by a run that comes to it, and not by one that almost does.
+// Each coverage goal is reached by a matching run, and not by a near miss.
 func TestSituations(t *testing.T) {
 	const isolated = "cut n1>n2 n2>n1 n1>n3 n3>n1"
 	var tested []string
@@ -204,7 +204,7 @@ func TestResult(t *testing.T) {
 	require.Nil(t, Of(&history.History{}))
 }
 
-// reached returns the names of the situations that were reached.
+// reached returns the names of the coverage goals that were reached.
 func (t *tracker) reached() (names []string) {
 	for _, r := range t.reach {
 		if r.Times > 0 {

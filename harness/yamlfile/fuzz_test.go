@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A text is refused with a short message, or else the library can decode it, or refuse it, without a crash.
+// Either Check rejects a text with a short message, or the YAML library handles it without crashing.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range []string{
 		"a: [1, {b: c}]\r\nd: |\n  text\n", "\ufeff%YAML 1.2\n---\na: &x [1]\nb: *x\n<<: {c: !!str 1}\n", "\xff\xfea\x00:\x00",

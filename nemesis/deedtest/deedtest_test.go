@@ -51,7 +51,7 @@ var (
 	}
 )
 
-// Every deed that comes with sunder passes.
+// Every built-in fault action passes the conformance suite.
 func TestAllDeeds(t *testing.T) {
 	for name, kind := range nemesis.Default().Deeds() {
 		d, ok := sample[name]
@@ -60,7 +60,7 @@ func TestAllDeeds(t *testing.T) {
 	}
 }
 
-// Deeds that are wrong are caught, each for what is wrong with it.
+// The suite catches each faulty action, and names its defect.
 func TestWrongDeedsAreCaught(t *testing.T) {
 	right := nemesis.Default().Deeds()["pause"]
 	d := sample["pause"]
@@ -85,14 +85,14 @@ func TestWrongDeedsAreCaught(t *testing.T) {
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"after healing the first of two faults": func(k *harness.DeedKind) { // it does not count who holds it
+		"after healing the first of two faults": func(k *harness.DeedKind) { // it ignores overlapping faults
 			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
 				in.OnHeal(func(ctx context.Context) error { return in.Node("n2").Resume(ctx) })
 				in.Saw("paused", true)
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"the declared impact is {Down:[n3] ": func(k *harness.DeedKind) { // it lies about its effect
+		"the declared impact is {Down:[n3] ": func(k *harness.DeedKind) { // it declares the wrong impact
 			k.Takes = func(d harness.Deed) (history.Takes, error) {
 				if _, err := right.Takes(d); err != nil {
 					return history.Takes{}, err

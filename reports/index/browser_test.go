@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// An index opens like a report.
+// Like a report, the index opens from a file without errors and runs no injected script.
 func TestIndexInABrowser(t *testing.T) {
 	dir := t.TempDir()
 	runIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checkers.Invalid, map[string]string{"target-flag": reportstest.Hostile})

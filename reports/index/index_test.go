@@ -38,7 +38,7 @@ func TestJUnitFitsTheSchema(t *testing.T) {
 	require.NotRegexp(t, `time="[^"]*(e|\.\d{4})`, b.String())
 }
 
-// A reader of JUnit's XML counts what the suite counts; nothing but a pass is one.
+// The JUnit counts match the suite's, and only passed runs count as passes.
 func TestJUnit(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, JUnit(&b, aSuite()))
@@ -58,7 +58,7 @@ func TestJUnit(t *testing.T) {
 	require.Equal(t, reports.Unknown, reports.Suite{}.Worst(), "nothing is no pass")
 }
 
-// What a target says does nothing to a job's summary but stand there, and it never grows too large.
+// A target's text is escaped in the job summary, and the summary's size is bounded.
 func TestMarkdown(t *testing.T) {
 	text := Markdown(aSuite())
 	require.Contains(t, text, "## ❌ nightly: failed")
@@ -78,7 +78,7 @@ func TestMarkdown(t *testing.T) {
 	require.Contains(t, text, "more entries are in the artifacts")
 }
 
-// What a run says is no Markdown: neither a link nor code.
+// A run's text cannot become Markdown, such as a link or code.
 func TestMarkdownOfHostileText(t *testing.T) {
 	text := markdown(`\[click\](https://evil.example) www.evil.example ` + "`code\\` @all #1 <b>\n\n# head")
 	require.Equal(t, `\\\[click\\\](https:`+"\u200b//evil.example) www\u200b.evil.example \\`code\\\\\\` @\u200ball \\#1 &lt;b&gt;  \\# head", text)
@@ -99,12 +99,12 @@ func TestAnnotations(t *testing.T) {
 	require.Contains(t, lines[maxAnnotations+1], "13 more runs did not pass")
 }
 
-// runIn leaves a run in a directory as one that has ended, with its page.
+// runIn writes a finished run and its report to a directory.
 func runIn(t *testing.T, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string) {
 	require.NoError(t, page.Write(reportstest.RunIn(t, dir, name, started, verdict, options), nil))
 }
 
-// An index has a row for each cell and a square for each run, and marks what is new and what changes its mind.
+// The index has a row per test case and a square per run, and marks new failures and changing verdicts.
 func TestIndex(t *testing.T) {
 	dir := t.TempDir()
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
@@ -231,7 +231,7 @@ func TestWhatIsGreen(t *testing.T) {
 		require.Contains(t, string(page), `<header class="invalid">`, name)
 	}
 
-	// A run that is under way is no failure, and neither is an older failure of the same.
+	// A run in progress is not a failure, nor is an older failure of the same test case.
 	dir := good(t)
 	file(t, `{"target":"raft"}`, dir, "20261102", "test.json")
 	runIn(t, dir, "20261031", day.Add(-time.Hour), checkers.Invalid, nil)
@@ -240,8 +240,7 @@ func TestWhatIsGreen(t *testing.T) {
 	require.Equal(t, 1, x.UnderWay)
 	require.False(t, indexOf(t, t.TempDir()).Green(), "nothing is not green")
 
-	// Neither is a suite that is under way, a verdict that was found again with more time, or a part that was missing
-	// in an earlier night.
+	// Nor is a suite in progress, a verdict that was rechecked with more time, or a part missing from an earlier night.
 	dir = good(t)
 	require.NoError(t, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.NotRun}}}.Save(dir))
 	require.True(t, indexOf(t, dir).Green())
@@ -259,7 +258,7 @@ func TestWhatIsGreen(t *testing.T) {
 	require.True(t, indexOf(t, dir).Green())
 }
 
-// An index over suites compares a night with the nights before it: runs of one suite count as one.
+// An index of suites compares each night with earlier ones, counting the runs of one suite together.
 func TestIndexOfSuites(t *testing.T) {
 	dir := t.TempDir()
 	for night, verdicts := range [][]checkers.Verdict{{checkers.Valid, checkers.Valid}, {checkers.Invalid, checkers.Valid}, {checkers.Valid, checkers.Invalid}} {
@@ -288,7 +287,7 @@ func TestIndexOfSuites(t *testing.T) {
 	require.Equal(t, "loss of night 1", x.Lost[0].Name)
 }
 
-// A page that somebody else wrote is not replaced.
+// An index.html that sunder did not write is not replaced.
 func TestAForeignIndexStays(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.IndexFile), []byte("<h1>mine</h1>"), 0o644))

@@ -20,8 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// pale lists texts that stand out from what is behind them by less than WCAG 2.2 demands (1.4.3, level AA), and how
-// many were looked at.
+// pale lists the texts whose contrast is below WCAG 2.2 (1.4.3, level AA), and counts the texts examined.
 const pale = `(() => {
 	const parse = c => { const m = /rgba?\(([\d.]+), ([\d.]+), ([\d.]+)(?:, ([\d.]+))?\)/.exec(c); return m && [+m[1], +m[2], +m[3], m[4] === undefined ? 1 : +m[4]]; };
 	const over = (top, below) => [0, 1, 2].map(i => top[i] * top[3] + below[i] * (1 - top[3])).concat(1);
@@ -68,7 +67,7 @@ func scheme(t testing.TB, p *reportstest.Tab, name string) {
 	require.NoError(t, err)
 }
 
-// All text can be read, by day and by night.
+// All text has enough contrast in both the light and the dark scheme.
 func TestContrastInABrowser(t *testing.T) {
 	dir := t.TempDir()
 	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid} {
@@ -88,7 +87,7 @@ func TestContrastInABrowser(t *testing.T) {
 	}
 }
 
-// What cannot be read is found, or the test above would prove nothing.
+// Control for the test above: the script does detect low contrast.
 func TestPaleTextIsNoticed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "page.html")
 	require.NoError(t, os.WriteFile(path, []byte(`<!doctype html><body style="background:#fff"><p style="color:#777">pale</p><p style="color:#767676">enough</p>
@@ -98,8 +97,7 @@ func TestPaleTextIsNoticed(t *testing.T) {
 	require.Len(t, got.Bad, 4, got.Bad)
 }
 
-// Everything that can be used with a mouse can be reached by Tab, in the order in which it stands, and shows that it
-// has been reached.
+// Every interactive element is reachable with Tab, in document order, and has a visible focus outline.
 func TestKeyboardInABrowser(t *testing.T) {
 	p := reportstest.Open(t, pageOf(t, reportstest.AViolation(t, "k", "2", "n2")))
 	var reached []string

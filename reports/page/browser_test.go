@@ -20,7 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// What a page does wrong is seen here, or the tests below would prove nothing.
+// Control for the tests below: page errors and network requests are detected.
 func TestABrokenPageIsNoticed(t *testing.T) {
 	for what, page := range map[string]string{
 		"an exception": `<script>setTimeout(() => { throw new Error('x') }); </script>`, "a console error": `<script>console.error('x')</script>`,
@@ -53,8 +53,7 @@ func pageOf(t testing.TB, h *history.History, only ...string) string {
 	return "file://" + filepath.Join(dir, reports.HTMLFile)
 }
 
-// A report opens from a file without a complaint and without asking for anything, and what a target said stays
-// text, whatever the verdict.
+// For any verdict, a report opens from a file without errors or requests, and a target's output stays text.
 func TestReportsInABrowser(t *testing.T) {
 	valid := reportstest.NewBuilder(t)
 	valid.Op(0, "write", "n1", "k", "1", "1", history.OK)
@@ -77,7 +76,7 @@ func TestReportsInABrowser(t *testing.T) {
 	}
 }
 
-// The picture of the run zooms by keys, by dragging, and by its address.
+// The timeline can be zoomed with keys, by dragging, and through the URL fragment.
 func TestZoomInABrowser(t *testing.T) {
 	url := pageOf(t, reportstest.AViolation(t, "k", "2", "n2"))
 	p := reportstest.Open(t, url+"#t=0.050-0.150")
@@ -107,7 +106,7 @@ func TestZoomInABrowser(t *testing.T) {
 	require.Regexp(t, `^#t=0\.0\d\d-0\.1\d\d$`, reportstest.Eval[string](t, p, drag))
 	require.Contains(t, reportstest.Eval[string](t, p, `document.querySelector('#zoom output').textContent`), "ok/s")
 
-	// A link to a moment shows it.
+	// A link to a point in time zooms to it.
 	require.NoError(t, chromedp.Do(p.Context, chromedp.Click(chromedp.CSS(`.violation a[href^="#t="]`))))
 	require.Regexp(t, `^#t=0\.000-`, reportstest.Eval[string](t, p, `location.hash`))
 
@@ -127,7 +126,7 @@ func TestZoomInABrowser(t *testing.T) {
 // BenchmarkInteractive opens the report of a million operations, and zooms into it.
 func BenchmarkInteractive(b *testing.B) {
 	url := pageOf(b, aLongRun(b))
-	p := reportstest.Open(b, url) // and the browser is warm
+	p := reportstest.Open(b, url) // warms up the browser
 	var opened, zoomed float64
 	for b.Loop() {
 		require.NoError(b, chromedp.Do(p.Context, chromedp.Navigate("about:blank"), chromedp.Navigate(url)))

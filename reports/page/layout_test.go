@@ -18,8 +18,8 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// misplaced lists what does not fit: a page that is wider than the window, texts of a picture that lie over one another
-// by more than a pixel, and those that leave it; and how many texts were looked at.
+// misplaced lists layout defects: a page wider than the window, and SVG texts that overlap by more than a pixel or
+// leave their picture. It also counts the texts examined.
 const misplaced = `(() => {
 	const bad = []; let seen = 0;
 	const wide = document.documentElement.scrollWidth - innerWidth;
@@ -45,7 +45,7 @@ const misplaced = `(() => {
 	return { bad, seen };
 })()`
 
-// as shows a page in a window of a width, or on paper.
+// as sets a page's window width, media type and colour scheme.
 func as(t *testing.T, p *reportstest.Tab, width int64, media, scheme string) {
 	_, err := chromedp.Call(p.Context, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: 1000, DeviceScaleFactor: 1})
 	require.NoError(t, err)
@@ -55,7 +55,7 @@ func as(t *testing.T, p *reportstest.Tab, width int64, media, scheme string) {
 	require.NoError(t, err)
 }
 
-// Everything has its place on a phone, on screens of all widths, and on paper.
+// The layout has no defects on a phone, on screens of any width, or in print.
 func TestLayoutInABrowser(t *testing.T) {
 	dir := t.TempDir()
 	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid} {
@@ -77,12 +77,12 @@ func TestLayoutInABrowser(t *testing.T) {
 				require.Empty(t, reportstest.Eval[contrast](t, p, misplaced).Bad, "%s, %d px, %s", name, width, scheme)
 			}
 		}
-		as(t, p, 718, "print", "light") // A4 with margins of 1 cm, at 96 dots an inch
+		as(t, p, 718, "print", "light") // A4 with 1 cm margins at 96 dpi
 		require.Empty(t, reportstest.Eval[contrast](t, p, misplaced).Bad, "%s, on paper", name)
 	}
 }
 
-// What has no place is found, or the test above would prove nothing.
+// Control for the test above: the script does detect layout defects.
 func TestMisplacedTextIsNoticed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "page.html")
 	require.NoError(t, os.WriteFile(path, []byte(`<!doctype html><body style="margin:0"><svg width="200" height="40"><text x="5" y="15">one text</text><text x="20" y="17">another</text>

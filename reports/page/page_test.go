@@ -42,7 +42,7 @@ func render(t testing.TB, h *history.History, trouble string) string {
 	return string(page)
 }
 
-// The page of a fixed history is fixed. Look at it in a browser before you -update it.
+// Compares the page of a fixed history with a golden file. Look at it in a browser before you -update it.
 func TestTheViolationIsDrawn(t *testing.T) {
 	page := render(t, reportstest.AViolation(t, "k", "2", "n2"), "")
 	golden := filepath.Join("testdata", "violation.html")
@@ -52,7 +52,7 @@ func TestTheViolationIsDrawn(t *testing.T) {
 	}
 	want, err := os.ReadFile(golden)
 	require.NoError(t, err)
-	if string(want) != page { // not by require: the two pages would be printed
+	if string(want) != page { // require would print both pages
 		t.Errorf("the page differs from %s", golden)
 	}
 	for _, needed := range []string{
@@ -64,7 +64,7 @@ func TestTheViolationIsDrawn(t *testing.T) {
 	}
 }
 
-// What a target says is data: it stays text, whatever it is.
+// A target's output is escaped, and never changes the page's structure.
 func TestHostileTextStaysText(t *testing.T) {
 	for _, evil := range []string{
 		`</script><script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `</style><style>*{display:none}`,
@@ -76,8 +76,7 @@ func TestHostileTextStaysText(t *testing.T) {
 	}
 }
 
-// parts returns the elements and attributes of a page, in order, as a browser finds them. Places and
-// sizes may differ; what there is may not.
+// parts returns the elements and attributes of a page in order, ignoring positions and sizes.
 func parts(t *testing.T, page string) []string {
 	var list []string
 	for z := html.NewTokenizer(strings.NewReader(page)); ; {
@@ -116,7 +115,7 @@ func TestEveryVerdictHasItsPage(t *testing.T) {
 	require.Contains(t, render(t, &b.History, "out of paper"), "The run ended early: out of paper")
 }
 
-// An attachment that nobody knows how to draw is shown, and one that is broken changes no verdict.
+// An attachment of an unknown kind is shown raw, and a malformed one does not change the verdict.
 func TestUnknownAttachments(t *testing.T) {
 	dir := t.TempDir()
 	run := reports.Run{Dir: dir, History: &history.History{}, Results: []checkers.Result{{
@@ -131,7 +130,7 @@ func TestUnknownAttachments(t *testing.T) {
 	require.Contains(t, string(page), "so it is")
 }
 
-// A node that ended by itself is shown with what it wrote last.
+// An unexpected exit is shown with the node's last output.
 func TestExitsAreShown(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	b.Note(history.Controller, history.FTest, "", history.Test{Version: 1, Nodes: []string{"n1"}, Nemesis: "none", Checkers: []string{"progress"}, Started: time.Date(2026, 11, 22, 1, 0, 0, 0, time.UTC)})
@@ -244,7 +243,7 @@ func aLongRun(b *testing.B) *history.History {
 	return &build.History
 }
 
-// BenchmarkWrite renders a million operations, judged.
+// BenchmarkWrite renders the report of a million operations.
 func BenchmarkWrite(b *testing.B) {
 	h := aLongRun(b)
 	results, err := checkers.Default().Run(b.Context(), h, checkers.ForHistory(h), checkers.Defaults())
@@ -258,7 +257,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// A fault is told by whom it hit and what it took, of old runs by what was recorded.
+// A fault is described by its nodes and its impact, or for old runs by the fields that they recorded.
 func TestFaultsInWords(t *testing.T) {
 	links := []history.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
 	of := func(fault string, takes *history.Takes) string {
@@ -275,7 +274,7 @@ func TestFaultsInWords(t *testing.T) {
 	require.Equal(t, "nodes n1", of(`{"nodes":["n1"]}`, nil))
 }
 
-// Which nodes are near each other is said, and drawn: a line between sites, and the number of each.
+// Sites are listed and drawn, each with its number and a separating line.
 func TestSites(t *testing.T) {
 	p := Page{}
 	require.Empty(t, p.Sites())
@@ -295,7 +294,7 @@ func TestSites(t *testing.T) {
 	require.Equal(t, []string{"Leader of term", "n1", "site 1", "n2", "n3", "site 2"}, texts)
 }
 
-// On the run's own axis stand the violation that is told, and the snapshots that nodes installed.
+// The run's timeline marks the explained violation and the snapshots that nodes installed.
 func TestMarksOfTheRun(t *testing.T) {
 	h := reportstest.AViolation(t, "k", "2", "n2")
 	for _, node := range []string{"n2", "nobody"} {

@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
-// The review says what was observed: who was cut off and answered all the same, and how long things took.
+// The review reports observations, such as isolated nodes that still answered, and durations.
 func TestReview(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	test := history.Test{Version: 1, Checkers: []string{"linear"}, Nodes: []string{"n1", "n2", "n3", "n4"}, Timing: &history.Timing{Heartbeat: 4 * time.Millisecond, Election: 10 * time.Millisecond}}
@@ -55,7 +55,7 @@ func TestReview(t *testing.T) {
 	require.Equal(t, 3, looks, "an even number of nodes, no room for a broadcast, and the minority that answered:\n%s", all)
 }
 
-// reviewed is what a review says, question by question, of a run of three nodes in which n1 leads at first.
+// reviewed returns the review's answers by question, for a run of up to three nodes in which n1 leads at first.
 func reviewed(t *testing.T, nodes int, run func(b *reportstest.Builder)) map[string]answer {
 	b := reportstest.NewBuilder(t)
 	test := history.Test{Version: 1, Checkers: []string{"linear"}, Nodes: []string{"n1", "n2", "n3"}[:nodes]}
@@ -83,7 +83,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 	links := `"links":[{"from":"n1","to":"n2"},{"from":"n2","to":"n1"},{"from":"n1","to":"n3"},{"from":"n3","to":"n1"}]`
 	served := func(b *reportstest.Builder) { b.Op(0, "write", "n1", "k", "1", "1", history.OK); b.Heal(0) }
 
-	a := reviewed(t, 3, func(b *reportstest.Builder) { // some packets are no cut
+	a := reviewed(t, 3, func(b *reportstest.Builder) { // packet loss is not a cut
 		b.Fault(0, "loss", `{"nodes":["n1"],"share":0.1,`+links+`}`, history.OK, "")
 		served(b)
 	})
@@ -92,7 +92,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 	require.Contains(t, a[askFollowers].Answer, "0 succeeded")
 	require.Equal(t, answer{Question: askSurvival, Look: true, Answer: "1 write acknowledged. There were no final reads, so the last writes were not checked."}, a[askSurvival])
 
-	a = reviewed(t, 3, func(b *reportstest.Builder) { // a fault that did not act
+	a = reviewed(t, 3, func(b *reportstest.Builder) { // a fault that had no effect
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.Info, "they were all down already")
 		served(b)
 	})
@@ -105,7 +105,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 	})
 	require.Contains(t, a[askDetection].Answer, "1 fault hit the leader, and no new leader was elected before the heal.")
 
-	a = reviewed(t, 2, func(b *reportstest.Builder) { // without a quorum nobody can win
+	a = reviewed(t, 2, func(b *reportstest.Builder) { // no election without a quorum
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.OK, "")
 		served(b)
 	})
@@ -113,7 +113,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 	require.NotContains(t, reviewed(t, 1, served1), askFollowers, "a node alone follows nobody")
 }
 
-// What is read at the end is compared by the checker that a workload has, and a lock has nothing to read.
+// Each workload's own checker verifies the final reads. A lock workload has none.
 func TestSurvivalByWorkload(t *testing.T) {
 	for checker, f := range map[string]string{"linear": "read", "kv": "range", "set": "read", "cycles": "txn", "mutex": ""} {
 		b := reportstest.NewBuilder(t)
@@ -138,7 +138,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 
 func served1(b *reportstest.Builder) { b.Op(0, "write", "n1", "k", "1", "1", history.OK) }
 
-// A target that cannot tell its term says that it leads, but not which term.
+// A status without an exact term does not start a leader's term on the timeline.
 func TestVagueStatusesBeginNoReign(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
@@ -151,7 +151,7 @@ func TestVagueStatusesBeginNoReign(t *testing.T) {
 	}, reigns(&b.History))
 }
 
-// Logs are put in the order of their own times, around a moment, and stay text.
+// Log lines around a point in time are sorted by their own timestamps, and escaped.
 func TestNodeLogs(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "logs"), 0o755))
@@ -187,7 +187,7 @@ goroutine 1 [running]:
 	require.Len(t, lines, maxLogLines)
 	require.Equal(t, maxLogLines+5, left)
 
-	// Of much, the beginning and the end are shown, and the rest is counted.
+	// For a long excerpt, the beginning and the end are shown, and the rest is counted.
 	many.Reset()
 	for i := range 8000 {
 		fmt.Fprintf(&many, "2026-11-22T01:00:%09.6fZ line %d\n", 3+float64(i)*2/8000, i)
@@ -201,7 +201,7 @@ goroutine 1 [running]:
 	require.Contains(t, lines[maxLogLines-1].Text, "line 7999")
 }
 
-// Between the lines of logs stands what nodes answered, where it is news.
+// A node's status appears between the log lines only when it changes.
 func TestAnswers(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	for range 3 {
@@ -214,7 +214,7 @@ func TestAnswers(t *testing.T) {
 	require.Empty(t, answers(&b.History, 0, 5*ms))
 }
 
-// The time of a line is the one that it says is its time; another one neither moves the line nor ends the log.
+// A line's time comes from its timestamp field. Other dates neither move the line nor end the excerpt.
 func TestTimesOfLogs(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "logs"), 0o755))

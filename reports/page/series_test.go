@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// A report leads to the runs of the same before and after it, and to the last that was as it should be.
+// A report links to the previous and next runs of the same test case, and to its last pass.
 func TestReportsLeadToOthers(t *testing.T) {
 	dir := t.TempDir()
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
@@ -39,7 +39,7 @@ func TestReportsLeadToOthers(t *testing.T) {
 	}, links("20261102"))
 }
 
-// runIn leaves a run in a directory as one that has ended, with its page.
+// runIn writes a finished run and its report to a directory.
 func runIn(t *testing.T, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string) {
 	require.NoError(t, Write(reportstest.RunIn(t, dir, name, started, verdict, options), nil))
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// The page shows the holder that did not know, whom it did not know of, and what became of its writes: that whose
-// writes were accepted before all others.
+// The page shows the stale holder, the holder that it overlapped, and the outcome of its writes. Holders whose stale
+// writes were accepted come first.
 func TestTenuresAreDrawn(t *testing.T) {
 	at := func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 	held := func(process int, lock string, token uint64, from, until int, how checkers.Ending) checkers.Tenure {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-// aScore is one of two profiles: the second finds less, and takes a right system for a wrong one.
+// aScore returns a score of two profiles. The second finds fewer bugs and raises a false alarm.
 func aScore() Score {
 	s := Score{Schema: 1, Started: time.Unix(1_800_000_000, 0).UTC(), Limit: time.Minute, Profiles: []string{"swarm", "fixed"}}
 	for seed := range uint64(10) {
@@ -57,7 +57,7 @@ func TestRowsAndTotals(t *testing.T) {
 	require.Less(t, c.Mean1, c.Mean2)
 }
 
-// What a former score found and this one does not, by more than chance explains, is lost.
+// A bug counts as lost if it is found significantly less often than in the earlier score.
 func TestLost(t *testing.T) {
 	before, now := aScore(), Score{Profiles: []string{"swarm"}}
 	for seed := range uint64(4) {
@@ -107,7 +107,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// No runs are no evidence: the page must not say "0 false alarms" or "0 % found" of them.
+// Without runs, the page must not claim "0 false alarms" or "0 % found".
 func TestPageSaysWhatWasNotMeasured(t *testing.T) {
 	for name, c := range map[string]struct {
 		without func(Run) bool

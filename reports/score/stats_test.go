@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The figures are those of textbooks, or worked out by hand.
+// The expected values come from textbooks or from separate calculation.
 func TestWilson(t *testing.T) {
 	for _, c := range []struct {
 		hits, of  int
@@ -36,7 +36,7 @@ func TestQuantile(t *testing.T) {
 	require.Equal(t, 2*time.Second, quantile(runs("ffff", 1, 2, 3, 4), 0.5))
 	require.Equal(t, 4*time.Second, quantile(runs("ffff", 1, 2, 3, 4), 0.9))
 	require.Zero(t, quantile(runs("fmmm", 1, 60, 60, 60), 0.5), "too few have found it")
-	// One that was ended early says nothing of the time after it: 1 of 3, then 1 of the 1 that is left.
+	// A censored run says nothing about later times: 1 of 3 is found, then 1 of the remaining 1.
 	require.Equal(t, 9*time.Second, quantile(runs("fmf", 1, 5, 9), 0.5))
 	require.Zero(t, quantile(nil, 0.5))
 }
@@ -48,7 +48,7 @@ func TestMcNemar(t *testing.T) {
 	require.InDelta(t, 0.0215, mcnemar(1, 9), 0.0001)
 }
 
-// The lady tasting tea (Fisher 1935): 3 of 4 cups and 1 of 4 are met by chance in 17 of 70 cases.
+// The lady tasting tea (Fisher 1935): 3 of 4 against 1 of 4, or better, occurs by chance in 17 of 70 cases.
 func TestFisher(t *testing.T) {
 	require.InDelta(t, 17.0/70, fisher(1, 4, 3, 4), 1e-9)
 	require.InDelta(t, 1.0/28, fisher(0, 2, 6, 6), 1e-9, "0 of 2 after 6 of 6 is hardly chance")

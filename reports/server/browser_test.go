@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// Served, a report is what it is from disk, and a log that looks like a page is none.
+// A served report works as it does from disk, and a log that contains HTML is not rendered.
 func TestServedInABrowser(t *testing.T) {
 	run := filepath.Join(t.TempDir(), "run")
 	require.NoError(t, os.MkdirAll(filepath.Join(run, "logs"), 0o755))
@@ -32,7 +32,7 @@ func TestServedInABrowser(t *testing.T) {
 	handler, err := Server{Dir: filepath.Dir(run), Interval: 10 * time.Millisecond}.Handler()
 	require.NoError(t, err)
 	server := httptest.NewServer(handler)
-	defer func() { server.CloseClientConnections(); server.Close() }() // the stream of what is under way has no end
+	defer func() { server.CloseClientConnections(); server.Close() }() // the live stream never ends
 	url := server.URL + "/" + filepath.Base(run) + "/"
 	p := reportstest.Open(t, url+"report.html#t=0.050-0.150")
 	require.Equal(t, "0.05 s", reportstest.Eval[string](t, p, `document.querySelector('svg[data-to] text.tick[text-anchor=middle]').textContent`))
@@ -48,8 +48,7 @@ func TestServedInABrowser(t *testing.T) {
 	require.Equal(t, "no run is in progress", reportstest.Eval[string](t, p, `document.getElementById('live').textContent`))
 }
 
-// The page shows who leads, and who only believes it; what is clicked is asked for; and nothing that a node says is
-// markup.
+// The interactive page shows the leader and stale leaders, turns clicks into commands, and escapes node output.
 func TestThePageOfHands(t *testing.T) {
 	hands, url := handled(t)
 	p := reportstest.Open(t, url+"/hands/run#token=secret")

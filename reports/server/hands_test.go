@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// fakeHands are those of a cluster that somebody made up.
+// fakeHands is the manual control of a fake cluster.
 type fakeHands struct {
 	mu    sync.Mutex
 	state string
@@ -44,7 +44,7 @@ func (f *fakeHands) did() string {
 	return strings.Join(f.lines, "\n")
 }
 
-// handled serves a cluster of three nodes, of which n1 is a leader of old, and says what breaks pages.
+// handled serves a cluster of three nodes, with n1 as a stale leader and with hostile text in its state.
 func handled(t *testing.T) (hands *fakeHands, url string) {
 	hostile, err := json.Marshal(reportstest.Hostile)
 	require.NoError(t, err)
@@ -65,7 +65,7 @@ func handled(t *testing.T) (hands *fakeHands, url string) {
 	return hands, server.URL
 }
 
-// Only who has the token breaks anything, and only in a run of this directory.
+// Injecting a fault needs the token, and works only for runs in the served directory.
 func TestWhoMayBreak(t *testing.T) {
 	hands, url := handled(t)
 	do := func(path, token, host string) int {

@@ -52,7 +52,7 @@ func serve(t *testing.T) (dir string, get func(path string) (int, string)) {
 	}
 }
 
-// The index is written anew when somebody looks, reports are as on disk, and no path leads out.
+// The index is generated per request, reports are served from disk, and no path escapes the directory.
 func TestServer(t *testing.T) {
 	dir, get := serve(t)
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(dir), "secret"), []byte("secret"), 0o644))
@@ -73,7 +73,7 @@ func TestServer(t *testing.T) {
 	}
 }
 
-// What a target wrote runs no script as ours may, whatever it looks like; sunder's own files are what they are.
+// Files that a target wrote cannot run scripts, whatever their names. sunder's own files keep their content types.
 func TestServedFilesAreHarmless(t *testing.T) {
 	dir, _ := serve(t)
 	run := filepath.Join(dir, "20261101-a")
@@ -102,7 +102,7 @@ func TestServedFilesAreHarmless(t *testing.T) {
 	}
 }
 
-// An archive holds the files of a run, whatever else lies there.
+// An archive contains only a run's regular files.
 func TestArchivesOfOddRuns(t *testing.T) {
 	dir, get := serve(t)
 	run := filepath.Join(dir, "20261101-a")
@@ -116,7 +116,7 @@ func TestArchivesOfOddRuns(t *testing.T) {
 	code, _ = get("/api/runs/%2e/zip")
 	require.Equal(t, http.StatusNotFound, code, "that is all runs")
 
-	// A pipe is no history, and nobody waits for what it will say.
+	// A named pipe is not opened as a history, which would block.
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "pipe"), 0o755))
 	require.NoError(t, syscall.Mkfifo(filepath.Join(dir, "pipe", "history.jsonl"), 0o644))
 	code, _ = get("/api/runs/pipe/events")
@@ -124,7 +124,7 @@ func TestArchivesOfOddRuns(t *testing.T) {
 	require.Empty(t, Server{Dir: dir}.underWay(t.Context(), map[string]*progress{}))
 }
 
-// Whoever has an index.html of their own keeps it: what is served is made for whoever asks.
+// The served index is generated in memory, and a user's own index.html is left alone.
 func TestTheServerWritesNothing(t *testing.T) {
 	dir, get := serve(t)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.IndexFile), []byte("mine"), 0o644))
@@ -135,7 +135,7 @@ func TestTheServerWritesNothing(t *testing.T) {
 	require.Equal(t, "mine", string(page))
 }
 
-// A page from elsewhere cannot read the runs by giving our address a name of its own.
+// Only loopback Host headers are accepted, which prevents DNS rebinding.
 func TestServerAnswersToLoopbackOnly(t *testing.T) {
 	handler, err := Server{Dir: t.TempDir()}.Handler()
 	require.NoError(t, err)
@@ -176,7 +176,7 @@ func TestServerQueries(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, code)
 }
 
-// What a run comes to is sent while it goes on, and no more once it has ended.
+// A run's status is streamed while it is in progress, and not after it ends.
 func TestServerLive(t *testing.T) {
 	dir := t.TempDir()
 	handler, err := Server{Dir: dir, Interval: time.Millisecond}.Handler()

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// requireFromProof checks what holds of every story.
+// requireFromProof checks the invariants of every story.
 func requireFromProof(t *testing.T, h *history.History, results []checkers.Result, s *Story) {
 	t.Helper()
 	result := results[slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == s.Checker })]

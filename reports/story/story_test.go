@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// run is a history that is put together; times are milliseconds.
+// run builds a history. Times are in milliseconds.
 type run struct {
 	t      *testing.T
 	events []timed
@@ -47,7 +47,7 @@ func (r *run) status(at int, node, role string, term uint64) *run {
 	return r.note(at, history.Observer, history.FStatus, node, history.Status{Role: role, Term: term})
 }
 
-// call is a call by a process of the same number as its node.
+// call adds a call by the process with the same number as its node.
 func (r *run) call(node, f, key string, from, to int, kind history.Kind, asked, answered string) *run {
 	var process int
 	_, err := fmt.Sscanf(node[1:], "%d", &process)
@@ -62,7 +62,7 @@ func (r *run) call(node, f, key string, from, to int, kind history.Kind, asked, 
 	return r
 }
 
-// at is the revision that the last answer is from.
+// at sets the revision of the last answer.
 func (r *run) at(revision uint64) *run {
 	r.events[len(r.events)-1].Stamp.Revision = revision
 	return r
@@ -76,7 +76,7 @@ func (r *run) read(node string, from, to int, value string) *run {
 	return r.call(node, "read", "k", from, to, history.OK, "", value)
 }
 
-// breaks is a fault of a time.
+// breaks adds a fault that lasts for an interval.
 func (r *run) breaks(family string, from, to int, takes history.Takes) *run {
 	event := func(at int, kind history.Kind, f string, v history.FaultEvent) {
 		text, err := json.Marshal(v)
@@ -132,7 +132,7 @@ func cut(node string) (takes history.Takes) {
 	return takes
 }
 
-// The gallery has a story of each class, as checkers find them.
+// The gallery has a story for each class of violation, from real checker results.
 func TestGallery(t *testing.T) {
 	r := func() *run { return &run{t: t} }
 	var text strings.Builder
@@ -240,24 +240,24 @@ func TestGallery(t *testing.T) {
 				claim(400, "n2", 2).write("n3", 500, 510, "2").read("n1", 600, 610, "1"),
 		},
 		{StaleRead, "linear", r().write("n1", 10, 20, "1").read("n2", 30, 40, "null").read("n3", 45, 50, "1")},
-		{ // two writes at the same time, of which the second came last
+		{ // two concurrent writes, of which the second took effect last
 			StaleRead, "linear", r().write("n1", 10, 40, "1").write("n2", 20, 40, "2").read("n2", 50, 60, "2").read("n1", 70, 80, "1"),
 		},
 		{StaleRead, "linear", r().write("n1", 10, 100, "1").read("n2", 30, 40, "1").read("n3", 45, 50, "null")},
-		{ // two reads at the same time that found different values, with no write about
+		{ // two concurrent reads return different values while no write is in progress
 			StaleRead, "linear", r().call("n1", "write", "k", 10, 100, history.OK, "1", "1").call("n2", "write", "k", 11, 101, history.OK, "2", "2").
 				read("n1", 120, 150, "1").read("n2", 130, 140, "2"),
 		},
-		{ // one node is behind, and what it does not know was replaced since: nothing is lost
+		{ // one node lags, and the write that it missed was since overwritten, so nothing is lost
 			StaleRead, "linear", r().write("n1", 10, 20, "1").write("n2", 30, 40, "2").read("n3", 50, 60, "1").
 				write("n2", 70, 80, "3").read("n2", 90, 95, "3").read("n3", 96, 99, "1"),
 		},
-		{ // of a value that was written twice, nobody knows which of the two was found
+		{ // the value was written twice, so it is unknown which write was read
 			NotLinearizable, "linear", r().call("n1", "write", "k", 10, 20, history.OK, "0", "0").
 				call("n2", "cas", "k", 30, 40, history.OK, "[0,1]", "").call("n1", "write", "k", 50, 60, history.OK, "0", "0").
 				call("n1", "write", "k", 70, 80, history.OK, "5", "5").call("n3", "cas", "k", 90, 95, history.OK, "[0,3]", ""),
 		},
-		{ // who finds it is neither of the two that did it
+		{ // the reader is neither of the two writers
 			LostUpdate, "linear", r().write("n1", 10, 20, "1").call("n2", "cas", "k", 30, 60, history.OK, "[1,2]", "").
 				call("n3", "cas", "k", 50, 55, history.OK, "[1,3]", "").read("n1", 52, 58, "2"),
 		},
@@ -295,7 +295,8 @@ func TestGallery(t *testing.T) {
 	require.Equal(t, string(want), text.String())
 }
 
-// Of several violations the worst is told, and of a checker that nobody knows here its sentence; of none, nothing.
+// The story is about the worst violation. An unknown checker contributes its own sentence, and a valid run has no
+// story.
 func TestTheWorstIsTold(t *testing.T) {
 	r := (&run{t: t}).claim(10, "n1", 1).write("n1", 10, 20, "1").read("n2", 30, 40, "null").claim(1300, "n3", 1)
 	h := r.history([]string{"linear", "leader"})
@@ -314,14 +315,14 @@ func TestTheWorstIsTold(t *testing.T) {
 	require.Equal(t, "No recovery: the cluster does not recover: n1 has no leader.", dead.Headline)
 	slow := Of(h, []checkers.Result{{Checker: "recovery", Verdict: checkers.Invalid, Why: "the first call succeeded 12 s after the last heal"}})
 	require.Contains(t, slow.Facts[len(slow.Facts)-1].Text, "The violation was seen at ")
-	// What results say of another history breaks nothing.
+	// Results that belong to another history do not cause a panic.
 	odd := checkers.Result{Checker: "linear", Verdict: checkers.Invalid, Why: "odd", Attach: []checkers.Attachment{
 		{Kind: checkers.KindTimeline, Data: json.RawMessage(`{"key":"k","ops":[{"index":9999,"culprit":true}]}`)},
 	}}
 	require.Equal(t, NotLinearizable, Of(h, []checkers.Result{odd}).Class)
 }
 
-// The guide shows a story of the gallery, as it is.
+// The guide quotes a story of the gallery verbatim.
 func TestTheGuideShowsAStory(t *testing.T) {
 	gallery, err := os.ReadFile(filepath.Join("testdata", "gallery.txt"))
 	require.NoError(t, err)
@@ -333,7 +334,7 @@ func TestTheGuideShowsAStory(t *testing.T) {
 	require.Contains(t, string(gallery), "Stale read: "+shown)
 }
 
-// Where no fault can have had to do with a violation, that is said.
+// The story says when no fault can have contributed to the violation.
 func TestACalmViolation(t *testing.T) {
 	for healed, calm := range map[int]bool{100: true, 2000: false} {
 		h := (&run{t: t}).breaks("pause", 50, healed, history.Takes{Down: []string{"n3"}}).

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == Command {
 		set := flag.NewFlagSet(Command, flag.ExitOnError)
 		c, rules := member.Options(set), declare(set)
-		_ = set.Parse(os.Args[2:]) // it exits
+		_ = set.Parse(os.Args[2:]) // exits on error
 		begin, err := Begin(*rules)
 		if err == nil {
 			err = c.Serve(context.Background(), begin, os.Stderr)

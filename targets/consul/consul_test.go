@@ -59,9 +59,9 @@ type aNode struct {
 func (n aNode) Name() string       { return "n1" }
 func (n aNode) Addr(string) string { return n.addr }
 
-// script is a server that answers from a list, and remembers what it was asked.
+// script is a server that answers from a list and records the requests.
 type script struct {
-	answers []string // code, X-Consul-Index and body, by spaces
+	answers []string // code, X-Consul-Index and body, separated by spaces
 	asked   []string
 }
 
@@ -112,7 +112,7 @@ func TestTheClient(t *testing.T) {
 	}, s.asked, "each call is made once")
 }
 
-// What a read that may be stale says of the value is no observation of it.
+// A possibly stale read does not prove a compare-and-set mismatch.
 func TestStaleReadsProveNoMismatch(t *testing.T) {
 	for consistency, query := range map[Consistency]string{Stale: "?stale", Default: ""} {
 		s, c := client(t, consistency, "200 9 "+held)
@@ -123,7 +123,7 @@ func TestStaleReadsProveNoMismatch(t *testing.T) {
 	}
 }
 
-// A 404 that is not Consul's own says nothing of a key.
+// A 404 without Consul's index header does not mean that the key is absent.
 func TestNotFoundNeedsAnIndex(t *testing.T) {
 	_, c := client(t, Consistent, "404 0 no such page")
 	_, _, err := c.Read(t.Context(), "k")
@@ -233,7 +233,7 @@ func TestNewRefuses(t *testing.T) {
 	require.NotEmpty(t, Recipe("v1.16.4").Licence)
 }
 
-// Flags that may change the timing of elections make it unknown.
+// Timing is unknown if a flag may have changed it.
 func TestTiming(t *testing.T) {
 	for flag, known := range map[string]bool{"-log-level=trace": true, "-hcl=performance { raft_multiplier = 5 }": false, "-config-file=x.hcl": false} {
 		target, err := New(DefaultVersion, "", []string{flag})

@@ -16,11 +16,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// What the server says of sessions, and of the key that they hold, is the outcome: only where it says that it did
-// nothing is that proved.
+// A lease call's outcome follows from the server's answers about the session and its key. It is a definite failure only
+// if the server says that it did nothing.
 func TestLeasesOfSessions(t *testing.T) {
 	type step struct {
-		method string // that is tried: "grant", "keep", "revoke"
+		method string // "grant", "keep" or "revoke"
 		says   map[string]string
 		proof  bool
 		reason string

@@ -17,8 +17,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// lockServer is as much of Consul as a lock takes. What is under the key is what was acquired, or, if somebody else is
-// said to have it, another value.
+// lockServer fakes the part of Consul that a lock needs. The key holds the acquired value, or another one if stolen is
+// set.
 type lockServer struct {
 	mu       sync.Mutex
 	value    string
@@ -54,7 +54,7 @@ func (s *lockServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// The token of a lock is read after it was acquired. By then it may be another holder's, which is none of ours.
+// The token is read after the lock is acquired. If another client holds the lock by then, its token must not be used.
 func TestTheTokenIsOurs(t *testing.T) {
 	for _, stolen := range []bool{false, true} {
 		s := &lockServer{stolen: stolen}

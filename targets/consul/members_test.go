@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A server is removed by its address, once; it counts when it has a vote.
+// A server is removed by address, only once, and counts as a member when it is a voter.
 func TestMembers(t *testing.T) {
 	known := []peer{{"a", "10.0.0.1:7001", true}, {"b", "10.0.0.2:7001", true}}
 	var deleted []string

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Each status means what the description says, and no other proves anything.
+// Each HTTP status has the meaning that the description gives it. Any other status is indeterminate.
 func TestWhatAnswersProve(t *testing.T) {
 	var code int
 	var answer, asked string
@@ -21,7 +21,7 @@ func TestWhatAnswersProve(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		asked = fmt.Sprint(r.Method, " ", r.URL.EscapedPath(), " ", string(body))
 		if code == http.StatusTemporaryRedirect {
-			w.Header().Set("Location", "http://192.0.2.1/") // which nobody must call
+			w.Header().Set("Location", "http://192.0.2.1/") // must not be followed
 		}
 		w.WriteHeader(code)
 		_, _ = io.WriteString(w, answer)

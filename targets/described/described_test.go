@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// whole is a description in which nothing is wrong; a test spoils one line of it.
+// whole is a valid description, of which tests break one line at a time.
 const whole = `name: db
 program: sh
 arguments: ["-c", "{{.Node}} {{.Self.Addr \"client\"}}"]
@@ -105,7 +105,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
-// What a description says is what a system is taken for, and its name is that of the file if it has none.
+// A catalogue entry reflects its description, and its name defaults to the file's.
 func TestEntries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.yml")
 	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(whole, "name: db\n", "", 1)), 0o644))
@@ -117,7 +117,7 @@ func TestEntries(t *testing.T) {
 	require.ErrorContains(t, err, "has not been checked")
 }
 
-// A system that relies on one leader at a time is held to it, if anybody tells who leads.
+// single_leader enables its check, and needs a status or a driver to learn who leads.
 func TestSingleLeader(t *testing.T) {
 	const text = "program: sh\nread: {method: GET, path: /}\nwrite: {method: PUT, path: /}\nsingle_leader: true\n"
 	_, err := Parse("x/db.yaml", []byte(text))
@@ -129,7 +129,7 @@ func TestSingleLeader(t *testing.T) {
 	require.Equal(t, []string{"leader:single"}, target.(harness.Judged).Checkers())
 }
 
-// Templates may count on some members: that is no mistake of the file, and of a run only if there are fewer.
+// A template may assume a minimum number of members. The file is valid, and only smaller clusters are rejected.
 func TestSizes(t *testing.T) {
 	d, err := Parse("x/db.yaml", []byte(strings.Replace(whole, "{{.Node}}", "{{(index .Members 3).Node}}", 1)))
 	require.NoError(t, err)

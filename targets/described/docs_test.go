@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The page has the example as it is, and a word on each field.
+// The page quotes the example verbatim and documents every field.
 func TestThePageIsCurrent(t *testing.T) {
 	text, err := os.ReadFile("../../docs/bring-your-own.md")
 	require.NoError(t, err)
@@ -27,7 +27,7 @@ func TestThePageIsCurrent(t *testing.T) {
 	}
 }
 
-// The file that the tutorial has describes the store that it is about.
+// The tutorial's target file matches the example store.
 func TestTheTutorialsFile(t *testing.T) {
 	bin := t.TempDir() // the files must name a program that exists; it is not run
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "python3"), nil, 0o755))

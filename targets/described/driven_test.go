@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// What is wrong with a driver is said before anybody calls, and soon: a member that listens is there.
+// A broken driver is reported promptly, before any client call, once the member listens.
 func TestBrokenDrivers(t *testing.T) {
 	member, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// play is what the driver of these tests does: it answers each key with what the key says, but for the underscores.
+// play is the test driver. It answers a call with the text of its key, with underscores replaced.
 func play(mode string) {
 	switch mode {
 	case "broken":
@@ -74,7 +74,7 @@ func clientOf(t *testing.T, target *Target) *driven {
 	return c.(*driven)
 }
 
-// Each answer of a driver means what the protocol says, and none but a fail proves anything.
+// Each driver answer has the meaning that the protocol gives it. Only "fail" proves that a call had no effect.
 func TestWhatDriversProve(t *testing.T) {
 	target := driverOf(t, "play")
 	require.Contains(t, target.Can(), harness.CAS)

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
-// The examples of the documentation are targets, too: of systems that cannot compare and set.
+// The documentation's examples pass the conformance suite, as targets without compare-and-set.
 func TestTheExamplesInPython(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		if os.Getenv("CI") == "true" {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whatever form a store sends its values in, a client finds what was written, and nothing where nothing was.
+// normalize recovers the written value from a store's encoding, and maps empty answers to nil.
 func TestFound(t *testing.T) {
 	for text, want := range map[string]string{
 		"7": "7", "7\r\n": "7", `"7"`: "7", `"7"` + "\n": "7", "7.0": "7", `"7.00"`: "7", "-7": "-7",

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads/holder"
 )
 
-// TestMain knows nothing of the workload's companions.
+// Locks work under go test even though TestMain does not serve the workload's companions.
 func TestLocksUnderGoTest(t *testing.T) {
 	options := workloads.DefaultTenures()
 	options.Recipe, options.Holders, options.Names, options.TTL = holder.Lease, 2, 1, time.Second

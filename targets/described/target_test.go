@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// raftAsDescribed is the built-in Raft, which this program is too.
+// raftAsDescribed returns the built-in Raft as a described target, with this test binary as its program.
 func raftAsDescribed(t *testing.T, replace ...string) harness.Target {
 	text, err := os.ReadFile("testdata/raft.yaml")
 	require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestTarget(t *testing.T) {
 	}})
 }
 
-// A target is what its members tell: nobody waits for what they do not say.
+// A target offers only what its description says its members report, so the harness waits for nothing else.
 func TestWhatMembersTell(t *testing.T) {
 	place := harness.Placement{Node: "n2", DataDir: "/data", Seed: 7}
 	for _, name := range harness.NodeNames(2) {
@@ -80,7 +80,7 @@ func TestWhatMembersTell(t *testing.T) {
 	require.Nil(t, all.(harness.Needer).Needs())
 }
 
-// A status of the leader alone is enough for a cluster to serve.
+// A status with only the leader's name is enough to tell that a cluster serves.
 func TestTheLeastStatus(t *testing.T) {
 	target := raftAsDescribed(t, "  role: role\n  term: term\n", "", "  exact: true\n", "")
 	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
@@ -88,7 +88,7 @@ func TestTheLeastStatus(t *testing.T) {
 	}})
 }
 
-// What a member says of itself is data: it is taken for a node's name or a role only if it looks like one.
+// A status is untrusted: node names and roles are accepted only if they are well-formed.
 func TestWhatAStatusMaySay(t *testing.T) {
 	var answer string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
@@ -139,7 +139,7 @@ func TestPlacesInAnswers(t *testing.T) {
 	require.ErrorContains(t, err, "more than one")
 }
 
-// node is one at an address.
+// node is a node with a fixed address.
 type node struct {
 	harness.Node
 	addr string

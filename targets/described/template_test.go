@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// One template may come to several arguments.
+// One template may expand to several arguments.
 func TestNextArguments(t *testing.T) {
 	d, err := Parse("x/db.yaml", []byte("program: sh\nread: {method: GET, path: /}\nwrite: {method: PUT, path: /}\n"+
 		`arguments: [a, "", "{{range .Members}}{{next}}--peer={{.Number}}{{end}}", "{{range .Others}}{{.Node}}{{end}}", "{{.Addrs \"peer\"}}"]`))

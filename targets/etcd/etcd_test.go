@@ -75,7 +75,7 @@ type aNode struct {
 func (n aNode) Name() string       { return "n1" }
 func (n aNode) Addr(string) string { return n.addr }
 
-// The proof of what was refused is made of words of the gRPC library: this sees that it still says them.
+// Detecting a refused connection depends on gRPC's error text. This test fails if that text changes.
 func TestARefusedConnectionIsAProof(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -88,7 +88,7 @@ func TestARefusedConnectionIsAProof(t *testing.T) {
 	require.ErrorIs(t, err, harness.ErrNotApplied)
 }
 
-// A request that was taken by something that then hangs up may have been served. And it comes once.
+// A request may have been served if the connection breaks after it was sent. It must not be retried.
 func TestABrokenConnectionIsNoProof(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -100,8 +100,7 @@ func TestABrokenConnectionIsNoProof(t *testing.T) {
 			if err != nil {
 				return
 			}
-			// The preface and settings of HTTP/2, so that the client sends its request, of which we
-			// read a part and are gone.
+			// Send HTTP/2 settings so that the client sends its request, then read part of it and hang up.
 			_, _ = conn.Write([]byte{0, 0, 0, 4, 0, 0, 0, 0, 0})
 			_ = conn.SetReadDeadline(time.Now().Add(time.Second))
 			seen := ""
@@ -216,7 +215,7 @@ func TestNamesAreLearned(t *testing.T) {
 	require.Equal(t, "n2", target.name(1, "n1", 2))
 }
 
-// What the members are told is what is said of them.
+// Timing reflects the flags that the members get.
 func TestTiming(t *testing.T) {
 	target, err := New("v3.6.16", false, nil)
 	require.NoError(t, err)
@@ -252,7 +251,7 @@ func TestAlarms(t *testing.T) {
 	}
 }
 
-// The checker kv reports a compaction that nobody asked for, unless the run has a caveat.
+// The kv checker reports an unrequested compaction, unless the run has a caveat.
 func TestCaveatOfTheEnvironment(t *testing.T) {
 	t.Setenv("ETCD_CONFIG_FILE", "")
 	t.Setenv("ETCD_AUTO_COMPACTION_RETENTION", "")

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// hashing is a member whose store had keys up to some revision, and was compacted up to another.
+// hashing is a fake member whose store has been empty since some revision.
 type hashing struct {
 	etcdserverpb.UnimplementedMaintenanceServer
 	etcdserverpb.UnimplementedKVServer
@@ -41,7 +41,7 @@ func (m *hashing) Range(_ context.Context, q *etcdserverpb.RangeRequest) (*etcds
 	return &etcdserverpb.RangeResponse{Count: 2}, nil
 }
 
-// Two members whose last key is deleted have the same state, however far each has come with removing what was compacted.
+// Members with empty stores have equal hashes, however far each has got with compaction.
 func TestTheHashOfAnEmptyStore(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Where nobody answers, a lock is given up when its time is over, although the client's own cleaning up has no limit.
+// With no server, acquiring a lock gives up at its deadline, although the etcd client's own cleanup has no timeout.
 func TestALockOfNobody(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)
@@ -26,5 +26,5 @@ func TestALockOfNobody(t *testing.T) {
 		require.Error(t, err)
 		require.Nil(t, held)
 	}
-	_ = l.Close(t.Context()) // nothing is there to be told
+	_ = l.Close(t.Context()) // there is no server to notify
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// registry is what a cluster knows of its members, as etcd's API tells it.
+// registry fakes etcd's membership API.
 type registry struct {
 	etcdserverpb.UnimplementedClusterServer
 	members []*etcdserverpb.Member
-	behind  int // for how many promotions a learner is behind
+	behind  int // number of promotions to refuse because the learner lags
 }
 
 func (r *registry) MemberList(
@@ -64,7 +64,7 @@ func (r *registry) MemberPromote(
 	return &etcdserverpb.MemberPromoteResponse{}, nil
 }
 
-// A member is removed, added as a learner and promoted by its address, and asking twice changes nothing.
+// Removing, adding as a learner and promoting work by address, and are idempotent.
 func TestMembers(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -102,7 +102,7 @@ func TestMembers(t *testing.T) {
 	require.Error(t, target.RemoveMember(ctx, asked, n2))
 }
 
-// One that joins is told so, and who the others are by then.
+// A joining member is started with the existing cluster's state and current members.
 func TestSpecOfAMemberThatJoins(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)

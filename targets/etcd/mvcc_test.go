@@ -64,7 +64,7 @@ func TestCancelWatch(t *testing.T) {
 	}
 }
 
-// A watch of many changes ends by itself, and what it was sent is whole: a history has no endless lines.
+// A busy watch ends after a bounded number of events, without gaps, so that history lines stay bounded.
 func TestWatchesEnd(t *testing.T) {
 	seen := &mvcc.Watched{}
 	(&Client{}).follow(t.Context(), &endless{}, &etcdserverpb.WatchResponse{Created: true}, mvcc.Watch{}, seen, time.Now())

@@ -147,7 +147,7 @@ func TestKVGeneratesTheWholeAPI(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		call := w.Next(r, turn)
 		if strings.Contains(string(call.Value), `"slow"`) {
-			cancel() // so that it does not take its time
+			cancel() // so that the call returns immediately
 		}
 		_, _ = w.Invoke(ctx, client, call) // only the requests matter
 		cancel()

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// Which answers prove that nothing has happened, and which leave it open.
+// Pins which answers prove that a call had no effect, and which are indeterminate.
 func TestWhatAnswersProve(t *testing.T) {
 	for name, c := range map[string]struct {
 		code   int

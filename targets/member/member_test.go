@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// echo is a core whose members ask the next one for what they are asked, which answers with how often it was asked.
+// echo is a core that forwards each request to the next member, which answers with its request count.
 type echo struct {
 	id, next string
 	Asked    int
@@ -69,7 +69,7 @@ func freeAddr(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// A core that runs for real: its messages arrive, clients are answered as it says, and what it remembers is on disk.
+// Serve delivers a core's messages, relays its answers to clients, and persists its state.
 func TestServe(t *testing.T) {
 	peers := map[string]string{"n1": freeAddr(t), "n2": freeAddr(t)}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -122,7 +122,7 @@ func TestServe(t *testing.T) {
 	require.NoError(t, err)
 	require.Nil(t, remembered)
 
-	require.NoError(t, os.RemoveAll(dirs["n2"])) // it cannot remember, so it must not answer, and ends
+	require.NoError(t, os.RemoveAll(dirs["n2"])) // unable to persist, it must exit without answering
 	_, err = c.Write(ctx, "x", string(OK))
 	require.Error(t, err)
 	require.NotErrorIs(t, err, harness.ErrNotApplied)
@@ -143,7 +143,7 @@ func TestServeNowhere(t *testing.T) {
 	require.Error(t, err)
 }
 
-// The same seed does the same; what is cut off, lost or down does not arrive.
+// The simulated network is deterministic. Messages that are cut off, lost or sent to a stopped member do not arrive.
 func TestNetwork(t *testing.T) {
 	begin := func(id string, remembered json.RawMessage) Core {
 		e := &echo{id: id, next: map[string]string{"n1": "n2", "n2": "n1"}[id]}

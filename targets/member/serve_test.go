@@ -8,8 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A request that its client has given up by the time that its turn comes is not made: whoever has much to do would do
-// nothing else.
+// A request that its client has already abandoned is dropped. Otherwise an overloaded member would do no useful work.
 func TestWhatNobodyWaitsFor(t *testing.T) {
 	core := &echo{id: "n1"}
 	m := &running{ctx: t.Context(), core: core, events: make(chan func() Effects), waiting: map[uint64]chan Answer{}}
@@ -27,7 +26,7 @@ func TestWhatNobodyWaitsFor(t *testing.T) {
 	require.Empty(t, m.waiting)
 }
 
-// What comes at once is put on disk at once, in its order; each election is said.
+// Queued events are persisted as one batch, in order, and every election is logged.
 func TestMoreAtOnce(t *testing.T) {
 	m := &running{events: make(chan func() Effects, 3)}
 	say := func(to string, leads uint64) {

@@ -40,7 +40,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	require.ErrorContains(t, err, "--sync often: use always, or an interval such as 2m")
 }
 
-// Servers are told of each other, and to sync only if that was asked for.
+// The configuration lists the peers, and sets sync_interval only on request.
 func TestConfig(t *testing.T) {
 	place := harness.Placement{Node: "n2", DataDir: "/data/n2"}
 	for _, name := range harness.NodeNames(3) {
@@ -59,7 +59,7 @@ func TestConfig(t *testing.T) {
 	require.Contains(t, (&Target{}).Spec(place).Files[configFile], `store_dir: "/jörg's \"data\"\\new/jetstream"`)
 }
 
-// monitored is a server of which there is but the monitor.
+// monitored is a node with only a monitoring port.
 type monitored struct {
 	harness.Node
 	addr string
@@ -74,7 +74,7 @@ func (m monitored) Addr(port string) string {
 	return m.addr
 }
 
-// The leader is known by its name, whoever is asked.
+// Every server reports the leader by its node name.
 func TestStatus(t *testing.T) {
 	answer := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == Command {
 		set := flag.NewFlagSet(Command, flag.ExitOnError)
 		c, decrees := member.Options(set), declare(set)
-		_ = set.Parse(os.Args[2:]) // it exits
+		_ = set.Parse(os.Args[2:]) // exits on error
 		if err := serve(c, *decrees); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)

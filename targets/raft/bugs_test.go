@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/sim"
 )
 
-// Every bug that the code has a switch for is in the list, and the list has no other.
+// Bugs lists exactly the bugs for which the code has a switch.
 func TestTheListOfBugsIsWhole(t *testing.T) {
 	var listed []string
 	for _, b := range Bugs() {
@@ -32,7 +32,7 @@ func switches(t *testing.T, dirs ...string) (names []string) {
 		for _, file := range files {
 			f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 			require.NoError(t, err)
-			ast.Inspect(f, func(n ast.Node) bool { // X Bug = "name", of which type it is in core or elsewhere
+			ast.Inspect(f, func(n ast.Node) bool { // matches X Bug = "name" and X core.Bug = "name"
 				v, ok := n.(*ast.ValueSpec)
 				if !ok || len(v.Values) != 1 {
 					return true
@@ -51,15 +51,15 @@ func switches(t *testing.T, dirs ...string) (names []string) {
 	return names
 }
 
-// rarely are the bugs that show in one of some thousands of seeds only, with one after which they do. If the simulation
-// changes, another one is to be looked for.
+// rarely maps each bug that shows once in thousands of seeds to a seed from which to search. Changing the simulation
+// requires finding a new one.
 var rarely = map[string]uint64{"change-not-rolled-back": 3200}
 
-// played are those that did not show in 20,000 seeds: package core plays what brings them out (TestTheMistakeOf2015).
+// played lists the bugs that did not show in 20,000 seeds. Package core scripts them instead (TestTheMistakeOf2015).
 var played = []string{string(core.ChangeBeforeNoop)}
 
-// The simulation catches what breaks a property of the protocol, by a property that it can be expected to break; what
-// it has no switch for, only clients can see.
+// The simulation catches each bug in the core through one of the properties that it is declared to break. Only clients
+// can see the bugs outside the core.
 func TestTheSimulationCatchesThem(t *testing.T) {
 	inCore := switches(t, "core")
 	for _, b := range Bugs() {
@@ -75,7 +75,7 @@ func TestTheSimulationCatchesThem(t *testing.T) {
 			require.NotEmpty(t, b.Breaks)
 			nodes := 5
 			if b.Layer == "members" {
-				nodes = 4 // of as many, two changes can leave majorities with nobody in common
+				nodes = 4 // with four nodes, two changes can create disjoint majorities
 			}
 			for s := rarely[b.Name] + 1; s <= rarely[b.Name]+3000; s++ {
 				if v := sim.Run(s, sim.Options{Nodes: nodes, Bugs: core.Bugs{core.Bug(b.Name): true}}); v != nil {
@@ -88,7 +88,7 @@ func TestTheSimulationCatchesThem(t *testing.T) {
 	}
 }
 
-// The zoo is large enough to say something, and a third of it is not looked at while defaults are chosen.
+// There are enough planted bugs for a meaningful score, and a third of them are held out when tuning defaults.
 func TestTheZoo(t *testing.T) {
 	heldOut, seen, layers := 0, 0, map[string]int{}
 	for _, b := range Bugs() {

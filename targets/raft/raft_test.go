@@ -44,7 +44,7 @@ func TestOptionsOfNodes(t *testing.T) {
 	require.Equal(t, "20ms", target.Timing().Heartbeat.String())
 }
 
-// aNode is one at an address.
+// aNode is a node with a fixed address.
 type aNode struct {
 	harness.Node
 	addr string
@@ -52,7 +52,7 @@ type aNode struct {
 
 func (n aNode) Addr(string) string { return n.addr }
 
-// Leadership is handed over by asking; which answers prove that nothing was begun.
+// MoveLeader requests a transfer. A 409 proves that none was started.
 func TestMoveLeader(t *testing.T) {
 	target, err := raft.New(nil)
 	require.NoError(t, err)

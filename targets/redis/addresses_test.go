@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// scripted listens on loopback and answers each command by the reply of which the key is a prefix of it.
+// scripted listens on loopback and answers each command with the reply whose key is a prefix of it.
 func scripted(t *testing.T, replies map[string]string) string {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -75,7 +75,7 @@ func (forwarded) Name() string              { return "n1" }
 func (n forwarded) Addr(port string) string { return n.addrs[port] }
 
 func TestClientsReachAPrimaryBehindForwardedPorts(t *testing.T) {
-	// What the member announces leads to a server that refuses every command.
+	// The address that the member announces leads to a server that refuses every command.
 	host, port, err := net.SplitHostPort(scripted(t, nil))
 	require.NoError(t, err)
 	_, sentinelPort, err := net.SplitHostPort(scripted(t, nil))

@@ -56,7 +56,7 @@ func TestWhichErrorsAreProofs(t *testing.T) {
 	}
 }
 
-// What a member is configured with, it is configured with once: later, the files have what it learned.
+// A member's configuration is written only once, because Redis later stores its own state in those files.
 func TestConfigure(t *testing.T) {
 	m := &Member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.2:7001,127.0.0.1:7001,127.0.0.3:7001", dir: t.TempDir()}
 	require.NoError(t, m.configure())

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// memory is a client of a key in memory, with mistakes.
+// memory is an in-memory lease client with optional planted bugs.
 type memory struct {
 	mu    sync.Mutex
 	value uint64
@@ -76,7 +76,7 @@ func (m *memory) Revoke(_ context.Context, _ string, value uint64) error {
 	return nil
 }
 
-// The suite says of leases that are wrong what is wrong with them.
+// The suite names the bug of each faulty lease implementation.
 func TestLeases(t *testing.T) {
 	for want, m := range map[string]*memory{
 		"":                                      {},

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// The built-in Raft passes, and the suite says of a target that is wrong what is wrong with it.
+// The built-in Raft passes, and the suite names the bug of each faulty target.
 func TestTheSuite(t *testing.T) {
 	for want, spoil := range map[string]func(w *wrong){
 		"":                                           func(*wrong) {},
@@ -49,7 +49,7 @@ func TestTheSuite(t *testing.T) {
 	}
 }
 
-// wrong is the built-in Raft with a mistake.
+// wrong is the built-in Raft with a planted bug.
 type wrong struct {
 	*raft.Target
 	ports                         []string
@@ -112,7 +112,7 @@ type closing struct {
 	harness.Client
 }
 
-// doubtful takes every error for a maybe.
+// doubtful turns every error into an indeterminate one.
 type doubtful struct{ workloads.KV }
 
 func (d doubtful) Write(ctx context.Context, key, value string) (history.Stamp, error) {
@@ -130,7 +130,7 @@ func (b blind) CompareAndSet(ctx context.Context, key, _, value string) (history
 	return b.Write(ctx, key, value)
 }
 
-// forgetful acknowledges what it does not write.
+// forgetful acknowledges writes without making them.
 type forgetful struct{ workloads.KV }
 
 func (f forgetful) Write(ctx context.Context, key, value string) (history.Stamp, error) {
@@ -138,7 +138,7 @@ func (f forgetful) Write(ctx context.Context, key, value string) (history.Stamp,
 	return at, err
 }
 
-// liar found another value than there was.
+// liar reports a wrong value in a mismatch.
 type liar struct{ workloads.KV }
 
 func (l liar) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {

@@ -32,7 +32,7 @@ func TestWhichErrorsAreProofs(t *testing.T) {
 	}
 }
 
-// The client library hears of all servers, and then that all were tried in vain.
+// The client library gets the servers in order, and then learns that all have been tried.
 func TestServersInOrder(t *testing.T) {
 	o := &inOrder{servers: []string{"a", "b"}}
 	require.NoError(t, o.Init([]string{"b", "a"}), "as the library shuffles them")
@@ -64,7 +64,7 @@ func TestACallThatIsGivenUp(t *testing.T) {
 		_, err := within(ctx, func() (int, error) { return <-answer, nil })
 		require.ErrorIs(t, err, context.Canceled)
 		require.NotErrorIs(t, classify(err), harness.ErrNotApplied)
-		answer <- 1 // it ends all the same
+		answer <- 1 // the abandoned call still finishes
 	})
 }
 
@@ -81,7 +81,8 @@ func TestKeysAsPaths(t *testing.T) {
 	require.Equal(t, "/a%2Fb", path("a/b"))
 }
 
-// A server that takes connections and never answers, as one that is paused, is sent no call: there is no session yet.
+// No call is sent to a server that accepts connections but never answers, like a paused one, because there is no
+// session yet.
 func TestACallBeforeThereIsASession(t *testing.T) {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -22,14 +22,15 @@ func TestNextLower(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, next)
 	}
-	// The library begins a new session by itself: whose node is gone has the lock no more, even if no other node is there.
+	// The library silently starts a new session. A client whose node is gone does not hold the lock, even if no other
+	// node exists.
 	_, err := nextLower(nil, node("0000000001"))
 	require.ErrorContains(t, err, "the session ended while it waited")
 	_, err = nextLower(append(all, "lock-x"), node("0000000003"))
 	require.ErrorContains(t, err, `node "lock-x" has no number`)
 }
 
-// A holder that is disconnected holds nothing more, and nobody comes to hold something by what it saw before.
+// A disconnected holder loses its locks, and cannot acquire one based on what it saw before the disconnection.
 func TestDisconnected(t *testing.T) {
 	for _, end := range []zk.State{zk.StateDisconnected, zk.StateExpired} {
 		l := &locker{held: map[*tenure]bool{}}

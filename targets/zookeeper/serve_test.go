@@ -76,7 +76,7 @@ func TestMissing(t *testing.T) {
 	require.Equal(t, "/conf:"+home+"/lib/*", found.classPath, "as in the official image")
 }
 
-// The archives that an archive names come along, as far as they are there.
+// JARs that a JAR's manifest names are included if they exist.
 func TestFilesOfAClassPath(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
@@ -103,7 +103,7 @@ func TestFilesOfAClassPath(t *testing.T) {
 	}, files)
 }
 
-// A server that ends is an error, also if it ends as if all were well.
+// A server's exit is an error, even with status 0.
 func TestAServerThatEnds(t *testing.T) {
 	bin, home := t.TempDir(), t.TempDir()
 	t.Setenv("PATH", bin)

@@ -42,7 +42,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	require.NoError(t, made.(*Target).Fits(2))
 }
 
-// The lines are those of ZooKeeper 3.8.0 as Debian has it, and as the archive of the project logs.
+// The lines come from Debian's ZooKeeper 3.8.0 and from the upstream distribution.
 func TestWhatServersLog(t *testing.T) {
 	target := &Target{}
 	for line, want := range map[string]uint64{
@@ -74,7 +74,7 @@ func TestWhatServersLog(t *testing.T) {
 	require.ElementsMatch(t, []string{history.ToldSendsSnapshot, history.ToldInstalledSnapshot}, target.Tells())
 }
 
-// answering is a node whose server gives one answer to whatever it is asked.
+// answering is a node whose server gives the same answer to every request.
 type answering struct {
 	harness.Node
 	name, addr string
@@ -102,7 +102,7 @@ func answers(t *testing.T, name, text string) harness.Node {
 	return answering{name: name, addr: l.Addr().String()}
 }
 
-// A follower names nobody; whom it follows is known once it has done something in a leader's epoch.
+// A follower does not name its leader. The leader is inferred once the follower's zxid is in that leader's epoch.
 func TestStatus(t *testing.T) {
 	target, err := New("", nil)
 	require.NoError(t, err)

@@ -52,7 +52,7 @@ type full struct{}
 
 func (full) Write([]byte) (int, error) { return 0, errors.New("the disk is full") }
 
-// What cannot be told is not done.
+// A write that cannot be logged is not applied.
 func TestAWriteThatIsNotToldOfIsNotMade(t *testing.T) {
 	g := New(true, full{})
 	require.Error(t, g.Write(Write{Process: 1, Lock: "a", Token: 5}))

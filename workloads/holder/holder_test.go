@@ -19,7 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/workloads/guard"
 )
 
-// fakeLocker gives a lock to whoever asks, with tokens that grow, until it is told to refuse.
+// fakeLocker grants every request, with increasing tokens, unless refuse is set.
 type fakeLocker struct {
 	token  *uint64
 	refuse *bool
@@ -116,7 +116,7 @@ func TestHolder(t *testing.T) {
 	require.Empty(t, h.out.String(), "what was given up is not lost")
 }
 
-// A holder that was told that it holds it no more does not write, says when it was told, and begins anew.
+// A holder that learns it has lost the lock stops writing, logs when it learned that, and starts a new session.
 func TestAHolderThatIsTold(t *testing.T) {
 	h := newHolding(t)
 	require.Equal(t, Done, h.do(t, Acquire, 7, 0).Outcome)
@@ -125,14 +125,14 @@ func TestAHolderThatIsTold(t *testing.T) {
 	require.Equal(t, Reply{Outcome: Done, Token: 2}, h.do(t, Acquire, 7, 0))
 	require.Len(t, h.lockers, 2)
 	h.Close()
-	if h.out.Len() > 0 { // it may have begun anew before anybody noticed that it was told
+	if h.out.Len() > 0 { // it may have restarted before the loss was logged
 		var said Line
 		require.NoError(t, json.Unmarshal(h.out.Bytes(), &said))
 		require.Equal(t, Lost{Process: 7, Lock: "a", Token: 1, Monotonic: 42}, *said.Lost)
 	}
 }
 
-// The stale write of one that does not know is refused, and then it knows.
+// A stale holder's write is refused, which tells it that it has lost the lock.
 func TestAHolderThatDoesNotKnow(t *testing.T) {
 	h := newHolding(t)
 	h.do(t, Acquire, 1, 0)
@@ -176,7 +176,7 @@ func TestTheEndOfAProcess(t *testing.T) {
 	require.NoError(t, c.Close())
 }
 
-// A word that comes late from a client that has hung up does not take anything from the one that goes on.
+// A late message from a disconnected client does not affect its successor's lock.
 func TestALateEnd(t *testing.T) {
 	h := newHolding(t)
 	call := func(client, f string) Reply {
@@ -191,7 +191,7 @@ func TestALateEnd(t *testing.T) {
 	require.Equal(t, errIdle.Error(), call("next", Write).Err)
 }
 
-// While a write may be under way, nobody else is to hold the lock before its time: it is not released.
+// While a write may still be in flight, the lock is not released, so that no other client gets it before it expires.
 func TestAWriteInDoubtKeepsTheLock(t *testing.T) {
 	h := newHolding(t)
 	h.do(t, Acquire, 1, 0)
@@ -209,7 +209,7 @@ func TestAWriteInDoubtKeepsTheLock(t *testing.T) {
 	}
 }
 
-// Nobody is left to ask for it: a process gives up what it holds.
+// A process that gets no more calls gives up its locks.
 func TestAnIdleProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refuse, token := false, uint64(0)
@@ -219,7 +219,7 @@ func TestAnIdleProcess(t *testing.T) {
 			return h.Call(t.Context(), Call{F: f, Process: 1, Lock: "a", Timeout: time.Second})
 		}
 		require.Equal(t, Done, call(Acquire).Outcome)
-		time.Sleep(idle / 2) // in the bubble's time
+		time.Sleep(idle / 2) // synctest's fake time
 		require.False(t, l.isClosed())
 		time.Sleep(idle)
 		synctest.Wait()

@@ -19,12 +19,12 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// store is a register that is linearizable, and loses answers if it is told to.
+// store is a linearizable register that can lose calls or answers.
 type store struct {
 	mu     sync.Mutex
 	values map[string]string
 	writes int
-	// lose, if it is there, says what becomes of a call: it is not made, or its answer is lost.
+	// lose, if set, decides whether a call fails before or after taking effect.
 	lose func() (before, after error)
 }
 
@@ -52,7 +52,7 @@ func (s *store) do(call func() error) error {
 	return after
 }
 
-// cut lets all calls fail, or none.
+// cut makes all calls fail, or none.
 func (s *store) cut(off bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,8 +130,7 @@ func TestALeaseIsKeptAndHandedOver(t *testing.T) {
 	})
 }
 
-// A holder that cannot renew gives up before anybody else takes over.
-// What Kubernetes counts are changes of the holder: its number does not tell two tenures of one holder apart.
+// Kubernetes counts changes of holder, so its token does not distinguish two tenures of the same holder.
 func TestTheTokenOfClientGoRepeats(t *testing.T) {
 	for recipe, want := range map[Recipe]uint64{Lease: 2, ClientGo: 1} {
 		t.Run(string(recipe), func(t *testing.T) {
@@ -156,8 +155,8 @@ func TestTheTokenOfClientGoRepeats(t *testing.T) {
 	}
 }
 
-// The last renewal of a lost tenure may still be on its way when its holder takes the lock again. It is not taken for the
-// new tenure: others have counted since it was made.
+// The last renewal of a lost tenure may still be in flight when its holder reacquires the lock. It must not be mistaken
+// for the new tenure, because other clients have been timing the lease since that renewal.
 func TestALateRenewalIsNoNewTenure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := prepared(t)
@@ -171,7 +170,7 @@ func TestALateRenewalIsNoNewTenure(t *testing.T) {
 		s.mu.Lock()
 		calls := 0
 		s.lose = func() (before, after error) {
-			if calls++; calls == 2 { // it has read, and sets
+			if calls++; calls == 2 { // between its read and its compare-and-set
 				s.values["a"] = late
 			}
 			return nil, nil
@@ -214,8 +213,8 @@ func TestALeaseThatIsNotRenewedIsLost(t *testing.T) {
 	})
 }
 
-// Whatever calls fail, and whatever answers are lost, no two clients hold the lock at once, and tokens grow;
-// those of client-go need not where the same client takes the lock again.
+// Despite failed calls and lost answers, no two clients hold the lock at once, and tokens increase. With client-go, a
+// token may repeat when the same client reacquires the lock.
 func TestLeasesExclude(t *testing.T) {
 	for _, recipe := range []Recipe{Lease, ClientGo} {
 		repeated := 0
@@ -226,7 +225,7 @@ func TestLeasesExclude(t *testing.T) {
 	}
 }
 
-// exclude lets clients compete for a lock, and returns how often one got the token that it had had before.
+// exclude lets clients compete for a lock, and returns how often one got its previous token again.
 func exclude(t *testing.T, recipe Recipe, seed uint64) (repeated int) {
 	s := prepared(t)
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -284,14 +283,14 @@ func exclude(t *testing.T, recipe Recipe, seed uint64) (repeated int) {
 	return repeated
 }
 
-// A lock is prepared by one write, however long it takes for it to be seen.
+// Preparing a lock takes one write, however long that takes to become visible.
 func TestPrepare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore()
 		tries := 0
 		s.lose = func() (before, after error) {
 			if tries++; tries == 2 {
-				return errors.New("nobody leads"), nil // in doubt, and never made
+				return errors.New("nobody leads"), nil // indeterminate, and never applied
 			}
 			return nil, nil
 		}

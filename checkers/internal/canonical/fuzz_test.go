@@ -41,7 +41,7 @@ func FuzzOf(f *testing.F) {
 	})
 }
 
-// The scanner ends on any text, and splits an array as encoding/json does.
+// The scanner terminates on any input, and splits an array as encoding/json does.
 func FuzzScanner(f *testing.F) {
 	for _, seed := range []string{`[]`, `[1, "a,]\"" ,[2,[3]],{"b":[]}]`, `[1,]`, `[12,1.0,1e1,1234567890123456789,0]`, `["\`, `7`, `[[1]`} {
 		f.Add([]byte(seed))

@@ -107,7 +107,7 @@ func execute(b *testing.B, command ...string) cost {
 	return cost{cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), peak}
 }
 
-// compare runs two commands in turn, so that both meet the same load, and reports the least cost of each.
+// compare alternates two commands, so that both see the same load, and reports the minimum cost of each.
 func compare(b *testing.B, subject, reference []string) {
 	var least [2]cost
 	for round := range *rounds {
@@ -124,7 +124,7 @@ func compare(b *testing.B, subject, reference []string) {
 	b.ReportMetric(least[1].cpu.Seconds(), "ref-cpu-s")
 	b.ReportMetric(least[0].cpu.Seconds()/least[1].cpu.Seconds(), "x-cpu")
 	b.ReportMetric(float64(least[0].peak)/1e6, "MB")
-	if reference[1] == "check" { // the peak of a process as small as sha256sum is that of its parent
+	if reference[1] == "check" { // a process as small as sha256sum reports its parent's peak
 		b.ReportMetric(float64(least[1].peak)/1e6, "ref-MB")
 		b.ReportMetric(float64(least[0].peak)/float64(least[1].peak), "x-memory")
 	}

@@ -17,7 +17,8 @@ func TestAPIListing(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the baselines are those of Linux, which has exports that other systems lack")
 	}
-	// go test caches a result until a file changes that the test process has seen, and it does not see what go list reads.
+	// go test caches a result until a file that the test opened changes, and it does not track the files that go list
+	// reads.
 	require.NoError(t, filepath.WalkDir(gate.Root, func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (d.Name() == ".git" || d.Name() == "runs") {
 			return fs.SkipDir

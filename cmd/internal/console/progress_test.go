@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A check that takes long says how far it is, every few seconds; one that does not is quiet.
+// A long check prints its progress every few seconds; a short one prints nothing.
 func TestALongCheckSaysHowFarItIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
-// A fleet prepares for a fault that must be named only if the user can ask for it during the run.
+// A fleet prepares for an opt-in fault only if the user can request it during the run.
 func TestOptInFaultsAreNotAnticipated(t *testing.T) {
 	target, err := raft.New(nil)
 	require.NoError(t, err)

@@ -15,15 +15,15 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/sim"
 )
 
-// server is a raft.RawNode under sunder's simulation: of its disk, its network, and its crashes.
+// server adapts a raft.RawNode to sunder's simulation of disks, networks and crashes.
 type server struct {
 	*raft.RawNode
 	disk      *simulated
-	pending   *raft.Ready // handed out, and not known to be done
-	forgetful bool        // a mistake: term and vote are not stored
+	pending   *raft.Ready // returned by Ready, and not yet advanced
+	forgetful bool        // planted bug: term and vote are not persisted
 }
 
-// simulated is what a server reads of its own log, and who voted at first.
+// simulated is a server's log storage and initial voters.
 type simulated struct {
 	*raft.MemoryStorage
 	voters raftpb.ConfState
@@ -34,7 +34,7 @@ func (d *simulated) InitialState() (raftpb.HardState, raftpb.ConfState, error) {
 	return hard, d.voters, err
 }
 
-// newServer starts a server from what it has stored.
+// newServer starts a server from its persisted state.
 func newServer(b sim.Boot, forgetful bool) (sim.Server, error) {
 	d := &simulated{MemoryStorage: raft.NewMemoryStorage()}
 	for _, peer := range b.Peers {
@@ -67,7 +67,7 @@ func newServer(b sim.Boot, forgetful bool) (sim.Server, error) {
 	return &server{RawNode: node, disk: d, forgetful: forgetful}, err
 }
 
-// settle tells Raft that what it asked for is done.
+// settle tells Raft that the pending Ready has been processed.
 func (s *server) settle() {
 	if s.pending != nil {
 		s.Advance(*s.pending)
@@ -82,13 +82,13 @@ func (s *server) Tick() {
 
 func (s *server) Step(m sim.Message) {
 	s.settle()
-	_ = s.RawNode.Step(m.Body.(raftpb.Message)) // what does not fit is lost
+	_ = s.RawNode.Step(m.Body.(raftpb.Message)) // a rejected message counts as lost
 }
 
 func (s *server) Propose(data []byte) {
 	s.settle()
 	if s.BasicStatus().RaftState == raft.StateLeader {
-		_ = s.RawNode.Propose(data) // which may be refused
+		_ = s.RawNode.Propose(data) // proposals may be dropped
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *server) Ready() (out sim.Ready) {
 	must(s.disk.Append(rd.Entries))
 	for _, m := range rd.Messages {
 		out.Messages = append(out.Messages, sim.Message{From: sim.ID(m.From), To: sim.ID(m.To), Body: m})
-		if m.Type == raftpb.MsgSnap { // whether it came is seen by what the follower has afterwards
+		if m.Type == raftpb.MsgSnap { // the follower's next response shows whether it arrived
 			s.ReportSnapshot(m.To, raft.SnapshotFinish)
 		}
 	}
@@ -139,7 +139,7 @@ func (s *server) Snapshot(index uint64, data []byte) (out sim.Snapshot, held boo
 	s.settle()
 	made, err := s.disk.CreateSnapshot(index, &s.disk.voters, data)
 	if err != nil {
-		return out, false // it has a later one
+		return out, false // a later snapshot exists
 	}
 	return sim.Snapshot{Index: index, Term: made.Metadata.Term, Data: data}, true
 }
@@ -166,8 +166,8 @@ func must(err error) {
 	}
 }
 
-// simulation is of clusters of such servers. Raft draws its election timeouts from crypto/rand, which is made to begin
-// anew for each seed, so that a seed replays.
+// simulation returns the options for three such servers. Raft takes its election timeouts from crypto/rand, so that is
+// replaced by a seeded generator to make runs repeatable.
 func simulation(forgetful bool) sim.Options {
 	return sim.Options{Nodes: 3, New: func(seed uint64) func(sim.Boot) (sim.Server, error) {
 		var key [32]byte
@@ -177,13 +177,13 @@ func simulation(forgetful bool) sim.Options {
 	}}
 }
 
-// keepRandomness puts the randomness of all others back in the end.
+// keepRandomness restores crypto/rand.Reader when the test ends.
 func keepRandomness(t *testing.T) {
 	before := cryptorand.Reader
 	t.Cleanup(func() { cryptorand.Reader = before })
 }
 
-// The five properties of Raft hold, whatever the network loses and whenever nodes crash.
+// Raft's five safety properties hold under message loss and crashes.
 func TestThePropertiesHold(t *testing.T) {
 	keepRandomness(t)
 	if v := sim.Search(t.Context(), 200, simulation(false)); v != nil {
@@ -191,7 +191,7 @@ func TestThePropertiesHold(t *testing.T) {
 	}
 }
 
-// A store that does not keep its votes elects two leaders in a term, and that is found.
+// The simulation catches a store that does not persist its votes, which elects two leaders in one term.
 func TestForgottenVotesAreFound(t *testing.T) {
 	keepRandomness(t)
 	v := sim.Search(t.Context(), 500, simulation(true))

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/described"
 )
 
-// testOf returns a test of the store as kv.yaml describes it, whose nodes have some more arguments.
+// testOf returns a test of the store that kv.yaml describes, with extra flags for its nodes.
 func testOf(t *testing.T, flags ...string) harness.Test {
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", "kv", ".").CombinedOutput()
 	require.NoError(t, err, string(out))
@@ -24,12 +24,12 @@ func testOf(t *testing.T, flags ...string) harness.Test {
 	return harness.Test{Target: target, TimeLimit: 15 * time.Second, Seed: 1}
 }
 
-// Five nodes keep what they promise, under partitions, kills, pauses and delays.
+// Five nodes stay linearizable under partitions, kills, pauses and delays.
 func TestTheStore(t *testing.T) {
 	sunder.Require(t, testOf(t))
 }
 
-// A store that answers reads from any node's own state does not, and that is found.
+// A store that serves reads from any node's local state is caught.
 func TestLocalReadsAreFound(t *testing.T) {
 	test := testOf(t, "--reads=local")
 	test.FailFast = true

@@ -8,17 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ran runs the command, and returns its exit code and what it said.
+// ran builds and runs the command, and returns its exit code and output.
 func ran(t *testing.T, more ...string) (code int, said string) {
 	program := filepath.Join(t.TempDir(), "mysunder")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput()
 	require.NoError(t, err, string(out))
 	cmd := exec.CommandContext(t.Context(), program, append([]string{
-		// No sum can be had while a member cannot be reached: under delays it can, so that there are some under faults.
+		// A sum needs every member, so only delays let some sums succeed under faults.
 		"run", "--target", "tally", "--workload", "counter", "--nodes", "3", "--time-limit", "10s", "--min-rate", "10", "--seed", "1",
 		"--nemesis", "partition,kill=500ms/700ms+delay:short=1s/500ms", "-o", t.TempDir(),
 	}, more...)...)
-	out, _ = cmd.CombinedOutput() // the code says how it ended
+	out, _ = cmd.CombinedOutput() // the caller checks the exit code
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 

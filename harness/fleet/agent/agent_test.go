@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// memory is a firewall that only remembers.
+// memory is a fake firewall that only records its rules.
 type memory struct {
 	links map[netip.Addr]harness.Impairment
 	err   error
@@ -73,7 +73,7 @@ func TestTheAgent(t *testing.T) {
 	require.Equal(t, []harness.Capability{harness.LinkDelay}, lacks)
 }
 
-// Whoever sends more than can be remembered does not make the agent grow, and cannot move an arrival.
+// The record of arrivals is bounded, and a duplicate probe does not change an arrival time.
 func TestArrivalsAreBounded(t *testing.T) {
 	var a arrivals
 	for n := range uint64(2 * maxArrivals) {
@@ -84,7 +84,7 @@ func TestArrivalsAreBounded(t *testing.T) {
 	require.Equal(t, map[uint64]int64{maxArrivals + 1: maxArrivals + 1}, a.of([]uint64{1, maxArrivals + 1}))
 }
 
-// A message that was given up, and arrives late, undoes nothing.
+// An abandoned request that arrives late does not override a newer one.
 func TestLateOrdersAreRefused(t *testing.T) {
 	fw, c := anAgent(t)
 	_, err := c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Drop: true}})

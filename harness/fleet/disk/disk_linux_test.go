@@ -69,7 +69,7 @@ func read(t *testing.T, dir, name string) string {
 	return string(text)
 }
 
-// A program that syncs half of what it writes finds that half, by whatever means it wrote and synced.
+// Exactly the synced data survives a power failure, however it was written and synced.
 func TestPowerFailure(t *testing.T) {
 	d, dir := mount(t)
 	log, err := os.Create(filepath.Join(dir, "log"))
@@ -112,7 +112,7 @@ func command(t *testing.T, words ...string) {
 	require.NoError(t, err, string(out))
 }
 
-// A program that syncs a file, but not the directory, may not find it again by its name.
+// If a file is synced but its directory is not, a power failure may lose its name.
 func TestNamesAreLost(t *testing.T) {
 	d, dir := mount(t)
 	require.NoError(t, d.KeepNames(time.Time{}))
@@ -127,7 +127,7 @@ func TestNamesAreLost(t *testing.T) {
 		}))
 		return all
 	}
-	sh := func(script string) { // what this process does itself is not lost
+	sh := func(script string) { // changes made by this process itself are never lost
 		command(t, "sh", "-ec", "cd "+dir+"\nput() { printf %s $2 >$1; sync $1; }\n"+script)
 	}
 	lose := func() int {
@@ -144,12 +144,12 @@ func TestNamesAreLost(t *testing.T) {
 	require.Equal(t, 7, lose(), "new, removed, old, replaced, tmp, dir, dir/more")
 	require.Equal(t, synced, files())
 
-	// What takes several names one after the other has the first of them again, and no other.
+	// A file that was renamed several times gets back its first name only.
 	sh(`mv kept a; mv a b; put kept 9; mv kept a; put kept 10`)
 	require.Equal(t, 3, lose())
 	require.Equal(t, synced, files())
 
-	// A rename from one directory to another is whole, with what was done in both before.
+	// A rename across directories is atomic, and persists along with the earlier changes in both.
 	sh(`mv kept a; mv a tmp/b`)
 	moved := files()
 	require.Zero(t, lose())
@@ -172,11 +172,11 @@ func TestTornWrites(t *testing.T) {
 	require.Equal(t, pages-lost.Pages, strings.Count(read(t, dir, "pages"), "x")/4096)
 }
 
-// mapEnv names a file that this program, as a process of its own, is to write and read.
+// mapEnv names the file that a child process of the test binary writes and reads.
 const mapEnv = "SUNDER_TEST_MAP"
 
-// writeMapped writes pages of a file, and sees that they are in memory to which it is mapped, as bbolt reads its own. That
-// somebody else opens it meanwhile, to read it, must not matter: bbolt does so to send a snapshot.
+// writeMapped writes pages of a file and checks that they are visible through a memory mapping, as bbolt expects.
+// Opening the file again for reading must not interfere: bbolt does that to send a snapshot.
 func writeMapped(name string) error {
 	const pages, page = 16, 4096
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
@@ -223,7 +223,7 @@ func writeMapped(name string) error {
 	return others.Wait()
 }
 
-// What a process maps into its memory is what it has written.
+// A memory mapping shows the process's own writes.
 func TestMappedFiles(t *testing.T) {
 	_, dir := mount(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
@@ -232,7 +232,7 @@ func TestMappedFiles(t *testing.T) {
 	require.NoError(t, err, string(said))
 }
 
-// Calls fail as they are to; and what a sync failed to write is gone with the power, although the next sync succeeds.
+// System calls fail as configured. Data from a failed sync is lost in a power failure, even if the next sync succeeds.
 func TestCallsThatFail(t *testing.T) {
 	d, dir := mount(t)
 	f, err := os.Create(filepath.Join(dir, "log"))
@@ -276,7 +276,7 @@ func TestCallsThatFail(t *testing.T) {
 func TestOtherWaysToSync(t *testing.T) {
 	d, dir := mount(t)
 	name := filepath.Join(dir, "log")
-	// write has dd write a letter into a page of the file.
+	// write uses dd to write a letter into a page of the file.
 	write := func(letter string, page int, flags ...string) error {
 		cmd := exec.CommandContext(t.Context(), "dd",
 			append([]string{"of=" + name, "bs=4096", "seek=" + strconv.Itoa(page), "conv=notrunc"}, flags...)...)
@@ -327,7 +327,7 @@ func TestFullDisk(t *testing.T) {
 	require.ErrorIs(t, os.Mkdir(filepath.Join(dir, "new"), 0o700), syscall.ENOSPC)
 }
 
-// A sync that stands still ends with the fault, and with the process.
+// A stalled sync returns when the fault is healed, or when the process is killed.
 func TestStalledDisk(t *testing.T) {
 	d, dir := mount(t)
 	felt := d.SlowSyncs(time.Hour)

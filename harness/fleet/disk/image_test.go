@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// reference is a file as Linux has it: in memory, and on a disk, which is written by whole pages.
+// reference models a file on Linux: a page cache, and a disk that is written in whole pages.
 type reference struct {
 	memory []byte
 	disk   [32 * pageSize]byte
@@ -39,7 +39,7 @@ func (r *reference) sync() {
 	r.ops = nil
 }
 
-// Syncs fail now and then. What they were to write is not on the disk, unless its pages are written again and synced.
+// Data from a failed sync does not reach the disk unless its pages are written and synced again.
 func TestFailedSyncs(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	now := time.Now()

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// memory is a file that is a slice.
+// memory is a file backed by a slice.
 type memory struct{ data []byte }
 
 func (m *memory) ReadAt(p []byte, at int64) (int, error) {
@@ -39,7 +39,7 @@ func (m *memory) Truncate(size int64) error {
 	return nil
 }
 
-// scribble does something to a file that is at the most 10 pages long.
+// scribble randomly writes to or resizes a file of at most 10 pages.
 func scribble(t *testing.T, r *rand.Rand, m *memory, u *unsynced, now time.Time) {
 	at := r.Int64N(9 * pageSize)
 	if r.IntN(4) == 0 {
@@ -55,7 +55,7 @@ func scribble(t *testing.T, r *rand.Rand, m *memory, u *unsynced, now time.Time)
 
 func none() bool { return false }
 
-// Whatever was written over, made longer or cut off since the last sync is as it was then.
+// Overwrites, extensions and truncations since the last sync are all reverted.
 func TestWhatWasSyncedIsBack(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	now := time.Now()
@@ -78,7 +78,7 @@ func TestWhatWasSyncedIsBack(t *testing.T) {
 	}
 }
 
-// A log that was made longer in advance is cut off and made longer again at each start: what is kept of it is little.
+// A preallocated log is truncated and extended at each start. Its zeros must not be kept in memory.
 func TestZerosAreNotKept(t *testing.T) {
 	m, u := &memory{data: append([]byte("entries"), make([]byte, 8<<20)...)}, &unsynced{}
 	whole := bytes.Clone(m.data)
@@ -92,7 +92,7 @@ func TestZerosAreNotKept(t *testing.T) {
 	require.True(t, bytes.Equal(whole, m.data))
 }
 
-// Each page that was written is as it was at the sync, or as it was last.
+// Each written page has either its synced or its latest content.
 func TestPagesGetToTheDiskInAnyOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	now := time.Now()
@@ -127,7 +127,7 @@ func TestPagesGetToTheDiskInAnyOrder(t *testing.T) {
 	require.Greater(t, after, 1000)
 }
 
-// The kernel writes back by itself what nobody syncs.
+// Old unsynced data survives, because the kernel writes it back.
 func TestWhatIsOldIsOnTheDisk(t *testing.T) {
 	m, u, began := &memory{}, &unsynced{}, time.Now()
 	write := func(text string, at int64, when time.Duration) {
@@ -146,7 +146,7 @@ func TestWhatIsOldIsOnTheDisk(t *testing.T) {
 	require.Empty(t, u.changes, "too much to be remembered counts as written")
 }
 
-// Data waits for the kernel much longer than names do, unless a rename hastens it.
+// Data is written back much later than directory entries, unless a rename triggers it.
 func TestWriteback(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

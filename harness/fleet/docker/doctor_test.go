@@ -45,7 +45,7 @@ func TestDoctorDoesNotTakeSilenceForALack(t *testing.T) {
 			defer giveUp()
 			fake.on("GET /images/store/json", object{})
 			fake.on(route, func(string) any {
-				giveUp() // the time runs out while this request is waited for
+				giveUp() // time out while this request is pending
 				return hang{}
 			})
 			found := byName(examine(ctx, storeExamination))

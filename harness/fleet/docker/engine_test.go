@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Who may not open the engine's socket is told so: testcontainers panics then.
+// testcontainers panics if it may not open the engine's socket. The panic becomes an error.
 func TestAPanicIsAnError(t *testing.T) {
 	_, err := caught(func() (int, error) { panic(errors.New("permission denied\nrootless Docker not found")) })
 	require.EqualError(t, err, "permission denied")
@@ -16,7 +16,7 @@ func TestAPanicIsAnError(t *testing.T) {
 	require.Equal(t, 7, n)
 }
 
-// An engine that is not on this machine is refused by what was asked for, before anything is sent to it.
+// A remote engine is rejected from DOCKER_HOST alone, before any request is sent.
 func TestEnginesOnOtherMachines(t *testing.T) {
 	for _, host := range []string{"tcp://10.0.0.7:2376", "ssh://somebody@elsewhere", "tcp://127.0.0.1:1"} {
 		t.Setenv("DOCKER_HOST", host)

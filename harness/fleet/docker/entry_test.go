@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// Nobody publishes images with planted bugs, and what an official one would be called is no valid name.
+// A version with planted bugs has no official image, and its official name would not be a valid reference.
 func TestImagesOfBugsAreOurs(t *testing.T) {
 	entry := harness.TargetEntry{
 		Image:  func(version string) string { return "example.com/store:" + version },
@@ -25,7 +25,7 @@ func TestImagesOfBugsAreOurs(t *testing.T) {
 	require.Regexp(t, "^sunder/store:v1.0.0-bugs-", built)
 }
 
-// What is made from an image goes first.
+// Derived images are removed before their bases.
 func TestTheOrderOfRemoval(t *testing.T) {
 	require.Less(t, rank("sunder/sunder:abc-def"), rank("sunder/files:abc"))
 	require.Less(t, rank("sunder/files:abc"), rank("sunder/etcd:v3.6.16"))

@@ -33,7 +33,7 @@ type fakeEngine struct {
 
 type fakeRequest struct{ route, body string }
 
-// hang is the reply that never comes.
+// hang is a reply that blocks forever.
 type hang struct{}
 
 var apiVersion = regexp.MustCompile(`^/v[0-9.]+`)
@@ -83,7 +83,7 @@ func (f *fakeEngine) on(route string, reply any) {
 
 // ServeHTTP implements [http.Handler].
 func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	body, _ := io.ReadAll(r.Body) // a request that broke off is recorded as far as it came
+	body, _ := io.ReadAll(r.Body) // a truncated request is recorded as received
 	route := r.Method + " " + apiVersion.ReplaceAllString(r.URL.Path, "")
 	f.mu.Lock()
 	f.requests = append(f.requests, fakeRequest{route, string(body)})
@@ -105,7 +105,7 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(reply) // the client may be gone
 }
 
-// changes returns the requests so far that would have changed something.
+// changes returns the mutating requests so far.
 func (f *fakeEngine) changes() []fakeRequest {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/agent"
 )
 
-// BenchmarkShape measures how long it takes to cut a cluster of five in two: until the last rule is
-// in place, and from the first to the last; and what it takes to unplug two nodes one way or the other.
+// BenchmarkShape measures partitioning five nodes: the total time, and the time from the first rule to the last. It
+// also measures both ways of unplugging two nodes.
 func BenchmarkShape(b *testing.B) {
 	p := newPods(b, 5, nil)
 	cut, mend := map[harness.Link]harness.Impairment{}, map[harness.Link]harness.Impairment{}

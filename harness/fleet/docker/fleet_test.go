@@ -36,7 +36,7 @@ func anEngine(t testing.TB) *Engine {
 	return engine
 }
 
-// ownImage is made once for all tests.
+// ownImage builds sunder's image once for all tests.
 var ownImage = sync.OnceValues(func() (string, error) {
 	ctx := context.Background()
 	engine, err := Connect(ctx)
@@ -72,7 +72,7 @@ func newPods(t testing.TB, n int, change func(*Engine)) *pods {
 	return p
 }
 
-// launch starts all nodes and waits until one leads and all know it.
+// launch starts all nodes and waits until they agree on a leader.
 func (p *pods) launch() {
 	for _, name := range p.order {
 		p.logs[name] = &fleettest.Output{}
@@ -90,7 +90,7 @@ func (p *pods) eventually(ok func() bool, format string, args ...any) {
 	require.Eventuallyf(p.t, ok, 30*time.Second, 10*time.Millisecond, format, args...)
 }
 
-// leader returns who leads, as one node knows.
+// leader returns the leader according to one node.
 func (p *pods) leader(name string) string {
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Second)
 	defer cancel()
@@ -113,7 +113,7 @@ func (p *pods) impair(i harness.Impairment, links ...harness.Link) {
 	require.NoError(p.t, p.Shape(p.t.Context(), states))
 }
 
-// sends lets the agents send n datagrams over a link, and returns what the link counted of them.
+// sends sends n probes over a link, and returns the change in the link's counters.
 func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
 	p.t.Helper()
 	before, err := p.Traffic(p.t.Context(), []harness.Link{l})
@@ -128,7 +128,7 @@ func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
 
 func TestACutInOneDirectionIsOne(t *testing.T) {
 	t.Parallel()
-	p := newPods(t, 3, nil) // no nodes: nobody but the probes sends
+	p := newPods(t, 3, nil) // no nodes, so probes are the only traffic
 	there, back := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n2", To: "n1"}
 	elsewhere := harness.Link{From: "n1", To: "n3"}
 	p.cut(there)
@@ -158,8 +158,8 @@ func TestLossLosesItsShare(t *testing.T) {
 	require.InDelta(t, 0.3, share, 0.12, "five standard deviations")
 }
 
-// Established connections are cut like new ones, and silently; the links stay cut, and the node has its
-// address and its data, when it is killed and started again.
+// A cut silently affects established connections as well as new ones. After a kill and a restart, the links are still
+// cut and the node has its address and data.
 func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil)
@@ -232,7 +232,7 @@ func TestPauseInAContainer(t *testing.T) {
 	require.Error(t, n.Pause(t.Context()), "the dead cannot be paused")
 }
 
-// A node that is plugged in again has its address, and the links that were cut meanwhile are cut.
+// A node that is plugged in again keeps its address, and cuts made in the meantime apply.
 func TestUnplugAndPlug(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil)
@@ -248,7 +248,7 @@ func TestUnplugAndPlug(t *testing.T) {
 	passed, dropped := p.sends(whole, 1)
 	require.Zero(t, passed+dropped, "what is unplugged receives nothing")
 
-	// It can even start without a network, and has one later.
+	// A node can start while unplugged, and be plugged in later.
 	require.NoError(t, n.Kill(t.Context()))
 	require.NoError(t, n.Start(t.Context()))
 	require.NoError(t, n.Plug(t.Context()))
@@ -262,7 +262,7 @@ func TestUnplugAndPlug(t *testing.T) {
 	require.NoError(t, n.Plug(t.Context()), "what is plugged is plugged")
 }
 
-// The follower's copy is the engine's whole log, over all starts: nothing lost, nothing twice.
+// The copied log equals the engine's log across restarts, without gaps or duplicates.
 func TestLogsAreWholeOverRestarts(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 1, nil)
@@ -305,7 +305,7 @@ func TestAnAgentNeedsItsToken(t *testing.T) {
 	require.ErrorContains(t, err, "10.1.2.3 is not a peer")
 }
 
-// Least capabilities: the pod may change its network, the node may do nothing at all.
+// The pod may only configure its network, and the node has no capabilities.
 func TestContainersHaveLeastCapabilities(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 1, nil)
@@ -324,7 +324,7 @@ func TestContainersHaveLeastCapabilities(t *testing.T) {
 	}
 }
 
-// Where containers cannot be reached directly, ports are forwarded, from loopback.
+// If containers are not directly reachable, their ports are published on loopback.
 func TestPublishedPorts(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, func(e *Engine) { e.info.SecurityOptions = append(e.info.SecurityOptions, "name=rootless") })
@@ -335,7 +335,7 @@ func TestPublishedPorts(t *testing.T) {
 	require.Positive(t, dropped)
 }
 
-// left returns what there is of a run.
+// left counts a run's containers, networks and volumes.
 func (p *pods) left(e *Engine, lease string) int {
 	t, err := e.resources(context.Background(), filters.Arg("label", labelLease+"="+lease))
 	require.NoError(p.t, err)
@@ -358,7 +358,7 @@ func TestCloseRemovesEverything(t *testing.T) {
 	require.NoFileExists(t, path)
 }
 
-// What a live run owns is never removed; what a dead run left is, and nothing else.
+// Clean removes the resources of dead runs only.
 func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 	live, dead := newPods(t, 1, nil), newPods(t, 1, nil)
 	live.launch()
@@ -393,7 +393,7 @@ func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
 	here, err := leasePlace()
 	require.NoError(t, err)
 	require.Empty(t, found{name: "r", place: here}.alive("abcdefgh"))
-	// What comes out of a label may have been put there by anybody.
+	// Labels are untrusted input.
 	for _, bad := range []string{"", "place", "../../x", "/etc/passwd", "ABCDEFGH"} {
 		require.Contains(t, found{name: "r", place: here}.alive(bad), "is no name of a run")
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// aRegistry starts a registry on loopback, of which images can be pulled as from anywhere.
+// aRegistry starts an image registry on loopback.
 func aRegistry(t *testing.T) (host string) {
 	const program = "docker-registry" // Debian's package of the same name
 	if _, err := exec.LookPath(program); err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// What somebody else does to a pod or a node is named; what we do ourselves is not.
+// Inspect reports outside changes to a pod or a node, but not sunder's own.
 func TestInspectNamesWhatOthersDid(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil)
@@ -65,7 +65,7 @@ func (f *freezing) ContainerPause(ctx context.Context, id string) error {
 	return f.APIClient.ContainerPause(ctx, id)
 }
 
-// A pause that fails on a busy machine is tried again, for as long as there is time; then it says that it did nothing.
+// A pause that fails on a busy machine is retried until the deadline, and then reported as having had no effect.
 func TestAPauseIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 1, func(e *Engine) { e.client = &freezing{e.client, 2} })
@@ -81,7 +81,7 @@ func TestAPauseIsTriedAgain(t *testing.T) {
 	require.ErrorContains(t, err, "unable to freeze")
 }
 
-// Images of other builds of sunder are removed, and that of this one stays.
+// Images of other sunder builds are removed, and this build's image is kept.
 func TestCleanImages(t *testing.T) {
 	engine := anEngine(t)
 	defer engine.Close()

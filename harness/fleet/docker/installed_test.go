@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A program of this machine works in an image with what it needs and nothing else, beside this very sunder.
+// A host program runs in an image that has only its dependencies and this build of sunder.
 func TestAProgramOfThisMachine(t *testing.T) {
 	e := anEngine(t)
 	defer e.Close()

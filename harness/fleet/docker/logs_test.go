@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A stream that is opened anew begins with what is known already.
+// A reopened log stream repeats messages, which must not be copied twice.
 func TestMessagesAreCopiedOnce(t *testing.T) {
 	var out bytes.Buffer
 	f := &follower{out: &out, seen: newRecent()}
@@ -17,11 +17,11 @@ func TestMessagesAreCopiedOnce(t *testing.T) {
 	var all []string
 	for i := range 2000 {
 		at := start.Add(time.Duration(i) * 10 * time.Millisecond)
-		all = append(all, fmt.Sprintf("%s line %d\n", at.Format(time.RFC3339Nano), i/2)) // the same words twice, at other times
+		all = append(all, fmt.Sprintf("%s line %d\n", at.Format(time.RFC3339Nano), i/2)) // the same text twice, with different timestamps
 	}
 	for i := range all {
 		f.message([]byte(all[i]))
-		if i%150 == 149 { // again from a second ago
+		if i%150 == 149 { // replay the last second
 			for j := max(0, i-100); j <= i; j++ {
 				f.message([]byte(all[j]))
 			}

@@ -85,7 +85,7 @@ func TestAControllerInAContainer(t *testing.T) {
 
 			f := New(e, Config{Agent: "image"})
 			defer func() { require.NoError(t, f.Close()) }()
-			// The plan ends at the first pod: this test has nothing that listens at the addresses of containers.
+			// Plan fails at the first pod, because the fake engine cannot create containers.
 			require.ErrorContains(t, f.Plan(t.Context(), []string{"n1"}, []string{"client"}), "no POST /containers/create")
 			connected := fake.bodyOf("POST /networks/net/connect")
 			if !c.joins {

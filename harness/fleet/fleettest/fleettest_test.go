@@ -17,19 +17,19 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// wrong is the fleet in memory with a mistake.
+// wrong is the in-memory fleet with a planted bug.
 type wrong struct {
 	*harnesstest.Fake
-	can      []harness.Capability // those that it says it has; nil are its own
+	can      []harness.Capability // claimed capabilities; nil means the fake's
 	shape    func(map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment
-	launch   bool        // after it was closed, too
-	moves    bool        // nodes move when they are started again
-	zombie   bool        // a killed node exits with the fleet
-	powered  bool        // nodes that run lose what they did not sync
-	timeless bool        // nobody goes by its clocks
-	keeps    bool        // disks are not wiped, whatever is said
-	sound    bool        // nor are files damaged
-	mu       *sync.Mutex // over late: nodes are launched side by side
+	launch   bool        // launches nodes even after Close
+	moves    bool        // nodes change address on restart
+	zombie   bool        // a killed node exits only when the fleet closes
+	powered  bool        // running nodes lose unsynced data
+	timeless bool        // clock settings have no effect
+	keeps    bool        // wipes have no effect
+	sound    bool        // damage has no effect
+	mu       *sync.Mutex // guards late: nodes are launched concurrently
 	late     []chan struct{}
 }
 
@@ -134,7 +134,7 @@ func (n *wrongNode) SetClock(s clock.Setting) (seen func() bool, err error) {
 func (n *wrongNode) Unplug(ctx context.Context) error { return n.Node.(harness.Unplugger).Unplug(ctx) }
 func (n *wrongNode) Plug(ctx context.Context) error   { return n.Node.(harness.Unplugger).Plug(ctx) }
 
-// target is the fake as a target of such nodes.
+// target adapts the fake target to the wrapped nodes.
 type target struct{ *harnesstest.Fake }
 
 func (t target) Ready(ctx context.Context, n harness.Node) error { return t.Fake.Ready(ctx, inner(n)) }
@@ -145,7 +145,7 @@ func (t target) Status(ctx context.Context, n harness.Node) (history.Status, err
 
 func inner(n harness.Node) harness.Node { return n.(*wrongNode).Node }
 
-// The suite passes a fleet that is right, and says of each that is wrong what is wrong with it.
+// The conformance suite passes a correct fleet, and names the bug of each faulty one.
 func TestTheSuite(t *testing.T) {
 	only := func(c ...harness.Capability) *wrong { return &wrong{can: c} }
 	for want, w := range map[string]*wrong{
@@ -166,7 +166,7 @@ func TestTheSuite(t *testing.T) {
 			return nil
 		}},
 		"packets: timed out waiting until link.corrupt is no longer counted": {shape: func(links map[harness.Link]harness.Impairment) map[harness.Link]harness.Impairment {
-			for l, i := range links { // what is mended corrupts packets still
+			for l, i := range links { // healed links still corrupt packets
 				i.Corrupt = 0.1
 				links[l] = i
 			}

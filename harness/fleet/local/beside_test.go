@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A companion calls members where clients do, and other companions where members would call each other; each by a proxy
-// of its own, so that both ways can be cut and slowed, and be seen to be.
+// A companion reaches members at their client ports and other companions at their peer ports. Each link has its own
+// proxy, so both directions can be cut, delayed and observed.
 func TestCompanions(t *testing.T) {
 	f := New(t.TempDir(), 0)
 	defer f.Close()

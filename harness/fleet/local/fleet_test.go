@@ -26,7 +26,7 @@ func TestFleet(t *testing.T) {
 	}})
 }
 
-// quiet is a target whose nodes say nothing to each other unless they are told to: backups of a primary, say.
+// quiet is a target whose nodes send each other nothing unprompted, like the backups of a primary.
 type quiet struct{}
 
 func (quiet) Ports() []string           { return []string{"peer", "client"} }
@@ -58,7 +58,7 @@ func (quiet) Dial(context.Context, harness.Node) (harness.Client, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// Faults of links that nobody uses are seen to act: the fleet sends something over them itself, which no node gets.
+// Faults on idle links are confirmed by the fleet's own probes, which no node receives.
 func TestIdleLinksAreProbed(t *testing.T) {
 	logs := map[string]*fleettest.Output{"n1": {}, "n2": {}, "n3": {}}
 	c := harness.NewCluster(quiet{}, New(t.TempDir(), 0), harness.NodeNames(3), func(string) {})
@@ -86,7 +86,7 @@ func TestIdleLinksAreProbed(t *testing.T) {
 	}
 }
 
-// What is on its way when a delay is healed comes at once, in order; and closing the fleet does not wait for it.
+// Healing a delay delivers in-flight data immediately and in order. Closing the fleet does not wait for delayed data.
 func TestAHealedDelayIsGone(t *testing.T) {
 	r := newRig(t, 2, 0)
 	l := harness.Link{From: "n1", To: "n2"}
@@ -118,7 +118,7 @@ func (d deaf) Shape(ctx context.Context, links map[harness.Link]harness.Impairme
 	return d.Fleet.Shape(ctx, links)
 }
 
-// A delay that did nothing is not taken for one because links are late anyway.
+// A link's base latency does not confirm a delay that had no effect.
 func TestALateLinkIsNoDelay(t *testing.T) {
 	const latency = 60 * time.Millisecond
 	for fleet, confirmed := range map[harness.Fleet]bool{New(t.TempDir(), latency): true, deaf{New(t.TempDir(), latency)}: false} {
@@ -136,7 +136,7 @@ func TestALateLinkIsNoDelay(t *testing.T) {
 	}
 }
 
-// A delay of a link that another fault cuts cannot be measured: it is not confirmed, whatever it does.
+// A delay on a link that another fault cuts cannot be measured, so it is not confirmed.
 func TestADelayOfACutLinkIsNotConfirmed(t *testing.T) {
 	c := harness.NewCluster(quiet{}, New(t.TempDir(), 0), harness.NodeNames(3), func(string) {})
 	defer func() { require.NoError(t, c.Close()) }()

@@ -40,8 +40,8 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// node listens for peers and prints what they send, line by line. It answers each with "ok". A
-// line to its client port is sent on to the peer that it names, and confirmed once that is done.
+// node prints each line that its peers send, and answers "ok". It forwards a line from its client port to the peer that
+// the line names, and then confirms it.
 func node() {
 	go func() { // the watchdog
 		fd, _ := strconv.Atoi(os.Getenv(harness.WatchdogEnv))
@@ -66,7 +66,7 @@ var outgoing = struct {
 	conns map[string]net.Conn
 }{conns: map[string]net.Conn{}}
 
-// sendTo sends a line on the connection that is kept to an address, or on a new one.
+// sendTo sends a line to an address, reusing the connection if it still works.
 func sendTo(addr, text string) {
 	outgoing.Lock()
 	defer outgoing.Unlock()
@@ -119,7 +119,7 @@ func serve(addr string, handle func(string, net.Conn)) {
 	}
 }
 
-// rig is a fleet of nodes that talk when they are told to.
+// rig is a fleet of nodes that send messages on request.
 type rig struct {
 	t     *testing.T
 	fleet *Fleet
@@ -172,7 +172,7 @@ func (r *rig) member(viewer, name string) harness.Member {
 	return harness.Member{}
 }
 
-// tell lets one node send a line to another.
+// tell makes one node send a line to another.
 func (r *rig) tell(from, to, text string) {
 	c, err := net.Dial("tcp", r.nodes[from].Addr("client"))
 	require.NoError(r.t, err)
@@ -187,8 +187,7 @@ func (r *rig) eventually(ok func() bool, format string, args ...any) {
 	require.Eventuallyf(r.t, ok, 20*time.Second, 2*time.Millisecond, format, args...)
 }
 
-// arrives tells until what is told arrives: each time another line, so that nothing is under way
-// any more once one has arrived.
+// arrives resends until a line arrives. Each attempt is numbered, so that nothing is in flight when it returns.
 func (r *rig) arrives(from, to, text string) {
 	r.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -210,7 +209,7 @@ func (r *rig) arrives(from, to, text string) {
 	r.t.Fatalf("%s does not hear %q from %s", to, text, from)
 }
 
-// vanishes tells, once, and waits until the link has swallowed it.
+// vanishes sends a line once, and waits until the link has dropped it.
 func (r *rig) vanishes(from, to, text string) {
 	r.t.Helper()
 	l := harness.Link{From: from, To: to}
@@ -235,7 +234,7 @@ func TestCutsSwallowAndHeal(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.arrives("n1", "n2", "before")
 	r.shape("n1", "n2", true)
-	r.vanishes("n1", "n2", "during") // on the connection that was there
+	r.vanishes("n1", "n2", "during") // on the established connection
 	require.Zero(t, r.logs["n1"].Count("lost before 1"), "a cut resets and closes nothing")
 	r.shape("n1", "n2", false)
 	r.arrives("n1", "n2", "after")
@@ -271,8 +270,7 @@ func TestAConnectionThatLostNothingLivesOn(t *testing.T) {
 	require.Zero(t, r.logs["n1"].Count("lost before 1"))
 }
 
-// The end of a connection does not get through a cut link either: to the other side, a node that
-// dies behind a cut is only silent.
+// A close does not cross a cut link either: a node that dies behind a cut just seems silent.
 func TestCutsSwallowEnds(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.arrives("n1", "n2", "before")
@@ -298,8 +296,7 @@ func TestLatencyDelaysAndKeepsOrder(t *testing.T) {
 	require.GreaterOrEqual(t, time.Since(start), 2*latency)
 }
 
-// A narrow link carries as much as it is to, a jittery one is late now and then, both keep the order, and what is on
-// its way when that ends comes at once.
+// A rate limit and jitter take effect and preserve order. Healing them delivers in-flight data immediately.
 func TestNarrowAndJittery(t *testing.T) {
 	r := newRig(t, 2, 0)
 	l := harness.Link{From: "n1", To: "n2"}
@@ -329,7 +326,7 @@ func TestNarrowAndJittery(t *testing.T) {
 	require.Greater(t, slices.Max(took)-slices.Min(took), 20*time.Millisecond)
 
 	shape(harness.Impairment{Rate: 1})
-	long := strings.Repeat("y", 3600) // for an hour
+	long := strings.Repeat("y", 3600) // takes an hour at this rate
 	r.tell("n1", "n2", long)
 	shape(harness.Impairment{})
 	r.eventually(func() bool { return r.logs["n2"].Count("got "+long) > 0 }, "what was on its way")
@@ -352,7 +349,7 @@ func TestPauseAndResume(t *testing.T) {
 	r := newRig(t, 2, 0)
 	n := r.nodes["n2"]
 	require.NoError(t, n.Pause(t.Context()))
-	r.tell("n1", "n2", "sleep well") // the kernel takes it for the sleeper
+	r.tell("n1", "n2", "sleep well") // the kernel buffers it for the paused node
 	require.NoError(t, n.Resume(t.Context()))
 	r.eventually(func() bool { return r.logs["n2"].Count("got sleep well") > 0 }, "it finds its mail")
 }
@@ -397,7 +394,7 @@ func controller() {
 	select {}
 }
 
-// If the controller is killed with SIGKILL, its nodes die too, even one that stands still.
+// If the controller is killed with SIGKILL, its nodes die too, even a paused one.
 func TestNodesDieWithTheController(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), "FLEET_TEST_ROLE=controller", "DIR="+t.TempDir())
@@ -420,7 +417,7 @@ func TestNodesDieWithTheController(t *testing.T) {
 			if syscall.Kill(pid, 0) != nil {
 				return true
 			}
-			// An orphan may stay a zombie where nobody reaps it.
+			// An orphan may remain a zombie if init does not reap it.
 			stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 			return err == nil && strings.Contains(string(stat), ") Z ")
 		}, 2*time.Second, 5*time.Millisecond)

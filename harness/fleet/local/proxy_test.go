@@ -14,8 +14,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A link that is mended while a probe is on its way ends what has lost something, the probe among it: that is no error
-// of the probe.
+// Healing a link closes the connections that lost data, including an in-flight probe's. Probe must not report that as
+// an error.
 func TestProbesWhileLinksComeAndGo(t *testing.T) {
 	f := New(t.TempDir(), 0)
 	require.NoError(t, f.Plan(t.Context(), []string{"n1", "n2"}, []string{"peer"}))
@@ -67,8 +67,7 @@ func connected(t *testing.T) (from, to *net.TCPConn, l harness.Link, state *link
 	return from, to, l, state
 }
 
-// What follows lost bytes arrives nowhere, not even in the moment between the opening of a link and the end of the
-// connections that it left useless.
+// No bytes are delivered after a gap, even between the heal of a link and the closing of its broken connections.
 func TestNothingFollowsAGap(t *testing.T) {
 	from, to, l, state := connected(t)
 	_, err := from.Write([]byte("a"))
@@ -86,7 +85,7 @@ func TestNothingFollowsAGap(t *testing.T) {
 	require.Empty(t, got)
 }
 
-// A node that has sent all that it has to say still hears the answer.
+// A node that has closed its sending side still receives the answer.
 func TestHalfClosedConnectionsAnswer(t *testing.T) {
 	from, to, _, _ := connected(t)
 	_, err := from.Write([]byte("a snapshot"))
@@ -103,7 +102,7 @@ func TestHalfClosedConnectionsAnswer(t *testing.T) {
 	require.Equal(t, "installed", string(got))
 }
 
-// Whoever goes on sending to a node that is gone is told so.
+// Writes to a peer that has closed its connection eventually fail.
 func TestANodeThatIsGoneIsNoticed(t *testing.T) {
 	from, to, _, _ := connected(t)
 	require.NoError(t, to.Close())

@@ -12,7 +12,7 @@ import (
 )
 
 func TestATimeOutIsNotALackOfNamespaces(t *testing.T) {
-	defer arrived.Store(arrived.Swap(true)) // nothing is started once the time is over
+	defer arrived.Store(arrived.Swap(true)) // nothing is started after the deadline
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	require.Equal(t, harness.Finding{What: "namespaces", Unknown: "the check did not finish in time"},

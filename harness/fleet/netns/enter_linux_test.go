@@ -24,13 +24,13 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
-// What a test program is told: that it is a controller which is to be killed, and in which role it is to be inside.
+// Environment variables that make the test binary a controller to be killed, and set its role inside the namespaces.
 const (
 	controllerEnv = "NETNS_TEST_CONTROLLER"
 	insideEnv     = "NETNS_TEST_INSIDE"
 )
 
-// All tests run inside: the fleet works nowhere else.
+// All tests run inside the namespaces, because the fleet works only there.
 func TestMain(m *testing.M) {
 	raft.ServeIfNode()
 	Arrive()
@@ -54,7 +54,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// Nothing leads out of the enclosure.
+// There is no route out of the namespaces.
 func TestNoWayOut(t *testing.T) {
 	launch(t, 3)
 	d := net.Dialer{Timeout: time.Second}
@@ -62,7 +62,7 @@ func TestNoWayOut(t *testing.T) {
 	require.ErrorContains(t, err, "network is unreachable")
 }
 
-// controller launches nodes and says so; it ends when it is killed.
+// controller launches nodes, prints the result, and waits to be killed.
 func controller() {
 	target, err := raft.New(nil)
 	if err == nil {
@@ -73,7 +73,7 @@ func controller() {
 	select {}
 }
 
-// marked returns the commands of the processes that have a mark in their environment, as far as they can be seen.
+// marked returns the command lines of the visible processes that have mark in their environment.
 func marked(mark string) (commands []string) {
 	paths, _ := filepath.Glob("/proc/[0-9]*/environ")
 	for _, path := range paths {
@@ -85,8 +85,8 @@ func marked(mark string) (commands []string) {
 	return commands
 }
 
-// If the process outside is killed with SIGKILL, at whatever moment, nothing is left: no process, and so no namespace,
-// interface or mount. No code of ours runs then.
+// Whenever the outer process gets SIGKILL, the kernel removes everything: no process remains, and so no namespace,
+// interface or mount.
 func TestNothingIsLeft(t *testing.T) {
 	r := randv2.New(randv2.NewPCG(1, 1))
 	for i := range 12 {
@@ -97,7 +97,7 @@ func TestNothingIsLeft(t *testing.T) {
 		out, err := cmd.StdoutPipe()
 		require.NoError(t, err)
 		require.NoError(t, cmd.Start())
-		if i%6 == 0 { // all of them are there to be seen
+		if i%6 == 0 { // wait for the launch, so that all processes exist
 			line, err := bufio.NewReader(out).ReadString('\n')
 			require.NoError(t, err)
 			require.Equal(t, "launched: <nil>\n", line)
@@ -113,7 +113,7 @@ func TestNothingIsLeft(t *testing.T) {
 	}
 }
 
-// Whoever sets the variable by hand, outside, is refused: the host's network and mounts are nobody's to change.
+// Setting the role variable outside the namespaces is refused, to protect the host's network and mounts.
 func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), roleEnv+"=leap")
@@ -128,7 +128,7 @@ func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	}
 }
 
-// A run goes on in the process namespace of others where /proc cannot be mounted.
+// If /proc cannot be mounted, a run continues without its own PID namespace.
 func TestWithoutAProcessNamespace(t *testing.T) {
 	require.Nil(t, attempt(t.Context(), roleTryNoPID))
 	require.Nil(t, attempt(t.Context(), roleTry))

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A program that somebody else has built is offered no faults that only sunder's builds bear.
+// Faults that need sunder's instrumented build are not offered for a program built elsewhere.
 func TestWhatProgramsCanBear(t *testing.T) {
 	c := harness.FleetConfig{Faults: []harness.Capability{harness.NodeClock, harness.NodeDisk, harness.NodeFailpoint}}
 	bears := wanted(c, map[string]string{"program_from": "built from go.etcd.io/etcd/server/v3"})

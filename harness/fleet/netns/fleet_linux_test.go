@@ -36,7 +36,7 @@ func TestFleet(t *testing.T) {
 	}})
 }
 
-// Whatever a fleet does, it does with disks that can fail too.
+// The fleet also passes the conformance suite with fault-injecting disks.
 func TestFleetWithDisks(t *testing.T) {
 	if err := disk.Try(); err != nil && os.Getenv("CI") == "" {
 		t.Skip(err)
@@ -50,7 +50,7 @@ func TestFleetWithDisks(t *testing.T) {
 	}})
 }
 
-// Two fleets of one controller have networks of their own.
+// Two fleets of one controller have separate networks.
 func TestFleetsSideBySide(t *testing.T) {
 	_, a := launch(t, 3)
 	_, b := launch(t, 3)
@@ -60,7 +60,7 @@ func TestFleetsSideBySide(t *testing.T) {
 	require.NoError(t, many.Plan(t.Context(), harness.NodeNames(9), []string{"peer"}))
 }
 
-// A node that is killed and started again while it is cut off is cut off still, with the same counters.
+// A cut and its counters survive a restart of the node.
 func TestRulesOutliveTheNode(t *testing.T) {
 	c, f := launch(t, 3)
 	l := harness.Link{From: "n1", To: "n3"}
@@ -80,7 +80,7 @@ func TestRulesOutliveTheNode(t *testing.T) {
 	require.Equal(t, between.Passed, count().Passed)
 }
 
-// A node can be started while its network is pulled out, and serves once it is put back.
+// A node can start while unplugged, and serves once it is plugged in.
 func TestStartedWhileUnplugged(t *testing.T) {
 	c, _ := launch(t, 3)
 	n := c.Node("n2")

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// arrivals are the numbered datagrams that came over a link, by number.
+// arrivals records the numbered datagrams received over a link.
 type arrivals struct {
 	mu    sync.Mutex
 	order []uint32
@@ -44,7 +44,7 @@ func (a *arrivals) count() int {
 	return len(a.order)
 }
 
-// over sends numbered datagrams of a size over a link, some at a time, and returns what arrived once nothing more does.
+// over sends numbered datagrams over a link, and returns the arrivals once the link is idle.
 func over(t *testing.T, f *Fleet, l harness.Link, count, size int, apart time.Duration) *arrivals {
 	t.Helper()
 	const port = 9099
@@ -80,7 +80,7 @@ func over(t *testing.T, f *Fleet, l harness.Link, count, size int, apart time.Du
 	return a
 }
 
-// What is asked for is what comes over a link: measured from inside, by datagrams.
+// Each packet fault has the requested effect, measured with datagrams inside the namespaces.
 func TestPacketFaultsAreMeasured(t *testing.T) {
 	f := New(t.TempDir(), "")
 	defer func() { require.NoError(t, f.Close()) }()

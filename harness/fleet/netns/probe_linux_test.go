@@ -11,20 +11,20 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// What is asked for is what a link takes: not less, and not a fifth and some milliseconds more, also while the link is
-// in use. What was under way when it ended comes at once.
+// A busy link's delay is at least the requested one, and exceeds it by at most 20% plus 10 ms. Healing it delivers
+// in-flight packets immediately.
 func TestDelaysAreMeasured(t *testing.T) {
 	_, f := launch(t, 3)
 	l := harness.Link{From: "n1", To: "n2"}
 	for _, by := range []time.Duration{5 * time.Millisecond, 50 * time.Millisecond, 400 * time.Millisecond} {
 		require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{l: {Delay: by}}))
 		back := harness.Link{From: "n2", To: "n1"}
-		for began := time.Now(); ; { // a busy machine makes a probe late now and then
+		for began := time.Now(); ; { // retry, since a busy machine delays some probes
 			took, err := f.Delays(t.Context(), []harness.Link{l, back})
 			require.NoError(t, err)
 			require.Contains(t, took, l)
 			require.GreaterOrEqual(t, took[l], by)
-			if took[l] < by+by/5+10*time.Millisecond && took[back] < 10*time.Millisecond { // the way back is as it was
+			if took[l] < by+by/5+10*time.Millisecond && took[back] < 10*time.Millisecond { // the reverse direction is unaffected
 				break
 			}
 			require.Less(t, time.Since(began), 20*time.Second, "%v", took)
@@ -37,7 +37,7 @@ func TestDelaysAreMeasured(t *testing.T) {
 	<-arrived
 }
 
-// A link that loses most of what is sent can be late too, and is seen to be.
+// A delay is confirmed even on a link that loses most packets.
 func TestADelayOfALossyLink(t *testing.T) {
 	c, _ := launch(t, 3)
 	links := append(harness.Link{From: "n1", To: "n2"}.Both(), harness.Link{From: "n1", To: "n3"}.Both()...)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What does not work is named by its step, with the one command that helps.
+// A failure names its step and the command that fixes it.
 func TestAdvice(t *testing.T) {
 	require.Contains(t, advice(*failed(stepNetwork, fmt.Errorf("veth: %w", unsupported))), "modprobe")
 	require.Contains(t, advice(*failed(stepClone, noSpace)), "user.max_user_namespaces")
@@ -19,7 +19,7 @@ func TestAdvice(t *testing.T) {
 	require.Empty(t, advice(*failed(stepPacket, context.DeadlineExceeded)))
 }
 
-// What a machine may answer.
+// Errors that the kernel may return.
 const (
 	unsupported = syscall.EOPNOTSUPP
 	noSpace     = syscall.ENOSPC

@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Packets go on by the time that they are due, and of those that are due at once the first to come is the first.
+// Packets are released by due time, and on a tie in order of arrival.
 func TestPacketsGoOnInOrder(t *testing.T) {
 	now := time.Now()
 	var h packetHeap
@@ -25,8 +25,7 @@ func TestPacketsGoOnInOrder(t *testing.T) {
 	require.Equal(t, []uint32{1, 2, 4, 3, 0}, ids)
 }
 
-// through sends packets of 1,000 bytes over a line, one every millisecond, and returns in which order they go on, and
-// how late each is.
+// through sends a 1,000-byte packet over a line every millisecond, and returns their release order and delays.
 func through(t *testing.T, l *line, packets int) (order []uint32, late []time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -73,10 +72,10 @@ func TestALineThatReorders(t *testing.T) {
 	require.InDelta(t, held, l.did.Overtaken, 1, "the last has none behind it")
 }
 
-// A narrow line carries as much as it is to, and loses what would wait for too long.
+// A rate-limited line keeps its rate, and drops packets that would queue for too long.
 func TestANarrowLine(t *testing.T) {
 	l := newLine(1)
-	l.become(harness.Impairment{Rate: 500_000}, time.Now()) // half of what is sent
+	l.become(harness.Impairment{Rate: 500_000}, time.Now()) // half the sending rate
 	order, late := through(t, l, 1000)
 	require.Len(t, order, 1000)
 	require.True(t, slices.IsSorted(order))
@@ -91,7 +90,7 @@ func TestANarrowLine(t *testing.T) {
 	require.EqualValues(t, 1000*(10_000-len(order)), l.did.Dropped)
 }
 
-// What a line holds when it is cut gets no further, and what comes afterwards does not wait for it.
+// Cutting a line drops its queued packets, and later packets do not wait for them.
 func TestALineThatIsCut(t *testing.T) {
 	l, now := newLine(1), time.Now()
 	l.become(harness.Impairment{Delay: time.Minute, Rate: 1000}, now)
@@ -138,7 +137,7 @@ func TestPacketsThatAreChanged(t *testing.T) {
 	require.False(t, l.flip(nil))
 }
 
-// What is to be bad no more goes on at once; what is to be later still keeps its time.
+// Healing a line releases its queued packets immediately. Raising the delay leaves their due times unchanged.
 func TestALineThatIsHealed(t *testing.T) {
 	now := time.Now()
 	l := newLine(1)

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What the kernel says of a packet is read; what it does not say, or somebody else, is nothing.
+// parsePacket reads the kernel's packet messages, and rejects incomplete or foreign ones.
 func TestParsePacket(t *testing.T) {
 	header := netlink.Attribute{Type: packetHeader, Data: binary.BigEndian.AppendUint32(nil, 77)}
 	whole := []netlink.Attribute{{Type: 9, Data: []byte{1}}, header, {Type: packetPayload, Data: []byte{1, 2, 3}}}
@@ -32,6 +32,6 @@ func TestParsePacket(t *testing.T) {
 	require.False(t, ok)
 	rapid.Check(t, func(t *rapid.T) {
 		m.Data = rapid.SliceOf(rapid.Byte()).Draw(t, "data")
-		parsePacket(m) // whatever comes of it
+		parsePacket(m) // must not panic
 	})
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// Files of a dead node are damaged where something is written, and can be put back.
+// Damage hits only the written part of a stopped node's files, and can be undone.
 func TestDamage(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
 	dir := filepath.Join(t.TempDir(), "n1")
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "wal"), 0o755))
 	log := filepath.Join(dir, "wal", "0.wal")
-	whole := append(bytes.Repeat([]byte{7}, 3*pageSize), make([]byte, 100*pageSize)...) // most of it is reserved
+	whole := append(bytes.Repeat([]byte{7}, 3*pageSize), make([]byte, 100*pageSize)...) // mostly preallocated
 	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
 	_, err := n.Damage(harness.BitFlipped, rand.New(rand.NewPCG(1, 1)))
 	require.ErrorContains(t, err, "it has stored nothing")

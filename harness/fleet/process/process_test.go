@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// A paused node is seen to stand still; it can be killed, and the dead cannot be paused.
+// A paused node is verifiably stopped and can be killed. A dead node cannot be paused.
 func TestPauseResumeKill(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
@@ -45,7 +45,7 @@ func TestPauseResumeKill(t *testing.T) {
 	require.ErrorContains(t, n.Pause(t.Context()), "no process", "the dead cannot be paused")
 }
 
-// A program that ends by itself takes along what it has started.
+// When a node's program exits, its children are killed.
 func TestNothingIsLeftBehind(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
@@ -61,11 +61,11 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		return syscall.Kill(pid, 0) != nil || err == nil && bytes.Contains(stat, []byte(") Z ")) // which nobody has buried
+		return syscall.Kill(pid, 0) != nil || err == nil && bytes.Contains(stat, []byte(") Z ")) // an unreaped zombie
 	}, 20*time.Second, time.Millisecond)
 }
 
-// A node has the files that it is to read before it is started, each time.
+// The files in a node's spec are written before every start.
 func TestFiles(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
@@ -84,7 +84,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// What a dead node has stored can be wiped; that of a living one is left alone.
+// Wipe erases a stopped node's data, and refuses to touch a running node's.
 func TestWipe(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()

@@ -123,7 +123,7 @@ func TestReadEDNRefuses(t *testing.T) {
 	require.ErrorContains(t, err, "no line is an operation")
 }
 
-// What is written is read again as it was.
+// A history survives an EDN round trip.
 func TestWriteEDN(t *testing.T) {
 	h := &history.History{}
 	add := func(process int, kind history.Kind, f, key, value, err string) {
@@ -148,7 +148,7 @@ func TestWriteEDN(t *testing.T) {
 	again, err := ReadEDN(&b, "x")
 	require.NoError(t, err)
 	want := eventsOf(h)[1:]
-	want[len(want)-1] = "2 fail read a  the value read is unknown" // a nil is no value to Jepsen
+	want[len(want)-1] = "2 fail read a  the value read is unknown" // Jepsen treats a nil read as unknown
 	require.Equal(t, want, eventsOf(again))
 	require.Equal(t, []string{"a read of nil was ignored, as in Knossos's register"}, again.Remarks())
 
@@ -161,7 +161,7 @@ func TestWriteEDN(t *testing.T) {
 	require.ErrorContains(t, WriteEDN(&b, h, &key), `no client touched the key "c"`)
 }
 
-// A mismatch that somebody else reports may be anything; ours says what was found, or that something was.
+// A foreign mismatch may have any cause. sunder's own form gives the value found, or says that it is unknown.
 func TestMismatches(t *testing.T) {
 	for text, want := range map[string]string{
 		`:error :mismatch`: "0 fail cas   mismatch with an unknown value", `:error "mismatch", :found 7`: "0 fail cas  7 mismatch", `:error "mismatch", :found :another`: "0 fail cas   mismatch",
@@ -184,7 +184,7 @@ func TestStringsSurvive(t *testing.T) {
 	})
 }
 
-// The logs that porcupine is tested with (they come with its module) are read whole.
+// The test logs in porcupine's module are read completely.
 func TestReadLogs(t *testing.T) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	require.NoError(t, err)
@@ -196,7 +196,7 @@ func TestReadLogs(t *testing.T) {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		if len(text) == 0 {
-			continue // there is one such
+			continue // one log has no operations
 		}
 		h, err := ReadLog(bytes.NewReader(text), path)
 		require.NoError(t, err)
@@ -209,7 +209,7 @@ func TestReadLogs(t *testing.T) {
 	}
 }
 
-// Jepsen changed the beginning of its lines over the years.
+// Jepsen's log line prefix has changed over the years.
 func TestReadLogsOfAnyAge(t *testing.T) {
 	for _, begin := range []string{
 		"INFO  jepsen.util - ",
@@ -223,7 +223,7 @@ func TestReadLogsOfAnyAge(t *testing.T) {
 	}
 }
 
-// In a history.txt each line is an operation, whole and nothing else.
+// Each line of a history.txt must be exactly one complete operation.
 func TestReadTextRefuses(t *testing.T) {
 	const good = "0\t:invoke\t:write\t17\n0\t:ok\t:write\t17\n"
 	for text, want := range map[string]string{
@@ -242,7 +242,7 @@ func TestReadTextRefuses(t *testing.T) {
 	require.Equal(t, []string{"0 invoke write  17", "0 ok write  17", "2 invoke read", "2 ok read  77"}, eventsOf(h), "numbers stand at the right")
 }
 
-// A file that was indented for readers is the same history, with a register for each key.
+// Indented JSON gives the same history, with a register for each key.
 func TestReadIndentedJSON(t *testing.T) {
 	const text = `[{"process":0,"type":"invoke","f":"write","value":["x",1]},{"process":0,"type":"ok","f":"write","value":["x",1]},
 		{"process":0,"type":"invoke","f":"cas","value":["x",[1,2]]},{"process":0,"type":"ok","f":"cas","value":["x",[1,2]]}]`
@@ -273,7 +273,7 @@ func TestReadJSONRefuses(t *testing.T) {
 	}
 }
 
-// Names and numbers of processes do not meet.
+// Distinct process names and numbers never map to the same number.
 func TestProcesses(t *testing.T) {
 	var p processes
 	seen := make(map[int]string)
@@ -291,7 +291,7 @@ func TestProcesses(t *testing.T) {
 	}
 }
 
-// A compare-and-set of three is one of a key only where there are keys.
+// A compare-and-set with three values is read as [key old new] only if the history has keys.
 func TestTriples(t *testing.T) {
 	h, err := ReadEDN(strings.NewReader(`{:process 0 :type :invoke :f :cas :value [7 1 2]} {:process 0 :type :ok :f :cas :value [7 1 2]}
 {:process 0 :type :invoke :f :cas :value [7 [2 3]]} {:process 0 :type :ok :f :cas :value [7 [2 3]]} {:process 1 :type :invoke :f :read :value [7 nil]}`), "x")
@@ -305,7 +305,7 @@ func TestTriples(t *testing.T) {
 	require.Contains(t, strings.Join(h.Remarks(), "\n"), "all values are pairs")
 }
 
-// Transactions are read as Elle's histories have them, and written so that elle-cli takes them.
+// Transactions are read in Elle's format, and written so that elle-cli accepts them.
 func TestTransactions(t *testing.T) {
 	text := `{:type :invoke, :process 0, :value [[:append 3 7] [:r 4 nil]]}
 {:type :ok, :process 0, :value [[:append 3 7] [:r 4 [1 2]]]}

@@ -37,7 +37,7 @@ func FuzzResult(f *testing.F) {
 	})
 }
 
-// The model takes any request that a history can have, and a read changes nothing.
+// The model accepts any request that a history can contain, and a read changes nothing.
 func FuzzOp(f *testing.F) {
 	f.Add([]byte(`{"range":{"key":"a","end":"z","limit":1,"sort":"mod","descending":true,"keys_only":true}}`))
 	f.Add([]byte(`{"txn":{"if":[{"key":"a","field":"mod","is":"<","number":9}],"then":[{"put":{"key":"a","prev":true}}],"else":[{"delete":{"key":"a","end":"\u0000"}}]}}`))

@@ -16,7 +16,7 @@ func someKV(t *rapid.T, name string) KV {
 	}
 }
 
-// Keys and events are read as they were written, whatever a target says.
+// Keys and events survive a round trip, whatever bytes a target returns.
 func TestWrittenAndRead(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var want Result

@@ -17,7 +17,7 @@ func filled(t *testing.T) *Store {
 	return s
 }
 
-// The answers are those that etcd gives; the conformance suite of targets holds the model against the real one.
+// The expected answers are etcd's. The targets' conformance suite compares the model with a real server.
 func TestAnswers(t *testing.T) {
 	a, b, c := KV{"a", "1a", 2, 2, 1, 7}, KV{"b", "2b", 3, 5, 2, 0}, KV{"c", "1c", 4, 4, 1, 7}
 	all := Span{"a", "\x00"}
@@ -40,7 +40,7 @@ func TestAnswers(t *testing.T) {
 			Op{Txn: &Txn{
 				If: []Compare{{Span: Span{Key: "a"}, Field: ByVersion, Is: "=", Number: 1}, {Span: Span{Key: "x"}, Field: ByCreate, Is: "="}},
 				Then: []Op{{Put: &Put{Key: "a", KeepValue: true, Prev: true}}, {Range: &Range{Span: Span{Key: "a"}}}, {Txn: &Txn{
-					If:   []Compare{{Span: Span{Key: "a"}, Field: ByVersion, Is: ">", Number: 1}}, // of before the whole
+					If:   []Compare{{Span: Span{Key: "a"}, Field: ByVersion, Is: ">", Number: 1}}, // evaluated on the state before the transaction
 					Then: []Op{{Delete: &Delete{Span: all}}},
 				}}},
 			}},

@@ -44,7 +44,7 @@ func TestUsage(t *testing.T) {
 	u.setShares(&m)
 	require.Positive(t, m.Ours)
 
-	worker := exec.Command("sh", "-c", "while :; do :; done") // what we have started is ours
+	worker := exec.Command("sh", "-c", "while :; do :; done") // a child's time counts as ours
 	require.NoError(t, worker.Start())
 	defer func() { _ = worker.Wait() }()
 	defer func() { require.NoError(t, worker.Process.Kill()) }()

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node that never stops talking fills its file to a limit, and is listened to beyond it.
+// A node's log file stops growing at its limit, but later lines are still parsed.
 func TestNodeLogsAreBounded(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	logs, err := Create(dir, []string{"n1"})
@@ -32,7 +32,7 @@ func TestNodeLogsAreBounded(t *testing.T) {
 	require.Equal(t, 5, heard)
 }
 
-// A line that has no time gets one; a line that has, or that goes on, does not.
+// A timestamp is added to lines that lack one, but not to the continuation of a partial line.
 func TestLinesHaveATime(t *testing.T) {
 	dir := t.TempDir()
 	logs, err := Create(dir, []string{"n1"})
@@ -48,7 +48,7 @@ func TestLinesHaveATime(t *testing.T) {
 	require.Regexp(t, "^"+now+"serving\n\n"+now+"2026/12/20 02:15:32 by Go's log\n"+`{"ts":"2026-12-20T02:15:32.1Z"}`+"\n"+now+"end$", string(kept))
 }
 
-// The last lines of a log are known, whatever its size, and are text.
+// The last lines of a log of any size are available, as printable text.
 func TestLastLines(t *testing.T) {
 	logs, err := Create(t.TempDir(), []string{"n1"})
 	require.NoError(t, err)
@@ -80,7 +80,7 @@ func TestTapCutsLines(t *testing.T) {
 	require.Equal(t, []string{"one", "two", "three", ""}, lines)
 	require.Equal(t, "one\ntwo\nthree\n\nunfinished", out.String())
 
-	// A line without end takes no more memory than is looked at.
+	// An unterminated line uses bounded memory.
 	for range 100 {
 		_, err := w.Write(bytes.Repeat([]byte("x"), 10_000))
 		require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A fault does not begin where it could not be seen to act, or where another one could not be seen any more.
+// A fault does not start if its effect could not be observed, or if it would mask another fault's.
 func TestWhatStandsBesideWhat(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	link := harness.Link{From: "n1", To: "n2"}.Both()
@@ -54,7 +54,7 @@ func TestWhatStandsBesideWhat(t *testing.T) {
 	}
 }
 
-// What leaves no quorum, or none that clients reach, is told from what leaves one.
+// keepsQuorum is false if a fault leaves no quorum, or none that clients can reach.
 func TestQuorate(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	s := newSwarm(builtIn())

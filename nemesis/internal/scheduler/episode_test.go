@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Times are shares of the election timeout. Where that is long, faults and rests that are much shorter come too.
+// Durations scale with the election timeout. With a long timeout, much shorter faults and rests also occur.
 func TestDirectorsScale(t *testing.T) {
 	mean := func(unit time.Duration) (sum float64) {
 		for seed := range uint64(50) {
@@ -28,7 +28,7 @@ func TestDirectorsScale(t *testing.T) {
 	require.Less(t, mean(4*time.Second), 3.5*mean(time.Second))
 }
 
-// Some episodes are of single short faults, with no slow links and nothing rare, whatever the election timeout.
+// For any election timeout, some episodes have only single short faults, without slow links or rare families.
 func TestSparseEpisodes(t *testing.T) {
 	sparse := 0
 	for seed := range uint64(300) {

@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-// Of the faults that make links slow some do so one way only.
+// Some delay faults affect only one direction.
 func TestSlowOneWay(t *testing.T) {
 	s := newSwarm(builtIn())
 	s.episode.delay = minDelay

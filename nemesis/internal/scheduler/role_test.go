@@ -13,7 +13,7 @@ import (
 
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
-// The pivot is all that two smallest majorities have in common, whatever the size of the cluster.
+// For any cluster size, the pivot is the intersection of two minimal majorities.
 func TestRoles(t *testing.T) {
 	for n := minNodes; n <= 8; n++ {
 		v := harness.View{Nodes: harness.NodeNames(n), Leaders: []string{"n2"}}

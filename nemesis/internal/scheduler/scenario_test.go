@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Every variant of every scenario makes possible faults, ends, and leaves nothing behind, whether or not the cluster
-// plays along.
+// Every variant of every scenario makes valid faults, terminates and heals them all, whether or not the cluster elects
+// a leader.
 func TestScenarios(t *testing.T) {
 	for _, p := range candidates(harness.View{Lease: time.Second, LogKept: 100, Can: []harness.Capability{harness.MVCC}}, false) {
 		for n := minNodes; n <= 7; n++ {

@@ -16,8 +16,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// act lets a director act on a cluster that exists only in its view, and returns a line for each move. Nodes that a
-// fault holds down are not up; another leader is found now and then. Faults take a while to come into force.
+// act runs a director against a cluster that exists only as a view, and returns a line for each move. Faults take time
+// to come into force and then take nodes down; the leader changes occasionally.
 func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check func(v harness.View, m harness.Move)) []string {
 	lanes, err := Parse(spec, time.Second, time.Second)
 	require.NoError(t, err)
@@ -93,7 +93,7 @@ func everything() (can []harness.Capability) {
 	return append(can, harness.Leader)
 }
 
-// A director makes the moves that a seed says, all of them possible ones, and not too many at a time.
+// A director's moves are determined by the seed and are valid, and the number of concurrent faults is bounded.
 func TestDirectors(t *testing.T) {
 	deeds, nodes := builtIn().Actions, harness.NodeNames(5)
 	for _, spec := range []string{"swarm", "watch"} {
@@ -140,7 +140,7 @@ func TestDirectors(t *testing.T) {
 	}
 }
 
-// What fleet and target cannot do is left out.
+// Directors omit faults that the fleet or the target does not support.
 func TestDirectorsMakeDo(t *testing.T) {
 	act(t, "watch", 1, append(slices.Clone(builtIn().Families["kill"].Needs), harness.Leader), func(_ harness.View, m harness.Move) {
 		if m.Start != nil {
@@ -150,7 +150,7 @@ func TestDirectorsMakeDo(t *testing.T) {
 	act(t, "watch", 1, nil, func(_ harness.View, m harness.Move) { require.Nil(t, m.Start) })
 }
 
-// A follower that is cut off to be starved stays so until it lacks more than the others keep, and no longer.
+// A follower that is isolated to force a snapshot stays isolated just until it lags by more than the retained log.
 func TestStarved(t *testing.T) {
 	isolated := builtIn().Families["partition"].New("isolate", "n2")
 	v := harness.View{
@@ -175,7 +175,7 @@ func TestStarved(t *testing.T) {
 	require.Zero(t, behind(v, "n9"), "who does not say how far it is, is waited for")
 }
 
-// A process that waits for its disk cannot be paused.
+// A node with a slow disk is not paused, because a process that is blocked on its disk cannot be stopped.
 func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
 	slow := builtIn().Families["slow-disk"].New("slow", "n2").Next(aRand(), ledByN1(3))
 	v := harness.View{Nodes: harness.NodeNames(3), Standing: []harness.Standing{{Fault: *slow}}}
@@ -184,7 +184,7 @@ func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
 	require.False(t, builtIn().pausesSlowDisk(v, plainFault("kill", []string{"n2"})))
 }
 
-// In an episode of single faults, the next one waits until somebody leads again, and the load has gone on for a while.
+// In an episode of single faults, the next fault waits until there is a leader and the load has run for a while.
 func TestSingleFaultsHitALoad(t *testing.T) {
 	s := newSwarm(builtIn())
 	s.episode = episode{single: true, maxFaults: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
@@ -200,7 +200,7 @@ func TestSingleFaultsHitALoad(t *testing.T) {
 	require.NotNil(t, s.Next(r, v).Start)
 }
 
-// Where elections are slow, a fault may wait until there is a leader; others come when they come.
+// With slow elections, some faults wait for a leader; the others start on schedule.
 func TestPatientFaults(t *testing.T) {
 	s := newSwarm(builtIn())
 	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}

@@ -43,14 +43,14 @@ func TestTheHighestLeads(t *testing.T) {
 		n.Stop("n5")
 		n.Run(Silence + AnswerTime + 3*Patience)
 		require.Equal(t, []string{"n4"}, leaders(n))
-		n.Start("n5") // and bullies its way
+		n.Start("n5") // and takes over
 		n.Run(3 * Patience)
 		require.Equal(t, []string{"n5"}, leaders(n))
 	}
 }
 
-// Where messages come in time and nobody is cut off, one member leads at a time, whoever ends and begins again, and
-// what a leader that stayed acknowledged is there.
+// With timely messages and no partitions, there is one leader at a time despite restarts, and a surviving leader keeps
+// its acknowledged writes.
 func TestItIsRightWhereItsAssumptionsHold(t *testing.T) {
 	for seed := range uint64(30) {
 		n := network(t, seed)
@@ -83,7 +83,7 @@ func TestItIsRightWhereItsAssumptionsHold(t *testing.T) {
 	}
 }
 
-// A partition gives it two leaders, each of which serves, and what one of them acknowledged is gone when it is over.
+// A partition produces two leaders that both serve, and one side's acknowledged writes are lost when it heals.
 func TestAPartitionHasTwoLeaders(t *testing.T) {
 	for seed := range uint64(20) {
 		n := network(t, seed)

@@ -19,7 +19,7 @@ func inviters(t *testing.T, seed uint64) *member.Network {
 	return n
 }
 
-// Groups merge until there is one. Whoever comes back joins the group that is there, whatever its number.
+// Groups merge into one. A restarted member joins the existing group, whatever its number.
 func TestGroupsMerge(t *testing.T) {
 	for seed := range uint64(20) {
 		n := inviters(t, seed)
@@ -37,7 +37,7 @@ func TestGroupsMerge(t *testing.T) {
 	}
 }
 
-// A partition makes two groups, which merge once it is over: what the one with the lower number did is lost.
+// A partition produces two groups, which merge when it heals. The lower-numbered group's writes are lost.
 func TestAPartitionMakesTwoGroups(t *testing.T) {
 	for seed := range uint64(20) {
 		n := inviters(t, seed)

@@ -28,21 +28,22 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// play is a node: a key that is the number of another node is read there; what is written has the errors that it names.
+// runProgram is a test node. It forwards a read to the node whose number is the key, and answers a write with the error
+// code that its value names.
 func runProgram(mode string) {
 	fmt.Fprintln(os.Stderr, "a word to the log")
 	var self string
 	write := func(dest, format string, args ...any) {
 		fmt.Printf(`{"src": %q, "dest": %q, "body": %s}`+"\n", self, dest, fmt.Sprintf(format, args...))
 	}
-	clients := map[int]message{} // whose reads others do for us
+	clients := map[int]message{} // clients whose reads were forwarded
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		m, _, err := parse(lines.Bytes())
 		if err != nil {
 			panic(err)
 		}
 		var b body
-		_ = json.Unmarshal(m.Body, &b) // what nodes tell each other has a code that is none of Maelstrom's
+		_ = json.Unmarshal(m.Body, &b) // messages between nodes may have a code that is not Maelstrom's
 		switch {
 		case b.Type == "init" && mode == "mute":
 			write(m.Src, `{"type": "error", "code": 14, "text": "no", "in_reply_to": %d}`, b.MsgID)
@@ -113,7 +114,7 @@ func cluster(t *testing.T, mode string) (clients map[string]string, said *log, w
 	return clients, said, wait
 }
 
-// log is what bridges and programs say.
+// log collects the output of bridges and programs.
 type log struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -192,7 +193,7 @@ func TestBridges(t *testing.T) {
 	require.ErrorContains(t, wait(), "the program has ended: exit status 0")
 }
 
-// A program whose lines are too long to be read ends its bridge, which says why.
+// An overlong line from the program ends its bridge with an explanatory error.
 func TestLinesThatAreTooLong(t *testing.T) {
 	clients, _, wait := cluster(t, "right")
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
@@ -219,7 +220,7 @@ func TestWrongConfigs(t *testing.T) {
 	}
 }
 
-// A client's name says whose it is, and is no other's of any bridge.
+// A client's name identifies its node, and is unique across bridges.
 func TestNamesOfClients(t *testing.T) {
 	names := map[string]bool{}
 	for _, node := range []string{"n1", "n12"} {

@@ -19,13 +19,13 @@ func nodes(n int) (names []string) {
 	return names
 }
 
-// world is a cluster under a simulation, and what is known to have happened there.
+// world is a simulated cluster and the observations of it.
 type world struct {
 	*member.Network
 	names  []string
-	hashes map[uint64]string // by place: of the state after it, whoever was there first
-	terms  map[uint64]string // who led
-	looked int               // of those who led
+	hashes map[uint64]string // by log position: the first state hash seen there
+	terms  map[uint64]string // the leader of each term
+	looked int               // number of leaders already checked
 	broken string
 }
 
@@ -39,7 +39,7 @@ func newWorld(t *testing.T, seed uint64, n int, bugs ...Bug) *world {
 	return w
 }
 
-// run lets ticks pass, one by one, and looks whether all agree.
+// run advances by some ticks, checking agreement after each.
 func (w *world) run(ticks int) {
 	for range ticks {
 		w.Run(1)
@@ -65,7 +65,7 @@ func (w *world) run(ticks int) {
 	}
 }
 
-// play lets clients write and read while members end, begin again and are cut off, and returns what is broken.
+// play runs clients under crashes, restarts and partitions, and returns any violation.
 func play(t *testing.T, seed uint64, bugs ...Bug) (w *world, wrong string) {
 	r := rand.New(rand.NewPCG(seed, 77))
 	w = newWorld(t, seed, 3+2*r.IntN(2), bugs...)
@@ -110,7 +110,7 @@ func play(t *testing.T, seed uint64, bugs ...Bug) (w *world, wrong string) {
 	return w, w.broken
 }
 
-// Whatever ends, begins again, is lost or cut off, members agree, and a whole cluster serves.
+// Members agree under crashes, message loss and partitions, and a healed cluster serves.
 func TestItIsRight(t *testing.T) {
 	places := uint64(0)
 	for seed := range uint64(40) {
@@ -123,7 +123,7 @@ func TestItIsRight(t *testing.T) {
 	require.Greater(t, places, uint64(30))
 }
 
-// A member that is alone serves, whatever mistake it makes: nobody is there to disagree with.
+// A single member serves with any planted bug, since there is no peer to disagree with.
 func TestAlone(t *testing.T) {
 	for _, bug := range append(Bugs(), "") {
 		w := newWorld(t, 1, 1, bug)
@@ -134,7 +134,7 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// Each classic mistake makes members disagree.
+// Each planted bug makes members disagree.
 func TestBugsAreFound(t *testing.T) {
 	for _, bug := range Bugs() {
 		t.Run(string(bug), func(t *testing.T) {

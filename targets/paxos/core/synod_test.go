@@ -21,7 +21,7 @@ func newSynods(t *testing.T, seed uint64, names []string) *member.Network {
 	})
 }
 
-// register is a register that starts empty, as porcupine checks it. A change in doubt may have been made or not.
+// register is the porcupine model of an initially empty register. An indeterminate write may or may not take effect.
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, input, output any) (bool, any) {
@@ -42,7 +42,7 @@ var register = porcupine.Model{
 	},
 }
 
-// Whatever is lost, late, cut off, or ends and begins again, each key is a register, and a whole cluster serves.
+// Each key is linearizable under loss, delays, partitions and restarts, and a healed cluster serves.
 func TestSynodIsARegister(t *testing.T) {
 	answered := 0
 	for seed := range uint64(60) {
@@ -95,7 +95,7 @@ func TestSynodIsARegister(t *testing.T) {
 		require.Equal(t, member.OK, n.Answers[99].Outcome, "seed %d", seed)
 		var all []porcupine.Operation
 		for _, o := range calls {
-			if o.Output == nil { // never answered, or in doubt
+			if o.Output == nil { // unanswered or indeterminate
 				if o.Input.(member.Request).Op == member.Get {
 					continue
 				}

@@ -7,8 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Messages are bounded by what they weigh, and so is all that is under way to a follower; but one entry goes whatever
-// it weighs.
+// Each message, and the total in flight to a follower, is limited in bytes. A single entry is sent whatever its size.
 func TestMessagesAreBoundedByBytes(t *testing.T) {
 	c := newCluster(3, plain, func(c *Config) { c.MaxBytes, c.MaxEntries = 1000, 100 })
 	c.campaign(1)
@@ -44,7 +43,7 @@ func TestMessagesAreBoundedByBytes(t *testing.T) {
 	}
 }
 
-// What is kept behind a snapshot is bounded too.
+// The entries retained behind a snapshot are also limited in bytes.
 func TestCompactionIsBoundedByBytes(t *testing.T) {
 	l := raftLog{configs: []config{{}}}
 	for i := range 10 {
@@ -58,15 +57,15 @@ func TestCompactionIsBoundedByBytes(t *testing.T) {
 	require.Equal(t, l.bytes, sizeOf(l.entries))
 }
 
-// A heartbeat of a former term that comes late, from the life of a leader before it was started again, confirms no
-// read: its round is of another count. The simulation found this.
+// A delayed heartbeat from before the leader restarted confirms no read, because its round number is from an old
+// counter. The simulation found this.
 func TestThesis6_4_OldRoundsConfirmNoReads(t *testing.T) {
 	c := newCluster(3, plain)
 	c.campaign(1)
 	old := Message{Type: Heartbeat, From: 1, Term: c.nodes[1].Term, Read: 50}
 	c.start(1)
 	c.campaign(1)
-	c.isolate(1) // its own heartbeats reach nobody any more
+	c.isolate(1) // its new heartbeats are lost
 	c.read(1, 7)
 	c.deliver(everything)
 	for _, id := range []ID{2, 3} {

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// cluster is a few cores with a network that does what a test says: messages wait until they are
-// delivered, cut links lose them, and disks keep what was handed out to be stored.
+// cluster is a few cores on a network that the test controls: messages wait until they are delivered, cut links lose
+// them, and disks keep what Ready asked to persist.
 type cluster struct {
 	nodes map[ID]*member
 	mail  []Message
 	cut   map[[2]ID]bool
-	trace []string // what was delivered, applied and read, since it was last taken
+	trace []string // deliveries, applied entries and reads since the last takeTrace
 }
 
 type member struct {
@@ -50,7 +50,7 @@ func plain(c *Config) { c.PreVote, c.CheckQuorum = false, false }
 
 func withBug(b Bug) func(*Config) { return func(c *Config) { c.Bugs = Bugs{b: true} } }
 
-// join starts a server that is no member.
+// join starts a server that is not yet a member.
 func (c *cluster) join(id ID) {
 	cfg := c.nodes[1].cfg
 	cfg.ID, cfg.Rand = id, rand.New(rand.NewPCG(1, uint64(id)))
@@ -73,7 +73,7 @@ func (c *cluster) start(id ID) {
 	c.settle(id)
 }
 
-// settle carries out what a node hands out.
+// settle processes a node's Ready until it is empty.
 func (c *cluster) settle(id ID) {
 	m := c.nodes[id]
 	for rd := m.Ready(); !rd.Empty(); rd = m.Ready() {
@@ -107,7 +107,7 @@ func (c *cluster) settle(id ID) {
 	}
 }
 
-// deliver delivers messages, and those that they cause, until none is left that accept takes.
+// deliver delivers the messages that accept matches, including those they cause, until none is left.
 func (c *cluster) deliver(accept func(Message) bool) {
 	for range 10_000 {
 		i := slices.IndexFunc(c.mail, accept)
@@ -157,7 +157,7 @@ func (c *cluster) read(id ID, read uint64) bool {
 	return ok
 }
 
-// isolate cuts all links of a node; heal mends all links.
+// isolate cuts all links of a node.
 func (c *cluster) isolate(id ID) {
 	for other := range c.nodes {
 		c.cut[[2]ID{id, other}], c.cut[[2]ID{other, id}] = true, true

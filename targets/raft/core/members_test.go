@@ -40,9 +40,9 @@ func TestChangesOfMembers(t *testing.T) {
 	}
 }
 
-// TestTheMistakeOf2015 plays the counterexample of Ongaro's mail of 10 July 2015 to raft-dev: of four servers, one
-// leader adds a fifth, and the next one removes the first leader. If the second may do so before it has committed an
-// entry of its own term, majorities that have nobody in common elect leaders, and what was committed is lost.
+// TestTheMistakeOf2015 plays the counterexample from Ongaro's mail of 10 July 2015 to raft-dev. With four servers, one
+// leader adds a fifth, and the next removes the first leader. If the second may do so before committing an entry of its
+// own term, disjoint majorities elect leaders and committed entries are lost.
 func TestTheMistakeOf2015(t *testing.T) {
 	for name, bug := range map[string]Bug{"right": "", "with the bug": ChangeBeforeNoop} {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestTheMistakeOf2015(t *testing.T) {
 			c.join(fifth)
 			c.settle(1)
 			c.deliver(everything)
-			for range 2 { // until it has all
+			for range 2 { // until it has caught up
 				c.tick(1, 4)
 				c.deliver(everything)
 			}
@@ -99,7 +99,8 @@ func TestTheMistakeOf2015(t *testing.T) {
 	}
 }
 
-// Under load, a learner always lacks the entries that are on their way, however small the messages are.
+// Under load, a learner always lacks the entries in flight, however small the messages are. It still counts as caught
+// up.
 func TestALearnerMayLackARoundOfMessages(t *testing.T) {
 	r := &Raft{cfg: Config{MaxEntries: 1}, log: raftLog{base: 1000}}
 	for match, want := range map[uint64]bool{1000 - maxInflight: true, 999 - maxInflight: false} {

@@ -98,7 +98,7 @@ func Test5_2_CandidatesYieldToALeader(t *testing.T) {
 	require.Equal(t, ID(1), c.nodes[2].Status().Leader)
 }
 
-// §5.2: election timeouts are drawn anew each time from between one and two times the minimum.
+// §5.2: each election timeout is chosen at random between one and two times the minimum.
 func Test5_2_ElectionTimeoutsAreRandom(t *testing.T) {
 	c := newCluster(3, plain)
 	seen := map[int]bool{}
@@ -129,7 +129,7 @@ func Test5_3_MajoritiesCommit(t *testing.T) {
 	require.Equal(t, uint64(2), c.nodes[1].Status().Committed, "two of five are no majority")
 }
 
-// §5.3, Figure 7: whatever a follower's log lacks or has too much, it ends up as the leader's.
+// §5.3, Figure 7: a follower's log converges to the leader's, whether it has missing or extra entries.
 func Test5_3_Figure7LogsConverge(t *testing.T) {
 	leader := []uint64{1, 1, 1, 4, 4, 5, 5, 6, 6, 6}
 	for name, follower := range map[string][]uint64{
@@ -250,7 +250,7 @@ func Test7_SnapshotsThatBringNothingNew(t *testing.T) {
 	require.Equal(t, "1 1 1", c.log(2))
 }
 
-// A follower compacted beyond what a leader probes for answers with what is committed.
+// A follower that has compacted past the leader's probe answers with its commit index.
 func Test7_CompactedFollowersAnswerWithTheirCommit(t *testing.T) {
 	c := newCluster(3, plain)
 	c.setLog(2, 1, 1, 1)
@@ -289,8 +289,7 @@ func TestParseBugs(t *testing.T) {
 	require.ErrorContains(t, err, `unknown bug "two-boats"`)
 }
 
-// A new leader's first Append that was lost is repeated from where it was, not from the beginning
-// of the log.
+// A new leader's lost first Append is retried from the same index, not from the start of the log.
 func Test5_3_LostProbesAreRepeated(t *testing.T) {
 	c := newCluster(3, plain)
 	c.campaign(1)
@@ -313,14 +312,14 @@ func Test5_3_LostProbesAreRepeated(t *testing.T) {
 	require.NotContains(t, trace, "n2->n3 Append term=2 prev=0/0")
 }
 
-// A follower that lacks an entry gets it in an idle cluster too, whatever became of the messages.
+// A follower gets a missing entry even in an idle cluster, whichever messages were lost.
 func Test5_3_IdleFollowersCatchUp(t *testing.T) {
 	c := newCluster(3, plain)
 	c.campaign(1)
 	c.propose(1, "x")
 	c.mail = nil // all Appends are lost
 	p := c.nodes[1].progress[3]
-	p.inflight = 0 // as after answers to what was sent twice
+	p.inflight = 0 // as after replies to duplicated messages
 	for range 3 {
 		c.tick(1, 2)
 		c.deliver(everything)

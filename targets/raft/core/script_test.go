@@ -79,7 +79,7 @@ func play(t *testing.T, c *cluster, d *datadriven.TestData) string {
 			return fmt.Sprintf("%v hands over to nobody\n", nodes[0])
 		}
 		c.settle(nodes[0])
-	case "join": // a new server with an empty disk, which nobody has been told of
+	case "join": // a new server with an empty disk, unknown to the others
 		c.join(nodes[0])
 	case "change": // "change n1 add-learner n2.1"
 		kinds := map[string]ChangeKind{"add-learner": AddLearner, "promote": Promote, "remove": Remove}
@@ -103,7 +103,7 @@ func play(t *testing.T, c *cluster, d *datadriven.TestData) string {
 		c.deliver(func(m Message) bool {
 			return (kind == "" || m.Type.String() == kind) && (len(to) == 0 || slices.Contains(to, m.To))
 		})
-	case "lose": // all messages that wait
+	case "lose": // all pending messages
 		c.mail = nil
 	case "isolate":
 		for _, id := range nodes {
@@ -121,7 +121,7 @@ func play(t *testing.T, c *cluster, d *datadriven.TestData) string {
 		}
 	case "crash": // and start again from the disk
 		c.start(nodes[0])
-	case "snapshot": // of what is applied, keeping nothing before it
+	case "snapshot": // up to the last applied entry, retaining no log
 		m := c.nodes[nodes[0]]
 		last := m.applied[len(m.applied)-1]
 		s, _ := m.Snapshot(last.Index, nil)

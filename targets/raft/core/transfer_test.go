@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Leadership is handed over in every cluster that works, whoever is asked; a candidate that nobody asked for disturbs
-// nobody who hears the leader.
+// A leader can transfer leadership in any healthy cluster. An unsolicited candidate does not disturb followers that
+// hear the leader.
 func TestTransfer(t *testing.T) {
 	c := newCluster(5)
 	require.Equal(t, None, c.nodes[1].Transfer(), "nobody leads")

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// A frame is exactly the bytes that writeFrame makes of it.
+// A frame that readFrame accepts is re-encoded to the same bytes by writeFrame.
 func FuzzReadFrame(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 3, frameHello, 1, 2, 9})
 	f.Add([]byte{0, 0, 0, 0})
@@ -60,7 +60,7 @@ func FuzzReplay(f *testing.F) {
 	})
 }
 
-// A snapshot with a correct checksum is refused, or is the bytes that its fields encode to.
+// A snapshot with a correct checksum is either rejected or re-encodes to the same bytes.
 func FuzzReadSnapshot(f *testing.F) {
 	f.Add(append(appendMembers(make([]byte, 16), core.Members{Voters: []core.ID{1, 2}, Learners: []core.ID{3}}), "{}"...))
 	f.Add([]byte{1})

@@ -11,8 +11,8 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// A member that died is replaced by a new server with an empty disk, which learns all by a snapshot and counts from
-// then on: with it, another one can be lost.
+// A dead member is replaced by a server with an empty disk, which catches up by snapshot and becomes a voter. The
+// cluster then survives another failure.
 func TestAMemberIsReplaced(t *testing.T) {
 	m := startMembers(t, 3, func(c *Config) { c.SnapshotEvery, c.SnapshotKeep = 20, 5 })
 	for i := range 3 {
@@ -44,7 +44,7 @@ func TestAMemberIsReplaced(t *testing.T) {
 	require.Equal(t, "49", *m.eventually(2, "GET", "/kv/k49", "", 200).Value)
 	m.stop(2)
 	m.start(0)
-	m.start(2) // and still knows who it is
+	m.start(2) // it remembers its identity
 	m.eventually(2, "PUT", "/kv/x", `{"value": "2"}`, 200)
 	response, err := m.client.Get("http://" + m.configs[2].Client + "/status")
 	require.NoError(t, err)
@@ -56,7 +56,7 @@ func TestAMemberIsReplaced(t *testing.T) {
 	require.Equal(t, "n3.1", s.ID)
 }
 
-// What cannot be a change is refused, and nothing comes of it.
+// An invalid membership change is refused and has no effect.
 func TestChangesOfMembersAreRefused(t *testing.T) {
 	m := startMembers(t, 1, nil)
 	m.start(0)

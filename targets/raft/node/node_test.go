@@ -64,7 +64,7 @@ func startMembers(t *testing.T, n int, change func(*Config)) *members {
 	return m
 }
 
-// start starts a member, again if need be; the addresses are free by now or soon.
+// start starts a member, retrying until its addresses are free.
 func (m *members) start(i int) {
 	ctx, stop := context.WithCancel(m.t.Context())
 	done := make(chan struct{})
@@ -141,7 +141,7 @@ func TestNodesServe(t *testing.T) {
 	require.Equal(t, 400, code)
 }
 
-// A leader hands over and says so once another node leads; who does not lead refuses. Writes go on.
+// A leader confirms a transfer once another node leads, and a follower refuses one. Writes continue.
 func TestLeadershipIsHandedOver(t *testing.T) {
 	m := startMembers(t, 3, nil)
 	for i := range 3 {
@@ -159,8 +159,8 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 	m.eventually(leader, "PUT", "/kv/x", `{"value": "2"}`, 200)
 }
 
-// Without a quorum nothing is confirmed: what may happen later is in doubt (504), what was never
-// handed to a leader did not happen (503).
+// Without a quorum nothing is acknowledged. A request that may still take effect is indeterminate (504); one that never
+// reached a leader fails (503).
 func TestWithoutAQuorumNothingIsPromised(t *testing.T) {
 	m := startMembers(t, 3, func(c *Config) { c.RequestTimeout = 300 * time.Millisecond })
 	m.start(0)
@@ -191,7 +191,7 @@ func TestNodesRestartAndCatchUp(t *testing.T) {
 		r := m.eventually(2, "GET", fmt.Sprint("/kv/k", i), "", 200)
 		require.Equal(t, fmt.Sprint(i), *r.Value)
 	}
-	// All have applied the same in the end, and so are in the same state.
+	// Eventually all nodes have applied the same entries and have the same state.
 	require.Eventually(t, func() bool {
 		states := map[string]bool{}
 		for i := range 3 {
@@ -265,15 +265,15 @@ func TestConfigIsValidated(t *testing.T) {
 	}
 }
 
-// A follower that missed much more than fits a message catches up in seconds, and nobody's memory holds it many times
-// over.
+// A follower that missed far more than fits in a message catches up in seconds, without any node holding many copies of
+// the data.
 func TestHeavyEntries(t *testing.T) {
 	m := startMembers(t, 3, nil)
 	for i := range 2 {
 		m.start(i)
 	}
 	const entries, size = 50, 1 << 20
-	value := strings.Repeat("x", size-100) // a body is a MiB at the most
+	value := strings.Repeat("x", size-100) // a body is at most 1 MiB
 	body := `{"value": "` + value + `"}`
 	for i := range entries {
 		m.eventually(0, "PUT", fmt.Sprintf("/kv/k%d", i%3), body, 200)

@@ -31,7 +31,7 @@ func TestStoreApplies(t *testing.T) {
 	require.Empty(t, s.Values)
 }
 
-// A command that comes twice is applied once and answered twice the same (thesis §6.3).
+// A duplicate command is applied once and gets the same answer both times (thesis §6.3).
 func TestStoreAppliesOnce(t *testing.T) {
 	for _, twice := range []bool{false, true} {
 		s := newStore()

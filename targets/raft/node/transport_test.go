@@ -40,7 +40,7 @@ func TestACommandAfterAReconnect(t *testing.T) {
 					kind, content, err := readFrame(conn)
 					require.NoError(t, err)
 					switch kind {
-					case frameHello: // what is queued before it is dropped
+					case frameHello: // frames queued before the hello are dropped
 						tr.send(2, frameForward, data)
 					case frameForward:
 						require.NoError(t, json.Unmarshal(content, &came))

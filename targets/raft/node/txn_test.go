@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// All steps of a transaction are done at once, each after the one before it.
+// A transaction's steps are applied atomically and in order.
 func TestTransactions(t *testing.T) {
 	s := newStore()
 	for i, c := range []struct{ txn, want string }{

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// A node that varies is set anew at each start, in the same way for the same seed, and always so that it can run.
+// A varying node gets new valid settings at each start, determined by its seed.
 func TestVary(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(20) {

@@ -34,7 +34,7 @@ func TestWALKeepsWhatWasSaved(t *testing.T) {
 	require.Zero(t, stored)
 	require.NoError(t, w.save(&core.HardState{Term: 1, Vote: 2}, []core.Entry{entry(1, 1, "a"), entry(2, 1, "b")}))
 	require.NoError(t, w.save(&core.HardState{Term: 3, Vote: 1}, []core.Entry{entry(2, 3, "c")}))
-	// Not closed: a crash does not.
+	// The log is left open, as after a crash.
 	require.Equal(t, core.Stored{
 		HardState: core.HardState{Term: 3, Vote: 1},
 		Entries:   []core.Entry{entry(1, 1, "a"), entry(2, 3, "c")},
@@ -42,8 +42,7 @@ func TestWALKeepsWhatWasSaved(t *testing.T) {
 	require.NoError(t, w.close())
 }
 
-// Whatever a crash leaves of the last record, what was saved before it is there, and the log
-// goes on after it.
+// However a crash tears the last record, earlier records survive and the log can be appended to.
 func TestWALCutsTornTails(t *testing.T) {
 	dir := t.TempDir()
 	w, _, err := openWAL(dir, nil)
@@ -92,8 +91,7 @@ func TestWALCompacts(t *testing.T) {
 	require.Equal(t, want, reopen(t, dir))
 }
 
-// A crash between storing the snapshot and starting the new log leaves the old log, which is
-// longer than needed and not wrong.
+// A crash between storing the snapshot and starting the new log leaves the old log, which is redundant but correct.
 func TestWALSurvivesACrashWhileCompacting(t *testing.T) {
 	dir := t.TempDir()
 	w, _, err := openWAL(dir, nil)
@@ -107,8 +105,8 @@ func TestWALSurvivesACrashWhileCompacting(t *testing.T) {
 	require.Equal(t, []core.Entry{entry(3, 1, "c")}, stored.Entries)
 }
 
-// The same crash, where a new leader had replaced what the log held beyond the snapshot: the
-// replaced entries must not come back from behind it.
+// The same crash, after a new leader has overwritten entries beyond the snapshot. The overwritten entries must not come
+// back.
 func TestWALDoesNotResurrectReplacedEntries(t *testing.T) {
 	dir := t.TempDir()
 	w, _, err := openWAL(dir, nil)

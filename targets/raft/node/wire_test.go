@@ -42,7 +42,7 @@ func TestMalformedMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// What a peer sends is data: no frame may make a node crash or reserve much memory.
+// Peer input is untrusted: no frame may crash a node or make it allocate much memory.
 func FuzzDecodeMessage(f *testing.F) {
 	f.Add(encodeMessage(core.Message{Type: core.Append, From: 1, To: 2, Entries: []core.Entry{{Index: 1, Term: 1, Data: []byte("x")}}}))
 	f.Add(encodeMessage(core.Message{Type: core.Install, From: 1, To: 2, Snapshot: &core.Snapshot{Index: 1}}))

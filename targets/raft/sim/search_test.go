@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-// What is found is shrunk, and has the events that led to it.
+// A violation that Search finds is shrunk and has a trace.
 func TestSearch(t *testing.T) {
 	v := Search(t.Context(), 100, Options{Bugs: core.Bugs{core.QuorumMinusOne: true}})
 	require.NotNil(t, v)
@@ -20,7 +20,7 @@ func TestSearch(t *testing.T) {
 	require.Nil(t, Search(ctx, 100, Options{Bugs: core.Bugs{core.QuorumMinusOne: true}}))
 }
 
-// mute is a server that can do the least that one must, and does not answer messages if it is broken.
+// mute is a server with only the required methods. If broken, it ignores messages.
 type mute struct {
 	Server
 	broken bool
@@ -32,7 +32,7 @@ func (m mute) Step(message Message) {
 	}
 }
 
-// Servers that can do less are not asked for it, and are held to all that they must do.
+// Servers without the optional interfaces are not asked for them, and are still checked for all properties.
 func TestOtherServers(t *testing.T) {
 	begun := 0
 	with := func(broken bool) Options {

@@ -38,8 +38,7 @@ func TestThePropertiesHold(t *testing.T) {
 	}
 }
 
-// What is promised before it is synced is lost, and that must be caught. The bugs that can be planted in the core are
-// held against the list of them in package raft.
+// The simulation catches messages sent before their state is synced. Package raft tests the bugs planted in the core.
 func TestSyncingLateIsCaught(t *testing.T) {
 	for s := uint64(1); s <= 3000; s++ {
 		if v := Run(s, Options{SyncLate: true}); v != nil {
@@ -58,7 +57,7 @@ func TestASeedReplaysExactly(t *testing.T) {
 	require.Equal(t, first, second)
 }
 
-// A shrunk run breaks the same, and none of what is left of it can be left out.
+// A shrunk run violates the same property, and is minimal.
 func TestShrink(t *testing.T) {
 	for _, bug := range []core.Bug{core.QuorumMinusOne, core.StaleRead, core.TwoVotes, core.CommitOldTerm} {
 		t.Run(string(bug), func(t *testing.T) {
