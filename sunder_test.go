@@ -29,7 +29,7 @@ func aRaft(t *testing.T, bugs ...string) *raft.Target {
 }
 
 // A test with only three fields set has faults, a verdict and a report.
-func TestThreeFieldsAreATest(t *testing.T) {
+func TestMinimalTest(t *testing.T) {
 	t.Parallel()
 	attempt := func() (sunder.Outcome, string) {
 		r := &recorder{T: t}

@@ -206,7 +206,7 @@ func TestStateAtTheEnd(t *testing.T) {
 
 // A divergence is a violation even if it disappears later. The finding names the outlier and the first differing
 // revision.
-func TestStateNamesTheOddOne(t *testing.T) {
+func TestStateNamesTheOutlier(t *testing.T) {
 	s := newStates(t, "n1", "n2", "n3")
 	for revision, odd := range []string{"a", "a", "x", "x", "x"} {
 		for _, node := range []string{"n1", "n2", "n3"} {
@@ -225,7 +225,7 @@ func TestStateNamesTheOddOne(t *testing.T) {
 }
 
 // The finding says how long the divergence went unnoticed, if a client saw that revision before it was detected.
-func TestStateSaysSinceWhen(t *testing.T) {
+func TestStateReportsDetectionDelay(t *testing.T) {
 	for want, answered := range map[string]time.Duration{
 		"; revision 42 was reached by 0.002 s, 0.005 s before this was seen": 2 * time.Millisecond,
 		"and n2 has y (seen at 0.007 s)":                                     20 * time.Millisecond,
@@ -261,7 +261,7 @@ func TestStateSaysSinceWhen(t *testing.T) {
 }
 
 // The target's documented caveat is printed with the finding.
-func TestTheCaveatIsSaid(t *testing.T) {
+func TestCaveatIsReported(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Version: 1, Caveat: "the manual says so"})
 	for _, o := range []op2{{"write", "1"}, {"read", "2"}} {

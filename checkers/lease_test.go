@@ -178,7 +178,7 @@ func TestLease(t *testing.T) {
 	}
 }
 
-func TestLeasesThatProveNothing(t *testing.T) {
+func TestVacuousLeaseHistories(t *testing.T) {
 	r := lease{}.Check(t.Context(), leaseHistory(t, 0, grantOf(1, 10, 12, 100), readOf(1, 20, 21)))
 	require.Equal(t, Unknown, r.Verdict)
 	require.Contains(t, r.Why, "no lease was seen to run out")
@@ -352,7 +352,7 @@ func TestLeasesAgainstAnOracle(t *testing.T) {
 }
 
 // Live checking gives the same verdict as checking the complete history.
-func TestLiveOfLeases(t *testing.T) {
+func TestLiveLeaseChecking(t *testing.T) {
 	for seed := range uint64(40) {
 		s := leaseServer{early: int(seed%2) * 30}
 		h := leaseHistory(t, 0, s.random(rand.New(rand.NewPCG(seed, 4)))...)

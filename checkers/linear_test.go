@@ -117,7 +117,7 @@ func TestLinearKeepsItsBudget(t *testing.T) {
 	require.Contains(t, r.Why, "interrupted")
 }
 
-func TestLinearRefusesWhatItDoesNotKnow(t *testing.T) {
+func TestLinearRejectsUnsupportedOperations(t *testing.T) {
 	r := check(t, "linear", historyOf(t, call{f: "append", key: "k", ask: "1", start: 0, end: 1, kind: history.OK}))
 	require.Equal(t, Unknown, r.Verdict)
 	require.Contains(t, r.Why, `a register has no operation append`)
@@ -175,7 +175,7 @@ func TestRegisters(t *testing.T) {
 }
 
 // Equal JSON values get the same number, however they are spelled.
-func TestValuesAreComparedByWhatTheyAre(t *testing.T) {
+func TestValuesAreComparedCanonically(t *testing.T) {
 	var v values
 	var different []string
 	for _, same := range [][]string{
@@ -244,7 +244,7 @@ func TestLinearEngines(t *testing.T) {
 }
 
 // A history that proves nothing is unknown, not valid.
-func TestLinearOfNothing(t *testing.T) {
+func TestLinearVacuousHistoryIsUnknown(t *testing.T) {
 	for why, calls := range map[string][]call{
 		"nothing was written, so that 2 operations proved nothing":      {read("k", "null", 0, 1), read("k", "null", 2, 3)},
 		"no value that was written was ever read back":                  {wrote("k", 1, 0, 1), wrote("k", 2, 2, 3)},
@@ -257,7 +257,7 @@ func TestLinearOfNothing(t *testing.T) {
 }
 
 // The independent verification rejects an engine's illegal order and its false proof.
-func TestMistakesOfEnginesShow(t *testing.T) {
+func TestEngineBugsAreDetected(t *testing.T) {
 	h := historyOf(t, wrote("k", 1, 0, 1), wrote("k", 2, 2, 3), read("k", "2", 4, 5), inDoubt(wrote("k", 3, 6, 7)), failed(wrote("k", 4, 8, 9)))
 	keys, err := registers(h, nil, "")
 	require.NoError(t, err)
@@ -330,7 +330,7 @@ func TestTimelineNeighbours(t *testing.T) {
 
 // A violation on one key is reported whatever happens on another, and a version conflict does not hide an anomaly that
 // there was no time to classify.
-func TestLinearTellsWhatItFound(t *testing.T) {
+func TestLinearReportsViolationsOnAllKeys(t *testing.T) {
 	stamped := func(c call, version uint64) call { c.version = version; return c }
 	calls := []call{stamped(wrote("x", 7, 0, 1), 9), stamped(wrote("x", 8, 2, 3), 8), wrote("y", 1, 0, 1), read("y", "null", 2, 3)}
 	for i := range 150 { // so concurrent that the first search by values alone gives up
@@ -343,14 +343,14 @@ func TestLinearTellsWhatItFound(t *testing.T) {
 }
 
 // A history with only indeterminate calls tests nothing.
-func TestLinearOfDoubtsAlone(t *testing.T) {
+func TestLinearOnlyIndeterminateCalls(t *testing.T) {
 	r := check(t, "linear", historyOf(t, inDoubt(wrote("k", 1, 0, 1)), inDoubt(swapped("k", 1, 2, 0, 1))))
 	require.Equal(t, Unknown, r.Verdict)
 	require.Contains(t, r.Why, "nothing was seen")
 }
 
 // A timeline read from a file may be empty.
-func TestTimelineOfNothing(t *testing.T) {
+func TestEmptyTimeline(t *testing.T) {
 	require.Equal(t, "key k: nothing is left of its 3 operations\n", Timeline{Key: "k", Whole: 3}.Text())
 }
 
@@ -369,7 +369,7 @@ func BenchmarkLinear(b *testing.B) {
 
 // Operations of other models are skipped only on request, and only on their own keys, because their effect on a
 // register is unknown.
-func TestLinearOfOneModel(t *testing.T) {
+func TestLinearSkipsOtherModelsOnRequest(t *testing.T) {
 	appended := func(key string) *history.History {
 		return historyOf(t, wrote("a", 1, 0, 1), read("a", "1", 2, 3),
 			call{f: "append", key: key, ask: "3", tell: "3", start: 4, end: 5, kind: history.OK})

@@ -98,7 +98,7 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 }
 
 // Live checking agrees with checking the complete history.
-func TestLiveFindsWhatIsThere(t *testing.T) {
+func TestLiveAgreesWithFinalCheck(t *testing.T) {
 	invalid := 0
 	for seed := range uint64(60) {
 		h := grow(t, seed, 3000, []float64{0, 0.0005, 0.01}[seed%3])
@@ -144,7 +144,7 @@ func TestLiveForgetsKeys(t *testing.T) {
 	require.NotContains(t, l.streams[0].keys, "k")
 }
 
-func TestLiveOfNotes(t *testing.T) {
+func TestLiveNoteChecking(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
 	note(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 3, Source: "log"})
@@ -188,7 +188,7 @@ func TestFindingsAreConfirmed(t *testing.T) {
 }
 
 // For locks, live checking after every event agrees with checking the complete history.
-func TestLiveOfLocks(t *testing.T) {
+func TestLiveLockChecking(t *testing.T) {
 	verdicts := map[Verdict]int{}
 	for seed := range uint64(100) {
 		h := randomLocks(t, rand.New(rand.NewPCG(seed, 7))).history()
@@ -211,7 +211,7 @@ func TestLiveOfLocks(t *testing.T) {
 }
 
 // A history that is too long to recheck from the start on every pass is left to the final check.
-func TestLiveForgetsAWholeThatIsTooLong(t *testing.T) {
+func TestLiveGivesUpOnLongHistories(t *testing.T) {
 	stream := func(checker string) *liveStream {
 		l := Default().Watch([]string{checker}, Options{})
 		l.Stop()

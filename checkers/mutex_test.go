@@ -90,7 +90,7 @@ func TestMutex(t *testing.T) {
 }
 
 // If a process gets the same token twice, each write belongs to the tenure in which it was invoked.
-func TestAWriteIsOfTheTenureThatItWasCalledUnder(t *testing.T) {
+func TestWriteBelongsToTenureAtInvocation(t *testing.T) {
 	h := locks(t).
 		acquire(1, "a", 0, 10, 1).write(1, "a", 11, 12, 13, 1, true).release(1, "a", 14, 15).
 		acquire(2, "a", 13, 17, 2).write(2, "a", 18, 19, 20, 2, true).release(2, "a", 21, 22).

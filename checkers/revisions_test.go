@@ -38,7 +38,7 @@ func TestRevisions(t *testing.T) {
 }
 
 // A premature progress notification does not stop a running test, because a worse violation may follow.
-func TestTheMildestComesLast(t *testing.T) {
+func TestEarlyProgressDoesNotStopTheRun(t *testing.T) {
 	h := historyOf(t, call{f: "put", ask: `{"put":{"key":"a","value":"1"}}`, tell: `{}`, start: 0, end: 1, kind: ok, revision: 2},
 		call{
 			f: "watch", ask: `{"watch":{"key":"a","from":9,"progress":true}}`, start: 2, end: 5, kind: ok,
@@ -54,7 +54,7 @@ func TestTheMildestComesLast(t *testing.T) {
 }
 
 // A cached replay is not reused for another history, or for the same one after it has grown.
-func TestReplaysAreOfTheirHistory(t *testing.T) {
+func TestReplayCacheIsPerHistory(t *testing.T) {
 	put := call{f: "put", ask: `{"put":{"key":"a","value":"1"}}`, tell: `{}`, start: 0, end: 1, kind: ok, revision: 2}
 	s := &replays{}
 	take := func(h *history.History) *replay.Replay {

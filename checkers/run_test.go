@@ -219,7 +219,7 @@ func TestProgress(t *testing.T) {
 }
 
 // Calls that succeed while a fault is being injected or healed count neither as before it nor as during it.
-func TestOnlyWhatIsUnderFaultsCounts(t *testing.T) {
+func TestProgressCountsOnlyCallsUnderFaults(t *testing.T) {
 	r := aRun()
 	r.faults, r.duringReads, r.test.MinRate = r.faults[:1], 0, 1
 	r.perSecond = 16
@@ -258,7 +258,7 @@ func TestLastReadsThatFail(t *testing.T) {
 }
 
 // A fault that reports having had no effect is ignored if enough other faults had one.
-func TestFaultsThatDidNothing(t *testing.T) {
+func TestIneffectiveFaults(t *testing.T) {
 	r := aRun()
 	r.faults = append(r.faults, aFault{f: "pause", what: `{"nodes":["n1"]}`, nothing: true, err: "unable to freeze"})
 	result := check(t, "progress", r.history(t))
@@ -480,7 +480,7 @@ func TestReachable(t *testing.T) {
 }
 
 // Run adds results of its own: for unreadable notes, and for whether a planted bug was found.
-func TestRunAdds(t *testing.T) {
+func TestRunAddsItsOwnResults(t *testing.T) {
 	verdicts := func(h *history.History, names []string) (list []string) {
 		results, err := Default().Run(t.Context(), h, names, Defaults())
 		require.NoError(t, err)

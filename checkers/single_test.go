@@ -57,7 +57,7 @@ func TestSingle(t *testing.T) {
 }
 
 // A node that was down in between may have been re-elected, even if its term is unchanged.
-func TestAReignEndsWithTheNode(t *testing.T) {
+func TestLeadershipEndsWhenNodeGoesDown(t *testing.T) {
 	h := &history.History{}
 	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, Checkers: []string{"leader:single"}})
 	note(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)

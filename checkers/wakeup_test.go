@@ -52,7 +52,7 @@ func TestWakeup(t *testing.T) {
 }
 
 // Time under faults does not count against the store.
-func TestCalm(t *testing.T) {
+func TestFaultFreeTime(t *testing.T) {
 	notes := &history.Notes{Faults: []history.Fault{
 		{Began: 10 * time.Second, Healed: 14 * time.Second},
 		{Began: 11 * time.Second, Healed: 12 * time.Second},
@@ -124,7 +124,7 @@ func TestFaultsThatExcuseAStoreTimedWait(t *testing.T) {
 }
 
 // The register checker ignores waits, which reveal nothing about a key's value.
-func TestRegistersPassOverWhoWaits(t *testing.T) {
+func TestRegistersIgnoreWaits(t *testing.T) {
 	r := check(t, "linear", historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3),
 		call{f: "await", key: "k", ask: `{"version":1,"patience_ms":3}`, tell: `{"woken":true}`, start: 4, end: 5, kind: history.OK}))
 	require.Equal(t, Valid, r.Verdict, r.Why)

@@ -37,7 +37,7 @@ type quickToElect struct{ *harnesstest.Fake }
 
 func (quickToElect) Timing() history.Timing { return history.Timing{Election: 100 * time.Millisecond} }
 
-func TestCanariesAreNoProgress(t *testing.T) {
+func TestCanariesDoNotCountAsProgress(t *testing.T) {
 	for rate, want := range map[float64]checkers.Verdict{200: checkers.Valid, 5: checkers.Unknown} {
 		synctest.Test(t, func(t *testing.T) {
 			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@one")

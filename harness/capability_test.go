@@ -12,7 +12,7 @@ type fragile struct{ Target }
 func (fragile) Can() []Capability   { return []Capability{KV} }
 func (fragile) Spare() []Capability { return []Capability{NodeKill} }
 
-func TestWhatATargetIsSpared(t *testing.T) {
+func TestSparedCapabilities(t *testing.T) {
 	require.Equal(t, []Capability{LinkCut, KV}, CanOn([]Capability{LinkCut, NodeKill}, fragile{}))
 	require.NoError(t, FitSpared("nemesis x", []Capability{LinkCut}, "target y", fragile{}))
 	require.EqualError(t, FitSpared("nemesis x", []Capability{LinkCut, NodeKill}, "target y", fragile{}),

@@ -34,7 +34,7 @@ func TestANodeThatEndsAtLaunchIsReported(t *testing.T) {
 }
 
 // A node's output is escaped, so that it cannot send commands to a terminal or a CI system.
-func TestLastWordsCommandNobody(t *testing.T) {
+func TestLastOutputIsEscaped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{Exits: true, NeverServes: true})
 		defer c.Close()

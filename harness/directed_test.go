@@ -77,7 +77,7 @@ func delays(from, to string) *harness.Fault {
 	}}}
 }
 
-func TestWhatADirectorSees(t *testing.T) {
+func TestDirectorViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
 		one := func(v harness.View) bool { return len(v.Standing) == 1 && !v.Standing[0].Changing }
@@ -140,7 +140,7 @@ func TestTheLastFaultIsHeldToo(t *testing.T) {
 }
 
 // Faults that a director leaves active are healed at the end. A failed heal ends the run.
-func TestWhatStandsIsHealed(t *testing.T) {
+func TestActiveFaultsAreHealedAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill")
 		test.Lanes[0].Direct = func() harness.Director {
@@ -163,7 +163,7 @@ func TestWhatStandsIsHealed(t *testing.T) {
 }
 
 // The rate follows the variable load, and roaming clients move between nodes.
-func TestTheLoadChanges(t *testing.T) {
+func TestVariableLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Roam = true

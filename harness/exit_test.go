@@ -45,7 +45,7 @@ func (n lateNode) Exited() <-chan struct{} {
 
 // The exit of a node that was killed and restarted is expected, however late it is noticed. A later spontaneous exit is
 // still reported.
-func TestAKillIsNoExit(t *testing.T) {
+func TestKillIsNotAnUnexpectedExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var exits []string
 		fleet := lateFleet{harnesstest.New(harnesstest.Mistakes{}), make(chan struct{})}

@@ -61,7 +61,7 @@ func TestFaultsAreChecked(t *testing.T) {
 }
 
 // A fault survives a JSON round trip.
-func TestFaultsAreData(t *testing.T) {
+func TestFaultJSONRoundTrip(t *testing.T) {
 	f := harness.Fault{
 		Family: "loss", Shape: "half", Aim: "leader", Nodes: []string{"n1"},
 		Deeds: []harness.Deed{{Kind: "lose", Links: []harness.Link{{From: "n1", To: "n2"}}, With: json.RawMessage(`{"share":0.5}`)}},

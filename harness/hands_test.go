@@ -34,7 +34,7 @@ func pick(t *testing.T, what, aim string) harness.Lane {
 }
 
 // Manual faults are injected, recorded and healed like any others, and form the run's schedule.
-func TestHands(t *testing.T) {
+func TestManualFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		h, results, err := heldUp(t, fake, func(h *harness.Hands) {
@@ -87,7 +87,7 @@ func TestHands(t *testing.T) {
 }
 
 // The caller learns immediately if a manual fault is impossible or its effect was not observed.
-func TestWhatHandsCannotDo(t *testing.T) {
+func TestManualFaultErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hands := harness.NewHands()
 		_, err := hands.View()
@@ -106,7 +106,7 @@ func TestWhatHandsCannotDo(t *testing.T) {
 }
 
 // A heal that fails ends the run.
-func TestHandsThatCannotHeal(t *testing.T) {
+func TestFailedManualHealEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := heldUp(t, harnesstest.New(harnesstest.Mistakes{StuckHeals: true}), func(h *harness.Hands) {
 			_, err := h.Inject(pick(t, "isolate", "n1"), 0)

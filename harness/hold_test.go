@@ -66,7 +66,7 @@ func TestARepairIsNotForgotten(t *testing.T) {
 }
 
 // A kill or pause has no effect if all its nodes are already down.
-func TestTheDeadCannotBeHitAgain(t *testing.T) {
+func TestFaultOnDownNodesHasNoEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
@@ -101,7 +101,7 @@ func TestUnplug(t *testing.T) {
 }
 
 // A panic in a fault action heals and ends the run, without crashing the program.
-func TestADeedThatCrashesEndsTheRun(t *testing.T) {
+func TestPanicInAnActionEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		test := aTest(t, fake, "none")

@@ -14,7 +14,7 @@ import (
 )
 
 // A request is known to be unsent if no connection was established, whatever the reason.
-func TestWhatWasNotSent(t *testing.T) {
+func TestUnsentRequests(t *testing.T) {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close() // never accepts, so the request is sent but not answered

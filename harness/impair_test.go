@@ -169,7 +169,7 @@ func TestACutThatLeaks(t *testing.T) {
 }
 
 // A counter reset is not mistaken for traffic across a cut.
-func TestCountersThatBeginAnew(t *testing.T) {
+func TestCounterReset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{NewCounters: true})
 		defer c.Close()

@@ -35,7 +35,7 @@ func TestTheHealStack(t *testing.T) {
 }
 
 // A fault action that reports having had no effect is recorded that way, and is not confirmed.
-func TestDeedsThatDoNothing(t *testing.T) {
+func TestActionsWithoutEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{NeverPauses: true}), "pause@one"))
 		require.NoError(t, err)
@@ -49,7 +49,7 @@ func TestDeedsThatDoNothing(t *testing.T) {
 }
 
 // A fault with two actions counts if one of them had an effect. Each action has its own evidence.
-func TestAFaultOfTwoDeeds(t *testing.T) {
+func TestFaultWithTwoActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Deeds = nemesis.Default().Deeds()

@@ -34,7 +34,7 @@ func TestNoFaultIsCutShort(t *testing.T) {
 }
 
 // A fault stream whose nemesis finds no node to target does not hold its previous fault forever.
-func TestALaneDoesNotStick(t *testing.T) {
+func TestStreamWithoutTargetHealsItsLastFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@all=300ms/0s"))
 		require.NoError(t, err)
@@ -45,7 +45,7 @@ func TestALaneDoesNotStick(t *testing.T) {
 }
 
 // If recovery takes longer than the rest between faults, the stream waits. Otherwise the cluster would never serve.
-func TestLanesLetAClusterServe(t *testing.T) {
+func TestStreamsWaitForRecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{SlowToElect: 3 * time.Second}), "partition:halves=500ms/200ms")
 		h, _, err := run(t, t.Context(), test)
@@ -61,7 +61,7 @@ func TestLanesLetAClusterServe(t *testing.T) {
 }
 
 // A stream that is triggered by elections targets each new leader, starting with the current one.
-func TestLanesWaitForEvents(t *testing.T) {
+func TestStreamsWaitForTriggers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader=500ms/1s/leader-elected/200ms"))
 		require.NoError(t, err)
@@ -108,7 +108,7 @@ func TestMajoritiesChange(t *testing.T) {
 }
 
 // A fault stream that never fires makes the run unknown, whatever other streams do.
-func TestATriggerThatNeverFiresIsNoPass(t *testing.T) {
+func TestUnfiredTriggerMakesTheRunUnknown(t *testing.T) {
 	for operation, want := range map[string]checkers.Verdict{"write": checkers.Valid, "wirte": checkers.Unknown} {
 		synctest.Test(t, func(t *testing.T) {
 			spec := "kill@n1+pause@n2=1s/1s/write-acknowledged:" + operation
@@ -138,7 +138,7 @@ func TestTheFirstFaultWaitsForALoad(t *testing.T) {
 	}
 }
 
-func TestLanesThatWaitForAWriteTakeTurns(t *testing.T) {
+func TestStreamsThatWaitForAWriteTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@n1=1s/500ms+pause@n2=1s/500ms")
 		test.TimeLimit = 20 * time.Second

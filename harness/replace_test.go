@@ -75,7 +75,7 @@ func TestANewMemberThatLeads(t *testing.T) {
 
 // Replace refuses a second concurrent replacement, the last member of the launched version, and any replacement that
 // would leave no majority.
-func TestWhatIsNotReplaced(t *testing.T) {
+func TestReplaceRefusesUnsafeChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		c := harness.NewCluster(fake, fake, harness.NodeNames(2), func(string) {})
@@ -177,7 +177,7 @@ func TestReplacedAndKilled(t *testing.T) {
 }
 
 // Replace is unsupported if the target cannot change its membership.
-func TestWhoCannotBeReplaced(t *testing.T) {
+func TestReplaceUnsupported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		c := harness.NewCluster(harnesstest.Leaderless{Fake: fake}, fake, harness.NodeNames(3), func(string) {})

@@ -59,7 +59,7 @@ func judge(t *testing.T, h *history.History) map[string]checkers.Result {
 	return results
 }
 
-func TestARightClusterIsValid(t *testing.T) {
+func TestCorrectClusterIsValid(t *testing.T) {
 	for _, spec := range []string{"mix", "partition+kill@one+pause@minority=1s/0s", "kill=500ms/0s", "none"} {
 		t.Run(spec, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -92,7 +92,7 @@ func TestARightClusterIsValid(t *testing.T) {
 }
 
 // Each bug planted in the cluster, the fleet or the run shows in the verdict of the responsible checker.
-func TestMistakesShow(t *testing.T) {
+func TestPlantedBugsShowInVerdicts(t *testing.T) {
 	for name, c := range map[string]struct {
 		mistakes harnesstest.Mistakes
 		nemesis  string
@@ -188,7 +188,7 @@ func TestInterruptionHeals(t *testing.T) {
 }
 
 // An interrupted run says nothing about recovery, however long ago its last fault was.
-func TestInterruptionIsNoFailureToRecover(t *testing.T) {
+func TestInterruptionIsNotAFailureToRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.TimeLimit = 5 * time.Minute
@@ -307,7 +307,7 @@ func TestAPanicEndsTheRun(t *testing.T) {
 }
 
 // Outside interference is reported as such, and not blamed on the cluster.
-func TestMeddlingIsNamed(t *testing.T) {
+func TestOutsideInterferenceIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Meddled: true}), "none"))
 		require.ErrorContains(t, err, "another program has interfered with the cluster: n2 was disconnected")
@@ -404,7 +404,7 @@ func (settling) Settle() time.Duration { return 7 * time.Second }
 func (s settling) Final(calls int) []harness.Call { return s.Workload.(harness.Finalizer).Final(calls) }
 
 // If a workload's state expires on its own, the final calls wait for that, with the cluster healthy and no other calls.
-func TestLastCallsThatWait(t *testing.T) {
+func TestDelayedFinalCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Workload = settling{test.Workload}

@@ -56,7 +56,7 @@ func TestAScheduleIsReplayed(t *testing.T) {
 }
 
 // A manually written schedule waits for its triggers, and resolves each target selector when its fault starts.
-func TestAScheduleByHand(t *testing.T) {
+func TestManualSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := nemesis.Default().ParseSchedule([]byte(`
 faults:
@@ -125,7 +125,7 @@ func ExampleTime() {
 }
 
 // A scheduled fault that never starts is unconfirmed, so the run does not pass.
-func TestAMissedFaultIsNoPass(t *testing.T) {
+func TestMissedScheduledFaultDoesNotPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := nemesis.Default().ParseSchedule([]byte("faults: [at 1s kill n1 for 1s, 'when behind:100000000 kill n2 for 1s']"))
 		require.NoError(t, err)

@@ -33,7 +33,7 @@ func TestSites(t *testing.T) {
 	})
 }
 
-func TestSitesThatMakeNoSense(t *testing.T) {
+func TestInvalidSites(t *testing.T) {
 	for want, sites := range map[string]harness.Sites{
 		"":                                      {Sizes: []int{3, 1, 1}, Apart: time.Second},
 		"a site needs at least one node, got 0": {Sizes: []int{5, 0}},

@@ -48,7 +48,7 @@ func TestFailFast(t *testing.T) {
 }
 
 // With FailFast, a correct cluster still runs to the time limit.
-func TestFailFastOfARightCluster(t *testing.T) {
+func TestFailFastWithACorrectCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
 		live := checkers.Default().Watch(test.About.Checkers, checkers.Options{})

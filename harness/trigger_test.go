@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-func TestTriggersAreText(t *testing.T) {
+func TestTriggerTextRoundTrip(t *testing.T) {
 	for text, want := range map[string]Trigger{
 		"leader-elected":           {Event: LeaderElected},
 		"leader-elected/2s":        {Event: LeaderElected, After: 2 * time.Second},
@@ -98,7 +98,7 @@ func TestTriggersFire(t *testing.T) {
 
 // A trigger ignores events from before the wait began, but fires on a state that still holds. A healed fault does not
 // count.
-func TestTriggersWaitForWhatIsToCome(t *testing.T) {
+func TestTriggersIgnorePastEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEvents()
 		e.elected()

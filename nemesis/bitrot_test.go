@@ -32,7 +32,7 @@ func TestBitrot(t *testing.T) {
 
 // If a server refuses to start on damaged files, they are restored and the exit is not reported. A server that
 // tolerates the damage keeps it. Both are up after the heal.
-func TestWhoFindsTheDamage(t *testing.T) {
+func TestRestartOnDamagedFiles(t *testing.T) {
 	for _, how := range damages {
 		t.Run(how, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -39,7 +39,7 @@ func TestDiskErrors(t *testing.T) {
 
 // A node with a failing disk runs for a while, is killed, loses its unsynced data, and restarts. It is killed even if
 // it never uses the disk.
-func TestANodeEndsByItsDisk(t *testing.T) {
+func TestDiskErrorRestartsTheNode(t *testing.T) {
 	for name, inert := range map[string]bool{"it notices": false, "it never writes": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

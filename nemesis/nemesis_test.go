@@ -24,7 +24,7 @@ func TestCanAct(t *testing.T) {
 	}
 }
 
-func TestAimingIsPure(t *testing.T) {
+func TestTargetSelectionIsPure(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		_, v := aRun(t)
 		seed := rapid.Uint64().Draw(t, "again")
@@ -40,7 +40,7 @@ func TestAimingIsPure(t *testing.T) {
 	})
 }
 
-func TestNothingIsLeftOut(t *testing.T) {
+func TestMixCoversAllVariantsAndSelectors(t *testing.T) {
 	nodes := harness.NodeNames(5)
 	v := harness.View{Nodes: nodes, Up: nodes, Leaders: nodes[:1], Sites: [][]string{nodes[:3], nodes[3:]}}
 	r := rand.New(rand.NewPCG(1, 1))

@@ -12,7 +12,7 @@ import (
 )
 
 // An operation that no node acknowledged is not confirmed, whether it was refused or unanswered.
-func TestOperationsThatNobodyDid(t *testing.T) {
+func TestUnacknowledgedOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		c := harness.NewCluster(fake, fake, harness.NodeNames(3), func(string) {})

@@ -8,7 +8,7 @@ import (
 )
 
 // Variants are ordered by increasing severity, and each has its settings.
-func TestShapesOfPackets(t *testing.T) {
+func TestPacketFaultVariants(t *testing.T) {
 	var last float64
 	for _, variant := range lossVariants {
 		require.Greater(t, shares[variant].Share, last)

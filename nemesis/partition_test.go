@@ -71,7 +71,7 @@ func TestPartitionsAlongSites(t *testing.T) {
 	}
 }
 
-func TestIsolatedNodesHearNobody(t *testing.T) {
+func TestIsolationCutsAllLinks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		f := planPartition(r, v, isolate, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
@@ -177,7 +177,7 @@ func TestOneWayCutsAreOneWay(t *testing.T) {
 
 // A swing gives the previous minority a majority by moving as few nodes as possible. A targeted leader ends up in the
 // minority, and is hit only if it had a majority.
-func TestAMinorityWins(t *testing.T) {
+func TestSwingGivesTheMinorityAMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		first := planPartition(r, v, rapid.SampledFrom([]string{isolate, halves}).Draw(t, "first"), selector.One)

@@ -11,7 +11,7 @@ import (
 )
 
 // A node that is already down is neither paused nor killed, and no cut is made if no running node would notice it.
-func TestTheDeadAreLeftAlone(t *testing.T) {
+func TestDownNodesAreNotTargeted(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: []string{"n1", "n2"}, Leaders: []string{"n3"}}
 	r := rand.New(rand.NewPCG(1, 1))
 	require.Nil(t, pause.New("", selector.Leader).Next(r, v))

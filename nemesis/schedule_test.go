@@ -64,7 +64,7 @@ func TestBadSchedules(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist, "a directory without a run")
 }
 
-func TestAShapeAloneNamesItsFamily(t *testing.T) {
+func TestVariantImpliesItsFamily(t *testing.T) {
 	for variant, want := range map[string]string{"torn": "power:torn", "crash": "failpoint:crash", "halves": "partition:halves"} {
 		lane, err := Default().Pick(variant, "")
 		require.NoError(t, err)

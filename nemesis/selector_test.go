@@ -41,7 +41,7 @@ func TestTargetsHaveTheirSize(t *testing.T) {
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
 // Lock holders can be targeted by the faults that make sense for a node outside the cluster.
-func TestAimsAtHolders(t *testing.T) {
+func TestHolderSelector(t *testing.T) {
 	nodes := harness.NodeNames(3)
 	v := harness.View{Nodes: nodes, Up: nodes, Companions: []string{"c1", "c2", "guard"}}
 	r := aRand()
@@ -85,7 +85,7 @@ func TestAimsAtHolders(t *testing.T) {
 }
 
 // A selector may list nodes by name, if they all exist.
-func TestAimsMayNameNodes(t *testing.T) {
+func TestSelectorsMayNameNodes(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	require.Equal(t, []string{"n1", "n3"}, selector.Nodes(aRand(), v, "n3:n1"))
 	require.Empty(t, selector.Nodes(aRand(), v, "n1:n7"), "some of them are not there")

@@ -61,7 +61,7 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 	require.EqualError(t, err, "the server has no failpoint with an error: unsupported")
 }
 
-func TestHalfOfTheDrawnTrapsWaitForAnEntryToBeApplied(t *testing.T) {
+func TestHalfOfRandomTrapsWaitForAnAppliedEntry(t *testing.T) {
 	r, inside := aRand(), map[string]int{}
 	for range 900 {
 		trap := newTrapper(nil, nil, randomPoint(r, harness.View{}, crashVariant, ""), failpoint.Trap{}).effect

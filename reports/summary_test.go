@@ -12,7 +12,7 @@ import (
 )
 
 // Runs that differ only in randomized settings belong to one test case. Runs with different explicit settings do not.
-func TestWhatTheSeedDecidesMakesNoCell(t *testing.T) {
+func TestRandomizedSettingsDoNotSplitTestCases(t *testing.T) {
 	cell := func(drawn []string, flag string, nodes ...string) string {
 		b := reportstest.NewBuilder(t)
 		b.Note(history.Controller, history.FTest, "", history.Test{
@@ -27,7 +27,7 @@ func TestWhatTheSeedDecidesMakesNoCell(t *testing.T) {
 	require.NotEqual(t, cell(drawn, "", "n1"), cell(nil, "", "n1"))
 }
 
-func TestAnUnknownRunIsToldByItsCause(t *testing.T) {
+func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	r := reports.Run{History: &b.History, Results: []checkers.Result{
 		{Checker: "state", Why: "nothing to compare"}, {Checker: "progress", Why: "n2 ended"}, {Checker: "stats", Why: "no grant"},

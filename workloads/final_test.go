@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLastLook(t *testing.T) {
+func TestFinalSample(t *testing.T) {
 	require.Equal(t, []int{0}, finalSample(0, 8))
 	require.Equal(t, []int{0, 1, 2, 3, 4, 5, 6, 7}, finalSample(7, 8))
 	require.Equal(t, []int{0, 24, 48, 72, 96, 97, 98, 99}, finalSample(99, 8))

@@ -97,7 +97,7 @@ func played(t *testing.T, w harness.Workload, calls int) (done map[string]int, a
 }
 
 // The operation mix changes over time, and is determined by the seed.
-func TestKVHasMoods(t *testing.T) {
+func TestKVVariesItsOperationMix(t *testing.T) {
 	deletes := func(seed uint64, elapsed time.Duration) (n int) {
 		w, err := NewKV(6, seed)
 		require.NoError(t, err)

@@ -38,7 +38,7 @@ func TestOptionsOfLeases(t *testing.T) {
 
 // Some leases are left to expire and some are kept alive for a while, of which some are then revoked. Each is granted
 // once.
-func TestLivesOfLeases(t *testing.T) {
+func TestLeaseLifecycles(t *testing.T) {
 	w := someLeases(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	values := map[string]bool{}

@@ -108,7 +108,7 @@ func TestCompanionsOfLocks(t *testing.T) {
 	require.False(t, c.Prepares)
 }
 
-func TestTenuresHeed(t *testing.T) {
+func TestCompanionOutputBecomesNotes(t *testing.T) {
 	w, err := NewLock(DefaultTenures())
 	require.NoError(t, err)
 	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - 100) }

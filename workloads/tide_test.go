@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-func TestTides(t *testing.T) {
+func TestVariableLoad(t *testing.T) {
 	load, same, other := Tides(7, 40), Tides(7, 40), Tides(8, 40)
 	loads, crowds, differs, full, trickle, idle := map[float64]bool{}, map[harness.Crowd]bool{}, false, false, false, false
 	for at := time.Duration(0); at < 5*time.Minute; at += 50 * time.Millisecond {

@@ -54,7 +54,7 @@ func TestMinimizeIsLocallyMinimal(t *testing.T) {
 }
 
 // When the context is canceled, Minimize returns its best subset so far, which still satisfies the predicate.
-func TestMinimizeWithoutTime(t *testing.T) {
+func TestMinimizeCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	tries := 0
 	got := Minimize(ctx, 100, func(keep []int) bool {

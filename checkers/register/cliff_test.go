@@ -10,7 +10,7 @@ import (
 
 // These histories have many concurrent operations of few kinds, or many indeterminate ones beside a single client. Each
 // is decided in a fraction of a second, although a naive search would finish none of them.
-func TestCliffs(t *testing.T) {
+func TestHardSearchCases(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []Op
 		want porcupine.CheckResult

@@ -99,7 +99,7 @@ func TestAlternativesAreFew(t *testing.T) {
 }
 
 // With a canceled context, explanations are empty.
-func TestExplanationsWithoutTime(t *testing.T) {
+func TestExplanationsCanceled(t *testing.T) {
 	ops := stale(load{ops: 300, clients: 3}.run(rand.New(rand.NewPCG(3, 3))))
 	d := Decide(t.Context(), ops, Auto, Limits{})
 	p := Prove(t.Context(), ops, d, Limits{})

@@ -12,7 +12,7 @@ import (
 )
 
 // No minimization step turns a legal history into an illegal one.
-func TestProofsProve(t *testing.T) {
+func TestProofStepsAreSound(t *testing.T) {
 	m := minimizer{ctx: t.Context()}
 	forAll(t, *small, func(seed uint64) error {
 		r := rand.New(rand.NewPCG(seed, 4))
@@ -98,7 +98,7 @@ func TestProofsAreExplained(t *testing.T) {
 }
 
 // With a canceled context, the proof is not minimized, and says so.
-func TestProveWithoutTime(t *testing.T) {
+func TestProveCanceled(t *testing.T) {
 	ops := stale(load{ops: 300, clients: 3}.run(rand.New(rand.NewPCG(3, 3))))
 	d := Decide(t.Context(), ops, Auto, Limits{})
 	ctx, cancel := context.WithCancel(t.Context())

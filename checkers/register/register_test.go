@@ -152,7 +152,7 @@ func TestChainsKeepTheBudget(t *testing.T) {
 }
 
 // A proof omits failed compare-and-sets if the values alone conflict.
-func TestProofWithDifferences(t *testing.T) {
+func TestProofOmitsNeedlessMismatches(t *testing.T) {
 	ops := []Op{at(0, 1, write(1)), at(2, 3, write(2)), at(4, 5, differ(1)), at(6, 7, read(Absent))}
 	for i := range ops {
 		ops[i].ID = uint32(i)

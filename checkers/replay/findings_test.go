@@ -128,7 +128,7 @@ func TestVariants(t *testing.T) {
 }
 
 // A wrong read does not stop the replay: later answers and watches are still checked.
-func TestWrongReadsArePassed(t *testing.T) {
+func TestReplayContinuesAfterWrongRead(t *testing.T) {
 	const s = time.Second
 	r := replayOf(t, []Call{put("a", "1", 2, 0), read("a", "7", 2, 2, s), put("b", "1", 3, 2*s), accepted(mvcc.Op{KeepAlive: &mvcc.Lease{ID: 1}}, 0, 3*s)})
 	require.Equal(t, []string{wrongRead, wrongLeaseState}, variantsOf(r.Findings))

@@ -216,7 +216,7 @@ func (s *simulated) op(i int) mvcc.Op {
 }
 
 // The answers and watches of a correct store are accepted, whichever calls are indeterminate.
-func TestRightStores(t *testing.T) {
+func TestCorrectStoresAreAccepted(t *testing.T) {
 	indeterminate, worlds := 0, 0
 	for seed := range uint64(600) {
 		s := simulate(seed, 1+int(seed%4), 300, 0.15)
@@ -496,7 +496,7 @@ func TestSmallHistories(t *testing.T) {
 }
 
 // The search respects its deadline when very many indeterminate writes could explain a revision.
-func TestTimeIsUp(t *testing.T) {
+func TestReplayRespectsDeadline(t *testing.T) {
 	var calls []Call
 	for i := range 3000 {
 		c := Call{Begin: time.Duration(i), End: history.Never, Kind: history.Info}

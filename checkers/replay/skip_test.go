@@ -39,7 +39,7 @@ func burst(seed uint64) (calls []Call, after int) {
 
 // If the order of some writes cannot be determined, the replay resumes at the next read of all keys, provided that its
 // answer is possible.
-func TestNobodySawTheOrder(t *testing.T) {
+func TestUnknownOrderIsSkipped(t *testing.T) {
 	skipped, spoiled := 0, 0
 	for seed := range uint64(8) {
 		calls, after := burst(seed)
@@ -65,7 +65,7 @@ func TestNobodySawTheOrder(t *testing.T) {
 }
 
 // Not knowing which call made a change causes no extra skipping if all candidates lead to the same state.
-func TestWhoMadeAChangeIsNotSkipped(t *testing.T) {
+func TestAmbiguousWriterIsNotSkipped(t *testing.T) {
 	skipped := 0
 	for seed := range uint64(8) {
 		calls, _ := burst(seed)

@@ -154,7 +154,7 @@ func TestGuarantees(t *testing.T) {
 }
 
 // If several guarantees are violated, the most severe comes first, regardless of the order of the watches.
-func TestTheWorstComesFirst(t *testing.T) {
+func TestWatchFindingsAreSortedBySeverity(t *testing.T) {
 	s := simulate(4, 4, 200, 0)
 	whole := replayOf(t, s.calls)
 	all := mvcc.Watch{Span: mvcc.Prefix("k"), From: 2}
@@ -175,7 +175,7 @@ func TestTheWorstComesFirst(t *testing.T) {
 }
 
 // A watch that starts at a future revision must not get an earlier progress notification: clients would resume from it.
-func TestToldBeforeItBegins(t *testing.T) {
+func TestProgressBeforeWatchStart(t *testing.T) {
 	s := simulate(4, 4, 200, 0)
 	last := int64(len(replayOf(t, s.calls).Changes)) + firstRevision
 	for told, early := range map[int64]bool{last - 2: true, last - 1: false, last: false} {
@@ -195,7 +195,7 @@ func TestToldBeforeItBegins(t *testing.T) {
 }
 
 // An event may omit the previous value once that has been compacted.
-func TestWhatIsForgotten(t *testing.T) {
+func TestCompactedPreviousValues(t *testing.T) {
 	s := simulate(4, 4, 600, 0)
 	whole := replayOf(t, s.calls)
 	all := mvcc.Watch{Span: mvcc.Prefix("k"), From: 2, Prev: true}
@@ -230,7 +230,7 @@ func TestWhatIsForgotten(t *testing.T) {
 }
 
 // A silent watch is a violation if its member has later revisions and nothing prevents it from sending them.
-func TestSilence(t *testing.T) {
+func TestSilentWatch(t *testing.T) {
 	const s = time.Second
 	calls := []Call{put("a", "1", 2, s), put("a", "2", 3, 2*s)}
 	watch := Call{
@@ -285,7 +285,7 @@ func TestSilence(t *testing.T) {
 
 // A correct watch is never reported, however many writes are indeterminate: a known write may have been applied to a
 // different state than the one that the replay considers most likely.
-func TestRightWatchesAmidDoubts(t *testing.T) {
+func TestCorrectWatchesWithIndeterminateWrites(t *testing.T) {
 	events := 0
 	for seed := range uint64(300) {
 		s := simulate(seed, 3, 200, 0.25)

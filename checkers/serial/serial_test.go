@@ -140,7 +140,7 @@ func TestSessions(t *testing.T) {
 	require.Equal(t, Session, f.Anomaly)
 }
 
-func TestWhatIsNoTransaction(t *testing.T) {
+func TestMalformedTransactions(t *testing.T) {
 	for _, text := range []string{`7`, `[7]`, `[["x",1,2]]`, `[["append",1]]`, `[["append",1,2]`, `[["r",1,[1,]]]x`, `null`} {
 		h := &history.History{}
 		require.NoError(t, h.Append(history.Event{Kind: history.Invoke, F: "txn", Value: json.RawMessage(text)}))

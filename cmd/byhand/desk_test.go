@@ -88,7 +88,7 @@ func TestLines(t *testing.T) {
 }
 
 // An invalid command returns an error and has no effect.
-func TestWrongLines(t *testing.T) {
+func TestInvalidCommands(t *testing.T) {
 	d := up(t)
 	for line, want := range map[string]string{
 		"frobnicate":           `unknown nemesis "frobnicate"`,

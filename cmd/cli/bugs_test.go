@@ -25,7 +25,7 @@ var (
 )
 
 // Every planted bug has a unique name and a valid reproduction command, and names only existing checkers.
-func TestEveryBugHasItsHunt(t *testing.T) {
+func TestEveryBugHasAReproductionCommand(t *testing.T) {
 	a := app{Catalogue: Default()}
 	named := map[string]bool{}
 	for _, b := range a.planted() {

@@ -14,7 +14,7 @@ import (
 )
 
 // Regression tests: histories from other tools that were once parsed or checked wrongly, and close variations.
-func TestCases(t *testing.T) {
+func TestForeignHistoryRegressions(t *testing.T) {
 	const keyed = `{:process 0 :type :invoke :f :write :value ["a" 1]} {:process 0 :type :ok :f :write :value ["a" 1]} `
 	for name, c := range map[string]struct {
 		text string // the history, if it is not in a file

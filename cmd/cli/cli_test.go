@@ -163,7 +163,7 @@ func TestAnInterruptedCheck(t *testing.T) {
 }
 
 // With --format json, standard output is one JSON document.
-func TestDocumentsForPrograms(t *testing.T) {
+func TestJSONOutput(t *testing.T) {
 	dir := recorded(t, "raft-valid")
 	for _, args := range [][]string{{"check", dir}, {"list"}, {"doctor"}} {
 		_, stdout, _ := typed(t, append(args, "--format", "json")...)

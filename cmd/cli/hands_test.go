@@ -22,7 +22,7 @@ import (
 
 // Partitions five nodes through the web page, with the leader in the minority. It still claims to lead while the
 // majority elects another; after the heal there is one leader.
-func TestASplitByClicking(t *testing.T) {
+func TestPartitionThroughTheWebPage(t *testing.T) {
 	out := t.TempDir()
 	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "5", "--rate", "200", "--target-flag",
 		"check-quorum=false,election-timeout=1s") // avoids spurious elections on a busy machine

@@ -110,7 +110,7 @@ func TestAsAPlainUser(t *testing.T) {
 }
 
 // Invalid programs and options are rejected before the run starts.
-func TestProgramsThatAreNone(t *testing.T) {
+func TestInvalidPrograms(t *testing.T) {
 	needNamespaces(t)
 	for say, args := range map[string][]string{
 		"it is no program":            {"--target", "etcd", "--program", t.TempDir()},
@@ -146,7 +146,7 @@ func TestBuild(t *testing.T) {
 }
 
 // A cluster in namespaces is reachable with the command that sunder prints.
-func TestAClusterInNamespacesByHand(t *testing.T) {
+func TestInteractiveClusterInNamespaces(t *testing.T) {
 	needNamespaces(t)
 	needTools(t, "nsenter", "pgrep", "python3")
 	out := t.TempDir()

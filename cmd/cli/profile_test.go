@@ -23,7 +23,7 @@ func planned(t *testing.T, args ...string) (*plan, map[string]string) {
 }
 
 // The recorded command contains the settings that the seed chose, and reproduces the same plan.
-func TestTheSwarmIsRecorded(t *testing.T) {
+func TestRandomizedSettingsAreRecorded(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range 30 {
 		p, options := planned(t, "--seed", fmt.Sprint(seed))
@@ -40,7 +40,7 @@ func TestTheSwarmIsRecorded(t *testing.T) {
 }
 
 // The recorded flags of every run are accepted again, both unchanged and as shrinking passes them.
-func TestRunsCanBeGivenAgain(t *testing.T) {
+func TestRecordedFlagsAreAccepted(t *testing.T) {
 	runs := [][]string{{"--sites", "3,2"}, {"--nemesis", "kill", "--target-flag", "heartbeat=100ms,election-timeout=2s"}}
 	for name, entry := range Default().Targets {
 		for _, workload := range entry.Workloads {
@@ -59,7 +59,7 @@ func TestRunsCanBeGivenAgain(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenIsNotDrawn(t *testing.T) {
+func TestExplicitFlagsAreNotRandomized(t *testing.T) {
 	for seed := range 10 {
 		p, _ := planned(t, "--seed", fmt.Sprint(seed), "--nodes", "7", "--rate", "300", "--nemesis", "kill", "--latency", "20ms")
 		require.Equal(t, 7, p.test.Nodes)
@@ -79,7 +79,7 @@ func TestWhatIsGivenIsNotDrawn(t *testing.T) {
 }
 
 // For a target that offers more than registers, the workload is randomized too, unless a flag implies one.
-func TestADrawnWorkload(t *testing.T) {
+func TestRandomizedWorkload(t *testing.T) {
 	drawn := map[string]int{}
 	for seed := range 20 {
 		p, _ := planned(t, "--target", "etcd", "--seed", fmt.Sprint(seed))

@@ -73,7 +73,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 }
 
 // With --format json, standard output is exactly one JSON document.
-func TestRunForPrograms(t *testing.T) {
+func TestRunJSONOutput(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
 	stdout, stderr := live(t, child.Invalid, short(t, "--format", "json", "--bug", "cas-unchecked", "--fail-fast", "--nemesis", "none", "-o", out)...)

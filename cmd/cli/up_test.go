@@ -27,7 +27,7 @@ func ran(t *testing.T, typed string, args ...string) (code int, said string) {
 }
 
 // Interactive commands are executed and recorded; the run is checked and can be replayed.
-func TestAClusterBrokenByHand(t *testing.T) {
+func TestInteractiveFaults(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
 	code, said := retryStarved(t, func() (int, string) {
@@ -50,7 +50,7 @@ func TestAClusterBrokenByHand(t *testing.T) {
 }
 
 // A violation found during an interactive session determines the verdict.
-func TestAMistakeFoundByHand(t *testing.T) {
+func TestInteractiveRunFindsViolation(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
 	code, said := ran(t, "wait 1s\nisolate leader for 2s\nwait 3s\nstatus\n",

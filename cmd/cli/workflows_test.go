@@ -212,7 +212,7 @@ func (r *hostedRunner) night(date, limit string, parts ...reports.Status) (strin
 }
 
 // The index shows since when a test case has been failing. Missing shards are errors.
-func TestNightsTogether(t *testing.T) {
+func TestNightlyIndexAcrossNights(t *testing.T) {
 	r := newHostedRunner(t)
 	night := func(date string, parts ...reports.Status) (out, page string) {
 		out, err := r.night(date, "", parts...)
@@ -379,7 +379,7 @@ func TestSuiteAction(t *testing.T) {
 
 // The nightly job opens one issue per failing test case, or comments on the open one. A target's output is treated as
 // plain text, however long it is.
-func TestIssuesOfANight(t *testing.T) {
+func TestNightlyIssues(t *testing.T) {
 	if _, err := exec.LookPath("jq"); err != nil {
 		if os.Getenv("CI") != "" {
 			t.Fatal("no jq in CI")

@@ -28,7 +28,7 @@ func TestSmallerRuns(t *testing.T) {
 }
 
 // Runs without a verdict are not evidence for shrinking, and attempts that were not made are not counted.
-func TestShrinkIsHonest(t *testing.T) {
+func TestShrinkIgnoresRunsWithoutVerdict(t *testing.T) {
 	broken := childtest.Shim(t, "echo 'no engine' >&2; exit 255")
 	s := Shrinker{Tries: 3, Need: 2, Out: t.TempDir(), Program: broken, Say: t.Logf}
 	flags := map[string]string{"nemesis": "none", "time-limit": "2s", "nodes": "3", "clients": "2", "keys": "1"}

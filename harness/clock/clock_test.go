@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhoAsksIsTold(t *testing.T) {
+func TestRealDurationFollowsTheRate(t *testing.T) {
 	var none *Clock
 	require.Equal(t, time.Second, none.Real(time.Second))
 
@@ -42,7 +42,7 @@ func TestWhoAsksIsTold(t *testing.T) {
 	require.Nil(t, own)
 }
 
-func TestBend(t *testing.T) {
+func TestSkew(t *testing.T) {
 	const year = int64(365 * 24 * time.Hour)
 	for _, c := range []struct {
 		name string

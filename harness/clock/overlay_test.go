@@ -139,7 +139,7 @@ func (a asked) requireAhead(d time.Duration, since time.Time, rate float64) {
 }
 
 // A program's clocks and timers follow the settings in its shared page.
-func TestAProgramGoesByItsPage(t *testing.T) {
+func TestProgramFollowsClockPage(t *testing.T) {
 	path := build(t, program)
 	page := filepath.Join(t.TempDir(), "page")
 	c, err := Create(page)
@@ -216,7 +216,7 @@ func main() {
 `
 
 // The garbage collector and the scheduler tolerate a constantly changing clock.
-func TestTheRuntimeBearsIt(t *testing.T) {
+func TestRuntimeToleratesClockChanges(t *testing.T) {
 	path := build(t, soaked)
 	page := filepath.Join(t.TempDir(), "page")
 	c, err := Create(page)
@@ -242,7 +242,7 @@ func TestTheRuntimeBearsIt(t *testing.T) {
 }
 
 // A standard library whose source does not match the patch is rejected with ErrOtherGo.
-func TestAnotherGo(t *testing.T) {
+func TestUnsupportedGoVersion(t *testing.T) {
 	root := t.TempDir()
 	_, err := Overlay(root, t.TempDir())
 	require.ErrorIs(t, err, ErrOtherGo)

@@ -72,7 +72,7 @@ func TestProcessEndsMeanwhile(t *testing.T) {
 	require.ErrorContains(t, err, "wait for a failpoint")
 }
 
-func TestNobodyIsThere(t *testing.T) {
+func TestNoFailpointServer(t *testing.T) {
 	c := New(func(context.Context) (net.Conn, error) { return nil, net.ErrClosed })
 	_, err := c.Points(t.Context())
 	require.ErrorIs(t, err, net.ErrClosed)

@@ -34,7 +34,7 @@ func TestFaultsMustLast(t *testing.T) {
 }
 
 // A cut acts before its effect is observed, whereas a process may keep running until the fault is in force.
-func TestFaultsActFrom(t *testing.T) {
+func TestStartOfFaultEffect(t *testing.T) {
 	link := []Link{{From: "n1", To: "n2"}}
 	for name, c := range map[string]struct {
 		took    Takes

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhomAFaultSpares(t *testing.T) {
+func TestNodesSparedByAFault(t *testing.T) {
 	for name, c := range map[string]struct {
 		takes  Takes
 		spares bool

@@ -14,7 +14,7 @@ import (
 
 // A program is cached by version and rebuilt only on request. Concurrent builds do not interfere, and a failed build
 // keeps the cached program.
-func TestProgramsAreKept(t *testing.T) {
+func TestProgramsAreCached(t *testing.T) {
 	aProxy(t)
 	built, err := exec.Command("go", "env", "GOCACHE").Output()
 	require.NoError(t, err)

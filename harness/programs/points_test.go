@@ -9,7 +9,7 @@ import (
 )
 
 // Failpoints are inserted before blocking statements and at the authors' failpoint comments. Nothing else changes.
-func TestWhereFailpointsAre(t *testing.T) {
+func TestFailpointPlacement(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		path := filepath.Join(dir, filepath.FromSlash(name))

@@ -88,7 +88,7 @@ func TestBuildNeedsGo(t *testing.T) {
 	require.ErrorIs(t, err, errNoGo)
 }
 
-func TestOriginNamesWhatWasAdded(t *testing.T) {
+func TestOriginListsModifications(t *testing.T) {
 	require.Equal(t, "built by sunder from m", Recipe{Module: "m"}.Origin())
 	require.Equal(t, "built by sunder from m, with support for clock faults, with failpoints",
 		Recipe{Module: "m", Clock: true, Points: []string{"m"}}.Origin())

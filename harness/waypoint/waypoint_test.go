@@ -81,7 +81,7 @@ func play(t *testing.T, script string) *tracker {
 }
 
 // Without terms, leaders are known from members' statuses. Without statuses, they are unknown.
-func TestSituationsWithoutTerms(t *testing.T) {
+func TestCoverageGoalsWithoutTerms(t *testing.T) {
 	reached := play(t, "1 n1 says leads\n2 n1 writes 7\n3 n2 says leads\n4 0 kill n1\n5 0 acts")
 	require.ElementsMatch(t, []string{"a leader killed with writes in flight", "two nodes that believe they lead"}, reached.reached())
 	require.True(t, TellsLeaders(reached.result()))
@@ -90,7 +90,7 @@ func TestSituationsWithoutTerms(t *testing.T) {
 }
 
 // Each coverage goal is reached by a matching run, and not by a near miss.
-func TestSituations(t *testing.T) {
+func TestCoverageGoals(t *testing.T) {
 	const isolated = "cut n1>n2 n2>n1 n1>n3 n3>n1"
 	var tested []string
 	for name, c := range map[string]struct{ reaches, misses string }{

@@ -52,7 +52,7 @@ var (
 )
 
 // Every built-in fault action passes the conformance suite.
-func TestAllDeeds(t *testing.T) {
+func TestAllActions(t *testing.T) {
 	for name, kind := range nemesis.Default().Deeds() {
 		d, ok := sample[name]
 		require.True(t, ok, "%s: give the suite a deed to do", name)
@@ -61,7 +61,7 @@ func TestAllDeeds(t *testing.T) {
 }
 
 // The suite catches each faulty action, and names its defect.
-func TestWrongDeedsAreCaught(t *testing.T) {
+func TestFaultyActionsAreCaught(t *testing.T) {
 	right := nemesis.Default().Deeds()["pause"]
 	d := sample["pause"]
 	for want, spoil := range map[string]func(k *harness.DeedKind){

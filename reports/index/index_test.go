@@ -160,7 +160,7 @@ func indexOf(t *testing.T, dir string) index {
 }
 
 // An index is green only if nothing at all is wrong.
-func TestWhatIsGreen(t *testing.T) {
+func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
 	good := func(t *testing.T) string {
 		dir := t.TempDir()

@@ -188,7 +188,7 @@ func TestInWords(t *testing.T) {
 	}
 }
 
-func TestReigns(t *testing.T) {
+func TestLeadershipPeriods(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
 	b.Note(history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 1})

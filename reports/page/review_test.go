@@ -139,7 +139,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 func served1(b *reportstest.Builder) { b.Op(0, "write", "n1", "k", "1", "1", history.OK) }
 
 // A status without an exact term does not start a leader's term on the timeline.
-func TestVagueStatusesBeginNoReign(t *testing.T) {
+func TestVagueStatusesStartNoLeadership(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
 	b.Note(history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 2, Vague: true})

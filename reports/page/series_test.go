@@ -17,7 +17,7 @@ import (
 )
 
 // A report links to the previous and next runs of the same test case, and to its last pass.
-func TestReportsLeadToOthers(t *testing.T) {
+func TestReportsLinkToOtherRuns(t *testing.T) {
 	dir := t.TempDir()
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
 	links := func(name string) []string {

@@ -49,7 +49,7 @@ func TestServedInABrowser(t *testing.T) {
 }
 
 // The interactive page shows the leader and stale leaders, turns clicks into commands, and escapes node output.
-func TestThePageOfHands(t *testing.T) {
+func TestInteractivePage(t *testing.T) {
 	hands, url := handled(t)
 	p := reportstest.Open(t, url+"/hands/run#token=secret")
 	text := func(script string) string { return reportstest.Eval[string](t, p, script) }

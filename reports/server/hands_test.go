@@ -66,7 +66,7 @@ func handled(t *testing.T) (hands *fakeHands, url string) {
 }
 
 // Injecting a fault needs the token, and works only for runs in the served directory.
-func TestWhoMayBreak(t *testing.T) {
+func TestFaultInjectionNeedsTheToken(t *testing.T) {
 	hands, url := handled(t)
 	do := func(path, token, host string) int {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+path, strings.NewReader("kill n1"))

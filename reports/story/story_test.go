@@ -297,7 +297,7 @@ func TestGallery(t *testing.T) {
 
 // The story is about the worst violation. An unknown checker contributes its own sentence, and a valid run has no
 // story.
-func TestTheWorstIsTold(t *testing.T) {
+func TestStoryIsOfTheWorstViolation(t *testing.T) {
 	r := (&run{t: t}).claim(10, "n1", 1).write("n1", 10, 20, "1").read("n2", 30, 40, "null").claim(1300, "n3", 1)
 	h := r.history([]string{"linear", "leader"})
 	results, err := checkers.Default().Run(t.Context(), h, []string{"linear", "leader"}, checkers.Options{})
@@ -335,7 +335,7 @@ func TestTheGuideShowsAStory(t *testing.T) {
 }
 
 // The story says when no fault can have contributed to the violation.
-func TestACalmViolation(t *testing.T) {
+func TestViolationWithoutFaults(t *testing.T) {
 	for healed, calm := range map[int]bool{100: true, 2000: false} {
 		h := (&run{t: t}).breaks("pause", 50, healed, history.Takes{Down: []string{"n3"}}).
 			write("n1", 2010, 2020, "1").write("n1", 2030, 2040, "2").read("n2", 2050, 2060, "1").history([]string{"linear"})

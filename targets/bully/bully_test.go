@@ -47,7 +47,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBe(t *testing.T) {
+func TestInvalidOptions(t *testing.T) {
 	make := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))
 	_, err := make(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
 	require.ErrorContains(t, err, "its members have no flags")

@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestWhichAnswersAreProofs(t *testing.T) {
+func TestDefiniteFailures(t *testing.T) {
 	for _, c := range []struct {
 		code    int
 		message string
@@ -130,7 +130,7 @@ func TestNotFoundNeedsAnIndex(t *testing.T) {
 	require.ErrorContains(t, err, "404: no such page")
 }
 
-func TestARefusedConnectionIsAProof(t *testing.T) {
+func TestRefusedConnectionIsADefiniteFailure(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())

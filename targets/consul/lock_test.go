@@ -55,7 +55,7 @@ func (s *lockServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // The token is read after the lock is acquired. If another client holds the lock by then, its token must not be used.
-func TestTheTokenIsOurs(t *testing.T) {
+func TestAnotherHoldersTokenIsNotUsed(t *testing.T) {
 	for _, stolen := range []bool{false, true} {
 		s := &lockServer{stolen: stolen}
 		server := httptest.NewServer(s)

@@ -14,7 +14,7 @@ import (
 )
 
 // Each HTTP status has the meaning that the description gives it. Any other status is indeterminate.
-func TestWhatAnswersProve(t *testing.T) {
+func TestAnswerOutcomes(t *testing.T) {
 	var code int
 	var answer, asked string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -30,7 +30,7 @@ func TestBrokenDrivers(t *testing.T) {
 	}
 }
 
-func TestLastWords(t *testing.T) {
+func TestTailBuffer(t *testing.T) {
 	var l tailBuffer
 	for range 100 {
 		_, err := io.WriteString(&l, "word after word\n")

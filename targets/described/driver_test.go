@@ -75,7 +75,7 @@ func clientOf(t *testing.T, target *Target) *driven {
 }
 
 // Each driver answer has the meaning that the protocol gives it. Only "fail" proves that a call had no effect.
-func TestWhatDriversProve(t *testing.T) {
+func TestDriverOutcomes(t *testing.T) {
 	target := driverOf(t, "play")
 	require.Contains(t, target.Can(), harness.CAS)
 	c := clientOf(t, target)

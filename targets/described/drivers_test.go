@@ -12,7 +12,7 @@ import (
 
 // If a driver exits, its call is indeterminate and the error says why. A driver that has answered is reused by the next
 // client; one that has not is killed, since it might answer late.
-func TestTheLivesOfDrivers(t *testing.T) {
+func TestDriverLifecycle(t *testing.T) {
 	target := driverOf(t, "play")
 	first := clientOf(t, target)
 	_, _, err := first.Read(t.Context(), "seven")

@@ -47,7 +47,7 @@ func TestTarget(t *testing.T) {
 }
 
 // A target offers only what its description says its members report, so the harness waits for nothing else.
-func TestWhatMembersTell(t *testing.T) {
+func TestOptionalCapabilities(t *testing.T) {
 	place := harness.Placement{Node: "n2", DataDir: "/data", Seed: 7}
 	for _, name := range harness.NodeNames(2) {
 		place.Members = append(place.Members, harness.Member{Name: name, Addr: map[string]string{"peer": name + ":1", "client": name + ":2"}})
@@ -81,7 +81,7 @@ func TestWhatMembersTell(t *testing.T) {
 }
 
 // A status with only the leader's name is enough to tell that a cluster serves.
-func TestTheLeastStatus(t *testing.T) {
+func TestMinimalStatus(t *testing.T) {
 	target := raftAsDescribed(t, "  role: role\n  term: term\n", "", "  exact: true\n", "")
 	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
 		return local.New(t.TempDir(), 0), nil
@@ -89,7 +89,7 @@ func TestTheLeastStatus(t *testing.T) {
 }
 
 // A status is untrusted: node names and roles are accepted only if they are well-formed.
-func TestWhatAStatusMaySay(t *testing.T) {
+func TestStatusValidation(t *testing.T) {
 	var answer string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
 	t.Cleanup(server.Close)
@@ -117,7 +117,7 @@ func TestWhatAStatusMaySay(t *testing.T) {
 	}
 }
 
-func TestPlacesInAnswers(t *testing.T) {
+func TestPathsInAnswers(t *testing.T) {
 	answer := `{"a": {"b": "x", "n": 12345678901234567890, "none": null, "list": []}}`
 	for path, want := range map[string]string{"a.b": "x", "a.n": "12345678901234567890"} {
 		got, err := jsonAt([]byte(answer), path)

@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestWhichErrorsAreProofs(t *testing.T) {
+func TestDefiniteFailures(t *testing.T) {
 	for _, c := range []struct {
 		err   error
 		proof bool
@@ -76,7 +76,7 @@ func (n aNode) Name() string       { return "n1" }
 func (n aNode) Addr(string) string { return n.addr }
 
 // Detecting a refused connection depends on gRPC's error text. This test fails if that text changes.
-func TestARefusedConnectionIsAProof(t *testing.T) {
+func TestRefusedConnectionIsADefiniteFailure(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	addr := l.Addr().String()
@@ -89,7 +89,7 @@ func TestARefusedConnectionIsAProof(t *testing.T) {
 }
 
 // A request may have been served if the connection breaks after it was sent. It must not be retried.
-func TestABrokenConnectionIsNoProof(t *testing.T) {
+func TestBrokenConnectionIsIndeterminate(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	var done = make(chan struct{})

@@ -11,7 +11,7 @@ import (
 )
 
 // With no server, acquiring a lock gives up at its deadline, although the etcd client's own cleanup has no timeout.
-func TestALockOfNobody(t *testing.T) {
+func TestLockTimesOutWithoutAServer(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)
 	l, err := target.Locker([]harness.Member{{Addr: map[string]string{portClient: "127.0.0.1:1"}}}, time.Second)

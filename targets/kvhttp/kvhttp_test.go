@@ -15,7 +15,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // Pins which answers prove that a call had no effect, and which are indeterminate.
-func TestWhatAnswersProve(t *testing.T) {
+func TestAnswerOutcomes(t *testing.T) {
 	for name, c := range map[string]struct {
 		code   int
 		body   string

@@ -134,7 +134,7 @@ func TestServe(t *testing.T) {
 	require.Contains(t, log.String(), `"msg":"became leader","term":3`)
 }
 
-func TestServeNowhere(t *testing.T) {
+func TestServeWithInvalidAddresses(t *testing.T) {
 	c := Config{ID: "n1", Peers: map[string]string{"n1": "nowhere"}, Client: "nowhere"}
 	require.Error(t, Serve(t.Context(), c, &echo{}, slog.New(slog.DiscardHandler)))
 	c.Peers["n1"] = "127.0.0.1:0"

@@ -9,7 +9,7 @@ import (
 )
 
 // A request that its client has already abandoned is dropped. Otherwise an overloaded member would do no useful work.
-func TestWhatNobodyWaitsFor(t *testing.T) {
+func TestAbandonedRequestsAreDropped(t *testing.T) {
 	core := &echo{id: "n1"}
 	m := &running{ctx: t.Context(), core: core, events: make(chan func() Effects), waiting: map[uint64]chan Answer{}}
 	m.RequestTimeout = time.Minute
@@ -27,7 +27,7 @@ func TestWhatNobodyWaitsFor(t *testing.T) {
 }
 
 // Queued events are persisted as one batch, in order, and every election is logged.
-func TestMoreAtOnce(t *testing.T) {
+func TestEventsAreBatched(t *testing.T) {
 	m := &running{events: make(chan func() Effects, 3)}
 	say := func(to string, leads uint64) {
 		m.events <- func() Effects {

@@ -20,7 +20,7 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-func TestMembersThatCannotBe(t *testing.T) {
+func TestInvalidMembers(t *testing.T) {
 	for want, spoil := range map[string]func(*Command){
 		"is not of the form n1=host:port": func(c *Command) { c.peers = "n1" },
 		`--id: "n7" is not in --peers`:    func(c *Command) { c.config.ID = "n7" },

@@ -51,7 +51,7 @@ func serve(c *member.Command, decrees string) error {
 	return c.Serve(context.Background(), begin, os.Stderr)
 }
 
-func TestWhatCannotBe(t *testing.T) {
+func TestInvalidOptions(t *testing.T) {
 	_, err := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
 	require.ErrorContains(t, err, "its members have no flags")
 	_, err = New("dice")

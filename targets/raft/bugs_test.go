@@ -16,7 +16,7 @@ import (
 )
 
 // Bugs lists exactly the bugs for which the code has a switch.
-func TestTheListOfBugsIsWhole(t *testing.T) {
+func TestBugListIsComplete(t *testing.T) {
 	var listed []string
 	for _, b := range Bugs() {
 		listed = append(listed, b.Name)
@@ -60,7 +60,7 @@ var played = []string{string(core.ChangeBeforeNoop)}
 
 // The simulation catches each bug in the core through one of the properties that it is declared to break. Only clients
 // can see the bugs outside the core.
-func TestTheSimulationCatchesThem(t *testing.T) {
+func TestSimulationCatchesCoreBugs(t *testing.T) {
 	inCore := switches(t, "core")
 	for _, b := range Bugs() {
 		if !slices.Contains(inCore, b.Name) {
@@ -89,7 +89,7 @@ func TestTheSimulationCatchesThem(t *testing.T) {
 }
 
 // There are enough planted bugs for a meaningful score, and a third of them are held out when tuning defaults.
-func TestTheZoo(t *testing.T) {
+func TestBugCoverageAndHoldOut(t *testing.T) {
 	heldOut, seen, layers := 0, 0, map[string]int{}
 	for _, b := range Bugs() {
 		if !b.NotByDefault {

@@ -40,7 +40,7 @@ func TestMissing(t *testing.T) {
 	require.ErrorContains(t, err, "apt-get install redis-server redis-sentinel")
 }
 
-func TestWhichErrorsAreProofs(t *testing.T) {
+func TestDefiniteFailures(t *testing.T) {
 	for err, proof := range map[error]bool{
 		errors.New("READONLY You can't write against a read only replica."):           true,
 		errors.New("NOREPLICAS Not enough good replicas to write."):                   true,

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-func TestWhichErrorsAreProofs(t *testing.T) {
+func TestDefiniteFailures(t *testing.T) {
 	require.NoError(t, classify(nil))
 	for err, proof := range map[error]bool{
 		zk.ErrNoServer:           true,

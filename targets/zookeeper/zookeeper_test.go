@@ -43,7 +43,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 }
 
 // The lines come from Debian's ZooKeeper 3.8.0 and from the upstream distribution.
-func TestWhatServersLog(t *testing.T) {
+func TestServerLogLines(t *testing.T) {
 	target := &Target{}
 	for line, want := range map[string]uint64{
 		"[QuorumPeer[myid=3](plain=127.0.0.1:2183)(secure=disabled)] INFO org.apache.zookeeper.server.quorum.Leader - Have " +

@@ -53,7 +53,7 @@ type full struct{}
 func (full) Write([]byte) (int, error) { return 0, errors.New("the disk is full") }
 
 // A write that cannot be logged is not applied.
-func TestAWriteThatIsNotToldOfIsNotMade(t *testing.T) {
+func TestUnloggedWriteIsNotApplied(t *testing.T) {
 	g := New(true, full{})
 	require.Error(t, g.Write(Write{Process: 1, Lock: "a", Token: 5}))
 	g.out = &bytes.Buffer{}

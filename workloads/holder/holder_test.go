@@ -117,7 +117,7 @@ func TestHolder(t *testing.T) {
 }
 
 // A holder that learns it has lost the lock stops writing, logs when it learned that, and starts a new session.
-func TestAHolderThatIsTold(t *testing.T) {
+func TestHolderNotifiedOfLoss(t *testing.T) {
 	h := newHolding(t)
 	require.Equal(t, Done, h.do(t, Acquire, 7, 0).Outcome)
 	close(h.lockers[0].given[0].lost)
@@ -133,7 +133,7 @@ func TestAHolderThatIsTold(t *testing.T) {
 }
 
 // A stale holder's write is refused, which tells it that it has lost the lock.
-func TestAHolderThatDoesNotKnow(t *testing.T) {
+func TestStaleHolder(t *testing.T) {
 	h := newHolding(t)
 	h.do(t, Acquire, 1, 0)
 	h.do(t, Acquire, 2, 0)
@@ -142,7 +142,7 @@ func TestAHolderThatDoesNotKnow(t *testing.T) {
 	require.Equal(t, errIdle.Error(), h.do(t, Write, 1, 3).Err)
 }
 
-func TestWhatIsInDoubt(t *testing.T) {
+func TestIndeterminateCalls(t *testing.T) {
 	h := newHolding(t)
 	h.do(t, Acquire, 1, 0)
 	h.lockers[0].given[0].stuck = true
@@ -192,7 +192,7 @@ func TestALateEnd(t *testing.T) {
 }
 
 // While a write may still be in flight, the lock is not released, so that no other client gets it before it expires.
-func TestAWriteInDoubtKeepsTheLock(t *testing.T) {
+func TestIndeterminateWriteKeepsTheLock(t *testing.T) {
 	h := newHolding(t)
 	h.do(t, Acquire, 1, 0)
 	right := h.guard

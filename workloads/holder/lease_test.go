@@ -157,7 +157,7 @@ func TestTheTokenOfClientGoRepeats(t *testing.T) {
 
 // The last renewal of a lost tenure may still be in flight when its holder reacquires the lock. It must not be mistaken
 // for the new tenure, because other clients have been timing the lease since that renewal.
-func TestALateRenewalIsNoNewTenure(t *testing.T) {
+func TestLateRenewalIsNotANewTenure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := prepared(t)
 		one := NewLeases(ClientGo, s.dial, 3, 0, ttl, "one")

@@ -10,7 +10,7 @@ import (
 )
 
 // A long check prints its progress every few seconds; a short one prints nothing.
-func TestALongCheckSaysHowFarItIs(t *testing.T) {
+func TestLongCheckReportsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		progress := CheckProgress(&out)

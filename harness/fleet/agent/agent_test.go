@@ -85,7 +85,7 @@ func TestArrivalsAreBounded(t *testing.T) {
 }
 
 // An abandoned request that arrives late does not override a newer one.
-func TestLateOrdersAreRefused(t *testing.T) {
+func TestStaleRequestsAreRefused(t *testing.T) {
 	fw, c := anAgent(t)
 	_, err := c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Drop: true}})
 	require.NoError(t, err)

@@ -56,7 +56,7 @@ func scribble(t *testing.T, r *rand.Rand, m *memory, u *unsynced, now time.Time)
 func none() bool { return false }
 
 // Overwrites, extensions and truncations since the last sync are all reverted.
-func TestWhatWasSyncedIsBack(t *testing.T) {
+func TestSyncedContentIsRestored(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	now := time.Now()
 	for range 3000 {
@@ -128,7 +128,7 @@ func TestPagesGetToTheDiskInAnyOrder(t *testing.T) {
 }
 
 // Old unsynced data survives, because the kernel writes it back.
-func TestWhatIsOldIsOnTheDisk(t *testing.T) {
+func TestOldDataIsWrittenBack(t *testing.T) {
 	m, u, began := &memory{}, &unsynced{}, time.Now()
 	write := func(text string, at int64, when time.Duration) {
 		require.NoError(t, u.write(m, int64(len(m.data)), at, int64(len(text)), began.Add(when)))

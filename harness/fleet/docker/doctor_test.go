@@ -35,7 +35,7 @@ func TestDoctorBuildsNothing(t *testing.T) {
 	require.Empty(t, fake.changes())
 }
 
-func TestDoctorDoesNotTakeSilenceForALack(t *testing.T) {
+func TestDoctorTimeoutIsNotAMissingFeature(t *testing.T) {
 	for route, what := range map[string]string{
 		"HEAD /_ping": "engine", "GET /info": "engine", "GET /images/store/json": "store", "GET /images/json": "containers",
 	} {

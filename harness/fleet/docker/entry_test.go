@@ -12,7 +12,7 @@ import (
 )
 
 // A version with planted bugs has no official image, and its official name would not be a valid reference.
-func TestImagesOfBugsAreOurs(t *testing.T) {
+func TestBugEditionsHaveNoOfficialImage(t *testing.T) {
 	entry := harness.TargetEntry{
 		Image:  func(version string) string { return "example.com/store:" + version },
 		Recipe: func(version string) programs.Recipe { return programs.Recipe{Name: "store", Version: version} },

@@ -126,7 +126,7 @@ func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
 	return after[l].Passed - before[l].Passed, after[l].Dropped - before[l].Dropped
 }
 
-func TestACutInOneDirectionIsOne(t *testing.T) {
+func TestCutIsOneWay(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil) // no nodes, so probes are the only traffic
 	there, back := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n2", To: "n1"}
@@ -148,7 +148,7 @@ func TestACutInOneDirectionIsOne(t *testing.T) {
 	require.Zero(t, dropped)
 }
 
-func TestLossLosesItsShare(t *testing.T) {
+func TestLossDropsItsShare(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 2, nil)
 	l := harness.Link{From: "n1", To: "n2"}

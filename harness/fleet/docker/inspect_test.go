@@ -17,7 +17,7 @@ import (
 )
 
 // Inspect reports outside changes to a pod or a node, but not sunder's own.
-func TestInspectNamesWhatOthersDid(t *testing.T) {
+func TestInspectReportsOutsideChanges(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil)
 	p.launch()

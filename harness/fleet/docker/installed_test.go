@@ -11,7 +11,7 @@ import (
 )
 
 // A host program runs in an image that has only its dependencies and this build of sunder.
-func TestAProgramOfThisMachine(t *testing.T) {
+func TestHostProgramInAnImage(t *testing.T) {
 	e := anEngine(t)
 	defer e.Close()
 	ls, err := exec.LookPath("ls")

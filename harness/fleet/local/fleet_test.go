@@ -119,7 +119,7 @@ func (d deaf) Shape(ctx context.Context, links map[harness.Link]harness.Impairme
 }
 
 // A link's base latency does not confirm a delay that had no effect.
-func TestALateLinkIsNoDelay(t *testing.T) {
+func TestBaseLatencyDoesNotConfirmADelay(t *testing.T) {
 	const latency = 60 * time.Millisecond
 	for fleet, confirmed := range map[harness.Fleet]bool{New(t.TempDir(), latency): true, deaf{New(t.TempDir(), latency)}: false} {
 		c := harness.NewCluster(quiet{}, fleet, harness.NodeNames(3), func(string) {})

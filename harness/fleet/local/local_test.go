@@ -230,7 +230,7 @@ func (r *rig) dropped(l harness.Link) uint64 {
 	return seen[l].Dropped
 }
 
-func TestCutsSwallowAndHeal(t *testing.T) {
+func TestCutsDropDataUntilHealed(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.arrives("n1", "n2", "before")
 	r.shape("n1", "n2", true)
@@ -241,7 +241,7 @@ func TestCutsSwallowAndHeal(t *testing.T) {
 	require.Zero(t, r.logs["n2"].Count("got during"), "what was lost stays lost")
 }
 
-func TestCutsSwallowNewConnections(t *testing.T) {
+func TestCutsBlockNewConnections(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.shape("n1", "n2", true)
 	r.vanishes("n1", "n2", "first")
@@ -261,7 +261,7 @@ func TestOneWayIsOneWay(t *testing.T) {
 	r.arrives("n2", "n1", "healed")
 }
 
-func TestAConnectionThatLostNothingLivesOn(t *testing.T) {
+func TestIntactConnectionSurvivesACut(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.arrives("n1", "n2", "before")
 	r.shape("n1", "n2", true)
@@ -271,7 +271,7 @@ func TestAConnectionThatLostNothingLivesOn(t *testing.T) {
 }
 
 // A close does not cross a cut link either: a node that dies behind a cut just seems silent.
-func TestCutsSwallowEnds(t *testing.T) {
+func TestCutsHideClosedConnections(t *testing.T) {
 	r := newRig(t, 2, 0)
 	r.arrives("n1", "n2", "before")
 	r.shape("n2", "n1", true)
@@ -297,7 +297,7 @@ func TestLatencyDelaysAndKeepsOrder(t *testing.T) {
 }
 
 // A rate limit and jitter take effect and preserve order. Healing them delivers in-flight data immediately.
-func TestNarrowAndJittery(t *testing.T) {
+func TestRateLimitAndJitter(t *testing.T) {
 	r := newRig(t, 2, 0)
 	l := harness.Link{From: "n1", To: "n2"}
 	shape := func(i harness.Impairment) {

@@ -9,7 +9,7 @@ import (
 )
 
 // Faults that need sunder's instrumented build are not offered for a program built elsewhere.
-func TestWhatProgramsCanBear(t *testing.T) {
+func TestFaultsSupportedByPrograms(t *testing.T) {
 	c := harness.FleetConfig{Faults: []harness.Capability{harness.NodeClock, harness.NodeDisk, harness.NodeFailpoint}}
 	bears := wanted(c, map[string]string{"program_from": "built from go.etcd.io/etcd/server/v3"})
 	require.Equal(t, []harness.Capability{harness.NodeClock, harness.NodeDisk, harness.NodeFailpoint}, bears)

@@ -12,7 +12,7 @@ import (
 )
 
 // Packets are released by due time, and on a tie in order of arrival.
-func TestPacketsGoOnInOrder(t *testing.T) {
+func TestPacketsAreReleasedInOrder(t *testing.T) {
 	now := time.Now()
 	var h packetHeap
 	for i, late := range []time.Duration{30, 10, 10, 20, 10} {
@@ -45,7 +45,7 @@ func through(t *testing.T, l *line, packets int) (order []uint32, late []time.Du
 	return order, late
 }
 
-func TestALineThatIsLate(t *testing.T) {
+func TestDelayedLine(t *testing.T) {
 	l := newLine(1)
 	l.become(harness.Impairment{Delay: 20 * time.Millisecond, Jitter: 50 * time.Millisecond}, time.Now())
 	order, late := through(t, l, 1000)
@@ -73,7 +73,7 @@ func TestALineThatReorders(t *testing.T) {
 }
 
 // A rate-limited line keeps its rate, and drops packets that would queue for too long.
-func TestANarrowLine(t *testing.T) {
+func TestRateLimitedLine(t *testing.T) {
 	l := newLine(1)
 	l.become(harness.Impairment{Rate: 500_000}, time.Now()) // half the sending rate
 	order, late := through(t, l, 1000)

@@ -17,7 +17,7 @@ func someKV(t *rapid.T, name string) KV {
 }
 
 // Keys and events survive a round trip, whatever bytes a target returns.
-func TestWrittenAndRead(t *testing.T) {
+func TestResultRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var want Result
 		for range rapid.IntRange(0, 3).Draw(t, "keys") {
@@ -40,7 +40,7 @@ func TestWrittenAndRead(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoKey(t *testing.T) {
+func TestMalformedKeys(t *testing.T) {
 	for _, text := range []string{
 		`{}`, `7`, `[["k"]]`, `[["k","v",1,2,3]]`, `[["k","v",1,2,3,4,5]]`, `[["k","v",1,2,3,x]]`, `[["k","v",1.5,2,3,4]]`, `[[1,"v",1,2,3,4]]`,
 		`[["k", "v",1,2,3,4]]`, `[["k","v",1,2,3,4],]`,

@@ -60,7 +60,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestWhatFailsChangesNothing(t *testing.T) {
+func TestFailedRequestsChangeNothing(t *testing.T) {
 	s := filled(t)
 	before := s.Clone()
 	for _, op := range []Op{

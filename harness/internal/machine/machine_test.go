@@ -55,7 +55,7 @@ func TestUsage(t *testing.T) {
 	require.False(t, ok)
 }
 
-func TestUsageThatIsNotKnown(t *testing.T) {
+func TestUsageUnavailable(t *testing.T) {
 	u := newUsage([]Process{nil})
 	u.sample()
 	var m history.Machine

@@ -9,7 +9,7 @@ import (
 )
 
 // A fault does not start if its effect could not be observed, or if it would mask another fault's.
-func TestWhatStandsBesideWhat(t *testing.T) {
+func TestFaultConflicts(t *testing.T) {
 	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
 	link := harness.Link{From: "n1", To: "n2"}.Both()
 	cut := harness.Fault{Family: "partition", Nodes: []string{"n1"}, Deeds: []harness.Deed{{Kind: "cut", Links: link}}}

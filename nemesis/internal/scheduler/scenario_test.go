@@ -40,7 +40,7 @@ func TestBlackoutsLeaveNoSurvivor(t *testing.T) {
 	}
 }
 
-func TestLateAnswersOutliveTheLeadersVoice(t *testing.T) {
+func TestDelayedRepliesOutlastLeaderMessages(t *testing.T) {
 	faults := perform(t, lateAnswers, 1, ledByN1(3), true)
 	require.Equal(t, "delay", faults[0].Family)
 	require.ElementsMatch(t, []harness.Link{{From: "n2", To: "n1"}, {From: "n3", To: "n1"}}, faults[0].Deeds[0].Links)

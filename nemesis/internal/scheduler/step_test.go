@@ -61,7 +61,7 @@ func TestAPlayWithoutItsElectionIsDropped(t *testing.T) {
 	require.Equal(t, oldLeader, begun[len(begun)-1].Aim)
 }
 
-func TestAFormerLeaderThatReturnsIsNoElection(t *testing.T) {
+func TestReturningLeaderIsNotAnElection(t *testing.T) {
 	v := ledByN1(3)
 	p := &play{roles: roles{selector.Leader: {"n2"}}, term: 5, began: &v}
 	for _, term := range []uint64{4, 6} {

@@ -141,7 +141,7 @@ func TestDirectors(t *testing.T) {
 }
 
 // Directors omit faults that the fleet or the target does not support.
-func TestDirectorsMakeDo(t *testing.T) {
+func TestDirectorsOmitUnsupportedFaults(t *testing.T) {
 	act(t, "watch", 1, append(slices.Clone(builtIn().Families["kill"].Needs), harness.Leader), func(_ harness.View, m harness.Move) {
 		if m.Start != nil {
 			require.Equal(t, "kill", m.Start.Family)
@@ -176,7 +176,7 @@ func TestStarved(t *testing.T) {
 }
 
 // A node with a slow disk is not paused, because a process that is blocked on its disk cannot be stopped.
-func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
+func TestNodeWithSlowDiskIsNotPaused(t *testing.T) {
 	slow := builtIn().Families["slow-disk"].New("slow", "n2").Next(aRand(), ledByN1(3))
 	v := harness.View{Nodes: harness.NodeNames(3), Standing: []harness.Standing{{Fault: *slow}}}
 	require.True(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1", "n2"})))
@@ -185,7 +185,7 @@ func TestNobodyIsPausedWithASlowDisk(t *testing.T) {
 }
 
 // In an episode of single faults, the next fault waits until there is a leader and the load has run for a while.
-func TestSingleFaultsHitALoad(t *testing.T) {
+func TestSingleFaultsWaitForLoad(t *testing.T) {
 	s := newSwarm(builtIn())
 	s.episode = episode{single: true, maxFaults: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
 	r := rand.New(rand.NewPCG(1, 1))
@@ -201,7 +201,7 @@ func TestSingleFaultsHitALoad(t *testing.T) {
 }
 
 // With slow elections, some faults wait for a leader; the others start on schedule.
-func TestPatientFaults(t *testing.T) {
+func TestFaultsThatWaitForALeader(t *testing.T) {
 	s := newSwarm(builtIn())
 	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
 	s.next, s.leaderSince = 9*time.Second, 9900*time.Millisecond

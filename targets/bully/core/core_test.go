@@ -51,7 +51,7 @@ func TestTheHighestLeads(t *testing.T) {
 
 // With timely messages and no partitions, there is one leader at a time despite restarts, and a surviving leader keeps
 // its acknowledged writes.
-func TestItIsRightWhereItsAssumptionsHold(t *testing.T) {
+func TestCorrectWithoutPartitions(t *testing.T) {
 	for seed := range uint64(30) {
 		n := network(t, seed)
 		r := rand.New(rand.NewPCG(seed, 9))
@@ -125,7 +125,7 @@ func TestRequests(t *testing.T) {
 	require.Equal(t, "b", *ask(7, "n1", member.Get, "", "").Value, "the next leader had heard of it")
 }
 
-func TestWhatIsNoMessage(t *testing.T) {
+func TestMalformedMessages(t *testing.T) {
 	n := network(t, 1)
 	for _, text := range []string{"", "7", `{"kind":"shout"}`} {
 		require.Equal(t, member.Effects{}, n.Core("n1").Receive("n2", json.RawMessage(text)))

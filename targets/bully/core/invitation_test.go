@@ -56,7 +56,7 @@ func TestAPartitionMakesTwoGroups(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoInvitation(t *testing.T) {
+func TestMalformedInvitations(t *testing.T) {
 	n := inviters(t, 1)
 	for _, text := range []string{"7", `{"kind":"invite","value":"n9"}`, `{"kind":"invite","value":"n3"}`} {
 		require.Equal(t, member.Effects{}, n.Core("n1").Receive("n2", json.RawMessage(text)), text)

@@ -111,7 +111,7 @@ func play(t *testing.T, seed uint64, bugs ...Bug) (w *world, wrong string) {
 }
 
 // Members agree under crashes, message loss and partitions, and a healed cluster serves.
-func TestItIsRight(t *testing.T) {
+func TestAgreementUnderFaults(t *testing.T) {
 	places := uint64(0)
 	for seed := range uint64(40) {
 		w, wrong := play(t, seed)
@@ -124,7 +124,7 @@ func TestItIsRight(t *testing.T) {
 }
 
 // A single member serves with any planted bug, since there is no peer to disagree with.
-func TestAlone(t *testing.T) {
+func TestSingleMember(t *testing.T) {
 	for _, bug := range append(Bugs(), "") {
 		w := newWorld(t, 1, 1, bug)
 		w.run(5 * Silence)

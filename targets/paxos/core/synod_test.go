@@ -108,7 +108,7 @@ func TestSynodIsARegister(t *testing.T) {
 	require.Greater(t, answered, 1000)
 }
 
-func TestSynodOfNothing(t *testing.T) {
+func TestSynodBadInputAndNoQuorum(t *testing.T) {
 	names := nodes(3)
 	n := newSynods(t, 1, names)
 	n.Run(1)

@@ -267,7 +267,7 @@ func TestConfigIsValidated(t *testing.T) {
 
 // A follower that missed far more than fits in a message catches up in seconds, without any node holding many copies of
 // the data.
-func TestHeavyEntries(t *testing.T) {
+func TestCatchUpWithLargeEntries(t *testing.T) {
 	m := startMembers(t, 3, nil)
 	for i := range 2 {
 		m.start(i)

@@ -179,7 +179,7 @@ func TestAckBeforeFsyncLosesWhatItSaved(t *testing.T) {
 }
 
 // Only the end of the file tears a record. After any other error, cutting the log would drop acknowledged entries.
-func TestAReadErrorIsNoTornRecord(t *testing.T) {
+func TestReadErrorIsNotATornRecord(t *testing.T) {
 	header := []byte{0, 0, 0, 9, 0, 0, 0, 0}
 	for name, c := range map[string]struct {
 		read      []byte
