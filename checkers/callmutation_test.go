@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// registerOp is a read, a write or a compare-and-set. Values are numbers from 1, and 0 is no value.
+// registerOp is a read, a write or a compare-and-set. Values start at 1, and 0 means absent.
 type registerOp struct {
 	f, key     string
 	start, end int

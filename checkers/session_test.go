@@ -37,7 +37,7 @@ func TestSession(t *testing.T) {
 	require.Len(t, r.Ops, 2)
 }
 
-// A restarted node may briefly serve an older revision than the client has already seen.
+// A client may see a node's revision go back shortly after the node restarts, but not later.
 func TestSessionAfterARestart(t *testing.T) {
 	for wait, want := range map[int]Verdict{1: Valid, 20: Invalid} {
 		h := &history.History{}

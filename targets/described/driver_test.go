@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// play is the test driver. It answers a call with the text of its key, with underscores replaced.
+// play is the test driver. The key of a call selects its answer or misbehaviour.
 func play(mode string) {
 	switch mode {
 	case "broken":

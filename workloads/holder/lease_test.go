@@ -283,7 +283,7 @@ func exclude(t *testing.T, recipe Recipe, seed uint64) (repeated int) {
 	return repeated
 }
 
-// Preparing a lock takes one write, however long that takes to become visible.
+// Prepare writes each lock at most once: it retries a definite failure, but not an indeterminate write.
 func TestPrepare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore()

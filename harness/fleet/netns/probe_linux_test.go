@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// A busy link's delay is at least the requested one, and exceeds it by at most 20% plus 10 ms. Healing it delivers
+// A link's delay is at least the requested one, and exceeds it by at most 20% plus 10 ms. Healing it delivers
 // in-flight packets immediately.
 func TestDelaysAreMeasured(t *testing.T) {
 	_, f := launch(t, 3)

@@ -161,7 +161,7 @@ func TestWriteEDN(t *testing.T) {
 	require.ErrorContains(t, WriteEDN(&b, h, &key), `no client touched the key "c"`)
 }
 
-// A foreign mismatch may have any cause. sunder's own form gives the value found, or says that it is unknown.
+// A mismatch keeps the value that it found, if the history gives one.
 func TestMismatches(t *testing.T) {
 	for text, want := range map[string]string{
 		`:error :mismatch`: "0 fail cas   mismatch with an unknown value", `:error "mismatch", :found 7`: "0 fail cas  7 mismatch", `:error "mismatch", :found :another`: "0 fail cas   mismatch",
@@ -196,7 +196,7 @@ func TestReadLogs(t *testing.T) {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		if len(text) == 0 {
-			continue // one log has no operations
+			continue // one log is empty
 		}
 		h, err := ReadLog(bytes.NewReader(text), path)
 		require.NoError(t, err)
