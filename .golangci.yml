@@ -1,19 +1,19 @@
-# What gofmt and vet do not see. Each linter is here for a kind of mistake that would hurt a
-# harness; those about taste are left out.
+# Checks beyond gofmt and vet. Each linter catches a kind of bug that would hurt a test harness.
+# Purely stylistic linters are left out.
 version: "2"
 run:
   build-tags: [integration, nightly]
 linters:
   default: none
   enable:
-    - errcheck # a swallowed error is a fault that did not happen
+    - errcheck # an ignored error can hide a fault that was never injected
     - errorlint # wrapped errors decide between fail and info
     - govet
     - staticcheck
     - ineffassign
     - unused
-    - bodyclose # clients live long
-    - noctx # everything that can wait takes a context
+    - bodyclose # clients are long-lived, so leaks add up
+    - noctx # everything that can block takes a context
     - nilerr
     - unconvert
     - misspell
@@ -21,7 +21,7 @@ linters:
     - lll
   settings:
     staticcheck:
-      # QF1008 asks to leave out the names of embedded fields, which here say whose field it is.
+      # QF1008 wants embedded field names omitted, but they show where a field comes from.
       checks: ["all", "-QF1008", "-ST1000", "-ST1003", "-ST1020", "-ST1021", "-ST1022"]
     lll:
       line-length: 120
@@ -31,17 +31,17 @@ linters:
         - require-error # require is used throughout
   exclusions:
     rules:
-      # Closing what was only read, or what is thrown away, cannot lose anything.
+      # Closing a read-only or discarded resource cannot lose data.
       - linters: [errcheck]
         source: \.(Close|Flush)\(\)|fmt\.Fprint
-      # A node outlives the call that starts it, and so does a driver; they end by Kill or Close, or with the controller.
+      # Nodes and drivers outlive the call that starts them. They end with Kill, Close or the controller's exit.
       - path: (harness/fleet/process/process|targets/described/driven)\.go
         linters: [noctx]
         text: os/exec.Command must not be called
-      # A case of a table is a line, however long.
+      # Each case of a table-driven test stays on one line.
       - path: _test\.go
         linters: [lll]
-      # Tests speak to sockets and processes of their own.
+      # Tests use only their own sockets and processes.
       - path: _test\.go
         linters: [noctx, errcheck, misspell]
 formatters:

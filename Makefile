@@ -5,11 +5,11 @@ GO ?= go
 LINT = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 ACTIONLINT = $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
-# The seed of property tests. 0 is a random one, which a failure prints.
+# The seed of property tests. 0 chooses a random seed, which is printed on failure.
 export RAPID_SEED ?= 1
 
 # Packages that CI does not run under the race detector, which makes them up to ten times as slow: the command runs real
-# clusters, and the others spend their time in simulations and oracles. race-all has them.
+# clusters, and the others spend their time in simulations and oracles. race-all includes them.
 SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial \
 	targets/raft targets/raft/sim targets/paxos/core
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
@@ -18,7 +18,7 @@ PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 .PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree mutations bugs soak \
 	fuzz lint api release bench bench-process bench-check gallery clean
 
-build: ## the binary, in bin/; static, so that it can go into containers as it is
+build: ## the binary, in bin/; static, so that it runs in any container
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
 
 images: ## programs and images of etcd, Consul, NATS and sunder itself; builds only what is missing
@@ -50,7 +50,7 @@ race-all: ## all packages and the integration tier under the race detector, with
 sim: ## the Raft simulation, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m
 
-agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n for others
+agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
 
 mutations: ## each checker of a safety property against its oracle, over 100,000 histories
@@ -58,7 +58,7 @@ mutations: ## each checker of a safety property against its oracle, over 100,000
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
 	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -set.histories 100000 -lease.mutations 100000 -timeout 60m
 
-fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for a share of the tests
+fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for one shard
 	.ci/fuzz $(or $(FUZZTIME),10m) $(SHARD)
 
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
@@ -83,20 +83,20 @@ api: ## rewrites the listings of the compatibility gate; review the diff
 release: ## archives and checksums, in dist/
 	.ci/release
 
-bench: ## benchmarks of what must be fast
+bench: ## benchmarks of the performance-critical packages
 	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers ./reports/page
 
-bench-process: ## sunder check as a whole process, beside references; BASELINE=path of the earlier sunder saves a build
+bench-process: ## sunder check end to end, against references; BASELINE=path to the earlier sunder skips building it
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench \
 		-check.baseline '$(abspath $(BASELINE))'
 
-bench-check: bench-process ## bench-process, the engines for linearizability beside porcupine, and the history's codec
+bench-check: bench-process ## bench-process, the linearizability engines against porcupine, and the history codec
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
 	$(GO) test -run '^$$' -bench Leader ./checkers
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
-gallery: ## runs what docs/gallery.md shows, and takes its pictures anew
+gallery: ## reruns the commands of docs/gallery.md and retakes its pictures
 	$(GO) test ./cmd/cli -run TestGallery -gallery -v -timeout 30m
 
-clean: ## what builds and runs leave
+clean: ## removes build output and runs
 	rm -rf bin dist runs

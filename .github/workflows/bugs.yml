@@ -1,4 +1,4 @@
-# Every week: each planted bug must be found. It fails if sunder has stopped to see one.
+# Weekly: fails if sunder no longer finds one of the planted bugs.
 name: bugs
 on:
   schedule:
@@ -18,7 +18,7 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: Let plain users make namespaces
+      - name: Allow unprivileged user namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build
       - run: bin/sunder suite bugs -o bugs

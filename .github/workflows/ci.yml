@@ -34,7 +34,7 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: Let plain users make namespaces
+      - name: Allow unprivileged user namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build images
       - run: bin/sunder suite smoke --time-budget 20m -o smoke

@@ -1,5 +1,5 @@
-# The night: every target under every family of faults, in four parts, with seeds of its own. It has a file of its
-# own since GitHub stops a file with a schedule after 60 days without activity.
+# Nightly: every target under every fault family, in four shards, with new seeds. This is a separate file because
+# GitHub disables a scheduled workflow after 60 days without activity.
 name: nightly
 on:
   schedule:
@@ -7,10 +7,10 @@ on:
   workflow_dispatch:
     inputs:
       suite:
-        description: suite that comes with sunder, or a file
+        description: a built-in suite or a suite file
         default: nightly
       seed:
-        description: is added to every seed (default the number of the run)
+        description: offset added to every seed (by default derived from the run number)
         default: ""
 permissions:
   contents: read
@@ -45,7 +45,7 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: Fuzz this share of the parsers, ten minutes each
+      - name: Fuzz this shard of the parsers, ten minutes each
         run: make fuzz SHARD='${{ matrix.shard }}/4'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
@@ -68,9 +68,9 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: Let plain users make namespaces
+      - name: Allow unprivileged user namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - name: Servers that are not built from the module proxy
+      - name: Install the servers that are not built from the module proxy
         run: >-
           sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends redis-server redis-sentinel
           libzookeeper-java default-jre-headless
@@ -102,10 +102,10 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: Let plain users make namespaces
+      - name: Allow unprivileged user namespaces
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make build
-      - name: A violation of each kind, to be looked at
+      - name: Produce an example of each kind of violation
         run: bin/sunder suite gallery -o gallery
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
@@ -132,7 +132,7 @@ jobs:
           go-version: 1.26.x
           check-latest: true
       - run: make build
-      - name: Score this part, with seeds of the night
+      - name: Score this part with tonight's seeds
         env:
           SEED: ${{ inputs.seed || github.run_number }}
         run: |
@@ -166,7 +166,7 @@ jobs:
           pattern: score-*
           path: scores
       - run: make build
-      - name: Join the parts; a bug that is not found any more is red, and so is a false alarm
+      - name: Merge the parts, and fail on a lost bug or a false alarm
         run: |
           parts=(scores/*/score.json)
           if [ -e scores/score.json ]; then parts=(scores/score.json); fi # a single artifact gets no directory
@@ -184,7 +184,7 @@ jobs:
     timeout-minutes: 20
     permissions:
       contents: read
-      issues: write # one for each cell that fails
+      issues: write # one for each failing test case
       pages: write
       id-token: write
     environment:
@@ -203,12 +203,12 @@ jobs:
           pattern: shard-*
           path: shards
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
-        continue-on-error: true # the night is told without it, too
+        continue-on-error: true # the report does not need the gallery
         with:
           name: gallery
           path: gallery
       - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
-        with: # the nights before this one, to say since when something is red
+        with: # earlier nights, to show when a failure began
           path: nights
           key: nights-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: nights-

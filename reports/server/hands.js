@@ -1,5 +1,5 @@
 'use strict';
-// What a node says is put into the page as text, never as markup.
+// Node output is inserted into the page as text, never as markup.
 const run = location.pathname.split('/').pop();
 const token = new URLSearchParams(location.hash.slice(1)).get('token') || '';
 const get = id => document.getElementById(id);
@@ -11,10 +11,10 @@ const svg = (name, attributes, parent) => {
 const key = (a, b) => a + '>' + b;
 
 const nodes = new Map(); // name: its elements
-const links = []; // of each pair
+const links = []; // one for each pair of nodes
 const chosen = new Set();
 let faults = [], last = null;
-const rates = []; // of calls
+const rates = []; // calls per second
 
 get('title').textContent = 'manual faults: ' + decodeURIComponent(run);
 
@@ -53,16 +53,16 @@ function press(element, act) {
   });
 }
 
-// cutting returns the faults that cut the way from a to b.
+// cutting returns the faults that cut the link from a to b.
 const cutting = (a, b) => faults.filter(f => (f.cut || []).some(l => l.from === a && l.to === b));
 
-// toggle cuts a link both ways, or heals what cuts it.
+// toggle cuts a link both ways, or heals the faults that cut it.
 function toggle({a, b}) {
   const ids = new Set([...cutting(a, b), ...cutting(b, a)].map(f => f.id));
   order(ids.size ? 'heal ' + [...ids].join(' ') : `cut ${a} ${b}`);
 }
 
-// order has a line carried out.
+// order sends a command line to the server.
 async function order(line) {
   const item = document.createElement('li');
   item.textContent = line;
@@ -79,7 +79,7 @@ async function order(line) {
   look();
 }
 
-// choose returns the nodes that are chosen, which are not any more then.
+// choose returns the selected nodes and clears the selection.
 function choose() {
   if (!chosen.size) {
     get('log').prepend(Object.assign(document.createElement('li'), {textContent: 'click nodes to select them first', className: 'wrong'}));
@@ -107,7 +107,7 @@ get('form').addEventListener('submit', e => {
   get('line').value = '';
 });
 
-// show shows how the cluster fares.
+// show renders the cluster's state.
 function show(s) {
   if (!nodes.size) draw(s.nodes.map(n => n.name));
   faults = s.faults;

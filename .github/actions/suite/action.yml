@@ -1,19 +1,19 @@
-# Runs a suite, in any repository, and keeps what it leaves:
+# Runs a suite in any repository, and uploads its results:
 #
 #   - uses: sunder-dev/sunder/.github/actions/suite@main
 #     with:
 #       suite: sunder/nightly.yaml
 name: sunder suite
-description: Break a cluster on purpose and find out whether it kept its promises
+description: Inject faults into a cluster and check its consistency guarantees
 inputs:
   suite:
-    description: a file with a list of runs (docs/suites.md), or the name of a suite that comes with sunder
+    description: a file with a list of runs (docs/suites.md), or the name of a built-in suite
     required: true
   flags:
-    description: more flags of `sunder suite`, such as --time-budget 20m
+    description: extra flags for `sunder suite`, such as --time-budget 20m
     default: ""
   version:
-    description: a tag, branch or commit of sunder (default the one that this action is pinned to)
+    description: a tag, branch or commit of sunder (defaults to the one that this action is pinned to)
     default: ""
   name:
     description: name of the output directory and the artifact; matrix jobs and repeated uses in a job add a suffix
@@ -29,14 +29,14 @@ runs:
       shell: bash
       env:
         VERSION: ${{ inputs.version }}
-        CGO_ENABLED: "0" # a static binary runs in containers as it is
+        CGO_ENABLED: "0" # a static binary runs in any container
       run: |
         if [ -n "$VERSION" ]; then
           go install "github.com/sunder-dev/sunder/cmd/sunder@$VERSION"
         else # the runner has downloaded the whole repository with this action
           GOWORK=off go -C "$GITHUB_ACTION_PATH/../../.." install ./cmd/sunder
         fi
-    - name: Let plain users make namespaces
+    - name: Allow unprivileged user namespaces
       shell: bash
       run: |
         if [ "$(sysctl -n kernel.apparmor_restrict_unprivileged_userns 2>/dev/null)" = 1 ]; then
@@ -69,7 +69,7 @@ runs:
         echo "name=$name" >>"$GITHUB_OUTPUT"
         read -ra flags <<<"$FLAGS"
         "$(go env GOPATH)/bin/sunder" suite "$SUITE" -o "$name" "${flags[@]}"
-    - name: Derive a cache key from the servers that are built now
+    - name: Derive a cache key from the built servers
       id: built
       if: always()
       shell: bash

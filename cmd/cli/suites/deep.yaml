@@ -5,11 +5,11 @@ runs:
     fleet: netns
     workload: kv
     nemesis: [power, slow-disk, disk-error, failpoint, failpoint-power]
-  # Not kv: its leases end too soon by a fast clock.
+  # Not kv: a fast clock expires its leases early.
   - target: etcd
     fleet: netns
     nemesis: clock
   - target: consul
     fleet: netns
     nemesis: [power, slow-disk, disk-error, clock]
-    flags: {rest: 5s} # It takes seconds to elect a leader, and must serve between two faults.
+    flags: {rest: 5s} # Consul takes seconds to elect a leader, and must serve between faults.

@@ -62,7 +62,7 @@ runs:
     workload: lease
     nemesis: ["partition,kill@leader=5s/1s", "loss,kill@all"]
     seed: [1, 2]
-  # A leader of etcd that was cut off may end leases that are kept alive (docs/track-record.md).
+  # An isolated etcd leader may expire leases that are kept alive (docs/track-record.md).
   - target: etcd
     fleet: netns
     workload: lease
@@ -129,7 +129,7 @@ runs:
     fleet: netns
     nemesis: power@all=300ms/12s
     flags: {nodes: 3, profile: fixed}
-    expect: invalid  # By linear, or by recovery if what is left of a stream does not fit together.
+    expect: invalid  # By linear, or by recovery if the stream's remaining data is inconsistent.
   - target: raft
     fleet: netns
     nemesis: clock:slow@leader=2500ms/300ms+partition:isolate@leader=1500ms/1s

@@ -22,7 +22,7 @@ runs:
     flags: {nodes: 1, fail-fast: true}
     expect: valid
 
-  # etcd#14685: a crash in a defragmentation applies entries twice.
+  # etcd#14685: a crash during defragmentation applies entries twice.
   - target: etcd@v3.5.5
     nemesis: failpoint:crash:defragBeforeCopy@one=100ms/300ms
     flags: {fail-fast: true}
@@ -32,7 +32,7 @@ runs:
     flags: {fail-fast: true}
     expect: valid
 
-  # etcd#15247: a leader whose disk hangs ends leases after it was deposed.
+  # etcd#15247: a leader whose disk hangs expires leases after it was deposed.
   - target: etcd@v3.5.12
     workload: lease
     nemesis: slow-disk:stalled@leader=6s/2s

@@ -1,5 +1,5 @@
 # go build -o kv . && sunder run --target kv.yaml
-# and with a mistake: --target-flag reads=local
+# To plant a bug, add --target-flag reads=local
 name: kv
 program: ./kv
 arguments:

@@ -1,4 +1,4 @@
-# A program for Maelstrom, as it is:
+# An unmodified Maelstrom program:
 # sunder run --target docs/examples/maelstrom/register.yaml --mix read=50,write=50
 program: python3
 arguments: ["{{.Dir}}/register.py"]

@@ -1,5 +1,5 @@
 # sunder run --target docs/examples/maelstrom/registers.yaml
-# and with a mistake: --target-flag reads=local
+# To plant a bug, add --target-flag reads=local
 program: python3
 arguments: ["{{.Dir}}/transactions.py"]
 maelstrom: txn-rw-register

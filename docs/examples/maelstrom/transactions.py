@@ -1,5 +1,5 @@
-"""A node for Maelstrom's workloads txn-list-append and txn-rw-register: the first node makes all transactions, and the
-others pass theirs on."""
+"""A node for Maelstrom's workloads txn-list-append and txn-rw-register: the first node runs all transactions, and the
+others forward theirs to it."""
 
 import json
 import sys
@@ -13,7 +13,7 @@ def send(dest, body):
 
 
 def transact(txn):
-    """Does all operations of a transaction, and returns them with what was read."""
+    """Executes a transaction's operations, and returns them with the values read."""
     done = []
     for op, key, value in txn:
         if op == "r":

@@ -1,7 +1,7 @@
 """A client of store.py, for sunder: it reads one call per line, and writes one reply per line.
 
-Which errors prove that nothing was done is what such a program has to know, and nobody else can: a connection that was
-refused does, one that broke does not.
+Only the driver can know which errors prove that a call had no effect: a refused connection does, and a broken one
+does not.
 """
 
 import http.client

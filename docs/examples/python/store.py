@@ -1,8 +1,8 @@
 """A replicated key-value store without a leader: the register of Attiya, Bar-Noy and Dolev (1995), for many writers.
 
 A value has a timestamp. A write asks a majority for the highest timestamp, and stores its value with a higher one at a
-majority. A read asks a majority, takes what has the highest timestamp, and stores that at a majority before it answers:
-or a later read could see less. Nothing beside Python's standard library is needed.
+majority. A read asks a majority, takes the value with the highest timestamp, and stores it at a majority before it
+answers. Otherwise a later read could return an older value. Only Python's standard library is needed.
 """
 
 import argparse
@@ -69,7 +69,7 @@ pool = concurrent.futures.ThreadPoolExecutor(max_workers=64)
 
 
 def call(member, request):
-    """Asks one member, this one included, to get or to put."""
+    """Sends a get or a put to one member, which may be this one."""
     if member == MEMBERS[args.number - 1]:
         return serve(request)
     connection = http.client.HTTPConnection(member, timeout=RPC_TIMEOUT)

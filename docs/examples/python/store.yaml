@@ -1,5 +1,5 @@
 # sunder run --target docs/examples/python/store.yaml
-# and with a mistake: --target-flag reads=local
+# To plant a bug, add --target-flag reads=local
 name: store
 program: python3
 arguments:
@@ -18,4 +18,4 @@ write:
   method: PUT
   path: /{{.Key}}
   body: '{"value": {{json .Value}}}'
-  failed: [503] # no majority was reached before anything was stored; 504 leaves it in doubt
+  failed: [503] # no majority was reached before anything was stored; 504 is indeterminate
