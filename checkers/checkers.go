@@ -308,9 +308,9 @@ func (all Registry) Find(name string) (e Entry, model string, err error) {
 	e, ok := all[name]
 	switch {
 	case !ok:
-		return e, "", fmt.Errorf("unknown checker %q; known are %s", name, strings.Join(all.Names(), ", "))
+		return e, "", fmt.Errorf("unknown checker %q; choose from %s", name, strings.Join(all.Names(), ", "))
 	case chosen && !slices.Contains(e.Models, model):
-		return e, "", fmt.Errorf("checker %s has no model %q; known are %s", name, model, strings.Join(e.Models, ", "))
+		return e, "", fmt.Errorf("checker %s has no model %q; choose from %s", name, model, strings.Join(e.Models, ", "))
 	}
 	return e, model, nil
 }
@@ -335,7 +335,7 @@ func (all Registry) Run(ctx context.Context, h *history.History, names []string,
 	o = o.orDefaults()
 	var results []Result
 	if err := h.Notes().Err(); err != nil {
-		results = []Result{{Checker: ofHistory, Verdict: Unknown, Why: fmt.Sprintf("it cannot be read as a whole: %v", err)}}
+		results = []Result{{Checker: ofHistory, Verdict: Unknown, Why: fmt.Sprintf("the history is malformed: %v", err)}}
 	}
 	views := h.ByWorkload()
 	for _, name := range names {
@@ -381,9 +381,9 @@ func unconfirmed(findings []history.Finding, results []Result) (Result, bool) {
 	for _, f := range findings {
 		own := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Checker != f.Checker })
 		if Worst(own) == Valid && !slices.ContainsFunc(own, func(r Result) bool { return len(r.Tolerated) > 0 }) {
-			return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("during the run, %s found a "+
-				"violation (%s), but it finds none in the whole history: that is a bug in sunder; please report it with "+
-				"this history", f.Checker, quoted(f.Why))}, true
+			return Result{Checker: ofLive, Verdict: Unknown, Why: fmt.Sprintf("during the run, %s found a violation (%s), but "+
+				"it finds none in the whole history: this is a bug in sunder; please report it "+
+				"with this history", f.Checker, quoted(f.Why))}, true
 		}
 	}
 	return Result{}, false

@@ -46,21 +46,21 @@ func (fencing) check(b *budget.Budget, h *history.History) Result {
 		r.Why = why
 		return r
 	case len(t.Writes) == 0:
-		r.Why = "nothing was ever written to the guarded resource, so that no token was checked"
+		r.Why = "nothing was ever written to the guarded resource, so no token was checked"
 		return r
 	}
 	r.Verdict = Valid
 	r.Why = fmt.Sprintf("clients held %s %s, each time with a higher token; the resource accepted %s, none with an "+
-		"older token than one before", count(len(t.locks()), "lock"), times(len(t.All)),
+		"outdated token", count(len(t.locks()), "lock"), times(len(t.All)),
 		count(len(t.Writes)-t.Refused, "write"))
 	switch n := len(t.Overlaps); {
 	case n > 0:
-		r.Why += fmt.Sprintf("; %s a client still believed that it held a lock that another one had acquired, for up to "+
-			"%s, and the resource refused %s of former holders", times(n), seconds(t.longest()), count(t.Refused, "write"))
+		r.Why += fmt.Sprintf("; %s a client still believed that it held a lock that another client had acquired (for up to "+
+			"%s); the resource refused %s of former holders", times(n), seconds(t.longest()), count(t.Refused, "write"))
 	case t.Refused > 0:
 		r.Why += fmt.Sprintf("; it refused %s of former holders", count(t.Refused, "write"))
 	default:
-		r.Why += "; no former holder wrote, so that no write had to be refused"
+		r.Why += "; no former holder wrote, so no write had to be refused"
 	}
 	return r
 }
@@ -94,7 +94,7 @@ func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 	for _, one := range t.All {
 		k := key{one.Lock, one.Token}
 		if first, ok := seen[k]; ok {
-			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so that the resource cannot tell them apart",
+			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so the resource cannot tell the holders apart",
 				first.since(), one.who(), seconds(one.From)), first, one
 		}
 		seen[k] = one
@@ -120,7 +120,7 @@ func tokenLower(t Tenures) (why string, earlier, later Tenure) {
 			}
 			if highest >= 0 && one.Token < all[highest].Token {
 				first := all[highest]
-				return fmt.Sprintf("a later holder has a lower token: %s; %s asked for it at %s and got token %d, with which the "+
+				return fmt.Sprintf("a later holder has a lower token: %s; %s asked for it at %s and got token %d, so the "+
 						"resource refuses its writes", first.since(), one.who(), seconds(one.Asked), one.Token),
 					first, one
 			}

@@ -39,7 +39,7 @@ func (leader) check(b *budget.Budget, h *history.History) Result {
 		claims(terms, byStatus(notes.Statuses))
 	}
 	if len(terms) == 0 {
-		return Result{Verdict: Unknown, Why: "no node ever claimed to lead, so that there is nothing to " +
+		return Result{Verdict: Unknown, Why: "no node ever claimed to lead, so there is nothing to " +
 			"check: use a longer run, or check that the claims are read as the nodes log them"}
 	}
 	var split []uint64

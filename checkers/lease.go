@@ -97,14 +97,13 @@ func exercised(all []*granted) Result {
 	}
 	switch {
 	case ended == 0:
-		return Result{Verdict: Unknown, Why: "no lease was seen to run out, so expiry went untested: " +
-			"use a longer run"}
+		return Result{Verdict: Unknown, Why: "no lease expired, so expiry was not tested: use a longer run"}
 	case kept == 0:
-		return Result{Verdict: Unknown, Why: "no key was read later than its lease would have run out without a " +
-			"keep-alive: use a longer run, or more clients (--clients)"}
+		return Result{Verdict: Unknown, Why: "no key was read after its original TTL, so renewal was not tested: use a " +
+			"longer run, or more clients (--clients)"}
 	}
-	return validf("%s: %d ran out unrevoked, and none before its time; %d were kept "+
-		"alive beyond their first; none came back", count(len(all), "lease"), ended, kept)
+	return validf("%s: %d expired, none early; %d were renewed past "+
+		"their first TTL; no expired key reappeared", count(len(all), "lease"), ended, kept)
 }
 
 // granted is a lease, with the operations on its key in the order of their invocations.
@@ -287,7 +286,7 @@ type finding struct {
 func (l *granted) broken() *finding {
 	if l.grant.Return.Kind == history.Fail && l.once {
 		return &finding{variant: "refused-grant-applied", why: fmt.Sprintf(
-			"was set although that was refused at %s: its value was read at %s",
+			"was set although the call was refused at %s: its value was read at %s",
 			seconds(l.grant.Return.At), seconds(l.last.Return.At)), ops: []history.Op{l.grant, l.last}}
 	}
 	for _, op := range l.gone { // sorted by completion, so the first is the strongest evidence
@@ -297,7 +296,7 @@ func (l *granted) broken() *finding {
 		for _, e := range slices.Backward(l.extends) {
 			if e.Call.At < op.Return.At && e.until() > op.Return.At {
 				return &finding{variant: "early-expiry", why: fmt.Sprintf(
-					"was gone before its lease had run out: %s at %s gave it %s, and at %s it was "+
+					"expired early: %s at %s gave its lease %s, but at %s it was "+
 						"gone, %s too early", e.Call.F, seconds(e.Call.At), seconds(e.ttl), seconds(op.Return.At),
 					seconds(e.until()-op.Return.At)), ops: []history.Op{e.Op, op}, early: true}
 			}
@@ -349,8 +348,8 @@ func (l *granted) overdue(served time.Duration) *finding {
 	over += history.LeaseOver(ttl)
 	if op := l.last; l.once && op.Call.At > over {
 		return &finding{variant: "never-expired", why: fmt.Sprintf(
-			"did not run out: its lease of %s was kept alive last at %s, the cluster "+
-				"served from %s on, and its value was read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
+			"did not expire: its lease of %s was last renewed at %s, the cluster served from %s on, and its value was still "+
+				"read at %s", seconds(ttl), seconds(shown[0].Call.At), seconds(served),
 			seconds(op.Return.At)), ops: append(shown, op)}
 	}
 	return nil

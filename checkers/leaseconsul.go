@@ -15,10 +15,10 @@ func (f *finding) attributeToConsul(l *granted, retries handover.Periods) {
 	promise, end := f.ops[0], f.ops[1]
 	switch {
 	case retries.Overlap(promise.Call.At, end.Return.At):
-		f.why += "; the leader had been deposed before, and retries the expiries that failed then"
+		f.why += "; the leader had been deposed earlier, and now retries the expiries that failed then"
 		f.variant += "-on-retry"
 	case l.lapsedJustBefore(promise):
-		f.why += "; the renewal came when the session's end may have been proposed already"
+		f.why += "; the session's end may already have been proposed when the renewal came"
 		f.variant += "-after-late-renewal"
 	}
 }

@@ -90,20 +90,20 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: undecided(keys, decisions, open)}
 	}
 	if i := slices.IndexFunc(keys, func(k *keyHistory) bool { return k.falseMismatch > 0 }); i >= 0 {
-		return unknownf("event %d: a compare-and-set failed as a mismatch, and reports the "+
-			"value that it expected; the store or its client is wrong about one of the two", keys[i].falseMismatch-1)
+		return unknownf("event %d: a compare-and-set failed as a mismatch, but reports that it found the expected value; "+
+			"the store or its client is wrong", keys[i].falseMismatch-1)
 	}
 	switch {
 	case definite == 0:
-		return Result{Verdict: Unknown, Why: "no operation is known to have happened, so that nothing was " +
-			"seen: give calls more time (--op-timeout)"}
+		return Result{Verdict: Unknown, Why: "no operation is known to have taken effect, so nothing was checked: give " +
+			"calls more time (--op-timeout)"}
 	case written == 0:
-		return unknownf("nothing was written, so that %s proved nothing: let clients write, too", count(ops, "operation"))
+		return unknownf("nothing was written, so %s proved nothing: let clients write, too", count(ops, "operation"))
 	case readBack == 0:
-		return unknownf("no value that was written was ever read back, so that %s proved nothing: let clients read the "+
+		return unknownf("no value that was written was ever read back, so %s proved nothing: let clients read the "+
 			"keys that they write", count(ops, "operation"))
 	}
-	return remarked(validf("%s on %s are linearizable (%s), by an order that was replayed",
+	return remarked(validf("%s on %s are linearizable (%s); the order was verified by replay",
 		count(ops, "operation"), count(len(keys), "key"), engines(decisions)), h)
 }
 

@@ -30,14 +30,15 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 	if len(bad) == 0 {
 		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
-			why += fmt.Sprintf(", but for %s of nodes whose disk failed", count(n, "line"))
+			why += fmt.Sprintf(", except for %s of nodes whose disk failed", count(n, "line"))
 		}
 		return Result{Verdict: Valid, Why: why}
 	}
 	first := bad[0]
 	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
-		return Result{Verdict: Unknown, Ops: []int{first.Index}, Why: fmt.Sprintf("%s logged a %s while it was launched, "+
-			"and the cluster never served: %s; look at what it is started with", quoted(first.Node), quoted(first.What.What),
+		return Result{Verdict: Unknown, Ops: []int{first.Index}, Why: fmt.Sprintf("%s logged a %s during launch, and the "+
+			"cluster never served: %s; check the node's arguments "+
+			"and configuration", quoted(first.Node), quoted(first.What.What),
 			quoted(first.What.Line))}
 	}
 	var lines []Exit

@@ -40,7 +40,7 @@ func (monotonic) check(b *budget.Budget, h *history.History) Result {
 	if compared == 0 {
 		return Result{Verdict: Unknown, Why: "no node reported its term twice"}
 	}
-	return validf("no term went back, of %s", count(compared, "answer"))
+	return validf("no term decreased in %s", count(compared, "answer"))
 }
 
 // forgotten returns the result for a term that decreased between two statuses of a node.

@@ -27,11 +27,11 @@ func (mutex) check(b *budget.Budget, h *history.History) Result {
 	if late, ok := t.late(); ok {
 		after, by := t.All[late.after.Tenure], t.All[late.write.Tenure]
 		r.Verdict, r.Ops = Invalid, []int{by.Index, after.Index, late.after.Index, late.write.Index}
-		r.Why = fmt.Sprintf("%s did not keep two clients apart: %s; %s acquired it at %s (token %d) and wrote, and then the "+
-			"resource accepted a write of %s, at %s", quoted(by.Lock), by.since(), after.who(), seconds(after.From),
+		r.Why = fmt.Sprintf("%s did not provide mutual exclusion: %s; %s acquired it at %s (token %d) and wrote, and then "+
+			"the resource accepted a write of %s, at %s", quoted(by.Lock), by.since(), after.who(), seconds(after.From),
 			after.Token, by.who(), seconds(late.write.At))
 		r.Findings = []Finding{t.lateFinding(h, Anomaly{Name: DoubleHolder, Why: fmt.Sprintf(
-			"%s wrote under %s at %s, after %s had acquired it, at %s, and written", by.who(), quoted(by.Lock),
+			"%s wrote under %s at %s, after %s had acquired the lock at %s and written", by.who(), quoted(by.Lock),
 			seconds(late.write.At), after.who(), seconds(after.From))}, late)}
 		return r
 	}

@@ -67,13 +67,13 @@ func vetoFailFast(notes *history.Notes) string {
 	if notes.Test == nil || !notes.Test.FailFast || len(notes.Findings) == 0 {
 		return ""
 	}
-	return "the run ended at its first violation, as --fail-fast demands: it says little about anything else"
+	return "--fail-fast ended the run at its first violation, so it says little about anything else"
 }
 
 // vetoIncomplete vetoes a run that never served, had no faults, or does not list its nodes.
 func vetoIncomplete(notes *history.Notes) string {
 	if _, ok := notes.Phase(history.PhaseLoad); !ok {
-		return "the cluster never served, so no client called: look at the logs of its nodes, or give it more time " +
+		return "the cluster never served, so no calls were made: look at the node logs, or give it more time " +
 			"(--launch-timeout)"
 	}
 	if len(notes.Faults) == 0 && (notes.Test == nil || notes.Test.Nemesis != "none") {
@@ -84,7 +84,7 @@ func vetoIncomplete(notes *history.Notes) string {
 		return "no fault was injected: a longer run (--time-limit) or shorter rests (--rest) leave time for some"
 	}
 	if notes.Test != nil && len(notes.Test.Nodes) == 0 {
-		return "the run does not say which nodes there were, so some may have gone unchecked"
+		return "the history does not list its nodes, so some may not have been checked"
 	}
 	return ""
 }
@@ -108,8 +108,8 @@ func vetoFaults(notes *history.Notes) string {
 			quoted(f.F), seconds(f.Began), orElse(quoted(f.Err), "no answer was recorded")))
 	}
 	if n := len(unconfirmed); n > 0 && (n > nothing || acted < enough || n > max(1, len(notes.Faults)/10)) {
-		return fmt.Sprintf("%d of %s were not confirmed to act: %s; longer faults (--hold) and more load (--rate) are "+
-			"easier to confirm", n, count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
+		return fmt.Sprintf("%d of %s had no confirmed effect: %s; longer faults (--hold) and more load (--rate) are easier "+
+			"to confirm", n, count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
 	}
 	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never }) {
 		return "a fault was never healed: the run did not finish"
@@ -133,7 +133,7 @@ func vetoDegraded(notes *history.Notes) string {
 	}
 	for _, family := range slices.Sorted(maps.Keys(lesser)) {
 		if !real[family] {
-			return fmt.Sprintf("no %s fault did more than end nodes: %s; more load (--rate) helps", quoted(family),
+			return fmt.Sprintf("no %s fault had an effect beyond killing nodes: %s; more load (--rate) helps", quoted(family),
 				quoted(lesser[family]))
 		}
 	}
@@ -146,7 +146,7 @@ func vetoExits(notes *history.Notes) string {
 		return ""
 	}
 	e := exits[0]
-	why := fmt.Sprintf("%s ended by itself at %s", quoted(e.Node), seconds(e.At))
+	why := fmt.Sprintf("%s exited unexpectedly at %s", quoted(e.Node), seconds(e.At))
 	if n := len(e.What.Log); n > 0 {
 		return why + ": its last log line is " + quoted(e.What.Log[n-1])
 	}
@@ -159,7 +159,7 @@ func vetoEnd(notes *history.Notes) string {
 		return "the run was cut short: let it finish"
 	}
 	if _, ok := notes.Phase(history.PhaseFinal); !ok {
-		why := "the cluster did not recover after the last heal, or was not given the time to"
+		why := "the cluster did not recover after the last heal, or the run ended first"
 		if r := notes.Recovery; r != nil && r.Why != "" {
 			why += ": " + quoted(r.Why)
 		}
@@ -208,7 +208,7 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 		if why := tooFew(all, length(parts, span), floor, "", moreLoad); why != "" {
 			return why, ""
 		}
-		return "", fmt.Sprintf("%s succeeded, %s a second; no fault was asked for",
+		return "", fmt.Sprintf("%s succeeded, %s a second; no faults were requested",
 			count(all, "operation"), short(float64(all)/(span.to-span.from).Seconds()))
 	}
 	var during string
@@ -317,7 +317,7 @@ func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) 
 		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s", count(n, "operation"), where, minCalls, remedy)
 	case quorate >= shortest && rate < wanted:
 		return fmt.Sprintf("only %s succeeded%s in the %.1f s in which a quorum could be reached: %s a second, and %s are "+
-			"wanted (--min-rate): %s", count(n, "operation"), where, quorate.Seconds(), short(rate), short(wanted), remedy)
+			"required (--min-rate): %s", count(n, "operation"), where, quorate.Seconds(), short(rate), short(wanted), remedy)
 	}
 	return ""
 }
@@ -387,10 +387,10 @@ func vetoFinalReads(h *history.History, notes *history.Notes) string {
 			case n == 0 && notes.Last != nil && len(notes.Last.By) > 0:
 				return fmt.Sprintf("at the end, %s of %s never succeeded at %s", quoted(c.f), named(c.key), node)
 			case n == 0:
-				return fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer the last "+
-					"reads, by itself or by passing them on to another one", quoted(c.f), named(c.key), node)
+				return fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer or forward the final "+
+					"reads", quoted(c.f), named(c.key), node)
 			case n < asked[c]:
-				return fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, and not %s", quoted(c.f), named(c.key),
+				return fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, instead of %s", quoted(c.f), named(c.key),
 					times(n), node, times(asked[c]))
 			}
 		}

@@ -66,7 +66,7 @@ func (recovery) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
 	if !ok {
-		return Result{Verdict: Unknown, Why: "the cluster never served, so that there was nothing to recover"}
+		return Result{Verdict: Unknown, Why: "the cluster never served, so there was nothing to recover"}
 	}
 	served, firsts := successes(h, span.From)
 	end := h.End()
@@ -89,7 +89,7 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	whole := time.Duration(0) // time of the last heal
 	for _, f := range notes.Faults {
 		if f.Healed == history.Never {
-			return unknownf("%s at %s was never healed, so that the cluster was not whole", quoted(f.F), seconds(f.Began))
+			return unknownf("%s at %s was never healed, so recovery was not tested", quoted(f.F), seconds(f.Began))
 		}
 		whole = max(whole, f.Healed)
 	}
@@ -114,21 +114,21 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	switch {
 	case first == history.Never && loadEnd-whole >= bound:
 		return dead(
-			"the cluster does not serve: for %s after the last heal (%s), with the network whole and all members up, no "+
-				"call succeeded; %s is the bound (--recover-timeout)", seconds(loadEnd-whole), seconds(whole), bound)
+			"the cluster does not serve: for %s after the last heal (%s), with no partition and all members up, no call "+
+				"succeeded (--recover-timeout is %s)", seconds(loadEnd-whole), seconds(whole), bound)
 	case first != history.Never && first-whole > bound:
 		return late(
-			"the cluster was slow to serve: the first call succeeded %s after the last heal (%s), with the network whole "+
-				"and all members up; %s is the bound (--recover-timeout)", seconds(first-whole), seconds(whole), bound)
+			"the cluster was slow to serve: the first call succeeded %s after the last heal (%s), with no partition and all "+
+				"members up (--recover-timeout is %s)", seconds(first-whole), seconds(whole), bound)
 	}
 	if tried, done := changesSince(h, whole); first != history.Never && tried >= minCalls && !done {
 		if loadEnd-whole < bound {
-			return unknownf("calls succeeded after the last heal, but of %s that change something, none did, and the load "+
-				"ended %s after the heal, sooner than the cluster had to recover", count(tried, "call"), seconds(loadEnd-whole))
+			return unknownf("after the last heal, reads succeeded but none of %s did; the load "+
+				"ended %s after the heal, before the recovery timeout", count(tried, "write"), seconds(loadEnd-whole))
 		}
-		return dead("the cluster takes no changes: for %s after the last heal (%s), with the network whole and all members "+
-			"up, calls that only read succeeded, and none of %s that change something; %s is the bound (--recover-timeout)",
-			seconds(loadEnd-whole), seconds(whole), count(tried, "call"), bound)
+		return dead("the cluster accepts no writes: for %s after the last heal (%s), with no partition and all members "+
+			"up, reads succeeded but none of %s did (--recover-timeout is %s)",
+			seconds(loadEnd-whole), seconds(whole), count(tried, "write"), bound)
 	}
 	recovering, _ := notes.Phase(history.PhaseRecover)
 	for _, view := range h.ByWorkload() {
@@ -138,27 +138,27 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 	}
 	switch {
 	case served && notes.Recovery != nil && !notes.Recovery.Served:
-		return unknownf("the run says that the cluster does not recover (%s), and went on as if it had",
+		return unknownf("the history records that the cluster did not recover (%s), but the run continued",
 			quoted(notes.Recovery.Why))
 	case served && final.From-max(whole, recovering.From)-grace > bound:
 		return late(
-			"the cluster was slow to recover: its members agreed on a leader %s after the last heal (%s), with the "+
-				"network whole and all members up; %s is the bound (--recover-timeout)", seconds(final.From-whole),
+			"the cluster was slow to recover: its members agreed on a leader %s after the last heal (%s), with no partition "+
+				"and all members up (--recover-timeout is %s)", seconds(final.From-whole),
 			seconds(whole), bound)
 	case !served && notes.Recovery == nil:
-		return unknownf("the run ended before it was seen whether the cluster recovers")
+		return unknownf("the run ended before recovery was tested")
 	case !served && h.End()-whole < bound:
-		return unknownf("the run ended %s after the last heal, sooner than the cluster had to recover",
+		return unknownf("the run ended %s after the last heal, before the recovery timeout",
 			seconds(h.End()-whole))
 	case !served:
 		return dead(
-			"the cluster does not recover: %s after the last heal (%s), with the network whole and all members up, %s; %s "+
-				"is the bound (--recover-timeout)", seconds(h.End()-whole), seconds(whole), quoted(notes.Recovery.Why), bound)
+			"the cluster does not recover: %s after the last heal (%s), with no partition and all members up, %s "+
+				"(--recover-timeout is %s)", seconds(h.End()-whole), seconds(whole), quoted(notes.Recovery.Why), bound)
 	case first == history.Never:
 		return unknownf("no call succeeded after the last heal; the members agreed on a leader at %s", seconds(final.From))
 	}
 	if len(notes.Faults) == 0 {
-		return validf("nothing was broken, and the first call succeeded after %s", seconds(first-whole))
+		return validf("no fault was injected, and the first call succeeded after %s", seconds(first-whole))
 	}
 	return validf("after the last heal the first call succeeded within %s", seconds(first-whole))
 }
@@ -195,8 +195,8 @@ func neverFree(h *history.History, notes *history.Notes, final history.Span, bou
 	}
 	for _, c := range notes.Last.Calls {
 		if n := taken[c.Key]; n > 0 {
-			return fmt.Sprintf("%s is never free again: all clients had given up what they held by %s, and none of %s to take "+
-				"it succeeded in the %s after that; %s is the bound (--recover-timeout)", quoted(c.Key), seconds(final.From),
+			return fmt.Sprintf("%s could not be acquired again: all clients had released it by %s, and none of %s to acquire "+
+				"it succeeded in the next %s (--recover-timeout is %s)", quoted(c.Key), seconds(final.From),
 				count(n, "attempt"), seconds(final.To-final.From), bound)
 		}
 	}

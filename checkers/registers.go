@@ -195,7 +195,7 @@ type values struct {
 	odd   string                    // describes a value that a register cannot hold
 }
 
-const extremeNumber = "has a number with an exponent beyond a million, which is not compared with others"
+const extremeNumber = "has a number with an exponent above a million, which cannot be compared"
 
 // isText tags the entries of known that are not natural numbers. Those have at most 18 digits, so the bit is free.
 const isText = 1 << 63

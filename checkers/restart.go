@@ -16,7 +16,7 @@ const minStarts = 3
 // start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
 func judgeExits(h *history.History, healed time.Duration) Result {
 	notes := h.Notes()
-	r := Result{Why: fmt.Sprintf("%s ended by itself, so that not all members were up", quoted(notes.Exits[0].Node))}
+	r := Result{Why: fmt.Sprintf("%s exited unexpectedly, so not all members were up", quoted(notes.Exits[0].Node))}
 	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < recoveryBound(notes) {
 		return r
 	}

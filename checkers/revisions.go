@@ -60,7 +60,7 @@ func replayed(r *replay.Replay) Result {
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
 	case len(r.Changes) == 0:
-		return Result{Verdict: Unknown, Why: "nothing was changed, so that the answers prove nothing: let clients write, too"}
+		return Result{Verdict: Unknown, Why: "nothing was changed, so the answers prove nothing: let clients write, too"}
 	}
 	read := 0
 	for _, c := range r.Calls {
@@ -71,8 +71,8 @@ func replayed(r *replay.Replay) Result {
 	if read == 0 {
 		return Result{Verdict: Unknown, Why: "no key was ever read, so no change was observed"}
 	}
-	why := fmt.Sprintf("%s of the store match the changes that clients asked for (%d of them indeterminate), and "+
-		"each of %s matches the state at its revision",
+	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
+		"%s matches the state at its revision",
 		count(len(r.Changes), "revision"), r.Doubts, count(len(r.Calls), "answer"))
 	if r.Skipped > 0 {
 		why += fmt.Sprintf("; except for %s from many concurrent indeterminate changes, whose order was not observed",
@@ -137,7 +137,7 @@ func watched(r *replay.Replay, events int) Result {
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
 	case events == 0:
-		return Result{Verdict: Unknown, Why: "no watch was sent anything that could be compared: use a longer run"}
+		return Result{Verdict: Unknown, Why: "no watch received an event that could be checked: use a longer run"}
 	}
 	n := 0
 	for _, c := range r.Calls {
@@ -145,7 +145,7 @@ func watched(r *replay.Replay, events int) Result {
 			n++
 		}
 	}
-	return validf("%d watches were sent every change, once and in order: %s were compared", n, count(events, "event"))
+	return validf("%d watches received every change, once and in order: %s were compared", n, count(events, "event"))
 }
 
 // finished reports whether a history is complete, as opposed to that of a run in progress.

@@ -70,7 +70,7 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 			if now.key != "" {
 				of = "version of key " + quoted(now.key)
 			}
-			why := fmt.Sprintf("%s answered process %d from %s %d at %s, and from %d at %s: that client went back in time",
+			why := fmt.Sprintf("%s answered process %d from %s %d at %s, and from %d at %s: the later answer is older",
 				quoted(who.node), who.process, of, was.at, seconds(before.End()), now.at, seconds(op.End()))
 			answer := func(o history.Call, from dated) Evidence {
 				return observation(o.Index(), who.node, o.End(), fmt.Sprintf("answered from %s %d", of, from.at))
@@ -99,9 +99,9 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 			most = max(most, op.Begin()-seen[i].at)
 		}
 	}
-	why := fmt.Sprintf("no client went back in time at a node; none of %s was stale", count(len(reads), "read"))
+	why := fmt.Sprintf("no node gave a client an older answer than before; none of %s was stale", count(len(reads), "read"))
 	if stale > 0 {
-		why = fmt.Sprintf("no client went back in time at a node; %d of %s were stale, by %s at the most", stale,
+		why = fmt.Sprintf("no node gave a client an older answer than before; %d of %s were stale, by at most %s", stale,
 			count(len(reads), "read"), seconds(most))
 	}
 	return Result{Verdict: Valid, Why: why}

@@ -42,7 +42,7 @@ func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) 
 		const how = "is missing from a read after it was there, and is there again later"
 		return &setViolation{StaleElement, m.value, how, m.witness, read.Index()}, nil
 	}
-	return &setViolation{LostElement, m.value, "is lost: no read has it any more", m.witness, gone}, nil
+	return &setViolation{LostElement, m.value, "is lost: no later read has it", m.witness, gone}, nil
 }
 
 func (c *setCheck) explain(v *setViolation) Result {

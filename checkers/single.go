@@ -48,7 +48,7 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	load, loaded := notes.Phase(history.PhaseLoad)
 	if !loaded && notes.Test != nil {
-		return Result{Verdict: Unknown, Why: "the cluster never served: until it does, several nodes may lead"}
+		return Result{Verdict: Unknown, Why: "the cluster never served, and several nodes may lead before it does"}
 	}
 	type reign struct{ first, last history.Said[history.Status] }
 	var reigns []reign
@@ -94,10 +94,10 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if len(notes.Claims) == 0 && len(reigns) == 0 {
-		return unknownf("no node ever said that it leads, so that there is nothing to check: use a longer run")
+		return unknownf("no node ever said that it leads, so there is nothing to check: use a longer run")
 	}
-	return validf("leaders were elected %s, and no two led at once, as far as they "+
-		"could be asked", times(len(Elections(notes))+1))
+	return validf("leaders were elected %s, and no two led at once, as far as their "+
+		"status could be read", times(len(Elections(notes))+1))
 }
 
 // atOnce returns the finding for a claim to lead that lies between two claims of another node.

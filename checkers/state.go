@@ -98,13 +98,12 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		return diverged(h, seen, differ)
 	}
 	if len(agree) == 0 {
-		return unknownf("after the last heal, no two nodes were seen at the same place of their logs: there is nothing " +
-			"to compare")
+		return unknownf("after the last heal, no two nodes were seen at the same log index, so no states were compared")
 	}
 	for _, node := range notes.MembersAt(h.End()) {
 		if !agree[node] {
-			return unknownf("after the last heal, %s was not seen at the same place of its log as others: its state was "+
-				"compared with none; if it is slow to catch up, raise --recover-timeout", node)
+			return unknownf("after the last heal, %s was never seen at the same log index as another node, so its state was "+
+				"not compared; if it is slow to catch up, raise --recover-timeout", node)
 		}
 	}
 	return validf("nodes were in the same state at each of %s at which they were compared, %d of them before the last "+

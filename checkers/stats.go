@@ -123,7 +123,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	}
 	r := Result{Verdict: Valid, Why: strings.Join(words, "; "), Attach: attach(KindCounts, counts)}
 	if len(seldom) > 0 {
-		r.Why += "; " + strings.Join(seldom, ", ") + " had too few calls to succeed, and went untested"
+		r.Why += "; " + strings.Join(seldom, ", ") + " had too few calls to succeed, and was not tested"
 	}
 	if len(untested) > 0 {
 		r.Why += fmt.Sprintf("; %s, which is rare, never succeeded while there were faults", strings.Join(untested, ", "))

@@ -123,12 +123,12 @@ func (k *tenancies) contradicted(l *granted) *finding {
 	if l.grant.Return.Kind == history.Fail {
 		if l.there != history.Never {
 			return &finding{variant: "refused-grant-applied", why: fmt.Sprintf(
-				"was refused its lease at %s, and yet the %s of %s succeeded",
+				"was refused its lease at %s, but the %s of %s succeeded",
 				seconds(l.grant.Return.At), l.first.Call.F, seconds(l.first.Call.At)), ops: []history.Op{l.grant, l.first}}
 		}
 		if l.grant.Return.Err == history.Taken && !k.mayBeHeld(l.grant) {
 			return &finding{variant: "wrongly-taken", why: fmt.Sprintf(
-				"was refused as taken at %s, when no lease can have held the key",
+				"was refused at %s as already held, but no lease can have held the key then",
 				seconds(l.grant.Return.At)), ops: []history.Op{l.grant}}
 		}
 		return nil
@@ -146,8 +146,8 @@ func (k *tenancies) contradicted(l *granted) *finding {
 				ops: []history.Op{op, shown}}
 		}
 		return &finding{variant: "early-expiry", why: fmt.Sprintf(
-			"was reported gone before its lease had run out: the %s of %s made it last "+
-				"until %s, and the %s at %s was refused", shown.Call.F, seconds(shown.Call.At), seconds(t.to), op.Call.F,
+			"was reported gone before its lease had expired: the %s of %s made it last until %s, and the %s "+
+				"at %s was refused", shown.Call.F, seconds(shown.Call.At), seconds(t.to), op.Call.F,
 			seconds(op.Return.At)), ops: []history.Op{shown, op}, early: true}
 	}
 	other, ok := k.rival(t)

@@ -216,8 +216,8 @@ func (t *Tenures) read(said []history.Said[history.Guarded], calls map[uint64]wr
 		c := calls[s.What.Value]
 		place, ok := places[c.under]
 		if !ok || c.process != s.What.Process || c.lock != s.What.Lock || t.All[place].Token != s.What.Token {
-			return fmt.Errorf("event %d: the resource logged a write of %d by process %d with token %d of %s, which it did "+
-				"not call, or not with that", s.Index, s.What.Value, s.What.Process, s.What.Token, quoted(s.What.Lock))
+			return fmt.Errorf("event %d: the resource logged a write of %d by process %d with token %d of %s, but the process "+
+				"made no such call", s.Index, s.What.Value, s.What.Process, s.What.Token, quoted(s.What.Lock))
 		}
 		t.Writes = append(t.Writes, GuardedWrite{s.What, s.At, s.Index, place})
 		if !s.What.Accepted {

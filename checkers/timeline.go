@@ -173,11 +173,11 @@ func (k *keyHistory) origin(h *history.History, p register.Proof) string {
 		}
 		if k.id(left) == found {
 			return fmt.Sprintf(
-				"%s is the value of a %s that was recorded as failed (event %d): it happened all the same, or its client "+
-					"must record info", value, c.F(), c.Index())
+				"%s is the value of a %s that was recorded as failed (event %d): either the store applied it anyway, or the "+
+					"client should have recorded info", value, c.F(), c.Index())
 		}
 	}
-	return fmt.Sprintf("No operation wrote %s: if it is the initial value, say so (--initial %s)",
+	return fmt.Sprintf("No operation wrote %s: if it is the initial value, pass --initial %s",
 		value, shellQuoted(k.text(found)))
 }
 
@@ -234,7 +234,7 @@ func (t Timeline) referee() string {
 	}
 	if n := len(t.Ops) + t.Left; n > maxConfirmed {
 		return fmt.Sprintf(
-			" (found by engine %s, and not confirmed by porcupine, which is not asked about more than %d operations)",
+			" (found by engine %s; porcupine does not confirm results for more than %d operations)",
 			t.Engine, maxConfirmed)
 	}
 	return " (found by engine " + t.Engine + ", and not confirmed by porcupine, which ran out of time)"
@@ -247,7 +247,7 @@ const barsWidth = 48
 // operations began and ended; their lengths are not to scale.
 func (t Timeline) Text() string {
 	if len(t.Ops) == 0 {
-		return fmt.Sprintf("%s: nothing is left of its %s\n", t.Subject(), count(t.Whole, "operation"))
+		return fmt.Sprintf("%s: the counterexample has none of its %s\n", t.Subject(), count(t.Whole, "operation"))
 	}
 	var ends []time.Duration
 	for _, o := range t.Ops {
@@ -308,7 +308,7 @@ func (t Timeline) Text() string {
 // Hints returns explanatory sentences: the meaning of the numbers, the origin of the value, and legal alternatives.
 func (t Timeline) Hints() (hints []string) {
 	if slices.ContainsFunc(t.Ops, func(o TimelineOp) bool { return o.Order > 0 }) {
-		hints = append(hints, "The numbers are an order that explains the others.")
+		hints = append(hints, "The numbers give a legal order of the other operations.")
 	}
 	if t.Origin != "" {
 		hints = append(hints, t.Origin+".")
@@ -317,7 +317,7 @@ func (t Timeline) Hints() (hints []string) {
 		if !o.Culprit || len(t.Legal) == 0 {
 			continue
 		}
-		hint := fmt.Sprintf("In place of %s it would have been legal to find %s", o.Text, strings.Join(t.Legal, " or "))
+		hint := fmt.Sprintf("Instead of %s, it could legally have found %s", o.Text, strings.Join(t.Legal, " or "))
 		if t.MoreLegal {
 			hint += ", and perhaps other values"
 		}

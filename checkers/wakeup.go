@@ -81,19 +81,19 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		case late < promptly || elected(notes, op.Begin()-deposed, gaveUp):
 			excused++
 		case Starved(h) != "":
-			return Result{Verdict: Unknown, Why: "a client was not told of a change, and " + Starved(h)}
+			return Result{Verdict: Unknown, Why: "a client was not notified of a change, and " + Starved(h)}
 		case notes.Machine != nil && notes.Machine.LateMax >= promptly:
-			return unknownf("a client was not told of a change, and the machine stood still "+
-				"for %s at one time", seconds(notes.Machine.LateMax))
+			return unknownf("a client was not notified of a change, but the machine "+
+				"once stalled for %s", seconds(notes.Machine.LateMax))
 		default:
 			return missedWakeup(h, h.Op(op.Index()), h.Op(shown[first].Index()), late)
 		}
 	}
 	if woken == 0 {
-		return Result{Verdict: Unknown, Why: "no waiting client was told of a change: use a longer run"}
+		return Result{Verdict: Unknown, Why: "no waiting client was notified of a change: use a longer run"}
 	}
-	return validf("clients were told of %s while they waited; %d more were missed "+
-		"during faults, or as a client gave up, when nothing is promised", count(woken, "change"), excused)
+	return validf("waiting clients were notified of %s; %d more were missed, which is allowed during faults and when a "+
+		"client gives up", count(woken, "change"), excused)
 }
 
 // shownChange is an answer that shows a version of a key, and the highest version that any answer had shown by then.
@@ -133,7 +133,7 @@ func missedWakeup(h *history.History, waited, change history.Op, late time.Durat
 	t.add(change, change.Call.F)
 	t.add(waited, waited.Call.F)
 	r := t.result(MissedWakeup, "", fmt.Sprintf(
-		"%s did not tell process %d of a change of key %s, which was there at %s, while it waited for %s more",
+		"%s did not wake process %d: the change of key %s was visible at %s, and the wait lasted another %s",
 		quoted(waited.Call.Node), waited.Call.Process, quoted(waited.Call.Key), seconds(change.Return.At), seconds(late)))
 	slices.Sort(r.Ops)
 	return r

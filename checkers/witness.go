@@ -85,7 +85,7 @@ func (w *witness) replays(k *keyHistory, order []uint32) error {
 	for i := range k.ops {
 		o := &k.ops[i]
 		if int(o.ID) <= last {
-			return fmt.Errorf("operation %d of the key comes twice", o.ID)
+			return fmt.Errorf("operation %d of the key appears twice", o.ID)
 		}
 		last = int(o.ID)
 		if isDefinite(w.h.Call(last)) {
@@ -93,7 +93,7 @@ func (w *witness) replays(k *keyHistory, order []uint32) error {
 		}
 	}
 	if recorded := w.definite[w.h.Call(last).KeyID()]; definite != recorded {
-		return fmt.Errorf("%d operations were recorded, and %d were looked at", recorded, definite)
+		return fmt.Errorf("%d operations were recorded, but %d were checked", recorded, definite)
 	}
 	return w.register.Replay(len(k.ops),
 		func(i int) referee.Step[history.Value] { return w.step(w.h.Call(int(k.ops[i].ID))) }, order)

@@ -86,7 +86,7 @@ func (h *Hands) Heal(ids ...int) (healed []Standing, err error) {
 		ending := s.faults.claim(func(id int) bool { return len(ids) == 0 || slices.Contains(ids, id) })
 		for _, id := range ids {
 			if !slices.ContainsFunc(ending, func(f *activeFault) bool { return f.ID == id }) {
-				unknown = errors.Join(unknown, fmt.Errorf("there is no fault %d in force", id))
+				unknown = errors.Join(unknown, fmt.Errorf("fault %d is not active", id))
 			}
 		}
 		for _, f := range ending {

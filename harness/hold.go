@@ -39,7 +39,7 @@ func (in *Injection) Hold(ctx context.Context, s State, nodes ...string) error {
 	case len(result.changed) > 0:
 		return nil
 	case s.Serves:
-		return fmt.Errorf("%v were all in that state already: %s", nodes, s.Name)
+		return fmt.Errorf("nodes %v were already in the state %q", nodes, s.Name)
 	}
 	return fmt.Errorf("%v were all %w", nodes, ErrDownAlready)
 }

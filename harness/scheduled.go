@@ -42,7 +42,7 @@ func (d scheduledDriver) run(ctx, whole context.Context) {
 func (d scheduledDriver) await(ctx context.Context) (fault *Fault, missed string) {
 	env, planned := d.stream.env, d.fault
 	if !sleep(ctx, time.Duration(planned.At)) {
-		return nil, "the load ended before its time"
+		return nil, "the load ended before the fault was due"
 	}
 	if planned.When != nil && !env.events.await(ctx, env.events.snapshot(), *planned.When) {
 		return nil, fmt.Sprintf("%s never fired", planned.When)

@@ -95,7 +95,7 @@ func checkOneLeader(statuses map[string]history.Status) error {
 		leader = s.Leader
 	}
 	if statuses[leader].Role != "leader" {
-		return fmt.Errorf("%s is followed but does not lead", leader)
+		return fmt.Errorf("%s is named as the leader by others, but does not lead", leader)
 	}
 	return nil
 }

@@ -43,8 +43,8 @@ func (s Sites) validate(nodes int, timing *history.Timing) error {
 		return fmt.Errorf("the latency between sites must not be negative, got %v", s.Apart)
 	}
 	if timing != nil && timing.Election > 0 && timing.Heartbeat+2*s.Apart > timing.Election {
-		return fmt.Errorf("sites that are %v apart would lose their leader all the time: the round trip and the "+
-			"heartbeat interval of %v exceed the election timeout of %v", s.Apart, timing.Heartbeat, timing.Election)
+		return fmt.Errorf("sites that are %v apart could not keep a leader: the round trip and the heartbeat interval of %v "+
+			"exceed the election timeout of %v", s.Apart, timing.Heartbeat, timing.Election)
 	}
 	return nil
 }

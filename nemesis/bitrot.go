@@ -29,7 +29,7 @@ var bitrot = nodeFamily("bitrot", Family{
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeRot},
 	}, func(nodes []string, s damageSettings) (impact history.Takes, err error) {
 		if !slices.Contains(damages, string(s.How)) {
-			return impact, fmt.Errorf("unknown damage %q; known are %s", s.How, strings.Join(damages, ", "))
+			return impact, fmt.Errorf("unknown damage %q; choose from %s", s.How, strings.Join(damages, ", "))
 		}
 		return history.Takes{Down: nodes, Disk: nodes}, nil
 	}, damageFiles)},

@@ -27,7 +27,7 @@ func TestBitrot(t *testing.T) {
 		}
 	}
 	_, err := bitrot.Deeds["damage-files"].Takes(harness.Deed{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
-	require.ErrorContains(t, err, `unknown damage "fire"; known are flip, zero, truncate`)
+	require.ErrorContains(t, err, `unknown damage "fire"; choose from flip, zero, truncate`)
 }
 
 // If a server refuses to start on damaged files, they are restored and the exit is not reported. A server that

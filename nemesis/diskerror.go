@@ -32,7 +32,7 @@ var diskError = nodeFamily("disk-error", Family{
 	}, func(nodes []string, s diskErrorSettings) (impact history.Takes, err error) {
 		switch {
 		case !slices.Contains(diskErrorVariants, string(s.Error)):
-			return impact, fmt.Errorf("unknown disk error %q; known are %s", s.Error, strings.Join(diskErrorVariants, ", "))
+			return impact, fmt.Errorf("unknown disk error %q; choose from %s", s.Error, strings.Join(diskErrorVariants, ", "))
 		case s.For < 0 || s.For > harness.Time(maxDiskErrorTime):
 			return impact, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxDiskErrorTime, time.Duration(s.For))
 		}
@@ -55,7 +55,7 @@ func failDisks(ctx context.Context, in *harness.Injection, nodes []string, s dis
 		return err
 	}
 	if len(failed) == 0 {
-		in.CameTo("they were killed before any call to their disks had failed")
+		in.CameTo("the nodes were killed before any disk call had failed")
 	}
 	slices.Sort(failed)
 	in.Saw("disk_failed", failed)

@@ -122,7 +122,7 @@ func (s pointSettings) impact(base history.Takes) (history.Takes, error) {
 		return history.Takes{}, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxStall, time.Duration(s.For))
 	}
 	if unknown := harness.Missing(s.During, maintenance); len(unknown) > 0 {
-		return history.Takes{}, fmt.Errorf(`unknown operations %v in "during"; known are %v`, unknown, maintenance)
+		return history.Takes{}, fmt.Errorf(`unknown operations %v in "during"; choose from %v`, unknown, maintenance)
 	}
 	base.Past = slices.Contains(s.During, harness.Compact)
 	return base, nil

@@ -51,7 +51,7 @@ func TestFailpointsByName(t *testing.T) {
 		"failpoint:crash:":       "the name of a failpoint is missing",
 		"failpoint:stall:a:soon": `must be above 0s and at most 4s, got "soon"`,
 		"failpoint:stall:a:1m":   `at most 4s, got "1m"`,
-		"failpoint:beforeSave":   "known are crash, stall, error",
+		"failpoint:beforeSave":   "choose from crash, stall, error",
 		"power:lost:beforeSave":  `power has no variant "lost:beforeSave"`,
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)

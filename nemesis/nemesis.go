@@ -270,7 +270,7 @@ func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
 	case name == swarmSpec || name == watchSpec:
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
-		return nil, family, fmt.Errorf("unknown nemesis %q; known are %s", name, strings.Join(all.Names(), ", "))
+		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))
 	case shaped && !slices.Contains(family.Shapes, variant):
 		return nil, family, choice(name, "variant", variant, family.Shapes)
 	case aimed && !slices.Contains(family.Aims, sel) && (family.Aims == nil || selector.Named(sel) == nil):
@@ -291,7 +291,7 @@ func choice(family, what, got string, known []string) error {
 	if len(known) == 0 {
 		return fmt.Errorf("%s has no %s to choose", family, what)
 	}
-	return fmt.Errorf("%s has no %s %q; known are %s", family, what, got, strings.Join(known, ", "))
+	return fmt.Errorf("%s has no %s %q; choose from %s", family, what, got, strings.Join(known, ", "))
 }
 
 // mix picks one of several nemeses at random for each fault.

@@ -102,8 +102,8 @@ func TestParse(t *testing.T) {
 
 	for spec, want := range map[string]string{
 		"":                  "no nemesis is named",
-		"earthquake":        `unknown nemesis "earthquake"; known are ` + strings.Join(Default().Names(), ", "),
-		"partition:square":  `partition has no variant "square"; known are isolate`,
+		"earthquake":        `unknown nemesis "earthquake"; choose from ` + strings.Join(Default().Names(), ", "),
+		"partition:square":  `partition has no variant "square"; choose from isolate`,
 		"partition@nobody":  `partition has no target selector "nobody"`,
 		"kill:halves":       "kill has no variant to choose",
 		"kill=1s":           `timing "1s" is not of the form hold/rest`,

@@ -17,12 +17,12 @@ var (
 	}, shares)
 	reorder = linkFamily("reorder", Family{
 		About: "reorder packets", Shapes: shareVariants, Rare: true,
-		Deeds: harness.Deeds{"reorder": share("let a share of packets be overtaken", harness.LinkReorder, garbled,
+		Deeds: harness.Deeds{"reorder": share("reorder a share of packets", harness.LinkReorder, garbled,
 			func(s float64) harness.Impairment { return harness.Impairment{Reorder: s} })},
 	}, shares)
 	duplicate = linkFamily("duplicate", Family{
 		About: "duplicate packets", Shapes: shareVariants, Rare: true,
-		Deeds: harness.Deeds{"duplicate": share("let a share of packets come twice", harness.LinkDuplicate, garbled,
+		Deeds: harness.Deeds{"duplicate": share("duplicate a share of packets", harness.LinkDuplicate, garbled,
 			func(s float64) harness.Impairment { return harness.Impairment{Duplicate: s} })},
 	}, shares)
 	corrupt = linkFamily("corrupt", Family{
@@ -63,7 +63,7 @@ func garbled(links []harness.Link) history.Takes { return history.Takes{Garbled:
 var rate = linkFamily("rate", Family{
 	About: "limit the bandwidth of links", Shapes: []string{"slow", "crawl"}, Rare: true,
 	// The links count as lossy, because queued traffic may arrive too late.
-	Deeds: harness.Deeds{"narrow": linkAction("let so many bytes a second through", harness.LinkRate, lossy,
+	Deeds: harness.Deeds{"narrow": linkAction("limit the bandwidth, in bytes per second", harness.LinkRate, lossy,
 		func(s rateSettings) (i harness.Impairment, err error) {
 			if s.BytesPerS < minRate {
 				return i, fmt.Errorf("the rate must be at least %d bytes/s to keep connections alive, got %d",

@@ -117,7 +117,7 @@ func (t *trapper) settleForKill(missed error) error {
 	if missed == nil || t.Point != "" || errors.Is(missed, harness.ErrUnsupported) {
 		return missed
 	}
-	t.in.CameTo("they were killed before they had reached a failpoint")
+	t.in.CameTo("the nodes were killed before they had reached a failpoint")
 	return nil
 }
 
@@ -189,7 +189,7 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 			known = append(known, p.Name)
 		}
 	}
-	return nil, fmt.Errorf("the server has no %s named %q; its authors marked %s", kind, t.Point,
+	return nil, fmt.Errorf("the server has no %s named %q; its own failpoints are %s", kind, t.Point,
 		strings.Join(known, ", "))
 }
 

@@ -117,7 +117,7 @@ func ReadSuite(dir string) (s Suite, err error) {
 	}
 	for _, o := range s.Outcomes {
 		if !slices.Contains(Statuses(), o.Status) {
-			return s, fmt.Errorf("%s: run %q has the status %q, which is none", path, o.Name, o.Status)
+			return s, fmt.Errorf("%s: run %q has the unknown status %q", path, o.Name, o.Status)
 		}
 	}
 	return s, nil

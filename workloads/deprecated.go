@@ -47,7 +47,7 @@ var All = map[string]Entry{
 func New(name string, o Options) (harness.Workload, error) {
 	entry, ok := All[name]
 	if !ok {
-		return nil, fmt.Errorf("unknown workload %q; known are %s", name, strings.Join(slices.Sorted(maps.Keys(All)), ", "))
+		return nil, fmt.Errorf("unknown workload %q; choose from %s", name, strings.Join(slices.Sorted(maps.Keys(All)), ", "))
 	}
 	w, err := entry.New(o)
 	if err != nil {

@@ -57,7 +57,7 @@ func NewLeases(keys int, ttl time.Duration) (harness.Workload, error) {
 		return nil, err
 	}
 	if ttl < time.Second || ttl%time.Second != 0 {
-		return nil, fmt.Errorf("the TTL must be a positive number of whole seconds, which servers count in, got %v", ttl)
+		return nil, fmt.Errorf("the TTL must be a positive number of whole seconds, got %v", ttl)
 	}
 	return &leases{keys, ttl}, nil
 }

@@ -117,7 +117,7 @@ func NewRegister(o RegisterOptions) (harness.Workload, error) {
 		return nil, err
 	}
 	if !mix.has(write) && !mix.has(cas) {
-		return nil, errors.New("mix: nothing is ever written, so that reads prove nothing: give write or cas a share")
+		return nil, errors.New("mix: nothing is ever written, so reads prove nothing: give write or cas a share")
 	}
 	w := &register{RegisterOptions: o, mix: mix, hot: newSlots("r", o.Keys, o.Keys, o.OpsPerKey, o.Seed)}
 	if o.Vary {

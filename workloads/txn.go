@@ -80,7 +80,7 @@ func (m *micro) UnmarshalJSON(text []byte) error {
 	var parts []json.RawMessage
 	err := json.Unmarshal(text, &parts)
 	if err == nil && len(parts) != 3 {
-		err = errors.New("an operation has a name, a key and a value")
+		err = errors.New("an operation must have three elements: name, key and value")
 	}
 	if err != nil {
 		return err

@@ -72,7 +72,7 @@ func newWeights(mix Mix, known ...string) (weights, error) {
 	for name, n := range mix {
 		switch {
 		case !slices.Contains(known, name):
-			return w, fmt.Errorf("mix: unknown operation %q; known are %s", name, strings.Join(known, ", "))
+			return w, fmt.Errorf("mix: unknown operation %q; choose from %s", name, strings.Join(known, ", "))
 		case n < 0:
 			return w, fmt.Errorf("mix: %s=%d: a weight must not be negative", name, n)
 		}
@@ -84,7 +84,7 @@ func newWeights(mix Mix, known ...string) (weights, error) {
 		}
 	}
 	if total == 0 {
-		return w, fmt.Errorf("mix: no operation of %s has a share", strings.Join(known, ", "))
+		return w, fmt.Errorf("mix: at least one of %s needs a share above 0", strings.Join(known, ", "))
 	}
 	return w, nil
 }

@@ -13,7 +13,7 @@ func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint3
 	var time int64
 	for place, i := range order {
 		if int(i) >= n || placed[i] {
-			return fmt.Errorf("place %d of the order: operation %d is not one of %d, or comes twice", place, i, n)
+			return fmt.Errorf("position %d of the order: operation %d is not one of %d, or appears twice", place, i, n)
 		}
 		placed[i] = true
 		step := operation(int(i))
@@ -22,16 +22,16 @@ func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint3
 		}
 		// The earliest time at which it can take effect after its predecessors.
 		if time = max(time, step.Call); step.Return < time {
-			return fmt.Errorf("place %d of the order: operation %d had ended when one before it began", place, i)
+			return fmt.Errorf("position %d of the order: operation %d ended before an earlier one in the order began", place, i)
 		}
 		var ok bool
 		if now, ok = r.after(now, &step); !ok {
-			return fmt.Errorf("place %d of the order: operation %d is illegal for a register", place, i)
+			return fmt.Errorf("position %d of the order: operation %d is illegal for a register", place, i)
 		}
 	}
 	for i, there := range placed {
 		if !there && operation(i).Return != Never {
-			return fmt.Errorf("operation %d has no place in the order", i)
+			return fmt.Errorf("operation %d is missing from the order", i)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func checkRequests(calls []Call, run conditions) (found findings) {
 				found = found.with(acceptedFlaw(c, flaw)...)
 			}
 		case c.refused(flawReasons...) && !configurable(c.Err) && !slices.Contains(c.Op.Flaws(), c.Err):
-			found = found.with(wrongRefusal(c, "the request has no such flaw"))
+			found = found.with(wrongRefusal(c, "that error does not apply to the request"))
 		}
 	}
 	return found

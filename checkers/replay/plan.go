@@ -159,7 +159,7 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 	if by := p.made[at]; len(by) > 1 {
 		a, b := p.calls[by[0]], p.calls[by[1]]
 		return nil, &Finding{Variant: revisionMadeTwice, Calls: []Call{a, b}, Why: fmt.Sprintf(
-			"revision %d was made twice: by %s at %s, and by %s at %s", at, a.Op, a.Node, b.Op, b.Node)}
+			"revision %d was created twice: by %s at %s, and by %s at %s", at, a.Op, a.Node, b.Op, b.Node)}
 	} else if len(by) == 1 {
 		return p.acknowledged(p.calls[by[0]], worlds)
 	}
@@ -245,7 +245,7 @@ func (w *world) apply(c Call) (why string, wrote bool) {
 	case err != nil:
 		return "it cannot have been done: " + err.Error(), false
 	case w.store.Revision != c.Revision:
-		return "it changes nothing there, and is said to have made that revision", false
+		return "it changes nothing, but claims to have created that revision", false
 	}
 	w.note(before, c)
 	if why = w.compare(c, want); why == "" {
@@ -257,8 +257,8 @@ func (w *world) apply(c Call) (why string, wrote bool) {
 
 // unexplainedRevision returns the finding for a revision that nothing explains.
 func (p *plan) unexplainedRevision(at int64) *Finding {
-	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nothing can have made revision %d: no change that was "+
-		"requested by then, and no lease that had ended, explains it", at)}
+	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nothing explains revision %d: no change requested by "+
+		"then, and no expired lease, can have created it", at)}
 	for _, c := range p.calls {
 		if c.ordered() && c.Revision >= at {
 			f.Calls = []Call{c}
@@ -277,7 +277,7 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 	if by := p.made[at]; at == firstRevision && len(by) > 0 {
 		c := p.calls[by[0]]
 		return worlds, &Finding{Variant: revisionWentBack, Calls: []Call{c}, Why: fmt.Sprintf(
-			"%s says that it made revision %d, which is that of an empty store (%s)", c.Node, at, c.Op)}
+			"%s claims to have created revision %d, which is the revision of an empty store (%s)", c.Node, at, c.Op)}
 	}
 	fit, lasting := p.ended(at, worlds)
 	if lasting != nil {
@@ -331,7 +331,7 @@ func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 			if kept >= 0 && found == nil {
 				found = p.contradiction(c, w, "")
 				found.Variant = keyOutlivedLease
-				found.Why = fmt.Sprintf("%s %s lease %d by %s, and a key that was under it before is still there: %s",
+				found.Why = fmt.Sprintf("%s %s lease %d by %s, but a key that was attached to it still exists: %s",
 					c.Node, did, lease.ID, seconds(c.End), kvs[kept])
 			}
 			return kept >= 0

@@ -206,7 +206,7 @@ func implausibleRevision(calls []Call, shared bool) *Finding {
 		}
 		if newest > int64(len(calls))+excess {
 			return &Finding{Variant: revisionUnexplained, Calls: []Call{c}, Why: fmt.Sprintf(
-				"%s with revision %d, which %d calls cannot have made", answered(c), newest, len(calls))}
+				"%s with revision %d, which %d calls cannot have reached", answered(c), newest, len(calls))}
 		}
 	}
 	return nil
@@ -299,12 +299,12 @@ func checkRealTime(calls []Call) (found findings) {
 		case c.ahead() && c.Op.Range.Revision > seen.Revision:
 		case c.ahead():
 			found = found.with(&Finding{Variant: refusedAs + hyphenated(c.Err), Why: fmt.Sprintf(
-				"%s said at %s that revision %d was still to come (%s), and %s had answered from revision %d by %s",
+				"%s said at %s that revision %d was in the future (%s), but %s had answered from revision %d by %s",
 				c.Node, seconds(c.End), c.Op.Range.Revision, c.Op, seen.Node, seen.Revision, seconds(seen.End)),
 				Calls: []Call{seen, c}})
 		case c.Revision < seen.Revision:
 			f := &Finding{Stale: !made, Why: fmt.Sprintf(
-				"%s answered from revision %d at %s (%s), and %s had answered from revision %d by %s",
+				"%s answered from revision %d at %s (%s), but %s had answered from revision %d by %s",
 				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: []Call{seen, c}}
 			if made {
 				f.Variant = revisionWentBack
@@ -312,7 +312,7 @@ func checkRealTime(calls []Call) (found findings) {
 			found = found.with(f)
 		case made && c.Revision == seen.Revision:
 			found = found.with(&Finding{Variant: revisionWentBack, Why: fmt.Sprintf(
-				"%s made revision %d at %s (%s), which %s had answered from by %s, before that was asked for",
+				"%s created revision %d at %s (%s), but %s had answered from it by %s, before the change was requested",
 				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: []Call{seen, c}})
 		}
 	}

@@ -26,7 +26,7 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 		before, known := sure.store.Get(kv.Key)
 		if kv.Mod <= sure.store.Revision && (!known || !before.Is(kv)) {
 			return nil, p.contradiction(*whole, sure,
-				fmt.Sprintf("it has %s, and it was not so at revision %d", kv, sure.store.Revision))
+				fmt.Sprintf("it has %s, which differs from the state at revision %d", kv, sure.store.Revision))
 		}
 		if kv.Mod > sure.store.Revision && !p.written(kv) {
 			return nil, p.contradiction(*whole, sure, fmt.Sprintf("it has %s, which no client wrote", kv))

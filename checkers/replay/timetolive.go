@@ -26,7 +26,7 @@ func (s *past) checkTimesToLive() (found findings) {
 			return g.Kind == history.Info || g.grantedTTL() == c.Result.Granted // the store chooses the TTL
 		}) {
 			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
-				"%s and said that it was granted for %d s, but no grant was", answered(c), c.Result.Granted)})
+				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
 		if !asked.Keys || s.handovers.Overlap(c.Begin, c.End) {
 			continue

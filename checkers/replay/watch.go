@@ -115,17 +115,17 @@ func (w *watched) check() (*Finding, Guarantee) {
 	}
 	if sent.Late > 0 {
 		w.at = 0
-		return w.as(eventAfterCancel).broke(Filter, Change{}, "was sent %d events after its cancellation was confirmed",
+		return w.as(eventAfterCancel).broke(Filter, Change{}, "received %d events after its cancellation was confirmed",
 			sent.Late)
 	}
 	if wanted := max(asked.From, w.last+1); sent.Compacted > 0 && sent.Compacted <= wanted {
-		return w.broke(Resumable, Change{}, "was ended because revisions before %d were compacted, and needed only those "+
-			"from %d on", sent.Compacted, wanted)
+		return w.broke(Resumable, Change{}, "was cancelled because revisions before %d were compacted, but it needed only "+
+			"those from %d on", sent.Compacted, wanted)
 	}
 	if sent.Compacted > w.marks.by(w.call.End) {
 		w.at = 0
-		return w.broke(Resumable, Change{}, "was ended because revisions before %d were compacted, but no client or fault "+
-			"can have compacted that far by then, %s", sent.Compacted, noAutoCompaction)
+		return w.broke(Resumable, Change{}, "was cancelled because revisions before %d were compacted, but no client or "+
+			"fault can have compacted that far by then, %s", sent.Compacted, noAutoCompaction)
 	}
 	return nil, ""
 }
@@ -188,17 +188,17 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 		return f, g
 	}
 	if reached := max(w.last, w.progress); at < reached {
-		return w.broke(Bookmarkable, Change{}, "was told to be up to date at revision %d after it had reached revision %d: "+
+		return w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d after reaching revision %d: "+
 			"a client that resumes from there goes back", at, reached)
 	}
 	w.progress = at
 	if e, c, ok := w.missed(at + 1); ok {
 		return w.as(w.overtaken(e, at)).broke(Bookmarkable, c,
-			"was told to be up to date at revision %d, and had not been sent that %s", at, e)
+			"got a progress notification for revision %d before the event \"%s\"", at, e)
 	}
 	if begins := w.call.Op.Watch.From; at+1 < begins && w.Early == nil {
-		w.Early, _ = w.broke(Bookmarkable, Change{}, "was told to be up to date at revision %d: a client that goes on from "+
-			"there is sent what it had not asked for", at)
+		w.Early, _ = w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d, which is before its start: "+
+			"a client that resumes from there gets events that it did not ask for", at)
 	}
 	w.next = max(w.next, at+1)
 	return nil, ""
@@ -214,25 +214,26 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	}
 	switch {
 	case at <= firstRevision:
-		return w.broke(Reliable, Change{}, "was sent that %s, and no change has that revision", events[0])
+		return w.broke(Reliable, Change{}, "received the event \"%s\", but no change has that revision", events[0])
 	case at < w.last:
-		return w.as(eventsGoBack).broke(Ordered, Change{}, "was sent revision %d after revision %d", at, w.last)
+		return w.as(eventsGoBack).broke(Ordered, Change{}, "received revision %d after revision %d", at, w.last)
 	case at == w.last && !w.open && w.seen[events[0].Key]:
 		return w.as(eventsGoBack).broke(Unique, Change{}, "was sent twice that %s", events[0])
 	case at == w.last && !w.open:
-		return w.broke(Atomic, Change{}, "was sent the events of revision %d in two messages", at)
+		return w.broke(Atomic, Change{}, "received the events of revision %d in two messages", at)
 	case at < w.next && w.last == 0 && at < w.call.Op.Watch.From:
 		return w.as(eventBeforeStart).broke(Filter, Change{},
-			"was sent revision %d, which is older than what it had asked for", at)
+			"received revision %d, which is before its start revision", at)
 	case at < w.next && at != w.last:
-		return w.as(eventsGoBack).broke(Ordered, Change{}, "was sent revision %d, and was up to date at revision %d", at,
+		return w.as(eventsGoBack).broke(Ordered, Change{}, "received revision %d after a progress notification for revision "+
+			"%d", at,
 			w.next-1)
 	}
 	if e, c, ok := w.missed(at); ok {
 		if w.as(w.gap(e.Mod, at)); w.last == 0 {
-			return w.broke(Resumable, c, "was sent revision %d first, and not that %s", at, e)
+			return w.broke(Resumable, c, "received revision %d first, and missed the event \"%s\"", at, e)
 		}
-		return w.broke(Reliable, c, "was sent revision %d after revision %d, and not that %s", at, w.last, e)
+		return w.broke(Reliable, c, "received revision %d after revision %d, and missed the event \"%s\"", at, w.last, e)
 	}
 	w.last, w.next, w.open = at, at+1, true
 	if len(w.sent) == 0 {
@@ -245,7 +246,7 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 		}
 		w.seen[e.Key] = true
 		if !wants(w.call.Op.Watch, e) {
-			return w.broke(Filter, Change{}, "was sent that %s, for which it had not asked", e)
+			return w.broke(Filter, Change{}, "received the event \"%s\", which it had not requested", e)
 		}
 	}
 	if c, known := w.change(at); known {
@@ -273,7 +274,8 @@ func (w *watched) finish() (*Finding, Guarantee) {
 	c, _ := w.change(w.last)
 	for _, e := range c.Events {
 		if wants(w.call.Op.Watch, e) && !w.seen[e.Key] {
-			return w.as(w.partial()).broke(Atomic, c, "was sent a part of revision %d, and not that %s", w.last, e)
+			return w.as(w.partial()).broke(Atomic, c, "received only a part of revision %d, and missed "+
+				"the event \"%s\"", w.last, e)
 		}
 	}
 	return nil, ""
@@ -296,7 +298,8 @@ func (w *watched) order(c Change) (*Finding, Guarantee) {
 	}
 	for i := 1; i < len(w.sent); i++ {
 		if position(w.sent[i]) < position(w.sent[i-1]) {
-			return w.broke(Ordered, c, "was sent that %s before that %s, against the order of the transaction's operations",
+			return w.broke(Ordered, c, "received the event \"%s\" before \"%s\", against the order of the transaction's "+
+				"operations",
 				w.sent[i-1], w.sent[i])
 		}
 	}
@@ -313,20 +316,20 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	w.previous = w.previous || e.Prev != nil
 	i := slices.IndexFunc(c.Events, func(one mvcc.Event) bool { return one.Key == e.Key })
 	if i < 0 {
-		return w.broke(Reliable, c, "was sent that %s, and that revision did not change it", e)
+		return w.broke(Reliable, c, "received the event \"%s\", but that revision did not change the key", e)
 	}
 	want := c.Events[i]
 	switch {
 	case c.By.Begin > w.call.End:
-		return w.broke(Reliable, c, "was sent that %s, before any client had asked for it", e)
+		return w.broke(Reliable, c, "received the event \"%s\" before any client had requested that change", e)
 	case e.Deleted != want.Deleted || e.Value != want.Value && want.Value != mvcc.UnknownValue ||
 		e.Version != want.Version && e.Create == want.Create || e.Lease != want.Lease:
-		return w.broke(Reliable, c, "was sent that %s, and it was that %s", e, want)
+		return w.broke(Reliable, c, "received the event \"%s\" instead of \"%s\"", e, want)
 	case !e.Deleted && (e.Create == e.Mod) != (want.Create == want.Mod):
-		return w.broke(IsCreate, c, "was sent that %s, created at revision %d, and it was created at revision %d", e,
+		return w.broke(IsCreate, c, "received the event \"%s\" with create revision %d instead of %d", e,
 			e.Create, want.Create)
 	case e.Create != want.Create:
-		return w.broke(Reliable, c, "was sent that %s, created at revision %d, and it was created at revision %d", e,
+		return w.broke(Reliable, c, "received the event \"%s\" with create revision %d instead of %d", e,
 			e.Create, want.Create)
 	case !w.call.Op.Watch.Prev && e.Prev == nil:
 		return nil, ""
@@ -336,7 +339,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	case e.Prev == nil && want.Prev != nil && c.Revision <= w.marks.by(cmp.Or(w.at, w.call.End)):
 		return nil, ""
 	case (e.Prev == nil) != (want.Prev == nil) || e.Prev != nil && !want.Prev.Is(*e.Prev):
-		return w.broke(PrevKV, c, "was sent that %s, which held %s before, and it held %s", e, held(e.Prev), held(want.Prev))
+		return w.broke(PrevKV, c, "received the event \"%s\" with the previous value "+
+			"%s instead of %s", e, held(e.Prev), held(want.Prev))
 	}
 	return nil, ""
 }
@@ -372,8 +376,8 @@ func (w *watched) silent() *Finding {
 	if unexplained || since > until-silence {
 		return nil
 	}
-	f, _ := w.broke(Reliable, c, "was not sent that %s; %s had shown that to others by %s, and the watch went on "+
-		"undisturbed for %s", e, w.call.Node, seconds(shown), seconds(until-since))
+	f, _ := w.broke(Reliable, c, "did not receive the event \"%s\"; %s had shown it to others by %s, and the watch "+
+		"stayed open without a fault for %s", e, w.call.Node, seconds(shown), seconds(until-since))
 	return f
 }
 

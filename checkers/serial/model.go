@@ -98,7 +98,7 @@ func ParseModel(name string) (Model, error) {
 		}
 		names = append(names, string(m))
 	}
-	return "", fmt.Errorf("unknown consistency model %q; known are %s", name, strings.Join(names, ", "))
+	return "", fmt.Errorf("unknown consistency model %q; choose from %s", name, strings.Join(names, ", "))
 }
 
 func (m Model) definition() definition {

@@ -128,10 +128,10 @@ func (f Fault) String() string {
 }
 
 // Commands describes the commands of [Desk.Do].
-const Commands = `  kill leader          inject a fault: hit leader, one, minority, majority, all
-  kill n1,n2           hit the named nodes
-  isolate n1 for 3s    a variant is enough: this is partition:isolate; "for 3s"
-                       heals it after that time (see 'sunder list nemeses')
+const Commands = `  kill leader          inject a fault into leader, one, minority, majority or all
+  kill n1,n2           inject it into the named nodes
+  isolate n1 for 3s    short for partition:isolate; "for 3s" heals the fault
+                       after that time (see 'sunder list nemeses')
   cut n1 n2            cut the link between two nodes; n1>n2 cuts one direction
   heal                 heal all faults; heal 3 5 heals those with these numbers
   status               show the nodes, the active faults, and counts of calls
@@ -192,7 +192,7 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	if n := len(words); n > 2 && words[n-2] == "for" {
 		var err error
 		if hold, err = time.ParseDuration(words[n-1]); err != nil || hold <= 0 {
-			return fmt.Errorf("for %s: a time like 500ms or 3s is expected", words[n-1])
+			return fmt.Errorf("for %s: use a duration such as 500ms or 3s", words[n-1])
 		}
 		words = words[:n-2]
 	}
@@ -206,7 +206,7 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	}
 	fmt.Fprintf(w, "fault %v\n", faultOf(asked.Standing))
 	if asked.Unseen != nil {
-		fmt.Fprintf(w, "  it was not seen to act: %v\n", asked.Unseen)
+		fmt.Fprintf(w, "  its effect was not confirmed: %v\n", asked.Unseen)
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func (d *Desk) lane(words []string) (harness.Lane, error) {
 	aim := ""
 	switch {
 	case len(words) > 2:
-		return harness.Lane{}, fmt.Errorf("%q is not understood; 'help' shows the commands", strings.Join(words, " "))
+		return harness.Lane{}, fmt.Errorf("unknown command %q; 'help' shows the commands", strings.Join(words, " "))
 	case len(words) == 2:
 		aim = words[1]
 		for name := range strings.SplitSeq(aim, ",") {

@@ -66,7 +66,7 @@ func socketIn(dir string) (path string, done func(), err error) {
 	short := fmt.Sprintf("/proc/self/fd/%d", open.Fd())
 	if _, err := os.Stat(short); err != nil {
 		open.Close()
-		return "", nil, fmt.Errorf("%s is longer than a socket's path may be (%d characters): use a shorter --out",
+		return "", nil, fmt.Errorf("%s exceeds the limit of %d characters for a socket path: use a shorter --out",
 			path, maxSocketPath)
 	}
 	return filepath.Join(short, SocketFile), sync.OnceFunc(func() { open.Close() }), nil
@@ -110,7 +110,7 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener) error {
 type Remote struct{ Dir string } // the run directory
 
 // ErrNotUp reports that no cluster is running in the directory.
-var ErrNotUp = errors.New("no cluster is up there; 'sunder up' starts one")
+var ErrNotUp = errors.New("no cluster is running in that directory; 'sunder up' starts one")
 
 // Do executes a command, and returns its output.
 func (r Remote) Do(ctx context.Context, line string) (string, error) {

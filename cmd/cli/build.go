@@ -31,7 +31,7 @@ for redistribution.`,
 				return usage(cmd, err)
 			}
 			if self && len(recipes) == 0 {
-				return usage(cmd, fmt.Errorf("the nodes of %s are sunder itself: there is nothing to build",
+				return usage(cmd, fmt.Errorf("%s is built into sunder: there is nothing to build",
 					strings.Join(args, ", ")))
 			}
 			for _, r := range recipes {

@@ -38,7 +38,7 @@ func (f *checkFlags) add(flags *pflag.FlagSet) {
 		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
 	f.known = tolerateKnownBugs
 	flags.Var(&f.known, "known-bugs", "how to treat upstream bugs that have no fix in the target's release series: "+
-		"tolerate (or avoid) them, or fail")
+		"tolerate (accept or avoid them) or fail")
 	flags.Var(&f.accept, "accept", "YAML file of findings that do not fail a run, each with a signature and a reason")
 }
 

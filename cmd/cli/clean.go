@@ -14,9 +14,9 @@ func newCleanCommand(a app) *cobra.Command {
 		Use:   "clean",
 		Short: "Remove containers, networks and images left by killed runs",
 		Long: `Remove the containers, networks and volumes of runs that were killed (kill -9),
-and the images that other builds of sunder made of themselves. Running tests are
-not touched. You rarely need this: a run cleans up when it ends, and a run in
-containers also cleans up before it starts.`,
+and the node images of other sunder builds. Running tests are not touched. You
+rarely need this: a run cleans up when it ends, and a run in containers also
+cleans up before it starts.`,
 		Example: `  sunder clean`,
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -105,7 +105,7 @@ func TestBadUsage(t *testing.T) {
 		"no bugs":          {[]string{"run", "--target", "zookeeper", "--bug", "stale-read"}, "no bugs can be planted in zookeeper"},
 		"serializable":     {[]string{"run", "--serializable"}, "--serializable is an option of target etcd, but this run uses target raft"},
 		"consistency":      {[]string{"run", "--consistency", "stale"}, "--consistency is an option of target consul and target zookeeper, but this run uses target raft"},
-		"consistent":       {[]string{"run", "--target", "consul", "--consistency", "eventual"}, `consul has no consistency "eventual"; known are consistent, default, stale`},
+		"consistent":       {[]string{"run", "--target", "consul", "--consistency", "eventual"}, `consul has no consistency "eventual"; choose from consistent, default, stale`},
 		"image":            {[]string{"run", "--fleet", "local", "--image", "etcd:dev"}, "--image is an option of fleet docker, but this run uses fleet local"},
 		"schedule":         {[]string{"run", "--schedule", dir + "/nothing.yaml"}, "no such file"},
 		"two plans":        {[]string{"run", "--schedule", plan, "--nemesis", "kill"}, "give only one of them"},

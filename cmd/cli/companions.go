@@ -17,7 +17,7 @@ import (
 func newGuarddCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "guardd CONFIG",
-		Short: "Run the resource that the locks of a run guard",
+		Short: "Run the resource that locks guard in a test",
 		Long: `Run the resource that the locks of a run guard. The lock and election
 workloads start this command themselves. CONFIG is JSON.`,
 		Example: `  sunder guardd '{"listen": "127.0.0.1:7001", "fencing": true}'`,
@@ -40,7 +40,7 @@ workloads start this command themselves. CONFIG is JSON.`,
 func newHolderdCommand(a app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "holderd CONFIG",
-		Short: "Run clients that take locks, and can be paused and cut off",
+		Short: "Run a process of lock clients, which a test can pause and cut off",
 		Long: `Run clients that take locks, in a process that can be paused and partitioned.
 The lock and election workloads start this command themselves. CONFIG is JSON.`,
 		Example: `  sunder holderd '{"listen": "127.0.0.1:7002", "guard": "127.0.0.1:7001", "target": "raft",

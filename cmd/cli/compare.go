@@ -15,9 +15,9 @@ func newCompareCommand(a app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare RUN RUN",
 		Short: "Compare the verdicts, throughput and recovery of two runs",
-		Long: `Compare two runs, given their directories. Other runs of the same test next to
-them show how much each figure varies by chance. A difference of more than two
-standard deviations is marked.`,
+		Long: `Compare two runs, given their directories. A difference of more than two
+standard deviations is marked. The standard deviation is estimated from other
+runs of the same test in the same parent directory.`,
 		Example: `  sunder compare runs/20261218T020859.418-raft-register-mix-3 runs/latest
   sunder compare runs/before runs/after --format json`,
 		Args: arguments(cobra.ExactArgs(2)),

@@ -68,7 +68,7 @@ func TestElections(t *testing.T) {
 func TestLocksAreRefusedWithAReason(t *testing.T) {
 	for want, args := range map[string][]string{
 		"pause@holder aims at a client that holds a lock or leads":         {"--nemesis", "pause@holder"},
-		`there is no recipe "magic"; known are [own lease client-go]`:      {"--workload", "lock", "--recipe", "magic"},
+		`there is no recipe "magic"; choose from [own lease client-go]`:      {"--workload", "lock", "--recipe", "magic"},
 		`--expect: an expectation must be valid, invalid, invalid:CHECKER`: {"--expect", "green"},
 		`--expect: unknown checker "mutx"`:                                 {"--expect", "invalid:mutx"},
 		"--fencing is an option of workload election and workload lock":    {"--fencing"},

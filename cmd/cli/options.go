@@ -61,7 +61,8 @@ func (o *entryOptions) add(by spec.Owner, f *flag.Flag) {
 		theirs.Value = &sharedValue{theirs.Value}
 		o.flags.AddFlag(theirs)
 	case o.owners[f.Name] == nil:
-		panic(fmt.Sprintf("%s has an option --%s, which the command itself has", by, f.Name)) // a bug in the catalogue
+		panic(fmt.Sprintf("%s has an option --%s, which conflicts with a "+
+			"flag of the command", by, f.Name)) // a bug in the catalogue
 	default:
 		shared := there.Value.(*sharedValue)
 		*shared = append(*shared, theirs.Value)

@@ -34,7 +34,7 @@ func (a app) newRun(f *runFlags) *cobra.Command {
 and write a report. The last line printed is the path of the report.
 
 Settings that you do not give are randomized from the seed. The seed does not
-fix how calls and faults interleave, so it finds a bug again often, not always.`,
+fix how calls and faults interleave, so a repeated run can miss the bug.`,
 		Example: `  sunder run --target etcd --time-limit 2m
   sunder run --bug stale-read --fail-fast
   sunder run --nemesis partition:halves@leader,kill

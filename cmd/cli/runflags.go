@@ -34,13 +34,13 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.StringVar(&s.Workload, "workload", "register",
 		"what clients do: "+names(f.Workloads)+"; join several with commas")
 	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"a,b alternate and a+b overlap; watch picks among all safe faults, none injects no faults")
+		"'a,b' alternates faults and 'a+b' overlaps them; 'watch' uses all safe faults; 'none' turns faults off")
 	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
 	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
 	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")
 	flags.IntVar(&s.Clients, "clients", 0, "number of concurrent clients; 0 means two per node and workload")
 	flags.Float64Var(&s.Rate, "rate", 2000,
-		"calls per second of all clients under a steady load, which this flag selects; 0 means no limit")
+		"calls per second of all clients together; implies --load steady; 0 means no limit")
 	flags.StringVar(&s.Profile, "profile", sunder.DefaultProfile,
 		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
 	flags.StringVar(&s.Load, "load", spec.LoadSteady,
@@ -50,8 +50,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.BoolVar(&s.Canaries, "canaries", false,
 		"add a client at each node that keeps reading while the others are blocked, if the workload supports it")
 	flags.Float64Var(&s.MinRate, "min-rate", checkers.DefaultMinRate,
-		"successful calls per second, while a quorum is reachable, below which the verdict is unknown; "+
-			"unless given, it is at most a quarter of --rate, and 20 with --load tides")
+		"the verdict is unknown below this many successful calls per second while a quorum is reachable; the default is "+
+			"capped at a quarter of --rate, and at 20 with --load tides")
 	flags.DurationVar(&s.TimeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
 	flags.DurationVar(&s.OpTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
 	flags.DurationVar(&s.Hold, "hold", sunder.DefaultHold,
@@ -75,7 +75,7 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
-	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report, which demos set")
+	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report (used by demos)")
 	flags.Lookup("lesson").Hidden = true
 	f.format.add(flags)
 	f.options = newEntryOptions(f.Catalogue, flags)

@@ -48,16 +48,16 @@ func (f *scoreFlags) command() *cobra.Command {
 		Use:   "score [SCORE...]",
 		Short: "Measure how many planted bugs sunder finds, and how fast",
 		Long: `Plant each bug and test it with several seeds, using settings that do not depend
-on the bug. Make as many control runs, which have no bug. score.json and
-score.html show the detection rate of each bug with its confidence interval, the
-time to detection, false alarms, unknown verdicts and coverage. With the
-defaults this takes hours; --time-budget limits it.
+on the bug. Also make the same number of control runs, without a bug.
+score.json and score.html show the detection rate of each bug with its confidence
+interval, the time to detection, false alarms, unknown verdicts and coverage.
+With the defaults this takes hours; --time-budget limits it.
 
 Repeat the command to resume an interrupted score. Arguments are other scores,
 such as shards, whose runs are added.
 
-Exit codes: 1 if a run had no verdict, a control run was invalid, or a bug was
-found less often than in --baseline; else 0.`,
+The exit code is 1 if a run had no verdict, a control run was invalid, or a bug
+was found less often than in --baseline. Otherwise it is 0.`,
 		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
   sunder score --profile swarm --profile fixed     # compare, on the same seeds
   sunder score --profile swarm --profile 'swarm --nemesis swarm'

@@ -57,8 +57,8 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	}
 	test, ok := h.Test()
 	if !ok || len(test.Options) == 0 {
-		return usage(cmd, fmt.Errorf("%s was not made by 'sunder run', which cannot repeat it: replay its faults with "+
-			"'sunder run --schedule %s' and its --target, and shrink that run", dir, dir))
+		return usage(cmd, fmt.Errorf("%s was not made by 'sunder run', so shrink cannot repeat it: replay its faults with "+
+			"'sunder run --schedule %s' and its --target, then shrink that run", dir, dir))
 	}
 	if strings.Contains(test.Nemesis, spec.ManualNemesis) {
 		return usage(cmd, fmt.Errorf("%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
@@ -87,7 +87,8 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	}
 	fmt.Fprintln(cmd.OutOrStdout(), shrink.Command(smallest.Flags))
 	if smallest.Made == 0 {
-		fmt.Fprintf(cmd.OutOrStdout(), "nothing smaller failed %d of %d times: this is the original run\n", f.need, f.tries)
+		fmt.Fprintf(cmd.OutOrStdout(), "no smaller run failed %d of %d times, so the original run "+
+			"is the result\n", f.need, f.tries)
 	} else {
 		fmt.Fprintf(cmd.OutOrStdout(), "failed in %s; their reports are in %s\n", smallest,
 			filepath.Join(s.Out, reports.IndexFile))

@@ -141,7 +141,7 @@ func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness
 	case door != "":
 		fmt.Fprintf(w, "To use the system's own client from another terminal:\n  %s…\n", door)
 	}
-	fmt.Fprintf(w, "%s%s; type 'help' for the commands, which 'sunder do' takes too\n", upMark, test.Dir)
+	fmt.Fprintf(w, "%s%s; type 'help' for the commands, which also work with 'sunder do'\n", upMark, test.Dir)
 }
 
 // upMark starts the line that announces a running cluster and its directory.

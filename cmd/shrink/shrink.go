@@ -79,7 +79,7 @@ func (s Shrinker) Shrink(
 		}
 	}
 	if verdicts == 0 && trouble != "" {
-		return smallest, fmt.Errorf("no run came to a verdict, so that nothing is known: %s", trouble)
+		return smallest, fmt.Errorf("no run reached a verdict: %s", trouble)
 	}
 	return smallest, index.Write(s.Out)
 }

@@ -41,7 +41,7 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 			case a.Started.Equal(b.Started) || a.Part > 0 && a.Part == b.Part:
 				return nil, fmt.Errorf("%s and %s are the same part of %s", other.dir, dir, a.Name)
 			case a.Parts != b.Parts:
-				return nil, fmt.Errorf("%s and %s are of %s in %d and in %d parts: their runs overlap", other.dir, dir,
+				return nil, fmt.Errorf("%s and %s split %s into %d and %d parts, so their runs overlap", other.dir, dir,
 					a.Name, max(b.Parts, 1), max(a.Parts, 1))
 			}
 		}
@@ -78,7 +78,7 @@ func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 		for _, i := range missing[name] {
 			joined.Outcomes = append(joined.Outcomes, reports.Outcome{
 				Name: fmt.Sprintf("part %d of %s", i, name), Suite: name, Class: fmt.Sprintf("part %d of %s", i, name), Part: true,
-				Status: reports.Broken, Why: "it was not given: nothing is known of its runs",
+				Status: reports.Broken, Why: "this shard was not given, so its results are missing",
 			})
 		}
 	}
@@ -87,7 +87,7 @@ func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 		outcomes, err := copyRuns(out, p)
 		joined.Outcomes = append(joined.Outcomes, outcomes...)
 		if err != nil { // keep the outcomes even so
-			joined.Outcomes = append(joined.Outcomes, p.broken("not all of it could be copied: "+err.Error()))
+			joined.Outcomes = append(joined.Outcomes, p.broken("some of its files could not be copied: "+err.Error()))
 		}
 	}
 	return joined, nil

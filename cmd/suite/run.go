@@ -101,7 +101,7 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 	case end.Code == child.Interrupted && ctx.Err() != nil:
 		o.Status, o.Why = reports.NotRun, "the suite was interrupted"
 	case limited.Err() != nil:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not end in %s, and was stopped", r.AtMost(c))
+		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not finish in %s, and was stopped", r.AtMost(c))
 	case end.Summary == nil:
 		o.Status, o.Why = reports.Broken, fmt.Sprintf("exit code %d and no verdict: %s", end.Code, end.Stderr)
 	default:

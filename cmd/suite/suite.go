@@ -86,7 +86,7 @@ func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 	}
 	var one string
 	if err := unmarshal(&one); err != nil {
-		return errors.New("a value or a list of values is expected")
+		return errors.New("a value or a list of values is required")
 	}
 	*m = many{one}
 	return nil
@@ -217,7 +217,7 @@ type foreign struct {
 func (f *foreign) Visit(n ast.Node) ast.Visitor {
 	switch n.(type) {
 	case *ast.AliasNode, *ast.AnchorNode, *ast.MergeKeyNode:
-		f.node, f.why = n, "anchors, aliases and merges are not known here"
+		f.node, f.why = n, "anchors, aliases and merges are not supported"
 	case *ast.TagNode:
 		f.node, f.why = n, "tags are not known here"
 	case *ast.NullNode:
@@ -273,7 +273,7 @@ func (e entry) cells(
 					for _, text := range or(e.Seed, "1") {
 						seed, err := strconv.ParseUint(text, 10, 64)
 						if err != nil {
-							return nil, ".seed", fmt.Errorf("a seed is a number from 0, not %q", text)
+							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
 						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, e.Flags, e.Expect})
 					}

@@ -94,7 +94,7 @@ func decodeAny(line []byte, r *raw) error {
 		}
 	}
 	if d.space(); d.pos != len(d.buf) {
-		return fmt.Errorf("%w: more after the closing brace at column %d: %s", errLine, d.pos+1, d.here())
+		return fmt.Errorf("%w: unexpected text after the closing brace at column %d: %s", errLine, d.pos+1, d.here())
 	}
 	if missing := fieldsRequired &^ r.has; missing != 0 {
 		for _, f := range fieldNames {

@@ -238,10 +238,12 @@ func (h *History) pair(rec *record) error {
 	default:
 		call := h.record(int(c.open))
 		if call.f != rec.f || (call.key != rec.key && rec.key != 0) {
-			return fmt.Errorf("process %s completes another operation than it called at index %d", h.process(rec), c.open)
+			return fmt.Errorf("process %s completes a different operation from the one it "+
+				"invoked at index %d", h.process(rec), c.open)
 		}
 		if call.node != rec.node && rec.node != 0 {
-			return fmt.Errorf("process %s completes at another node than it called at index %d", h.process(rec), c.open)
+			return fmt.Errorf("process %s completes at a different node from the one it "+
+				"called at index %d", h.process(rec), c.open)
 		}
 		call.pair, rec.pair = uint32(h.n), c.open
 		*c = client{retired: rec.kind == Info}

@@ -163,7 +163,7 @@ func readNotes(h *History) *Notes {
 		f := &r.Faults[i]
 		f.migrate()
 		if held := f.Healing - f.InForce; f.Confirmed && held < minHeld {
-			f.Confirmed, f.Err = false, fmt.Sprintf("it was in force for %v only", held)
+			f.Confirmed, f.Err = false, fmt.Sprintf("it was active for only %v", held)
 		}
 	}
 	r.refuteFaults()

@@ -70,7 +70,7 @@ func Strictly[T any](text json.RawMessage, required ...string) (v T, err error) 
 		return v, fmt.Errorf("%s: %w", quote(text), err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return v, fmt.Errorf("%s: there is more after it", quote(text))
+		return v, fmt.Errorf("%s: unexpected text after the value", quote(text))
 	}
 	if t := reflect.TypeFor[T](); t.Kind() == reflect.Struct {
 		if string(bytes.TrimSpace(text)) == "null" {

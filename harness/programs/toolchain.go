@@ -131,7 +131,7 @@ func (t toolchain) run(ctx context.Context, progress io.Writer, args ...string) 
 // advice returns the remedy for a common build error, or "".
 func advice(said string) string {
 	for what, helps := range map[string]string{
-		"no space left on device": "the module cache and the build cache need some gigabytes: make room where 'go env " +
+		"no space left on device": "the module cache and the build cache need several gigabytes: make room where 'go env " +
 			"GOMODCACHE GOCACHE TMPDIR' says, or set them to a larger disk",
 		"signal: killed": "the compiler was killed, most likely for lack of memory: Consul needs about 4 GB; " +
 			"GOFLAGS=-p=1 takes less",

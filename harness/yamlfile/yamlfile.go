@@ -97,7 +97,7 @@ func check(text []byte) error {
 			continue
 		}
 		if seen {
-			return errorAt(doc.Body, "there is a second document, and a file may have only one")
+			return errorAt(doc.Body, "the file has a second YAML document, but only one is allowed")
 		}
 		seen = true
 		if err := checkExpansion(doc.Body); err != nil {

@@ -332,7 +332,7 @@ func (v observed) recovery() (answer, bool) {
 	s := v.served.AfterHeal
 	a := answer{Question: "How soon does the cluster serve after a heal?", Look: s.N < heals}
 	if s.N == 0 {
-		a.Answer = fmt.Sprintf("No call succeeded after any of %s.", view.Count(heals, "heal"))
+		a.Answer = fmt.Sprintf("No call succeeded after any of the %s.", view.Count(heals, "heal"))
 		return a, heals > 0 && v.served.Longest > 0
 	}
 	a.From, a.To = s.MostFrom-time.Second/2, s.MostFrom+s.Most+time.Second/2

@@ -251,7 +251,7 @@ func events(runs fs.FS, w http.ResponseWriter, r *http.Request) {
 		}
 		v, err := strconv.ParseFloat(text, 64)
 		if err != nil {
-			return 0, fmt.Errorf("%s: %q is no number", name, text)
+			return 0, fmt.Errorf("%s: %q is not a number", name, text)
 		}
 		return v, nil
 	}

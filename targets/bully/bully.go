@@ -20,7 +20,7 @@ const Command = "bullyd"
 // Entry returns the catalogue entry of the Bully store.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About: "a built-in store that elects by the Bully algorithm; partitions give it two leaders, by design",
+		About: "a built-in store that uses Bully election; by design, a partition gives it two leaders",
 		Self:  true,
 		Role: member.Role(Command, "the Bully algorithm", func(flags *flag.FlagSet) func() (member.Begin, error) {
 			rules := declare(flags)
@@ -31,7 +31,7 @@ func Entry() harness.TargetEntry {
 			rules := declare(flags)
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				if len(c.Flags) > 0 {
-					return nil, fmt.Errorf("its members have no flags, and %v were given", c.Arguments("--"))
+					return nil, fmt.Errorf("its members take no flags, but got %v", c.Arguments("--"))
 				}
 				return New(*rules)
 			}
@@ -57,8 +57,8 @@ func New(rules string) (*member.Target, error) {
 	}
 	return &member.Target{
 		Command: Command, Args: []string{"--rules", rules},
-		Warning: "the algorithm has no quorum: under partitions each side elects a leader of its own, and what a " +
-			"leader acknowledged can be lost with it",
+		Warning: "the algorithm has no quorum: under partitions each side elects its own leader, and acknowledged writes " +
+			"can be lost",
 		Times:  history.Timing{Heartbeat: core.AliveEvery * member.TickTime, Election: core.Silence * member.TickTime},
 		Judges: []string{"leader:single"},
 	}, nil

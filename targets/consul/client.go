@@ -120,7 +120,8 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	case now == nil || *now != old:
 		if c.read != "?"+string(Consistent) {
 			// The read may be stale, so it proves no mismatch, only that nothing was written.
-			return at, fmt.Errorf("%s holds another value, by a read that may be stale: %w", key, harness.ErrNotApplied)
+			return at, fmt.Errorf("%s holds another value, according to a read that "+
+				"may be stale: %w", key, harness.ErrNotApplied)
 		}
 		// Proof: a linearizable read, within the call, saw another value.
 		return at, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true}
@@ -129,7 +130,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	if err == nil && !set {
 		// Proof: the comparison of indexes failed. This does not imply a mismatch of values, because the same value may
 		// have been written again.
-		return history.Stamp{}, fmt.Errorf("%s was written to in between: %w", key, harness.ErrNotApplied)
+		return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, harness.ErrNotApplied)
 	}
 	return history.Stamp{}, err
 }

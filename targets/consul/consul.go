@@ -85,7 +85,8 @@ func Recipe(version string) programs.Recipe {
 		Replace: map[string]string{"github.com/hashicorp/consul-awsauth": "v0.0.0-20220713182709-05ac1c5c2706"},
 	}
 	if semver.Compare(version, "v1.16.3") > 0 {
-		r.Licence = "Business Source License 1.1: fine for testing; do not pass the image on (1.16.3 and before are MPL-2.0)"
+		r.Licence = "Business Source License 1.1: fine for testing; do not redistribute the image (1.16.3 and earlier are " +
+			"MPL-2.0)"
 	}
 	return r
 }
@@ -137,7 +138,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 		c = Consistent
 	case Consistent, Default, Stale:
 	default:
-		return nil, fmt.Errorf("consul has no consistency %q; known are %s, %s, %s", c, Consistent, Default, Stale)
+		return nil, fmt.Errorf("consul has no consistency %q; choose from %s, %s, %s", c, Consistent, Default, Stale)
 	}
 	return &Target{
 		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(), names: map[string]string{},
@@ -149,7 +150,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 func checkVersion(version string) error {
 	switch {
 	case semver.Canonical(version) != version || !semver.IsValid(version):
-		return fmt.Errorf("consul has no version %q; one is written like %s", version, DefaultVersion)
+		return fmt.Errorf("consul has no version %q; use a version such as %s", version, DefaultVersion)
 	case semver.Compare(version, oldest) < 0:
 		return fmt.Errorf("consul %s: versions before %s do not log the term in which an election was won", version, oldest)
 	}

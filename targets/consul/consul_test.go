@@ -228,7 +228,7 @@ func TestNewRefuses(t *testing.T) {
 	_, err = New("v1.12.9", "", nil)
 	require.ErrorContains(t, err, "versions before v1.16.0")
 	_, err = New(DefaultVersion, "eventual", nil)
-	require.ErrorContains(t, err, "known are consistent, default, stale")
+	require.ErrorContains(t, err, "choose from consistent, default, stale")
 	require.Empty(t, Recipe("v1.16.3").Licence)
 	require.NotEmpty(t, Recipe("v1.16.4").Licence)
 }

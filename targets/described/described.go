@@ -187,7 +187,7 @@ func (d *Description) checkCalls() (field string, err error) {
 	case d.Driver != nil && d.Maelstrom != "":
 		return "maelstrom", errors.New("a program for Maelstrom needs no driver")
 	case byHTTP && d.Driver != nil:
-		return "driver", errors.New("use either a driver or the HTTP requests read, write and cas")
+		return "driver", errors.New("a driver cannot be combined with the fields read, write and cas")
 	case byHTTP && d.Maelstrom != "":
 		return "maelstrom", errors.New("a program for Maelstrom cannot have the HTTP requests read, write and cas")
 	case d.Maelstrom != "" && d.Status != nil:
@@ -195,7 +195,7 @@ func (d *Description) checkCalls() (field string, err error) {
 	case d.Maelstrom != "" && d.Ready != "":
 		return "ready", errors.New("a program for Maelstrom is ready once it has answered init")
 	case d.Maelstrom != "" && d.Maelstrom != linKV && transacts[d.Maelstrom].workload == "":
-		return "maelstrom", fmt.Errorf("unknown workload %q; known are %s, %s and %s", d.Maelstrom,
+		return "maelstrom", fmt.Errorf("unknown workload %q; choose from %s, %s and %s", d.Maelstrom,
 			linKV, txnListAppend, txnRWRegister)
 	case d.Driver == nil:
 		return "", nil
@@ -369,7 +369,7 @@ func (d *Description) checkRequests() (field string, err error) {
 			return name + ".method", fmt.Errorf("HTTP allows a %s to be sent twice, "+
 				"so it must not change anything; use PUT or POST", r.Method)
 		case name != "read" && len(r.Absent) > 0:
-			return name + ".absent", errors.New("only a read can find nothing")
+			return name + ".absent", errors.New("only a read can have this field")
 		case name != "read" && r.Value != "":
 			return name + ".value", errors.New("only a read has a value")
 		case name != "cas" && len(r.Mismatch) > 0:

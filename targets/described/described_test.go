@@ -98,7 +98,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 	_, err = Parse("x/db.yaml", []byte("program: sh\nmaelstrom: g-set\n"))
-	require.ErrorContains(t, err, `db.yaml:2:12: maelstrom: unknown workload "g-set"; known are`)
+	require.ErrorContains(t, err, `db.yaml:2:12: maelstrom: unknown workload "g-set"; choose from`)
 	_, err = Parse("x/db.yaml", nil)
 	require.ErrorContains(t, err, "x/db.yaml: program: the program of a member is required")
 	_, err = Read("nowhere.yaml")

@@ -319,7 +319,7 @@ func missing(found *string, path string) error {
 }
 
 // errAbsent reports that a JSON path does not exist.
-var errAbsent = errors.New("the answer does not have it")
+var errAbsent = errors.New("the response has no such field")
 
 // jsonAt returns the string or number at a dotted path in a JSON document, or nil for null. Numbers keep their original
 // spelling.
@@ -336,7 +336,7 @@ func jsonAt(body []byte, path string) (*string, error) {
 	for name := range strings.SplitSeq(path, ".") {
 		object, ok := now.(map[string]any)
 		if !ok {
-			return nil, fmt.Errorf("%s: there is no object to look for %q in", path, name)
+			return nil, fmt.Errorf("%s: cannot look up %q in a value that is not a JSON object", path, name)
 		}
 		if now, ok = object[name]; !ok {
 			return nil, fmt.Errorf("%s: no %q: %w", path, name, errAbsent)

@@ -108,5 +108,5 @@ func wrongTemplate(err error, data any) error {
 		names = append(names, "."+m.Name)
 	}
 	slices.Sort(names)
-	return fmt.Errorf("there is no .%s here; there are %s", found[1], strings.Join(names, ", "))
+	return fmt.Errorf("unknown field .%s; choose from %s", found[1], strings.Join(names, ", "))
 }

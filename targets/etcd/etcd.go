@@ -283,12 +283,12 @@ var versionForm = regexp.MustCompile(`^v3\.(\d{1,2})\.(\d{1,4})(-[0-9A-Za-z.-]+)
 func parse(text string) (v version, err error) {
 	m := versionForm.FindStringSubmatch(text)
 	if m == nil {
-		return v, fmt.Errorf("etcd has no version %q; one is written like %s", text, DefaultVersion)
+		return v, fmt.Errorf("etcd has no version %q; use a version such as %s", text, DefaultVersion)
 	}
 	v.minor, _ = strconv.Atoi(m[1]) // the pattern admits only short numbers
 	v.patch, _ = strconv.Atoi(m[2])
 	if v.minor < oldest || v.minor > newest {
-		return v, fmt.Errorf("etcd %s: versions 3.%d to 3.%d are known here", text, oldest, newest)
+		return v, fmt.Errorf("etcd %s: versions 3.%d to 3.%d are supported", text, oldest, newest)
 	}
 	return v, nil
 }

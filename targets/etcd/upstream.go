@@ -34,7 +34,7 @@ var upstreamBugs = []harness.UpstreamBug{
 		Signatures: []string{"watch/broken-watch/progress-ahead-of-events"},
 	},
 	{
-		Ref: "etcd#15271", About: "watches go back after a snapshot", Fixed: []string{"v3.4.25", "v3.5.8"},
+		Ref: "etcd#15271", About: "watches receive old events again after a snapshot", Fixed: []string{"v3.4.25", "v3.5.8"},
 		Signatures: []string{"watch/broken-watch/events-go-back", "watch/broken-watch/event-before-start"},
 	},
 	{
@@ -63,7 +63,8 @@ var upstreamBugs = []harness.UpstreamBug{
 		Signatures: []string{"kv/wrong-answer/keys-only-without-lease"},
 	},
 	{
-		Ref: "etcd#18667", About: "other members apply a transaction that one refuses for the revision of a range",
+		Ref: "etcd#18667", About: "a transaction that one member refuses for the revision of a range is applied by the " +
+			"others",
 		Fixed: []string{"v3.7.0"}, Trigger: "revision-in-writing-txn",
 		Signatures: []string{"kv/wrong-answer/refused-txn-applied-elsewhere"},
 	},

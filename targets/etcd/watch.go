@@ -71,7 +71,7 @@ func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error)
 	case strings.Contains(first.CancelReason, "watcher range is empty"):
 		return nil, harness.Refusal{Reason: mvcc.EmptyRange}
 	case !first.Created || first.Canceled && first.CompactRevision == 0:
-		return nil, fmt.Errorf("the watch was not begun: %s", first.CancelReason)
+		return nil, fmt.Errorf("the watch did not start: %s", first.CancelReason)
 	}
 	seen := &mvcc.Watched{Created: first.Header.GetRevision()}
 	// Events for the stream's other watches are ignored. If etcd wrongly accepts a duplicate ID, ours arrive twice.

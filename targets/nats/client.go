@@ -187,7 +187,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		case nextErr == nil && string(next.Data) == value:
 			return history.Stamp{Version: next.Sequence}, nil
 		case nextErr == nil: // Proof: another message follows the one that was read, so ours can never be accepted
-			return history.Stamp{}, fmt.Errorf("%s was written to in between: %w", key, harness.ErrNotApplied)
+			return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, harness.ErrNotApplied)
 		case !errors.Is(nextErr, jetstream.ErrMsgNotFound) || !wait(ctx):
 			return history.Stamp{}, err
 		}

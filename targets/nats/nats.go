@@ -69,7 +69,7 @@ func Entry() harness.TargetEntry {
 			sync := flags.String("sync", "", "how often servers fsync: always, or an interval (default 2m)")
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				if len(c.Flags) > 0 {
-					return nil, errors.New("--target-flag: servers of NATS take no flags; --sync is all that can be chosen")
+					return nil, errors.New("--target-flag: NATS servers take no flags; the only setting is --sync")
 				}
 				return New(c.Version, *sync)
 			}
@@ -88,7 +88,7 @@ type Target struct {
 // New returns a target for a version of the server and a value of [Target.Sync].
 func New(version, sync string) (*Target, error) {
 	if semver.Canonical(version) != version || semver.Compare(version, oldest) < 0 {
-		return nil, fmt.Errorf("nats %s: it must be %s or later, written like %s: older servers do not report the leader",
+		return nil, fmt.Errorf("nats %s: use %s or later, in the form %s; older servers do not report the leader",
 			version, oldest, DefaultVersion)
 	}
 	if _, err := time.ParseDuration(sync); err != nil && sync != "" && sync != "always" {
@@ -110,7 +110,7 @@ func (t *Target) Caveat() string {
 	if t.Sync == "always" {
 		return ""
 	}
-	return "NATS documents that servers sync every two minutes by default, so that power failures can lose acknowledged " +
+	return "NATS documents that servers sync every two minutes by default, so power failures can lose acknowledged " +
 		"messages; --sync always prevents that"
 }
 

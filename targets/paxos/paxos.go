@@ -71,7 +71,7 @@ func Entry() harness.TargetEntry {
 			decrees := declare(flags)
 			return func(c harness.TargetConfig) (harness.Target, error) {
 				if len(c.Flags) > 0 {
-					return nil, fmt.Errorf("its members have no flags, and %v were given", c.Arguments("--"))
+					return nil, fmt.Errorf("its members take no flags, but got %v", c.Arguments("--"))
 				}
 				return New(*decrees, c.Bugs...)
 			}
@@ -131,7 +131,7 @@ func Begin(decrees, bugs string) (member.Begin, error) {
 	case err != nil:
 		return nil, err
 	case decrees == Single && len(planted) > 0:
-		return nil, fmt.Errorf("--bug %s is planted in the log, which --decrees %s does not have", bugs, Single)
+		return nil, fmt.Errorf("--bug %s needs a replicated log, which --decrees %s does not have", bugs, Single)
 	case decrees == Single:
 		return func(id string, members []string, seed uint64, remembered json.RawMessage) (member.Core, error) {
 			return core.NewSynod(id, members, seed, remembered)

@@ -32,13 +32,13 @@ func NodeOptions(f *flag.FlagSet) *Node {
 	f.DurationVar(&cfg.Heartbeat, "heartbeat", cfg.Heartbeat, "interval of a leader's heartbeats")
 	f.DurationVar(&cfg.ElectionTimeout, "election-timeout", cfg.ElectionTimeout,
 		"shortest election timeout; each is random, up to twice as long")
-	f.DurationVar(&cfg.RequestTimeout, "request-timeout", cfg.RequestTimeout, "after how long a request is given up")
+	f.DurationVar(&cfg.RequestTimeout, "request-timeout", cfg.RequestTimeout, "how long a request may take")
 	f.Uint64Var(&cfg.SnapshotEvery, "snapshot-every", cfg.SnapshotEvery, "log entries between snapshots")
 	f.Uint64Var(&cfg.SnapshotKeep, "snapshot-keep", cfg.SnapshotKeep,
 		"log entries kept behind a snapshot for followers that lag")
-	f.IntVar(&cfg.MaxEntries, "max-entries", cfg.MaxEntries, "log entries in one message, at most")
+	f.IntVar(&cfg.MaxEntries, "max-entries", cfg.MaxEntries, "maximum number of log entries in one message")
 	f.IntVar(&cfg.MaxBytes, "max-bytes", cfg.MaxBytes,
-		"bytes of entries in one message, at most; a single entry may exceed it")
+		"maximum bytes of entries in one message; a single entry may exceed it")
 	f.IntVar(&cfg.SnapshotBytes, "snapshot-bytes", cfg.SnapshotBytes,
 		"log size in bytes that triggers an early snapshot")
 	f.BoolVar(&cfg.PreVote, "pre-vote", cfg.PreVote, "ask whether an election could be won before starting it")

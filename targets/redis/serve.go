@@ -28,7 +28,7 @@ func Options(f *flag.FlagSet) *Member {
 	m := &Member{}
 	f.StringVar(&m.server, "server", "", "where the server listens, host:port")
 	f.StringVar(&m.sentinel, "sentinel", "", "where the sentinel listens, host:port")
-	f.StringVar(&m.servers, "servers", "", "all servers, host:port,host:port,...; the first is the primary at first")
+	f.StringVar(&m.servers, "servers", "", "all servers, as host:port,host:port,...; the first is the initial primary")
 	f.StringVar(&m.dir, "dir", "", "data directory")
 	return m
 }

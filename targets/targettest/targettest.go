@@ -95,7 +95,7 @@ func checkOffline(ctx context.Context, t harness.Target) error {
 		said := strings.Join(slices.Concat(spec.Command, spec.Env, slices.Sorted(maps.Values(spec.Files))), " ")
 		for _, m := range p.Members {
 			if host, _, _ := net.SplitHostPort(m.Addr[ports[0]]); !strings.Contains(said, host) {
-				return fmt.Errorf("%s is not told where %s is: %s", node, m.Name, said)
+				return fmt.Errorf("%s is not given the address of %s: %s", node, m.Name, said)
 			}
 		}
 	}

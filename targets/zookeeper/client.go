@@ -357,7 +357,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		return history.Stamp{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the key was not written to
 	case now == nil || *now != old:
 		if c.consistency != Linear {
-			return history.Stamp{}, fmt.Errorf("%s holds another value, by a read that may be stale: %w", key,
+			return history.Stamp{}, fmt.Errorf("%s holds another value, according to a read that may be stale: %w", key,
 				harness.ErrNotApplied)
 		}
 		// Proof: a linearizable read, within the call, saw another value.

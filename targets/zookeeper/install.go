@@ -70,7 +70,7 @@ func find() (program, error) {
 	for _, jar := range debian {
 		if _, err := os.Stat(jar); err != nil {
 			return program{}, errors.New("ZooKeeper is not installed; on Debian and Ubuntu: apt-get install zookeeper; " +
-				"elsewhere, unpack its archive, and set ZOOKEEPER_HOME to where that is")
+				"elsewhere, unpack its archive, and set ZOOKEEPER_HOME to that directory")
 		}
 	}
 	return program{java, strings.Join(debian, ":")}, nil

@@ -28,7 +28,7 @@ type Server struct {
 func Options(f *flag.FlagSet) *Server {
 	s := &Server{}
 	f.IntVar(&s.id, "id", 0, "this server: 1, 2, ...")
-	f.StringVar(&s.servers, "servers", "", "all servers, ID=HOST:PORT:PORT,...: the ports of peers, and of elections")
+	f.StringVar(&s.servers, "servers", "", "all servers, as ID=HOST:PEER_PORT:ELECTION_PORT,...")
 	f.StringVar(&s.client, "client", "", "where to listen for clients, host:port")
 	f.StringVar(&s.dir, "dir", "", "data directory")
 	return s
@@ -40,7 +40,7 @@ func (s *Server) check(more []string) error {
 		return fmt.Errorf("--client: %w", err)
 	}
 	if s.dir == "" {
-		return errors.New("--dir: it needs a data directory")
+		return errors.New("--dir: a data directory is required")
 	}
 	if !utf8.ValidString(s.dir) {
 		return fmt.Errorf("--dir: Java cannot open %q, which is not UTF-8", s.dir)
@@ -58,7 +58,7 @@ func (s *Server) check(more []string) error {
 	}
 	for _, line := range more {
 		if name, _, ok := strings.Cut(line, "="); !ok || name == "" || strings.ContainsAny(line, "\n\r") {
-			return fmt.Errorf("%q is not of the form NAME=VALUE, as lines of zoo.cfg are", line)
+			return fmt.Errorf("%q is not of the form NAME=VALUE, as in zoo.cfg", line)
 		}
 	}
 	return nil

@@ -122,7 +122,7 @@ type Target struct {
 func New(c Consistency, config []string) (*Target, error) {
 	c = cmp.Or(c, Linear)
 	if !slices.Contains(consistencies, c) {
-		return nil, fmt.Errorf("ZooKeeper has no consistency %q; known are %v", c, consistencies)
+		return nil, fmt.Errorf("ZooKeeper has no consistency %q; choose from %v", c, consistencies)
 	}
 	return &Target{Consistency: c, Config: config, leaders: map[uint64]string{}}, nil
 }
@@ -133,7 +133,7 @@ func (t *Target) Caveat() string {
 	case Sync:
 		return "ZooKeeper documents that a sync and a read are not linearizable together: a sync does not ask a quorum"
 	case Local:
-		return "ZooKeeper documents that servers answer reads from what they know, which may be old"
+		return "ZooKeeper documents that servers answer reads from local state, which may be stale"
 	}
 	return ""
 }

@@ -37,7 +37,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	}
 	require.NoError(t, flags.Parse([]string{"--consistency", "strong"}))
 	_, err = newTarget(harness.TargetConfig{})
-	require.ErrorContains(t, err, `no consistency "strong"; known are [linear sync local]`)
+	require.ErrorContains(t, err, `no consistency "strong"; choose from [linear sync local]`)
 	require.Error(t, made.(*Target).Fits(1))
 	require.NoError(t, made.(*Target).Fits(2))
 }

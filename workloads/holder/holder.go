@@ -56,7 +56,7 @@ const (
 // Check returns an error if there is no such recipe.
 func (r Recipe) Check() error {
 	if known := []Recipe{Own, Lease, ClientGo}; !slices.Contains(known, r) {
-		return fmt.Errorf("there is no recipe %q; known are %v", string(r), known)
+		return fmt.Errorf("there is no recipe %q; choose from %v", string(r), known)
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ const (
 var (
 	errHolds = errors.New("the process holds it already")
 	errIdle  = errors.New("the process does not hold it")
-	errLost  = errors.New("the process was told that it holds it no more")
+	errLost  = errors.New("the process learned that it lost the lock or leadership")
 )
 
 // Holder executes the calls of several logical processes, each with its own locker.

@@ -69,5 +69,5 @@ func (all Periods) Overlap(from, to time.Duration) bool {
 // EarlyExpiry is appended to the report of a lease that expired early during a handover. EtcdIssue follows it for etcd.
 const (
 	EarlyExpiry = "leadership had just changed, and a deposed leader can still renew or end leases"
-	EtcdIssue   = " (as in a known bug, what remains of etcd#15247)"
+	EtcdIssue   = " (as in a known bug: a remaining case of etcd#15247)"
 )

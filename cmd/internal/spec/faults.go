@@ -65,7 +65,7 @@ func (s *Spec) setSchedule(test *harness.Test) (err error) {
 func (s *Spec) whyInapplicable(l harness.Lane, layout harness.Layout) error {
 	if len(layout.Companions) == 0 {
 		if layout.Companions = []string{"c1"}; harness.CanAct(l.Nemesis, layout) {
-			return fmt.Errorf("--nemesis: %s aims at a client that holds a lock or leads, and workload %s has none; "+
+			return fmt.Errorf("--nemesis: %s selects a lock holder or an elected client, but workload %s has neither; "+
 				"use --workload lock or --workload election", l.Name, s.Workload)
 		}
 	}

@@ -74,7 +74,7 @@ func (r found) alive(lease string) string {
 	case err != nil:
 		return fmt.Sprintf("it may be alive: %v", err)
 	case r.place != here:
-		return fmt.Sprintf("it may be alive: it was started from %s, and this is %s", r.place, here)
+		return fmt.Sprintf("it may still be running: it was started from %s, and this machine is %s", r.place, here)
 	}
 	switch ended, err := leaseEnded(lease); {
 	case err != nil:

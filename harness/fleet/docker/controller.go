@@ -54,8 +54,8 @@ func (f *Fleet) joinNetwork(ctx context.Context, addr netip.Addr) error {
 		GwPriority: -1, // the container keeps its default route
 	})
 	if err != nil {
-		return fmt.Errorf("connect the container that sunder runs in to the run's network (with --network host it "+
-			"need not be): %w", err)
+		return fmt.Errorf("connect the container that sunder runs in to the run's network (not needed with --network host): "+
+			"%w", err)
 	}
 	return nil
 }

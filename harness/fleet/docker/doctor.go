@@ -76,7 +76,7 @@ func disk(root string) harness.Finding {
 		return harness.Finding{
 			What: "disk",
 			Lack: fmt.Sprintf("%.1f GB free in %s", float64(free)/1e9, root),
-			Cost: "images, and the nodes' data, may not fit: some GB should be free",
+			Cost: "images and node data may not fit; keep a few GB free",
 		}
 	}
 	return harness.Finding{What: "disk", Has: fmt.Sprintf("%.1f GB free in %s", float64(free)/1e9, root)}
@@ -85,7 +85,7 @@ func disk(root string) harness.Finding {
 // kernel checks what the engine's kernel can do, in a container of the newest image of sunder that exists.
 func kernel(ctx context.Context, engine *Engine) []harness.Finding {
 	failed := func(err error) []harness.Finding {
-		return []harness.Finding{failure(ctx, "containers", err, "no --fleet docker: this is how its pods are made")}
+		return []harness.Finding{failure(ctx, "containers", err, "no --fleet docker, whose pods are created in the same way")}
 	}
 	images, err := engine.Images(ctx)
 	if err != nil {
@@ -107,7 +107,7 @@ func kernel(ctx context.Context, engine *Engine) []harness.Finding {
 	if err := json.Unmarshal([]byte(said), &probed); err != nil {
 		return failed(fmt.Errorf("the probe said %.200q: %w", said, err))
 	}
-	all := []harness.Finding{{What: "containers", Has: "one like a pod's was made, run and removed"}}
+	all := []harness.Finding{{What: "containers", Has: "a test container was created, run and removed"}}
 	for _, c := range probed {
 		if !slices.Contains(Can(), c.Name) {
 			continue

@@ -161,7 +161,7 @@ func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetC
 	} else {
 		files, err := c.Target.Files()
 		if err != nil {
-			return "", fmt.Errorf("%w; or name an image that has it with --image", err)
+			return "", fmt.Errorf("%w; or pass --image with an image that contains it", err)
 		}
 		if base, err = engine.filesImage(ctx, files, c.Say); err != nil {
 			return "", err
@@ -204,11 +204,11 @@ func serverImage(
 	}
 	if err != nil {
 		if t.Recipe == nil {
-			return "", fmt.Errorf("no image of %s is here: %w", version, err)
+			return "", fmt.Errorf("there is no local image of %s: %w", version, err)
 		}
 		r := t.Source(version)
-		return "", fmt.Errorf("no image of %s %s is here, and the official one cannot be pulled (%w).\n"+
-			"Build one from source, once: sunder images build %s@%s", r.Name, r.Called(), err, r.Name, r.Called())
+		return "", fmt.Errorf("there is no local image of %s %s, and the official one cannot be pulled (%w).\nBuild one "+
+			"from source, once: sunder images build %s@%s", r.Name, r.Called(), err, r.Name, r.Called())
 	}
 	return official, nil
 }

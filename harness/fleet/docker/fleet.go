@@ -385,7 +385,7 @@ func (f *Fleet) awaitAgent(ctx context.Context, p *pod) error {
 		case <-tick.C:
 		}
 		if c, inspectErr := f.engine.client.ContainerInspect(ctx, p.id); inspectErr == nil && !c.State.Running {
-			return fmt.Errorf("the agent ended with code %d%s", c.State.ExitCode, f.lastWords(p.id))
+			return fmt.Errorf("the agent exited with code %d%s", c.State.ExitCode, f.lastWords(p.id))
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (f *Fleet) inspectPod(ctx context.Context, name string, p *pod) error {
 	case c.State.Paused:
 		return fmt.Errorf("the pod of %s, which owns its network, was paused", name)
 	case !c.State.Running:
-		return fmt.Errorf("the pod of %s, which owns its network, was ended with code %d%s",
+		return fmt.Errorf("the pod of %s, which owns its network, exited with code %d%s",
 			name, c.State.ExitCode, f.lastWords(p.id))
 	case p.began != "" && c.State.StartedAt != p.began:
 		return fmt.Errorf(

@@ -44,7 +44,7 @@ func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) 
 	if _, ok, err := e.HasImage(ctx, ref); ok || err != nil {
 		return ref, err
 	}
-	fmt.Fprintf(say, "making image %s of %s, with what they need\n", ref, strings.Join(files, ", "))
+	fmt.Fprintf(say, "making image %s of %s, with their dependencies\n", ref, strings.Join(files, ", "))
 	write := func(w io.Writer) error { return writeFiles(w, all) }
 	// The files have the same paths in the image, so PATH applies there too.
 	return ref, e.importLayer(

@@ -112,7 +112,7 @@ func (f *follower) run(ctx context.Context) {
 				// Copy the output between the end of the stream and the exit of the container.
 				err = f.copy(ctx)
 			} else if err == nil {
-				err = errors.New("the stream ended and the container did not")
+				err = errors.New("the output stream ended, but the container is still running")
 			}
 			if cerrdefs.IsNotFound(err) {
 				return // the container was removed

@@ -72,7 +72,7 @@ func (n *dockerNode) Start(ctx context.Context) error {
 		select {
 		case <-n.exited:
 		case <-ctx.Done():
-			return fmt.Errorf("the container was killed and does not end: %w", ctx.Err())
+			return fmt.Errorf("the container was killed but has not exited: %w", ctx.Err())
 		}
 	}
 	if n.running() {
@@ -145,7 +145,7 @@ func (n *dockerNode) Kill(ctx context.Context) error {
 	case <-n.exited:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("the container does not end: %w", ctx.Err())
+		return fmt.Errorf("the container has not exited: %w", ctx.Err())
 	}
 }
 
@@ -227,7 +227,7 @@ func (n *dockerNode) confirm(ctx context.Context, what string, is func(*containe
 func (n *dockerNode) Unplug(ctx context.Context) error {
 	f, p := n.fleet, n.pod
 	if !f.engine.direct() {
-		return fmt.Errorf("with forwarded ports, a node would come back at other ports: %w", harness.ErrUnsupported)
+		return fmt.Errorf("with forwarded ports, a node would reconnect at different ports: %w", harness.ErrUnsupported)
 	}
 	closed := map[netip.Addr]harness.Impairment{}
 	for _, other := range f.pods {

@@ -76,7 +76,7 @@ func (e *Engine) runInPod(ctx context.Context, image string, command ...string) 
 		return "", err
 	}
 	if code != 0 {
-		return "", fmt.Errorf("%s ended with code %d: %s", command, code, out.String())
+		return "", fmt.Errorf("%s exited with code %d: %s", command, code, out.String())
 	}
 	return out.String(), nil
 }

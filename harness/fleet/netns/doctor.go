@@ -16,7 +16,7 @@ import (
 // examine does what a run would do: it makes namespaces, a bridge, interfaces and packet rules, and sends a packet.
 func examine(ctx context.Context, e harness.Examination) []harness.Finding {
 	tried := harness.Finding{
-		What: "namespaces", Cost: "no --fleet netns: real servers without containers, as a plain user",
+		What: "namespaces", Cost: "no --fleet netns, which runs real servers without containers or root",
 	}
 	switch role, err := works(ctx); {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
@@ -45,7 +45,7 @@ func examine(ctx context.Context, e harness.Examination) []harness.Finding {
 		case err != nil:
 			found.Lack = err.Error()
 		case !there:
-			found.Lack = fmt.Sprintf("no program of %s is built yet", t.Version)
+			found.Lack = fmt.Sprintf("%s is not built yet", t.Version)
 		default:
 			found.Has = path
 		}

@@ -56,7 +56,7 @@ func Arrive() {
 	case roleTry, roleTryNoPID, roleRun, roleRunNoPID:
 		err = enclosed()
 	default:
-		err = fmt.Errorf("%s=%q: it is for sunder's own use", roleEnv, role)
+		err = fmt.Errorf("%s=%q: this variable is internal to sunder", roleEnv, role)
 	}
 	switch {
 	case err != nil:

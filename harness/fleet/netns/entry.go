@@ -176,11 +176,11 @@ func (o *options) find(
 		return program, recipe.Origin(), err
 	}
 	if program, err = exec.LookPath(filepath.Base(recipe.Path)); err == nil && recipe.Edition == "" {
-		fmt.Fprintf(c.Say, "%s is taken from PATH, whatever its version: there is no Go to build %s with\n", program,
+		fmt.Fprintf(c.Say, "%s is taken from PATH, whatever its version, because Go is not installed to build %s\n", program,
 			recipe.Version)
 		return program, fromPath, nil
 	}
-	return "", "", fmt.Errorf("no program of %s %s is here, and there is no Go to build it with (https://go.dev/dl); "+
-		"'sunder build %s@%s' on a machine like this one makes one, and --program names it",
+	return "", "", fmt.Errorf("%s %s is not installed, and building it needs Go (https://go.dev/dl); "+
+		"'sunder build %s@%s' on a similar machine builds a binary that you can pass with --program",
 		recipe.Name, recipe.Version, recipe.Name, recipe.Version)
 }

@@ -151,7 +151,7 @@ func advice(t trial) string {
 	case t.Step == stepMount && denied:
 		return "; in a container, start it with --security-opt systempaths=unconfined --security-opt apparmor=unconfined"
 	case t.No == syscall.EOPNOTSUPP, t.No == syscall.ENOENT, t.No == syscall.EPROTONOSUPPORT:
-		return "; a module of the kernel is missing: sudo modprobe -a bridge veth nf_tables"
+		return "; a kernel module is missing: sudo modprobe -a bridge veth nf_tables"
 	}
 	return ""
 }

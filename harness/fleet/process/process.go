@@ -138,7 +138,7 @@ func (p *Node) Kill(ctx context.Context) error {
 	case <-p.exited:
 		return awaitNone(ctx, strays, status.alive)
 	case <-ctx.Done():
-		return fmt.Errorf("the process does not end: %w", ctx.Err())
+		return fmt.Errorf("the process has not exited: %w", ctx.Err())
 	}
 }
 

@@ -49,9 +49,9 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 		return nil, fmt.Errorf("%s: %w", name, limited.broken)
 	case errors.Is(err, io.EOF):
 	case array:
-		return nil, errors.Join(fmt.Errorf("%s: there is more after the array of operations", name), err)
+		return nil, errors.Join(fmt.Errorf("%s: unexpected text after the array of operations", name), err)
 	default:
-		return nil, errors.Join(fmt.Errorf("%s: there is more after the operations", name), err)
+		return nil, errors.Join(fmt.Errorf("%s: unexpected text after the operations", name), err)
 	}
 	return build(ops, s.processes, name)
 }

@@ -129,7 +129,7 @@ func (o *operation) fromLine(s *scanner) (note string, err error) {
 	case kind == history.Fail || kind == history.Info:
 		return string(bytes.TrimSpace(append(o.value, s.buf[s.pos:]...))), nil
 	case len(rest) > 0:
-		return "", fmt.Errorf("there is more after the value: %.40q", rest)
+		return "", fmt.Errorf("unexpected text after the value: %.40q", rest)
 	}
 	return "", nil
 }

@@ -95,7 +95,7 @@ func (s *scanner) ends(end byte) (bool, error) {
 	}
 	s.pos++
 	if more, err := s.more(); err != nil || more {
-		return false, errors.Join(err, errors.New("there is more after the operations"))
+		return false, errors.Join(err, errors.New("unexpected text after the operations"))
 	}
 	return true, nil
 }

@@ -280,9 +280,9 @@ func (want Result) Differs(op Op, got Result) string {
 	case op.Txn != nil:
 		switch {
 		case got.Succeeded && !want.Succeeded:
-			return "it says that its comparisons held, and they did not"
+			return "it says that its comparisons held, but they did not"
 		case want.Succeeded && !got.Succeeded:
-			return "it says that its comparisons did not hold, and they did"
+			return "it says that its comparisons failed, but they held"
 		}
 		ops := op.Txn.branch(want.Succeeded)
 		if len(got.All) != len(ops) {
@@ -298,11 +298,11 @@ func (want Result) Differs(op Op, got Result) string {
 		}
 		return ""
 	case got.Count != want.Count:
-		return fmt.Sprintf("it counts %d keys, and there were %d", got.Count, want.Count)
+		return fmt.Sprintf("it counts %d keys, but there were %d", got.Count, want.Count)
 	case got.More && !want.More:
-		return "it says that there are more keys, and there were none"
+		return "it says that there are more keys, but there were none"
 	case want.More && !got.More:
-		return "it says that these are all keys, and there were more"
+		return "it says that these are all keys, but there were more"
 	case op.Range != nil && op.Range.Sort != "" && op.Range.Sort != ByKey:
 		return want.differsSorted(*op.Range, got)
 	}
@@ -311,7 +311,7 @@ func (want Result) Differs(op Op, got Result) string {
 		case i >= len(got.KVs):
 			return fmt.Sprintf("it lacks %s", want.KVs[i])
 		case i >= len(want.KVs):
-			return fmt.Sprintf("it has %s, which was not there", got.KVs[i])
+			return fmt.Sprintf("it has %s, which did not exist", got.KVs[i])
 		case !want.KVs[i].Is(got.KVs[i]):
 			return difference(got.KVs[i], want.KVs[i])
 		}
@@ -323,29 +323,29 @@ func (want Result) Differs(op Op, got Result) string {
 func difference(got, want KV) string {
 	switch {
 	case got.Key != want.Key:
-		return fmt.Sprintf("it has %s where %s was", got, want)
+		return fmt.Sprintf("it has %s instead of %s", got, want)
 	case got.Value != want.Value || got.Mod != want.Mod:
-		return fmt.Sprintf("it has %s, and the store held %s", got, want)
+		return fmt.Sprintf("it has %s, but the store held %s", got, want)
 	}
 	return fmt.Sprintf(
-		"it says of %s that it was created at revision %d, has version %d and lease %d, and these were %d, %d and %d",
+		"it reports %s with create revision %d, version %d and lease %d, instead of %d, %d and %d",
 		got.Key, got.Create, got.Version, got.Lease, want.Create, want.Version, want.Lease)
 }
 
 func (want Result) differsSorted(q Range, got Result) string {
 	if len(got.KVs) != len(want.KVs) {
-		return fmt.Sprintf("it has %d keys, and must have %d", len(got.KVs), len(want.KVs))
+		return fmt.Sprintf("it has %d keys instead of %d", len(got.KVs), len(want.KVs))
 	}
 	seen := map[string]bool{}
 	orderKnown := q.Sort != ByValue || !slices.ContainsFunc(want.whole, func(w KV) bool { return w.Value == UnknownValue })
 	for i, kv := range got.KVs {
 		j := slices.IndexFunc(want.whole, func(w KV) bool { return w.Key == kv.Key })
 		if j < 0 {
-			return fmt.Sprintf("it has %s, which was not there", kv)
+			return fmt.Sprintf("it has %s, which did not exist", kv)
 		}
 		held := want.whole[j]
 		if orderKnown && compareBy(q.Sort, held, want.whole[i]) != 0 {
-			return fmt.Sprintf("it has %s where %s was, by %s", kv, want.KVs[i], q.Sort)
+			return fmt.Sprintf("it has %s instead of %s, when sorted by %s", kv, want.KVs[i], q.Sort)
 		}
 		if q.KeysOnly {
 			held.Value = ""

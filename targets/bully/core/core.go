@@ -269,7 +269,7 @@ func (b *Bully) Request(r member.Request) member.Effects {
 
 // serveForwarded serves a request that another member forwarded.
 func (b *Bully) serveForwarded(from string, m message) member.Effects {
-	a := member.Answer{ID: m.Request.ID, Outcome: member.Refused, Why: "it does not lead any more"}
+	a := member.Answer{ID: m.Request.ID, Outcome: member.Refused, Why: "the node is no longer the leader"}
 	var e member.Effects
 	if b.phase == leads {
 		a, e = b.serve(*m.Request)

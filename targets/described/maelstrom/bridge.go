@@ -176,7 +176,7 @@ func (b *bridge) runProgram(ctx context.Context, say io.Writer) error {
 func (b *bridge) route(text []byte) {
 	m, head, err := parse(text)
 	if err != nil {
-		b.log.Error("a line that is no message", "err", err)
+		b.log.Error("invalid message", "err", err)
 		return
 	}
 	to := m.Dest

@@ -70,7 +70,7 @@ func (b *bridge) ask(ctx context.Context, client string, id int, asked body) (bo
 func (b *bridge) reply(c call, text json.RawMessage) {
 	var said body
 	if err := json.Unmarshal(text, &said); err != nil {
-		b.log.Error("an answer that cannot be read", "err", err, "answer", fmt.Sprintf("%.200q", text))
+		b.log.Error("invalid response", "err", err, "answer", fmt.Sprintf("%.200q", text))
 		return // the outcome stays unknown
 	}
 	b.mu.Lock()
@@ -170,7 +170,7 @@ func (b *bridge) serve(ctx context.Context, r kvserver.Request) kvserver.Respons
 	case read:
 		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Value))})
 	case r.Op == kvserver.Txn && len(said.Txn) == 0:
-		return kvserver.Error(http.StatusBadGateway, "the program answered a txn without one")
+		return kvserver.Error(http.StatusBadGateway, "the program answered a txn without the field txn")
 	case r.Op == kvserver.Txn:
 		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Txn))})
 	}

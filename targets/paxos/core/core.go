@@ -452,6 +452,6 @@ func (p *Paxos) propose(c command) {
 		p.proposeNext(c)
 		return
 	}
-	a := member.Answer{ID: c.What.ID, Outcome: member.Refused, Why: "it does not lead any more"}
+	a := member.Answer{ID: c.What.ID, Outcome: member.Refused, Why: "the node is no longer the leader"}
 	p.reply(c.From, message{Kind: result, Answer: &a, Boot: c.Boot})
 }

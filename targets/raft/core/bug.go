@@ -105,7 +105,7 @@ func ParseBugs(list string, known []Bug) (Bugs, error) {
 			continue
 		}
 		if !slices.Contains(known, Bug(name)) {
-			return nil, fmt.Errorf("unknown bug %q; known are %q", name, known)
+			return nil, fmt.Errorf("unknown bug %q; choose from %q", name, known)
 		}
 		bugs[Bug(name)] = true
 	}

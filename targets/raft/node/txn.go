@@ -41,7 +41,7 @@ func parseTxn(text string) ([]step, error) {
 		}
 		steps[i].key, steps[i].value = p[1], p[2]
 		if f := steps[i].f; f != stepRead && f != stepWrite && f != stepAppend {
-			return nil, fmt.Errorf("unknown step %q; known are %s, %s and %s", f, stepRead, stepWrite, stepAppend)
+			return nil, fmt.Errorf("unknown step %q; choose from %s, %s and %s", f, stepRead, stepWrite, stepAppend)
 		}
 	}
 	return steps, nil
