@@ -24,7 +24,7 @@ func TestCycles(t *testing.T) {
 		why   string
 	}{
 		{"one after the other", []call{first, txn(`[["r",1,null]]`, `[["r",1,[7]]]`, 2, 3)}, Valid, "2 transactions are strictly serializable"},
-		{"nothing read", []call{first}, Unknown, "none read another one's append"},
+		{"nothing read", []call{first}, Unknown, "read another transaction's append"},
 		{"no transactions", []call{wrote("k", 1, 0, 1)}, Unknown, ""},
 		{
 			"a stale read", []call{first, txn(`[["r",1,null]]`, `[["r",1,[7]]]`, 2, 3), txn(`[["r",1,null]]`, `[["r",1,[]]]`, 4, 5)},

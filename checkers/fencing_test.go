@@ -22,7 +22,7 @@ func TestFencing(t *testing.T) {
 	}{
 		"a stale write is refused": {
 			paused(false), Valid, "clients held 1 lock 2 times, each time with a higher token; the resource accepted 2 " +
-				"writes, none with an older token than one before; it refused 1 write of former holders",
+				"writes, none with an outdated token; it refused 1 write of former holders",
 		},
 		"a stale write is accepted": {
 			paused(true), Invalid, "the resource accepted a stale write: process 1 at c2 wrote to a with token 1 at 0.060 s, " +
@@ -31,7 +31,7 @@ func TestFencing(t *testing.T) {
 		"a client believes for long": {
 			locks(t).acquire(1, "a", 0, 10, 1).write(1, "a", 11, 12, 13, 1, true).lost(90, 91, 1, "a", 1).
 				acquire(2, "a", 5, 50, 2).release(2, "a", 80, 81), Valid,
-			"once a client still believed that it held a lock that another one had acquired, for up to 0.040 s, and the resource refused 0 writes",
+			"once a client still believed that it held a lock that another client had acquired (for up to 0.040 s); the resource refused 0 writes",
 		},
 		"nothing had to be refused": {
 			locks(t).acquire(1, "a", 0, 10, 1).write(1, "a", 11, 12, 13, 1, true).release(1, "a", 14, 15).

@@ -146,13 +146,13 @@ func TestLease(t *testing.T) {
 		{name: "a revoke that failed", want: "too early", calls: []leased{
 			grantOf(1, 10, 12, 100), revokeOf(1, 20, 25).as(history.Fail), readOf(0, 30, 31),
 		}},
-		{name: "refused, and there", want: "was set although that was refused at 0.012 s", calls: []leased{
+		{name: "refused, and there", want: "was set although the call was refused at 0.012 s", calls: []leased{
 			grantOf(1, 10, 12, 100).as(history.Fail), readOf(1, 20, 21),
 		}},
 		{name: "in doubt, and there late", calls: []leased{
 			grantOf(1, 10, 12, 100).as(history.Info), readOf(0, 20, 21), readOf(1, 30, 31), readOf(0, 200, 201),
 		}},
-		{name: "it stays", want: "did not run out: its lease of 0.100 s was kept alive last at 0.100 s, the cluster served from 0.150 s on", served: 150,
+		{name: "it stays", want: "did not expire: its lease of 0.100 s was last renewed at 0.100 s, the cluster served from 0.150 s on", served: 150,
 			calls: []leased{grantOf(1, 10, 12, 100), keepOf(1, 100, 105, 100), readOf(1, 5351, 5360)}},
 		{name: "it may stay for so long", served: 150, calls: []leased{grantOf(1, 10, 12, 100), keepOf(1, 100, 105, 100), readOf(1, 5349, 5400)}},
 		{name: "perhaps it was kept alive once more", served: 150, calls: []leased{
@@ -181,7 +181,7 @@ func TestLease(t *testing.T) {
 func TestVacuousLeaseHistories(t *testing.T) {
 	r := lease{}.Check(t.Context(), leaseHistory(t, 0, grantOf(1, 10, 12, 100), readOf(1, 20, 21)))
 	require.Equal(t, Unknown, r.Verdict)
-	require.Contains(t, r.Why, "no lease was seen to run out")
+	require.Contains(t, r.Why, "no lease expired")
 	r = lease{}.Check(t.Context(), leaseHistory(t, 0, grantOf(1, 10, 12, 100), readOf(0, 200, 201)))
 	require.Equal(t, Unknown, r.Verdict)
 	require.Contains(t, r.Why, "without a keep-alive")

@@ -125,7 +125,7 @@ func TestLinearRejectsUnsupportedOperations(t *testing.T) {
 		h := historyOf(t, call{f: "write", key: "k", ask: number, start: 0, end: 1, kind: history.OK})
 		r := check(t, "linear", h)
 		require.Equal(t, Unknown, r.Verdict)
-		require.Contains(t, r.Why, "has a number with an exponent beyond a million")
+		require.Contains(t, r.Why, "has a number with an exponent above a million")
 	}
 	r = check(t, "linear", historyOf(t, call{f: "write", key: "k", ask: "10e999999", start: 0, end: 1, kind: history.OK},
 		call{f: "read", key: "k", tell: "1e1000000", start: 2, end: 3, kind: history.OK}))
@@ -246,9 +246,9 @@ func TestLinearEngines(t *testing.T) {
 // A history that proves nothing is unknown, not valid.
 func TestLinearVacuousHistoryIsUnknown(t *testing.T) {
 	for why, calls := range map[string][]call{
-		"nothing was written, so that 2 operations proved nothing":      {read("k", "null", 0, 1), read("k", "null", 2, 3)},
-		"no value that was written was ever read back":                  {wrote("k", 1, 0, 1), wrote("k", 2, 2, 3)},
-		"no value that was written was ever read back, so that 2 opera": {wrote("k", 1, 0, 1), read("j", "null", 2, 3)},
+		"nothing was written, so 2 operations proved nothing":      {read("k", "null", 0, 1), read("k", "null", 2, 3)},
+		"no value that was written was ever read back":             {wrote("k", 1, 0, 1), wrote("k", 2, 2, 3)},
+		"no value that was written was ever read back, so 2 opera": {wrote("k", 1, 0, 1), read("j", "null", 2, 3)},
 	} {
 		r := check(t, "linear", historyOf(t, calls...))
 		require.Equal(t, Unknown, r.Verdict)
@@ -265,7 +265,7 @@ func TestEngineBugsAreDetected(t *testing.T) {
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2}))
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2, 3}))
 	for why, order := range map[string][]uint32{
-		"operation 2 is illegal": {1, 2, 0}, "has no place": {0, 1}, "had ended when one before it began": {1, 0, 2}, "comes twice": {0, 1, 1, 2},
+		"operation 2 is illegal": {1, 2, 0}, "has no place": {0, 1}, "ended before an earlier one in the order began": {1, 0, 2}, "comes twice": {0, 1, 1, 2},
 	} {
 		if why == "operation 2 is illegal" {
 			order = []uint32{0, 2, 1}
@@ -274,7 +274,7 @@ func TestEngineBugsAreDetected(t *testing.T) {
 	}
 	k := *keys[0]
 	k.ops = k.ops[:2] // drop the read
-	require.ErrorContains(t, w.replays(&k, []uint32{0, 1}), "3 operations were recorded, and 2 were looked at")
+	require.ErrorContains(t, w.replays(&k, []uint32{0, 1}), "3 operations were recorded, but 2 were checked")
 
 	require.Equal(t, porcupine.Ok, w.judge(t.Context(), register.Proof{Ops: keys[0].ops}))
 	stale := historyOf(t, wrote("k", 1, 0, 1), wrote("k", 2, 2, 3), read("k", "1", 4, 5))
@@ -351,7 +351,7 @@ func TestLinearOnlyIndeterminateCalls(t *testing.T) {
 
 // A timeline read from a file may be empty.
 func TestEmptyTimeline(t *testing.T) {
-	require.Equal(t, "key k: nothing is left of its 3 operations\n", Timeline{Key: "k", Whole: 3}.Text())
+	require.Equal(t, "key k: the counterexample has none of its 3 operations\n", Timeline{Key: "k", Whole: 3}.Text())
 }
 
 func BenchmarkLinear(b *testing.B) {

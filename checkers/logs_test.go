@@ -28,7 +28,7 @@ func TestLogs(t *testing.T) {
 	alarm(h, 5)
 	r = check(t, "log", h)
 	require.Equal(t, Unknown, r.Verdict, "no promise is broken by a cluster that was never up")
-	require.Contains(t, r.Why, "while it was launched")
+	require.Contains(t, r.Why, "during launch")
 
 	h = &history.History{}
 	during(t, h, "disk-error", history.Takes{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() { alarm(h, 5) })

@@ -32,7 +32,7 @@ func TestRevisions(t *testing.T) {
 	require.Equal(t, "n1 answered from revision 2 at 0.007 s (read key a), and n1 had answered from revision 3 by 0.005 s", stale.Why)
 	require.Len(t, stale.Ops, 2)
 	wrong := check(t, "kv", historyOf(t, at(put("1", 0, 1), 2), at(look("7", 2, 6, 7), 2)))
-	require.Contains(t, wrong.Why, "it has a = 7 (revision 2), and the store held a = 1 (revision 2)")
+	require.Contains(t, wrong.Why, "it has a = 7 (revision 2), but the store held a = 1 (revision 2)")
 	require.Equal(t, Unknown, check(t, "kv", historyOf(t, at(put("1", 0, 1), 2))).Verdict, "no change was observed")
 	require.Equal(t, Unknown, check(t, "kv", historyOf(t, wrote("a", 1, 0, 1))).Verdict)
 }
@@ -50,7 +50,7 @@ func TestEarlyProgressDoesNotStopTheRun(t *testing.T) {
 	note(t, h, 7, history.Controller, history.FPhase, "", history.PhaseEnd)
 	r := check(t, "watch", h)
 	require.Equal(t, Invalid, r.Verdict)
-	require.Contains(t, r.Why, "a watch of key a at n1, from revision 9 on, was told to be up to date at revision 2")
+	require.Contains(t, r.Why, "a watch of key a at n1, from revision 9 on, got a progress notification for revision 2")
 }
 
 // A cached replay is not reused for another history, or for the same one after it has grown.

@@ -178,15 +178,15 @@ func TestProgress(t *testing.T) {
 	for want, spoil := range map[string]func(*run){
 		"the cluster never served": func(r *run) { r.loads = false },
 		"no fault was injected":    func(r *run) { r.faults = nil },
-		"1 of 3 faults were not confirmed to act: kill at 1.000 s (it would not die)": func(r *run) { r.faults[0].confirmed, r.faults[0].err = false, "it would not die" },
-		"no disk-error fault did more than end nodes: no disk failed": func(r *run) {
+		"1 of 3 faults had no confirmed effect: kill at 1.000 s (it would not die)": func(r *run) { r.faults[0].confirmed, r.faults[0].err = false, "it would not die" },
+		"no disk-error fault had an effect beyond killing nodes: no disk failed": func(r *run) {
 			r.test.Nemesis = "deep+kill"
 			r.faults[0].f, r.faults[0].lesser, r.faults[1].f, r.faults[1].lesser = "disk-error:sync", "no disk failed", "disk-error", "no disk failed"
 		},
-		"a fault was never healed":                                           func(r *run) { r.faults[2].unhealed = true },
-		"the run was cut short":                                              func(r *run) { r.ends = false },
-		"did not recover after the last heal":                                func(r *run) { r.recovers, r.why = false, "n2 knows no leader" },
-		"n2 ended by itself at 6.000 s: its last log line is panic: oh dear": func(r *run) { r.exit = "n2" },
+		"a fault was never healed":            func(r *run) { r.faults[2].unhealed = true },
+		"the run was cut short":               func(r *run) { r.ends = false },
+		"did not recover after the last heal": func(r *run) { r.recovers, r.why = false, "n2 knows no leader" },
+		"n2 exited unexpectedly at 6.000 s: its last log line is panic: oh dear": func(r *run) { r.exit = "n2" },
 		"only 194 operations succeeded in the 7.0 s in which a quorum could be reached: 27.7 a second, and 50 are wanted (--min-rate)": func(r *run) {
 			r.perSecond, r.duringReads = 20, 28
 		},
@@ -194,13 +194,13 @@ func TestProgress(t *testing.T) {
 		"only 12 operations succeeded between the first fault and the last heal in the 1.0 s in which a quorum could be reached: 12 a second, and 40 are wanted": func(r *run) {
 			r.faults, r.perSecond, r.test.MinRate, r.quiet = r.faults[:1], 400, 200, true
 		},
-		"only 6 operations succeeded before":  func(r *run) { r.perSecond, r.duringReads, r.test.MinRate = 6, 60, 1 },
-		"no operation succeeded after":        func(r *run) { r.silent = time.Second },
-		"nothing was read at the end":         func(r *run) { r.last, r.lastReads = nil, nil },
-		"nothing was read at the end, so":     func(r *run) { r.last = &history.Last{Calls: []history.LastCall{}} },
-		"does not say which nodes there were": func(r *run) { r.test.Nodes = nil },
-		"read of key k was not tried at n3":   func(r *run) { r.lastReads = map[string][]string{"n1": {"k"}, "n2": {"k"}} },
-		"read of key j was not tried at n1":   func(r *run) { r.last.Calls = append(r.last.Calls, history.LastCall{F: "read", Key: "j"}) },
+		"only 6 operations succeeded before": func(r *run) { r.perSecond, r.duringReads, r.test.MinRate = 6, 60, 1 },
+		"no operation succeeded after":       func(r *run) { r.silent = time.Second },
+		"nothing was read at the end":        func(r *run) { r.last, r.lastReads = nil, nil },
+		"nothing was read at the end, so":    func(r *run) { r.last = &history.Last{Calls: []history.LastCall{}} },
+		"does not list its nodes":            func(r *run) { r.test.Nodes = nil },
+		"read of key k was not tried at n3":  func(r *run) { r.lastReads = map[string][]string{"n1": {"k"}, "n2": {"k"}} },
+		"read of key j was not tried at n1":  func(r *run) { r.last.Calls = append(r.last.Calls, history.LastCall{F: "read", Key: "j"}) },
 		"read of key k succeeded only once at n3, and not 2 times": func(r *run) { // like transactions, which have no keys
 			r.last.Calls = append(r.last.Calls, r.last.Calls[0])
 			r.lastReads = map[string][]string{"n1": {"k", "k"}, "n2": {"k", "k"}, "n3": {"k"}}
@@ -265,9 +265,9 @@ func TestIneffectiveFaults(t *testing.T) {
 	require.Equal(t, Valid, result.Verdict, result.Why)
 	require.Contains(t, result.Why, "4 faults, of which 1 did nothing and are left out")
 	r.faults[3].nothing = false
-	require.Contains(t, check(t, "progress", r.history(t)).Why, "1 of 4 faults were not confirmed to act")
+	require.Contains(t, check(t, "progress", r.history(t)).Why, "1 of 4 faults had no confirmed effect")
 	r.faults[3].nothing, r.faults[2].nothing, r.faults[2].confirmed = true, true, false
-	require.Contains(t, check(t, "progress", r.history(t)).Why, "2 of 4 faults were not confirmed to act")
+	require.Contains(t, check(t, "progress", r.history(t)).Why, "2 of 4 faults had no confirmed effect")
 }
 
 // A healed cluster must serve within the timeout, unless the machine was starved.
@@ -283,31 +283,31 @@ func TestRecovery(t *testing.T) {
 
 	calm := aRun()
 	calm.test.Nemesis, calm.faults = "none", nil
-	require.Contains(t, check(t, "recovery", calm.history(t)).Why, "nothing was broken, and the first call succeeded after 0.000 s")
+	require.Contains(t, check(t, "recovery", calm.history(t)).Why, "no fault was injected, and the first call succeeded after 0.000 s")
 
 	starved := history.Machine{Idle: 0, Ours: 0.4, Others: 0.6}
 	for want, c := range map[string]struct {
 		spoil   func(*run)
 		verdict Verdict
 	}{
-		"the cluster does not serve: for 40.000 s after the last heal (6.000 s), with the network whole and all members up, no call succeeded; 30s is the bound": {
+		"the cluster does not serve: for 40.000 s after the last heal (6.000 s), with no partition and all members up, no call succeeded (--recover-timeout is 30s)": {
 			func(r *run) { r.silent, r.recovers = 40*time.Second, false }, Invalid},
 		"the cluster was slow to serve: the first call succeeded 40.000 s after the last heal": {
 			func(r *run) { r.silent = 40 * time.Second }, Invalid},
-		"5s is the bound": {func(r *run) { r.silent, r.test.RecoverWithin = 6*time.Second, 5*time.Second }, Invalid},
-		"the cluster does not recover: 31.000 s after the last heal (6.000 s), with the network whole and all members up, n2 knows no leader": {
+		"--recover-timeout is 5s": {func(r *run) { r.silent, r.test.RecoverWithin = 6*time.Second, 5*time.Second }, Invalid},
+		"the cluster does not recover: 31.000 s after the last heal (6.000 s), with no partition and all members up, n2 knows no leader": {
 			func(r *run) { r.recovers, r.why = false, "n2 knows no leader" }, Invalid},
 		"but the machine was starved: others used 60 % of its processors, and 0 % was idle": {
 			func(r *run) { r.recovers, r.why, r.machine = false, "n2 knows no leader", starved }, Unknown},
 		"slow to recover: its members agreed on a leader 51.000 s after the last heal": {func(r *run) { r.slow = 50 * time.Second }, Invalid},
-		"the cluster takes no changes: for 40.000 s after the last heal (6.000 s), with the network whole and all members up, calls that only read succeeded, and none of 40 calls that change something; 30s is the bound": {
+		"the cluster accepts no writes: for 40.000 s after the last heal (6.000 s), with no partition and all members up, reads succeeded but none of 40 writes did (--recover-timeout is 30s)": {
 			func(r *run) { r.stuck = 40 }, Invalid},
-		"of 20 calls that change something, none did": {func(r *run) { r.stuck = 20 }, Unknown},
-		"went on as if it had":                        {func(r *run) { r.unserved = true }, Unknown},
-		"sooner than the cluster had to recover":      {func(r *run) { r.recovers, r.test.RecoverWithin = false, time.Minute }, Unknown},
-		"was never healed":                            {func(r *run) { r.faults[1].unhealed = true }, Unknown},
-		"not all members were up":                     {func(r *run) { r.exit = "n1" }, Unknown},
-		"nothing to recover":                          {func(r *run) { r.loads = false }, Unknown},
+		"reads succeeded but none of 20 writes did": {func(r *run) { r.stuck = 20 }, Unknown},
+		"but the run continued":                     {func(r *run) { r.unserved = true }, Unknown},
+		"before the recovery timeout":               {func(r *run) { r.recovers, r.test.RecoverWithin = false, time.Minute }, Unknown},
+		"was never healed":                          {func(r *run) { r.faults[1].unhealed = true }, Unknown},
+		"not all members were up":                   {func(r *run) { r.exit = "n1" }, Unknown},
+		"nothing to recover":                        {func(r *run) { r.loads = false }, Unknown},
 	} {
 		spoilt := aRun()
 		c.spoil(&spoilt)
@@ -421,8 +421,8 @@ func TestLocksThatAreNeverFree(t *testing.T) {
 		got := check(t, "recovery", h)
 		require.Equal(t, c.want, got.Verdict, "%+v: %s", c, got.Why)
 		if c.want == Invalid {
-			require.Contains(t, got.Why, "lock-1 is never free again: all clients had given up what they held by")
-			require.Contains(t, got.Why, "none of 6 attempts to take it succeeded in the 42.0")
+			require.Contains(t, got.Why, "lock-1 could not be acquired again: all clients had released it by")
+			require.Contains(t, got.Why, "none of 6 attempts to acquire it succeeded in the next 42.0")
 			require.Equal(t, "at the end, acquire of key lock-1 never succeeded at c1", check(t, "progress", h).Why)
 		}
 	}

@@ -12,11 +12,11 @@ import (
 func TestLeaseAnswersContradict(t *testing.T) {
 	grant := grantOf(1, 10, 12, 100)
 	for want, calls := range map[string][]leased{
-		"was reported gone before its lease had run out": {grant, revokeOf(1, 20, 22).as(history.Fail)},
+		"was reported gone before its lease had expired": {grant, revokeOf(1, 20, 22).as(history.Fail)},
 		"was reported gone while it existed":             {grant, keepOf(1, 120, 122, 0).as(history.Fail), readOf(1, 130, 132)},
 		"outlived its lease, which was revoked":          {grant, revokeOf(1, 20, 22), keepOf(1, 30, 32, 100)},
 		"was held by two leases at once":                 {grant, grantOf(2, 20, 22, 100)},
-		"when no lease can have held the key":            {grant, readOf(0, 120, 122), grantOf(2, 130, 132, 100).as(history.Fail)},
+		"but no lease can have held the key":             {grant, readOf(0, 120, 122), grantOf(2, 130, 132, 100).as(history.Fail)},
 		"and yet the keepalive of 0.020 s succeeded":     {grant.as(history.Fail), keepOf(1, 20, 22, 100)},
 		"and the revoke of 0.130 s found its lease":      {grant, readOf(0, 120, 122), revokeOf(1, 130, 132)},
 	} {

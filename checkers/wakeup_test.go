@@ -29,10 +29,10 @@ func TestWakeup(t *testing.T) {
 		why   string
 	}{
 		{"nobody waits", []call{wrote(2, 1000)}, Unknown, "no waiting client"},
-		{"told", []call{wait(1, 0, 1020, true), wrote(2, 1000)}, Valid, "clients were told of 1 change"},
+		{"told", []call{wait(1, 0, 1020, true), wrote(2, 1000)}, Valid, "clients were notified of 1 change"},
 		{
 			"not told", []call{wait(1, 0, 3010, false), wrote(2, 1000)}, Invalid,
-			"n1 did not tell process 0 of a change of key k, which was there at 1.000 s, while it waited for 2.000 s more",
+			"n1 did not wake process 0: the change of key k was visible at 1.000 s, and the wait lasted another 2.000 s",
 		},
 		{"not told of the first", []call{wait(1, 0, 3010, false), wrote(2, 1000), wrote(3, 2900)}, Invalid, "there at 1.000 s"},
 		{"not told of an old one", []call{wait(1, 1500, 4510, false), wrote(2, 1000)}, Invalid, "waited for 3.000 s more"},

@@ -57,7 +57,7 @@ func TestManualFaults(t *testing.T) {
 			require.NoError(t, err)
 			require.Len(t, v.Standing, 2, "one was to be healed by itself")
 			_, err = h.Heal(killed.ID, asked.ID)
-			require.EqualError(t, err, "there is no fault 1 in force")
+			require.EqualError(t, err, "fault 1 is not active")
 			v, err = h.View()
 			require.NoError(t, err)
 			require.Len(t, v.Standing, 1)
@@ -78,7 +78,7 @@ func TestManualFaults(t *testing.T) {
 		}
 		end, ok := h.Notes().Phase(history.PhaseHeal)
 		require.True(t, ok)
-		require.Less(t, end.From, 15*time.Second, "the load ended before its time")
+		require.Less(t, end.From, 15*time.Second, "the load ended before the fault was due")
 		s, err := harness.ScheduleOf(h)
 		require.NoError(t, err)
 		require.Len(t, s.Faults, 4)

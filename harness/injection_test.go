@@ -43,7 +43,7 @@ func TestActionsWithoutEffect(t *testing.T) {
 			require.True(t, f.Nothing)
 			require.False(t, f.Confirmed)
 		}
-		require.Contains(t, results["progress"].Why, "were not confirmed to act: pause at")
+		require.Contains(t, results["progress"].Why, "had no confirmed effect: pause at")
 		require.Contains(t, results["progress"].Why, "unable to freeze")
 	})
 }

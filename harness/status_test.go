@@ -39,7 +39,7 @@ func TestFailFast(t *testing.T) {
 			}
 			if took := time.Since(start); fast {
 				require.Less(t, took, test.TimeLimit/2)
-				require.Contains(t, results["progress"].Why, "the run ended at its first violation")
+				require.Contains(t, results["progress"].Why, "ended the run at its first violation")
 			} else {
 				require.Greater(t, took, test.TimeLimit)
 			}

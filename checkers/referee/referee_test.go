@@ -29,16 +29,16 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, replay(0, 1, 2, 5, 4, 3), "a doubt may come last")
 	for want, order := range map[string][]uint32{
 		"operation 1 is illegal": {1, 0, 2, 4, 5}, "operation 5 is illegal": {0, 1, 2, 3, 4, 5}, "comes twice": {0, 0, 1, 2, 4, 5},
-		"is not one of 6": {0, 1, 2, 4, 6}, "operation 5 has no place": {0, 1, 2, 4}, "had ended when one before it began": {0, 4, 1, 2, 5},
+		"is not one of 6": {0, 1, 2, 4, 6}, "operation 5 has no place": {0, 1, 2, 4}, "ended before an earlier one in the order began": {0, 4, 1, 2, 5},
 	} {
-		if want == "had ended when one before it began" {
+		if want == "ended before an earlier one in the order began" {
 			steps[4] = step(21, 30, Read, 1, 0)
 		}
 		require.ErrorContains(t, replay(order...), want)
 		steps[4] = step(21, 30, Differ, 1, 0)
 	}
 	steps[1].Return = 4 // returns before its invocation, so it cannot follow any step
-	require.ErrorContains(t, replay(0, 1, 2, 4, 5), "had ended when one before it began")
+	require.ErrorContains(t, replay(0, 1, 2, 4, 5), "ended before an earlier one in the order began")
 }
 
 // Each write increases the version, and a read returns the version of the write that it saw.

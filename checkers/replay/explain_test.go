@@ -82,7 +82,7 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 		{name: "a revoke goes through the log", calls: leased(refusal(revoke, history.NoLease, 3*s)), run: election, why: "early"},
 		{name: "not found, and its key stays", calls: leased(refusal(attach, history.NoLease, 8*s), put("b", "1", 3, 9*s)),
 			why: "lease 1 still existed"},
-		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, why: "calls cannot have made"},
+		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, why: "calls cannot have reached"},
 		{name: "no key", calls: written(refusal(keep, history.NoKey, 2*s)), why: "key a existed from revision 2"},
 		{name: "no key after a change that no answer shows", calls: written(
 			indeterminate(mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "a"}}}, s), refusal(keep, history.NoKey, 2*s))},

@@ -468,18 +468,18 @@ func TestSmallHistories(t *testing.T) {
 		{name: "a comparison with one of 16 values", calls: amidDoubts(16)},
 		{name: "a revision to come", calls: []Call{put("a", "1", 2, s), later(3, 2*s)}},
 		{name: "a revision that was there is said to come", calls: []Call{put("a", "1", 2, s), later(2, 2*s)},
-			why: "n2 said at 2.001 s that revision 2 was still to come"},
+			why: "n2 said at 2.001 s that revision 2 was in the future"},
 		{name: "... while it was made", calls: []Call{put("a", "1", 2, s), later(2, s)}},
 		{name: "a transaction that asks nobody", calls: []Call{put("a", "1", 2, 0), put("a", "2", 3, s), asked()}},
 		{name: "a transaction that reads", calls: []Call{put("a", "1", 2, 0), put("a", "2", 3, s),
 			asked(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}}})}, why: "n2 answered from revision 2"},
 		{name: "a lease that runs out in time", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s)}},
 		{name: "a lease that runs out too soon", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)},
-			why: "nothing can have made revision 3"},
+			why: "nothing explains revision 3"},
 		{name: "... by a clock that is fast", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)}, faults: bent},
 		{name: "a lease that is granted again", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s), grant(3, 7*s)}},
 		{name: "a lease that ran out, and its key is there", calls: []Call{grant(1, 0), leased, grant(2, 7*s), held},
-			why: "granted a new lease 1 by 7.001 s, and a key that was under it before is still there"},
+			why: "granted a new lease 1 by 7.001 s, but a key that was attached to it still exists"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := replay(t.Context(), c.calls, conditions{faults: c.faults})

@@ -218,7 +218,7 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	case at < w.last:
 		return w.as(eventsGoBack).broke(Ordered, Change{}, "received revision %d after revision %d", at, w.last)
 	case at == w.last && !w.open && w.seen[events[0].Key]:
-		return w.as(eventsGoBack).broke(Unique, Change{}, "was sent twice that %s", events[0])
+		return w.as(eventsGoBack).broke(Unique, Change{}, "received the event \"%s\" twice", events[0])
 	case at == w.last && !w.open:
 		return w.broke(Atomic, Change{}, "received the events of revision %d in two messages", at)
 	case at < w.next && w.last == 0 && at < w.call.Op.Watch.From:
@@ -242,7 +242,7 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	w.sent = append(w.sent, events...)
 	for _, e := range events {
 		if w.seen[e.Key] {
-			return w.broke(Unique, Change{}, "was sent twice that %s", e)
+			return w.broke(Unique, Change{}, "received the event \"%s\" twice", e)
 		}
 		w.seen[e.Key] = true
 		if !wants(w.call.Op.Watch, e) {

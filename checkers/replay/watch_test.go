@@ -277,7 +277,7 @@ func TestSilentWatch(t *testing.T) {
 			require.Nil(t, found, "%+v", found)
 			require.Equal(t, c.silent, r.Silent != nil)
 			if c.silent {
-				require.Contains(t, r.Silent.Why, "was not sent that a = 2 (revision 3); n1 had shown that to others by 2.001 s")
+				require.Contains(t, r.Silent.Why, `did not receive the event "a = 2 (revision 3)"; n1 had shown it to others by 2.001 s`)
 			}
 		})
 	}

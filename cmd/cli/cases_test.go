@@ -23,7 +23,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		says []string
 	}{
 		"nil-read.edn":                {code: child.Valid, says: []string{"a read of nil was ignored, as in Knossos's register"}},
-		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "No operation wrote 0: if it is the initial value, say so (--initial 0)."}},
+		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "No operation wrote 0: if it is the initial value, pass --initial 0."}},
 		"initial-zero.edn given 0":    {args: []string{"--initial", "0"}, code: child.Valid},
 		"initial-zero.edn given 0.0":  {args: []string{"--initial", "0.0"}, code: child.Valid},
 		"initial-zero.edn given 1":    {args: []string{"--initial", "1"}, code: child.Invalid},
@@ -41,7 +41,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		"two micro-operations": {text: `{:process 0 :type :invoke :f :write :value [[:w 9 1] [:w 8 1]]} {:process 0 :type :ok :f :write :value [[:w 9 1] [:w 8 1]]}`,
 			code: child.Unknown, says: []string{"of 1 transaction, none read"}},
 		"a transaction": {text: `{:process 0 :type :invoke :f :txn :value [[:append 9 1]]} {:process 0 :type :ok :f :txn :value [[:append 9 1]]}`,
-			code: child.Unknown, says: []string{"none read another one's append"}},
+			code: child.Unknown, says: []string{"read another transaction's append"}},
 		"a nil of a key": {text: keyed + `{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" nil]}
 			{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" 1]}`, code: child.Valid},
 		"processes with names": {text: `{:process "c-1" :type :invoke :f :write :value 1} {:process :c2 :type :invoke :f :read :value nil} {:process :nemesis :type :info :f :start}

@@ -42,7 +42,7 @@ func TestAPausedHolder(t *testing.T) {
 	t.Run("with fencing", func(t *testing.T) {
 		t.Parallel()
 		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock, "pause holder", "pause holder")...)
-		require.Contains(t, stdout, "none with an older token than one before")
+		require.Contains(t, stdout, "none with an outdated token")
 	})
 	t.Run("an expected violation is missing", func(t *testing.T) {
 		t.Parallel()
@@ -67,8 +67,8 @@ func TestElections(t *testing.T) {
 
 func TestLocksAreRefusedWithAReason(t *testing.T) {
 	for want, args := range map[string][]string{
-		"pause@holder aims at a client that holds a lock or leads":         {"--nemesis", "pause@holder"},
-		`there is no recipe "magic"; choose from [own lease client-go]`:      {"--workload", "lock", "--recipe", "magic"},
+		"pause@holder selects a lock holder or an elected client":          {"--nemesis", "pause@holder"},
+		`there is no recipe "magic"; choose from [own lease client-go]`:    {"--workload", "lock", "--recipe", "magic"},
 		`--expect: an expectation must be valid, invalid, invalid:CHECKER`: {"--expect", "green"},
 		`--expect: unknown checker "mutx"`:                                 {"--expect", "invalid:mutx"},
 		"--fencing is an option of workload election and workload lock":    {"--fencing"},

@@ -61,7 +61,7 @@ func TestMergeLosesNothing(t *testing.T) {
 
 	code, _, stderr = typed(t, "merge", filepath.Join(t.TempDir(), "x"), leave(t, 1, 2, reports.Passed), leave(t, 3, 3, reports.Passed))
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, stderr, "in 2 and in 3 parts: their runs overlap")
+	require.Contains(t, stderr, "into 2 and 3 parts, so their runs overlap")
 
 	// A file that cannot be copied, such as a pipe, does not affect the verdict.
 	odd := leave(t, 0, 0, reports.Failed)

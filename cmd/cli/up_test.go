@@ -85,7 +85,7 @@ func TestAClusterInTheBackground(t *testing.T) {
 	require.FileExists(t, lastLine(said))
 	code, said = ran(t, "", "do", "--run", dir, "status")
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, "no cluster is up there")
+	require.Contains(t, said, "no cluster is running in that directory")
 
 	code, said = ran(t, "", "up", "-d", "-o", out, "--target", "nothing")
 	require.Equal(t, child.Usage, code)

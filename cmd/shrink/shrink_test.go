@@ -33,7 +33,7 @@ func TestShrinkIgnoresRunsWithoutVerdict(t *testing.T) {
 	s := Shrinker{Tries: 3, Need: 2, Out: t.TempDir(), Program: broken, Say: t.Logf}
 	flags := map[string]string{"nemesis": "none", "time-limit": "2s", "nodes": "3", "clients": "2", "keys": "1"}
 	_, err := s.Shrink(t.Context(), flags, 0)
-	require.ErrorContains(t, err, "no run came to a verdict, so that nothing is known: exit code 255: no engine")
+	require.ErrorContains(t, err, "no run reached a verdict: exit code 255: no engine")
 	got, err := s.try(t.Context(), flags)
 	require.NoError(t, err)
 	require.Equal(t, "0 of 2 tries (2 came to no verdict)", got.String(), "the third could not have made two of them invalid")

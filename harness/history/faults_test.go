@@ -21,7 +21,7 @@ func TestEvidenceOfFaults(t *testing.T) {
 	require.True(t, h.Notes().Faults[0].Confirmed)
 	require.NoError(t, h.Append(Event{At: h.End(), Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
 	require.False(t, h.Notes().Faults[0].Confirmed)
-	require.Contains(t, h.Notes().Faults[0].Err, "it was in force for 0s only")
+	require.Contains(t, h.Notes().Faults[0].Err, "it was active for only 0s")
 }
 
 // A fault must be in force for at least minHeld.
@@ -30,7 +30,7 @@ func TestFaultsMustLast(t *testing.T) {
 		`-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)
 	require.NoError(t, h.Append(Event{At: h.End() + minHeld - 1, Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
 	require.False(t, h.Notes().Faults[0].Confirmed)
-	require.Contains(t, h.Notes().Faults[0].Err, "it was in force for 999.999µs only")
+	require.Contains(t, h.Notes().Faults[0].Err, "it was active for only 999.999µs")
 }
 
 // A cut acts before its effect is observed, whereas a process may keep running until the fault is in force.

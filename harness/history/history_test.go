@@ -80,7 +80,7 @@ func TestReadRefuses(t *testing.T) {
 		"bad value":          {`{"at":1,"process":0,"kind":"invoke","f":"x","value":{]}}` + "\n" + ok, `field "value"`},
 		"value with a zero":  {`{"at":1,"process":0,"kind":"invoke","f":"x","value":012}` + "\n" + ok, `"012" is not JSON`},
 		"bad string":         {`{"at":1,"process":0,"kind":"invoke","f":"\q"}` + "\n" + ok, `field "f"`},
-		"trailing":           {`{"at":1,"process":0,"kind":"invoke","f":"x"} x` + "\n" + ok, `more after the closing brace`},
+		"trailing":           {`{"at":1,"process":0,"kind":"invoke","f":"x"} x` + "\n" + ok, `unexpected text after the closing brace`},
 		"empty line":         {ok + "\n" + ok, "h.jsonl:2: not a history event: the line is empty"},
 		"gap in the index":   {ok + `{"index":2,"at":6,"process":0,"kind":"ok","f":"read"}` + "\n", "h.jsonl:2: not a history event: got index 2 instead of 1"},
 		"time backwards":     {ok + `{"at":4,"process":0,"kind":"ok","f":"read"}` + "\n", "h.jsonl:2: time runs backwards"},

@@ -13,7 +13,7 @@ func TestStrictly(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		``: "there is no value", `null`: "null is not allowed", `[]`: "cannot unmarshal", `{"a":1`: "unexpected EOF",
-		`{"a":1}{"b":"x"}`: "there is more after it", `{"A":1}`: `field "A" is unknown`, `{"a":1,"a":2}`: `field "a" is unknown, or appears twice`,
+		`{"a":1}{"b":"x"}`: "unexpected text after the value", `{"A":1}`: `field "A" is unknown`, `{"a":1,"a":2}`: `field "a" is unknown, or appears twice`,
 		`{"a":1,"c":2}`: `unknown field "c"`, `{"b":"x"}`: `field "a" is missing`, `{"a":1.5}`: "cannot unmarshal",
 	} {
 		_, err := Strictly[pair]([]byte(text), "a")

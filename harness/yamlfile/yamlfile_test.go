@@ -44,7 +44,7 @@ func doubling(first string, levels int) string {
 }
 
 var refused = map[string]struct{ text, says string }{
-	"two documents":     {"a: 1\n---\nb: 2\n", "f.yaml:3:2: there is a second document"},
+	"two documents":     {"a: 1\n---\nb: 2\n", "f.yaml:3:2: the file has a second YAML document"},
 	"syntax":            {"a: [1\n", "f.yaml: [1:4]"},
 	"a long wrong line": {"a: [" + strings.Repeat("x", 100_000), "f.yaml: [1:4]"},
 	"brackets":          {strings.Repeat("[", 10_000), "f.yaml:1:101: values are nested more than 100 deep"},

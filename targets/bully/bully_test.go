@@ -50,7 +50,7 @@ func TestConformance(t *testing.T) {
 func TestInvalidOptions(t *testing.T) {
 	make := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))
 	_, err := make(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
-	require.ErrorContains(t, err, "its members have no flags")
+	require.ErrorContains(t, err, "its members take no flags")
 	_, err = New("dice")
 	require.ErrorContains(t, err, `--rules: "dice" is neither bully nor invitation`)
 }

@@ -369,7 +369,7 @@ func (d *Description) checkRequests() (field string, err error) {
 			return name + ".method", fmt.Errorf("HTTP allows a %s to be sent twice, "+
 				"so it must not change anything; use PUT or POST", r.Method)
 		case name != "read" && len(r.Absent) > 0:
-			return name + ".absent", errors.New("only a read can have this field")
+			return name + ".absent", errors.New("only a read can find a key absent")
 		case name != "read" && r.Value != "":
 			return name + ".value", errors.New("only a read has a value")
 		case name != "cas" && len(r.Mismatch) > 0:

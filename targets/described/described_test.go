@@ -57,7 +57,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{"absent: [404]", "mismatch: [404]", "only a cas compares"},
 		{"method: PUT", "method: GET", "db.yaml:9:17: write.method: HTTP allows a GET to be sent twice"},
 		{"leader: leader}", "leader: leader, exact: true, role: role}", "status.exact: it needs role and term"},
-		{"failed: [503]", "absent: [503]", "only a read can find nothing"},
+		{"failed: [503]", "absent: [503]", "only a read can find a key absent"},
 		{"failed: [503]", "value: v", "only a read has a value"},
 		{"failed: [503]", "failed: [200]", "write: 200 has two meanings"},
 		{"failed: [503]", "failed: [5030]", "5030 is not an HTTP status"},
@@ -68,7 +68,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{`leads (\d+)`, `leads (\d+`, "db.yaml:12:8: claim: error parsing regexp"},
 		{`leads (\d+)`, `leads \d+`, "db.yaml:12:8: claim: it needs exactly one group, for the term, and has 0"},
 		{"claim: ", "maelstrom: lin-kv\nclaim: ", "db.yaml:12:12: maelstrom: a program for Maelstrom cannot have the HTTP requests"},
-		{"claim: ", "driver: {program: sh}\nclaim: ", "db.yaml:12:9: driver: use either a driver or the HTTP requests"},
+		{"claim: ", "driver: {program: sh}\nclaim: ", "db.yaml:12:9: driver: a driver cannot be combined with the fields"},
 		{"claim: ", "ready_log: '('\nclaim: ", "db.yaml:12:12: ready_log: error parsing regexp"},
 	} {
 		require.Contains(t, whole, c.line)

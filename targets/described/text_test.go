@@ -34,5 +34,5 @@ driver: {program: sh, arguments: *arguments}
 	require.Equal(t, []string{"0022"}, d.Driver.Arguments)
 
 	_, err = Parse("store.yaml", []byte("program: sh\n---\nready: /\n"))
-	require.ErrorContains(t, err, "store.yaml:3:6: there is a second document")
+	require.ErrorContains(t, err, "store.yaml:3:6: the file has a second YAML document")
 }

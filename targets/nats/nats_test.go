@@ -34,7 +34,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	_, err = newTarget(harness.TargetConfig{Version: "v2.10.4"})
 	require.ErrorContains(t, err, "nats v2.10.4: it must be v2.11.0 or later")
 	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion, Flags: map[string]string{"debug": "true"}})
-	require.ErrorContains(t, err, "--sync is all that can be chosen")
+	require.ErrorContains(t, err, "the only setting is --sync")
 	require.NoError(t, flags.Parse([]string{"--sync", "often"}))
 	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion})
 	require.ErrorContains(t, err, "--sync often: use always, or an interval such as 2m")

@@ -53,11 +53,11 @@ func serve(c *member.Command, decrees string) error {
 
 func TestInvalidOptions(t *testing.T) {
 	_, err := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
-	require.ErrorContains(t, err, "its members have no flags")
+	require.ErrorContains(t, err, "its members take no flags")
 	_, err = New("dice")
 	require.ErrorContains(t, err, `--decrees: "dice" is neither multi nor single`)
 	_, err = New(Single, "paxos-own-value")
-	require.ErrorContains(t, err, "--bug paxos-own-value is planted in the log")
+	require.ErrorContains(t, err, "--bug paxos-own-value needs a replicated log")
 }
 
 func TestBugs(t *testing.T) {

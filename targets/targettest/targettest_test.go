@@ -25,7 +25,7 @@ func TestTheSuite(t *testing.T) {
 		"":                                           func(*wrong) {},
 		"a target needs 1 to 4 ports":                func(w *wrong) { w.ports = []string{} },
 		"Spec is not pure":                           func(w *wrong) { w.impure = true },
-		"is not told where n1 is":                    func(w *wrong) { w.lonely = true },
+		"is not given the address of n1":             func(w *wrong) { w.lonely = true },
 		"is mistaken for a claim":                    func(w *wrong) { w.claims = true },
 		"a member that is not there is ready":        func(w *wrong) { w.ready = true },
 		"must return harness.ErrNotApplied":          func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return doubtful{k} } },

@@ -39,7 +39,7 @@ func TestWrongFlagsOfAServer(t *testing.T) {
 		"--servers":        {"--id", "1", "--servers", "h:1:2", "--client", "h:3", "--dir", "d"},
 		"--dir":            {"--id", "1", "--servers", "1=h:1:2", "--client", "h:3"},
 		"not in --servers": {"--id", "2", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d"},
-		"lines of zoo.cfg": {"--id", "1", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d", "--", "snapCount"},
+		"as in zoo.cfg":    {"--id", "1", "--servers", "1=h:1:2", "--client", "h:3", "--dir", "d", "--", "snapCount"},
 	} {
 		flags := flag.NewFlagSet("", flag.ContinueOnError)
 		read := Entry().Role.New(flags)

@@ -389,7 +389,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 
 func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, found{name: "r", place: "elsewhere"}.alive("abcdefgh"), "it may be alive: it was started from")
+	require.Contains(t, found{name: "r", place: "elsewhere"}.alive("abcdefgh"), "it may still be running: it was started from")
 	here, err := leasePlace()
 	require.NoError(t, err)
 	require.Empty(t, found{name: "r", place: here}.alive("abcdefgh"))

@@ -47,7 +47,7 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 
 	require.NoError(t, c.ContainerKill(ctx, p.pods["n3"].id, "SIGKILL"))
 	p.eventually(func() bool { return p.Inspect(ctx) != nil }, "the end is seen")
-	require.ErrorContains(t, p.Inspect(ctx), "the pod of n3, which owns its network, was ended with code 137")
+	require.ErrorContains(t, p.Inspect(ctx), "the pod of n3, which owns its network, exited with code 137")
 	require.NoError(t, c.ContainerStart(ctx, p.pods["n3"].id, container.StartOptions{}))
 	require.ErrorContains(t, p.Inspect(ctx), "the pod of n3, which owns its network, was restarted at")
 }

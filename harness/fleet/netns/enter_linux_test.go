@@ -119,7 +119,7 @@ func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	cmd.Env = append(os.Environ(), roleEnv+"=leap")
 	said, err := cmd.CombinedOutput()
 	require.Error(t, err)
-	require.Contains(t, string(said), "it is for sunder's own use")
+	require.Contains(t, string(said), "is internal to sunder")
 	mapped, err := os.ReadFile("/proc/self/uid_map")
 	require.NoError(t, err)
 	require.NoError(t, mappedAlone(string(mapped)), "this is inside")

@@ -66,7 +66,7 @@ func TestAmbiguousHistoriesAreRefused(t *testing.T) {
 		`process "b" completes (ok) without an open call`:        {ReadEDN, `{:process "b" :type :ok :f :write :value 3}`},
 		"process :b completes (ok) without an open call":         {ReadEDN, `{:process :b :type :ok :f :write :value 3}`},
 		"h:3: a process must be followed by":                     {ReadText, "0 :invoke :read nil\n0 :info :read nil\n1 :invok :read nil\n"},
-		"more after the operations":                              {ReadJSON, `{"process":0,"type":"invoke","f":"read"}]`},
+		"unexpected text after the operations":                   {ReadJSON, `{"process":0,"type":"invoke","f":"read"}]`},
 	} {
 		_, err := c.read(strings.NewReader(c.text), "h")
 		require.ErrorContains(t, err, want)

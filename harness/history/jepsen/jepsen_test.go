@@ -106,7 +106,7 @@ func TestReadEDNRefuses(t *testing.T) {
 		`{:process 0 :type :ok :f "read"}`:                                                                          `and :f a keyword, got ":ok" and "read"`,
 		`{:process 0 :process 1}`:                                                                                   ":process appears twice",
 		"[{:process 0 :type :invoke :f :read}":                                                                      "middle of a form",
-		"[{:process 0 :type :invoke :f :read}] 4":                                                                   "more after the operations",
+		"[{:process 0 :type :invoke :f :read}] 4":                                                                   "unexpected text after the operations",
 		"{:process 0 :type :invoke":                                                                                 "middle of a form",
 		"{:process 0 :type :ok :f :read}":                                                                           "h.edn:1: process 0 completes (fail) without an open call",
 		"{:process 0 :type :invoke :f :read}\n{:process 0 :type :invoke :f :read}":                                  "h.edn:2: process 0 calls while",
@@ -228,8 +228,8 @@ func TestReadTextRefuses(t *testing.T) {
 	const good = "0\t:invoke\t:write\t17\n0\t:ok\t:write\t17\n"
 	for text, want := range map[string]string{
 		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1":       "h.txt:4: the last line has no newline",
-		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1 2 x\n": `h.txt:4: there is more after the value: "2 x"`,
-		"1\t:invoke\t:read\tnil :x\n":                    "there is more after the value",
+		"1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1 2 x\n": `h.txt:4: unexpected text after the value: "2 x"`,
+		"1\t:invoke\t:read\tnil :x\n":                    "unexpected text after the value",
 		"this is garbage\n":                              "h.txt:3: a process must be followed by",
 		"worker :okk :read 3\n":                          "h.txt:3: a process must be followed by",
 		"a 1 :ok :read 77\n":                             "h.txt:3: a process must be followed by",
@@ -260,8 +260,8 @@ func TestReadJSONRefuses(t *testing.T) {
 	_, err := ReadJSON(strings.NewReader("["+good+"]\n"), "h.json")
 	require.NoError(t, err)
 	for text, want := range map[string]string{
-		"[" + good + "][]": "more after the array",
-		"[" + good + "] x": "more after the array",
+		"[" + good + "][]": "unexpected text after the array",
+		"[" + good + "] x": "unexpected text after the array",
 		"[" + good + `,{"process":1,"type":"invoke","f":"write","value":9,"value":1}]`: "operation 2 is invalid",
 		"[" + good + `,{"process":1,"type":"invoke","f":"write","Value":9,"value":1}]`: `field "Value" is unknown`,
 		"[" + good + `,{"type":"invoke","f":"write","value":1}]`:                       "operation 2: an operation has no :process",

@@ -98,7 +98,7 @@ func TestDiffers(t *testing.T) {
 	unknown.Key = "x"
 	wrong := a
 	wrong.Value = "?"
-	for text, kv := range map[string]KV{"where a = 1a": b, "which was not there": unknown, "the store held a = 1a": wrong} {
+	for text, kv := range map[string]KV{"instead of a = 1a": b, "which did not exist": unknown, "the store held a = 1a": wrong} {
 		require.Contains(t, want.Differs(sorted, Result{KVs: KVs{kv}, Count: 3, More: true}), text)
 	}
 	plain := Op{Range: &Range{Span: Span{"a", "\x00"}}}
@@ -106,7 +106,7 @@ func TestDiffers(t *testing.T) {
 	require.NoError(t, err)
 	for text, got := range map[string]Result{
 		"it counts 2 keys": {Count: 2}, "there are more": {Count: 3, More: true}, "it lacks c": {Count: 3, KVs: KVs{a, b}},
-		"which was not there": {Count: 3, KVs: KVs{a, b, c, unknown}}, "has version 9": {Count: 3, KVs: KVs{{"a", "1a", 2, 2, 9, 7}, b, c}},
+		"which did not exist": {Count: 3, KVs: KVs{a, b, c, unknown}}, "has version 9": {Count: 3, KVs: KVs{{"a", "1a", 2, 2, 9, 7}, b, c}},
 	} {
 		require.Contains(t, want.Differs(plain, got), text)
 	}

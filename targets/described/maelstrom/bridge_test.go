@@ -168,7 +168,7 @@ func TestBridges(t *testing.T) {
 	require.Equal(t, 200, code)
 	require.Equal(t, `"there is no lin-kv here"`, answer, "services that there are none of")
 	require.Contains(t, said.String(), "a word to the log")
-	require.Contains(t, said.String(), "a line that is no message")
+	require.Contains(t, said.String(), "invalid message")
 
 	code, _ = request(t, 5*time.Second, "GET", url+"80", "")
 	require.Equal(t, 404, code, "null is not allowed")
