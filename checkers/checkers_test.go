@@ -165,7 +165,7 @@ func TestState(t *testing.T) {
 	s.check(Unknown, "no two nodes were seen at the same log index")
 	s.status("n2", 6, "bb")
 	s.status("n2", 5, "aa")
-	s.check(Valid, "nodes were in the same state at each of 1 place at which they were compared, 0 of them before the last heal; all 2 agree at the end")
+	s.check(Valid, "nodes were in the same state at each of 1 point at which they were compared, 0 of them before the last heal; all 2 agree at the end")
 	s.status("n1", 6, "cc")
 	s.check(Invalid, "the nodes' states have diverged: at index 6, n2 has bb, and n1 has cc (seen at 0.009 s); it is the first index that differs")
 }
@@ -180,11 +180,11 @@ func TestStateOfEveryNode(t *testing.T) {
 	s.hash("n1", 7, 0, "bb")
 	s.hash("n2", 7, 0, "bb")
 	s.hash("n3", 8, 0, "bb")
-	s.check(Unknown, "n3 was not seen")
+	s.check(Unknown, "n3 was never seen")
 	s.hash("n3", 7, 5, "cc") // covers a different range of revisions
-	s.check(Unknown, "n3 was not seen")
+	s.check(Unknown, "n3 was never seen")
 	s.hash("n3", 7, 0, "bb")
-	s.check(Valid, "2 places at which they were compared, 1 of them before the last heal; all 3 agree at the end")
+	s.check(Valid, "2 points at which they were compared, 1 of them before the last heal; all 3 agree at the end")
 }
 
 // An old hash, or one at an unknown revision, proves nothing about the final state.

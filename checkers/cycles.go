@@ -59,8 +59,8 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	}
 	switch {
 	case !read:
-		return unknownf("none of %s read another transaction's append or write, so their "+
-			"order is unknown", count(len(txns.All), "transaction"))
+		return unknownf("no transaction read another transaction's append or write, so the order of %s "+
+			"is unknown", count(len(txns.All), "transaction"))
 	case txns.Loose() > 0:
 		return validf("no dependency cycle was found among %s; this does not prove %s, "+
 			"because the order of %s could not be determined", count(done, "transaction"), model.Noun(),

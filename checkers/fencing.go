@@ -94,7 +94,7 @@ func tokenTwice(t Tenures) (why string, earlier, later Tenure) {
 	for _, one := range t.All {
 		k := key{one.Lock, one.Token}
 		if first, ok := seen[k]; ok {
-			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so the resource cannot tell the holders apart",
+			return fmt.Sprintf("a token was given twice: %s, and so did %s from %s, so fencing cannot tell them apart",
 				first.since(), one.who(), seconds(one.From)), first, one
 		}
 		seen[k] = one

@@ -115,7 +115,7 @@ func TestLease(t *testing.T) {
 		{name: "another one's value", want: "too early", calls: []leased{
 			grantOf(1, 10, 12, 100), grantOf(2, 20, 22, 100), readOf(2, 30, 31),
 		}},
-		{name: "kept alive", want: "keepalive at 0.100 s gave it 0.100 s, and at 0.190 s it was gone, 0.010 s too early", calls: []leased{
+		{name: "kept alive", want: "keepalive at 0.100 s gave its lease 0.100 s, but at 0.190 s it was gone, 0.010 s too early", calls: []leased{
 			grantOf(1, 10, 12, 100), keepOf(1, 100, 105, 100), readOf(0, 180, 190),
 		}},
 		{name: "perhaps kept alive", calls: []leased{
@@ -184,7 +184,7 @@ func TestVacuousLeaseHistories(t *testing.T) {
 	require.Contains(t, r.Why, "no lease expired")
 	r = lease{}.Check(t.Context(), leaseHistory(t, 0, grantOf(1, 10, 12, 100), readOf(0, 200, 201)))
 	require.Equal(t, Unknown, r.Verdict)
-	require.Contains(t, r.Why, "without a keep-alive")
+	require.Contains(t, r.Why, "renewal was not tested")
 	for want, calls := range map[string][]leased{
 		"is granted twice":            {grantOf(1, 10, 12, 100), grantOf(1, 20, 22, 100)},
 		"lease 2 was never requested": {grantOf(1, 10, 12, 100), keepOf(2, 20, 22, 100)},

@@ -265,7 +265,7 @@ func TestEngineBugsAreDetected(t *testing.T) {
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2}))
 	require.NoError(t, w.replays(keys[0], []uint32{0, 1, 2, 3}))
 	for why, order := range map[string][]uint32{
-		"operation 2 is illegal": {1, 2, 0}, "has no place": {0, 1}, "ended before an earlier one in the order began": {1, 0, 2}, "comes twice": {0, 1, 1, 2},
+		"operation 2 is illegal": {1, 2, 0}, "is missing from the order": {0, 1}, "ended before an earlier one in the order began": {1, 0, 2}, "appears twice": {0, 1, 1, 2},
 	} {
 		if why == "operation 2 is illegal" {
 			order = []uint32{0, 2, 1}
@@ -295,8 +295,8 @@ func TestTimelineText(t *testing.T) {
 2         |--------------->  write 2    process 2    n1   0.002 s .. indeterminate
 3             |---|          read -> 2  process 3    n1   0.003 s .. 0.004 s
 !                     |---|  read -> 1  process 4    n1   0.005 s .. 0.007 s
-The numbers are an order that explains the others.
-In place of read -> 1 it would have been legal to find 2.
+The numbers give a legal order of the other operations.
+Instead of read -> 1, it could legally have found 2.
 `, line.Text())
 	require.Equal(t, []string{"read -> 1"}, texts(line.Near))
 }
@@ -346,7 +346,7 @@ func TestLinearReportsViolationsOnAllKeys(t *testing.T) {
 func TestLinearOnlyIndeterminateCalls(t *testing.T) {
 	r := check(t, "linear", historyOf(t, inDoubt(wrote("k", 1, 0, 1)), inDoubt(swapped("k", 1, 2, 0, 1))))
 	require.Equal(t, Unknown, r.Verdict)
-	require.Contains(t, r.Why, "nothing was seen")
+	require.Contains(t, r.Why, "nothing was checked")
 }
 
 // A timeline read from a file may be empty.

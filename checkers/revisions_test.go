@@ -29,7 +29,7 @@ func TestRevisions(t *testing.T) {
 	require.Equal(t, Unknown, check(t, "watch", good).Verdict)
 	stale := check(t, "kv", historyOf(t, at(put("1", 0, 1), 2), at(put("2", 4, 5), 3), at(look("1", 2, 6, 7), 2)))
 	require.Equal(t, Invalid, stale.Verdict)
-	require.Equal(t, "n1 answered from revision 2 at 0.007 s (read key a), and n1 had answered from revision 3 by 0.005 s", stale.Why)
+	require.Equal(t, "n1 answered from revision 2 at 0.007 s (read key a), but n1 had answered from revision 3 by 0.005 s", stale.Why)
 	require.Len(t, stale.Ops, 2)
 	wrong := check(t, "kv", historyOf(t, at(put("1", 0, 1), 2), at(look("7", 2, 6, 7), 2)))
 	require.Contains(t, wrong.Why, "it has a = 7 (revision 2), but the store held a = 1 (revision 2)")

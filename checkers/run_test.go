@@ -187,7 +187,7 @@ func TestProgress(t *testing.T) {
 		"the run was cut short":               func(r *run) { r.ends = false },
 		"did not recover after the last heal": func(r *run) { r.recovers, r.why = false, "n2 knows no leader" },
 		"n2 exited unexpectedly at 6.000 s: its last log line is panic: oh dear": func(r *run) { r.exit = "n2" },
-		"only 194 operations succeeded in the 7.0 s in which a quorum could be reached: 27.7 a second, and 50 are wanted (--min-rate)": func(r *run) {
+		"only 194 operations succeeded in the 7.0 s in which a quorum could be reached: 27.7 a second, and 50 are required (--min-rate)": func(r *run) {
 			r.perSecond, r.duringReads = 20, 28
 		},
 		"and 80.5 are wanted": func(r *run) { r.test.MinRate, r.perSecond, r.duringReads = 80.5, 80, 40 },

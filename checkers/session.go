@@ -99,7 +99,8 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 			most = max(most, op.Begin()-seen[i].at)
 		}
 	}
-	why := fmt.Sprintf("no node gave a client an older answer than before; none of %s was stale", count(len(reads), "read"))
+	why := fmt.Sprintf("no node gave a client an older answer than before; none of %s was stale",
+		count(len(reads), "read"))
 	if stale > 0 {
 		why = fmt.Sprintf("no node gave a client an older answer than before; %d of %s were stale, by at most %s", stale,
 			count(len(reads), "read"), seconds(most))

@@ -27,7 +27,7 @@ func TestSession(t *testing.T) {
 	answered(t, h, 1, "n1", 7)
 	r := check(t, "session", h)
 	require.Equal(t, Valid, r.Verdict)
-	require.Contains(t, r.Why, "1 of 3 reads were stale, by 1.000 s at the most")
+	require.Contains(t, r.Why, "1 of 3 reads were stale, by at most 1.000 s")
 	answered(t, h, 1, "n2", 5)
 	require.Equal(t, Valid, check(t, "session", h).Verdict, "another node knows less")
 	answered(t, h, 1, "n1", 6)

@@ -107,7 +107,7 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	return validf("nodes were in the same state at each of %s at which they were compared, %d of them before the last "+
-		"heal; all %d agree at the end%s", count(compared, "place"), before, len(agree), comparedParts(parts, len(agree)))
+		"heal; all %d agree at the end%s", count(compared, "point"), before, len(agree), comparedParts(parts, len(agree)))
 }
 
 // comparedParts lists the other parts of the state in which all nodes agree, and those that were not fully compared.

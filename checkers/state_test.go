@@ -19,7 +19,7 @@ func TestStateOfParts(t *testing.T) {
 		{"the same", []history.Hash{keys, {Part: "sessions", Revision: 5, Sum: "s"}}, Valid, "all 2 agree at the end, also in their sessions"},
 		{"at another index", []history.Hash{keys, {Part: "sessions", Revision: 6, Sum: "t"}}, Valid, "their sessions were not all seen at one index"},
 		{"different", []history.Hash{keys, {Part: "sessions", Revision: 5, Sum: "t"}}, Invalid, "at sessions index 5, n1 has s, and n2 has t"},
-		{"a part does not stand for the keys", []history.Hash{{Part: "sessions", Revision: 5, Sum: "s"}}, Unknown, "nothing to compare"},
+		{"a part does not stand for the keys", []history.Hash{{Part: "sessions", Revision: 5, Sum: "s"}}, Unknown, "no states were compared"},
 	} {
 		h := &history.History{}
 		note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})

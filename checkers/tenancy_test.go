@@ -17,7 +17,7 @@ func TestLeaseAnswersContradict(t *testing.T) {
 		"outlived its lease, which was revoked":          {grant, revokeOf(1, 20, 22), keepOf(1, 30, 32, 100)},
 		"was held by two leases at once":                 {grant, grantOf(2, 20, 22, 100)},
 		"but no lease can have held the key":             {grant, readOf(0, 120, 122), grantOf(2, 130, 132, 100).as(history.Fail)},
-		"and yet the keepalive of 0.020 s succeeded":     {grant.as(history.Fail), keepOf(1, 20, 22, 100)},
+		"but the keepalive of 0.020 s succeeded":         {grant.as(history.Fail), keepOf(1, 20, 22, 100)},
 		"and the revoke of 0.130 s found its lease":      {grant, readOf(0, 120, 122), revokeOf(1, 130, 132)},
 	} {
 		r := checkLeases(t, calls)

@@ -110,7 +110,7 @@ func TestPlantedBugsShowInVerdicts(t *testing.T) {
 		"closed doors": {harnesstest.Mistakes{KeepsOut: true}, "replace", "recovery", checkers.Invalid, "cannot be added"},
 		"missed pause": {harnesstest.Mistakes{MissedPauses: true}, "pause", "progress", checkers.Unknown, "answered a call"},
 		"no restart":   {harnesstest.Mistakes{NoRestart: true}, "kill@n1", "recovery", checkers.Invalid, "n1 cannot restart"},
-		"a node exits": {harnesstest.Mistakes{Exits: true}, "none", "progress", checkers.Unknown, "n1 ended by itself"},
+		"a node exits": {harnesstest.Mistakes{Exits: true}, "none", "progress", checkers.Unknown, "n1 exited unexpectedly"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

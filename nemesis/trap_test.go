@@ -54,9 +54,9 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, map[string]time.Duration{"wal.Sync.1": 0}, after)
 	_, err = choose("beforeLunch", failpoint.Trap{}, somePoints)
-	require.EqualError(t, err, `the server has no failpoint named "beforeLunch"; its authors marked beforeRename, beforeSave`)
+	require.EqualError(t, err, `the server has no failpoint named "beforeLunch"; its own failpoints are beforeRename, beforeSave`)
 	_, err = choose("beforeSave", failpoint.Trap{Fail: true}, somePoints)
-	require.EqualError(t, err, `the server has no failpoint with an error named "beforeSave"; its authors marked beforeRename`)
+	require.EqualError(t, err, `the server has no failpoint with an error named "beforeSave"; its own failpoints are beforeRename`)
 	_, err = choose("", failpoint.Trap{Fail: true}, somePoints[1:])
 	require.EqualError(t, err, "the server has no failpoint with an error: unsupported")
 }

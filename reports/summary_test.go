@@ -30,7 +30,7 @@ func TestRandomizedSettingsDoNotSplitTestCases(t *testing.T) {
 func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	r := reports.Run{History: &b.History, Results: []checkers.Result{
-		{Checker: "state", Why: "nothing to compare"}, {Checker: "progress", Why: "n2 ended"}, {Checker: "stats", Why: "no grant"},
+		{Checker: "state", Why: "no states were compared"}, {Checker: "progress", Why: "n2 ended"}, {Checker: "stats", Why: "no grant"},
 	}}
 	require.Equal(t, "stats: no grant", r.Sentence())
 	b = reportstest.NewBuilder(t)

@@ -250,7 +250,7 @@ func TestOptionsAreValidated(t *testing.T) {
 		"operations per key must be at least 1, got 0":        func(o *RegisterOptions) { o.OpsPerKey = 0 },
 		`unknown operation "append"`:                          func(o *RegisterOptions) { o.Mix = Mix{"append": 1} },
 		"read=-1: a weight must not be negative":              func(o *RegisterOptions) { o.Mix = Mix{"read": -1} },
-		"no operation of read":                                func(o *RegisterOptions) { o.Mix = nil },
+		"at least one of read":                                func(o *RegisterOptions) { o.Mix = nil },
 	} {
 		o := options
 		spoil(&o)

@@ -243,7 +243,7 @@ func TestKeysOutliveALease(t *testing.T) {
 			continue // no lease had keys when it was revoked
 		}
 		found++
-		require.Contains(t, r.Found.Why, "is still there")
+		require.Contains(t, r.Found.Why, "still exists")
 		require.GreaterOrEqual(t, len(r.Found.Calls), 2, "who put it there, and who ended the lease")
 	}
 	require.Greater(t, found, 40)

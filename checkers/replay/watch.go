@@ -197,8 +197,8 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 			"got a progress notification for revision %d before the event \"%s\"", at, e)
 	}
 	if begins := w.call.Op.Watch.From; at+1 < begins && w.Early == nil {
-		w.Early, _ = w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d, which is before its start: "+
-			"a client that resumes from there gets events that it did not ask for", at)
+		w.Early, _ = w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d, "+
+			"which is before its start: a client that resumes from there gets events that it did not ask for", at)
 	}
 	w.next = max(w.next, at+1)
 	return nil, ""

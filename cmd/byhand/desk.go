@@ -128,7 +128,7 @@ func (f Fault) String() string {
 }
 
 // Commands describes the commands of [Desk.Do].
-const Commands = `  kill leader          inject a fault into leader, one, minority, majority or all
+const Commands = `  kill leader          inject a fault into leader, one, minority, majority, all
   kill n1,n2           inject it into the named nodes
   isolate n1 for 3s    short for partition:isolate; "for 3s" heals the fault
                        after that time (see 'sunder list nemeses')

@@ -39,7 +39,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		"number-forms.jsonl":          {code: child.Valid},
 
 		"two micro-operations": {text: `{:process 0 :type :invoke :f :write :value [[:w 9 1] [:w 8 1]]} {:process 0 :type :ok :f :write :value [[:w 9 1] [:w 8 1]]}`,
-			code: child.Unknown, says: []string{"of 1 transaction, none read"}},
+			code: child.Unknown, says: []string{"the order of 1 transaction is unknown"}},
 		"a transaction": {text: `{:process 0 :type :invoke :f :txn :value [[:append 9 1]]} {:process 0 :type :ok :f :txn :value [[:append 9 1]]}`,
 			code: child.Unknown, says: []string{"read another transaction's append"}},
 		"a nil of a key": {text: keyed + `{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" nil]}

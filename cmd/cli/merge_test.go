@@ -87,5 +87,5 @@ func TestMergeLosesNothing(t *testing.T) {
 	spoiled := leave(t, 0, 0, "crashed")
 	code, stdout, _ = typed(t, "merge", filepath.Join(t.TempDir(), "x"), spoiled)
 	require.Equal(t, child.Error, code)
-	require.Contains(t, stdout, `has the status "crashed", which is none`)
+	require.Contains(t, stdout, `has the unknown status "crashed"`)
 }

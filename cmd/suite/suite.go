@@ -219,7 +219,7 @@ func (f *foreign) Visit(n ast.Node) ast.Visitor {
 	case *ast.AliasNode, *ast.AnchorNode, *ast.MergeKeyNode:
 		f.node, f.why = n, "anchors, aliases and merges are not supported"
 	case *ast.TagNode:
-		f.node, f.why = n, "tags are not known here"
+		f.node, f.why = n, "tags are not supported"
 	case *ast.NullNode:
 		f.node, f.why = n, "a value is missing"
 	}

@@ -159,7 +159,7 @@ func TestServerQueries(t *testing.T) {
 	require.Equal(t, strings.SplitAfter(eventLines, "\n")[2], body)
 	code, body = get("/api/runs/20261101-a/events?from=x")
 	require.Equal(t, http.StatusBadRequest, code)
-	require.Contains(t, body, `from: "x" is no number`)
+	require.Contains(t, body, `from: "x" is not a number`)
 	code, _ = get("/api/runs/none/events")
 	require.Equal(t, http.StatusNotFound, code)
 

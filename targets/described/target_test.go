@@ -128,7 +128,7 @@ func TestPathsInAnswers(t *testing.T) {
 	require.NoError(t, err)
 	require.Nil(t, got)
 	for path, want := range map[string]string{
-		"a.c": `a.c: no "c": the response has no such field`, "a.b.c": "no object", "a.list": "neither a string nor a number", "a": "neither",
+		"a.c": `a.c: no "c": the response has no such field`, "a.b.c": "not a JSON object", "a.list": "neither a string nor a number", "a": "neither",
 	} {
 		_, err := jsonAt([]byte(answer), path)
 		require.ErrorContains(t, err, want)

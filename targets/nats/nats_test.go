@@ -32,7 +32,7 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	require.NoError(t, target.(*Target).Fits(5))
 	require.Error(t, target.(*Target).Fits(7))
 	_, err = newTarget(harness.TargetConfig{Version: "v2.10.4"})
-	require.ErrorContains(t, err, "nats v2.10.4: it must be v2.11.0 or later")
+	require.ErrorContains(t, err, "nats v2.10.4: use v2.11.0 or later")
 	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion, Flags: map[string]string{"debug": "true"}})
 	require.ErrorContains(t, err, "the only setting is --sync")
 	require.NoError(t, flags.Parse([]string{"--sync", "often"}))

@@ -106,7 +106,7 @@ func TestDiffers(t *testing.T) {
 	require.NoError(t, err)
 	for text, got := range map[string]Result{
 		"it counts 2 keys": {Count: 2}, "there are more": {Count: 3, More: true}, "it lacks c": {Count: 3, KVs: KVs{a, b}},
-		"which did not exist": {Count: 3, KVs: KVs{a, b, c, unknown}}, "has version 9": {Count: 3, KVs: KVs{{"a", "1a", 2, 2, 9, 7}, b, c}},
+		"which did not exist": {Count: 3, KVs: KVs{a, b, c, unknown}}, "version 9 and lease 7, instead of": {Count: 3, KVs: KVs{{"a", "1a", 2, 2, 9, 7}, b, c}},
 	} {
 		require.Contains(t, want.Differs(plain, got), text)
 	}
