@@ -190,8 +190,8 @@ func TestProgress(t *testing.T) {
 		"only 194 operations succeeded in the 7.0 s in which a quorum could be reached: 27.7 a second, and 50 are required (--min-rate)": func(r *run) {
 			r.perSecond, r.duringReads = 20, 28
 		},
-		"and 80.5 are wanted": func(r *run) { r.test.MinRate, r.perSecond, r.duringReads = 80.5, 80, 40 },
-		"only 12 operations succeeded between the first fault and the last heal in the 1.0 s in which a quorum could be reached: 12 a second, and 40 are wanted": func(r *run) {
+		"and 80.5 are required": func(r *run) { r.test.MinRate, r.perSecond, r.duringReads = 80.5, 80, 40 },
+		"only 12 operations succeeded between the first fault and the last heal in the 1.0 s in which a quorum could be reached: 12 a second, and 40 are required": func(r *run) {
 			r.faults, r.perSecond, r.test.MinRate, r.quiet = r.faults[:1], 400, 200, true
 		},
 		"only 6 operations succeeded before": func(r *run) { r.perSecond, r.duringReads, r.test.MinRate = 6, 60, 1 },
@@ -201,7 +201,7 @@ func TestProgress(t *testing.T) {
 		"does not list its nodes":            func(r *run) { r.test.Nodes = nil },
 		"read of key k was not tried at n3":  func(r *run) { r.lastReads = map[string][]string{"n1": {"k"}, "n2": {"k"}} },
 		"read of key j was not tried at n1":  func(r *run) { r.last.Calls = append(r.last.Calls, history.LastCall{F: "read", Key: "j"}) },
-		"read of key k succeeded only once at n3, and not 2 times": func(r *run) { // like transactions, which have no keys
+		"read of key k succeeded only once at n3, instead of 2 times": func(r *run) { // like transactions, which have no keys
 			r.last.Calls = append(r.last.Calls, r.last.Calls[0])
 			r.lastReads = map[string][]string{"n1": {"k", "k"}, "n2": {"k", "k"}, "n3": {"k"}}
 		},

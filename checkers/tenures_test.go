@@ -141,7 +141,7 @@ func TestTenures(t *testing.T) {
 		`the answer to acquire`:                   locks(t).call(1, "acquire", "a", 0, 1, history.OK, "", `{}`),
 		`process 1 has a twice`:                   locks(t).acquire(1, "a", 0, 1, 1).acquire(1, "a", 2, 3, 2),
 		`the process made no such call`:           locks(t).acquire(1, "a", 0, 1, 1).guarded(5, 1, "a", 1, 9, true),
-		`by process 2 with token 1 of a, wh`:      locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 2, "a", 1, 9, true),
+		`by process 2 with token 1 of a, but`:      locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 2, "a", 1, 9, true),
 		`with token 2 of a, which it did no`:      locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 1, "a", 2, 9, true),
 		`of b, but the process made no such call`: locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 9, history.OK, "9", "9").guarded(5, 1, "b", 1, 9, true),
 		`must be a unique number`:                 locks(t).acquire(1, "a", 0, 1, 1).call(1, "write", "a", 2, 3, history.OK, "9", "9").call(1, "write", "a", 4, 5, history.OK, "9", "9"),

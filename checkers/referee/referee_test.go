@@ -29,7 +29,7 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, replay(0, 1, 2, 5, 4, 3), "a doubt may come last")
 	for want, order := range map[string][]uint32{
 		"operation 1 is illegal": {1, 0, 2, 4, 5}, "operation 5 is illegal": {0, 1, 2, 3, 4, 5}, "appears twice": {0, 0, 1, 2, 4, 5},
-		"is not one of 6": {0, 1, 2, 4, 6}, "operation 5 has no place": {0, 1, 2, 4}, "ended before an earlier one in the order began": {0, 4, 1, 2, 5},
+		"is not one of 6": {0, 1, 2, 4, 6}, "operation 5 is missing from the order": {0, 1, 2, 4}, "ended before an earlier one in the order began": {0, 4, 1, 2, 5},
 	} {
 		if want == "ended before an earlier one in the order began" {
 			steps[4] = step(21, 30, Read, 1, 0)

@@ -95,7 +95,7 @@ func TestInvalidCommands(t *testing.T) {
 		"kill n9":              "there is no node n9; nodes are n1, n2, n3, n4, n5",
 		"kill n1 n2":           `unknown command "kill n1 n2"`,
 		"kill n1 for ever":     "for ever: use a duration such as 500ms or 3s",
-		"kill n1 for -1s":      "for -1s: a time",
+		"kill n1 for -1s":      "for -1s: use a duration",
 		"cut":                  "name the links",
 		"cut n1":               "name the links",
 		"cut n1 n1":            "name the links",

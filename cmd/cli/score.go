@@ -49,9 +49,9 @@ func (f *scoreFlags) command() *cobra.Command {
 		Short: "Measure how many planted bugs sunder finds, and how fast",
 		Long: `Plant each bug and test it with several seeds, using settings that do not depend
 on the bug. Also make the same number of control runs, without a bug.
-score.json and score.html show the detection rate of each bug with its confidence
-interval, the time to detection, false alarms, unknown verdicts and coverage.
-With the defaults this takes hours; --time-budget limits it.
+score.json and score.html show the detection rate of each bug with its
+confidence interval, the time to detection, false alarms, unknown verdicts and
+coverage. With the defaults this takes hours; --time-budget limits it.
 
 Repeat the command to resume an interrupted score. Arguments are other scores,
 such as shards, whose runs are added.

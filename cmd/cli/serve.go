@@ -30,7 +30,7 @@ address with its token to inject faults by clicking links and nodes.
 Routes for programs:
   /api/runs/RUN/events?from=12.4&to=13.1&key=r1.0   up to 10,000 JSON lines
   /api/runs/RUN/zip                                 the run as an archive
-  /api/live                                         one server-sent event per second`,
+  /api/live                                         server-sent events`,
 		Example: `  sunder serve
   sunder serve runs/suite-20261122T010203-nightly --port 8080`,
 		Args: arguments(cobra.MaximumNArgs(1)),
