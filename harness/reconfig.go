@@ -168,7 +168,9 @@ func (r *reconfigurer) ensureJoining(ctx context.Context, s *supervisor) error {
 	}
 	place, members := r.nodes.placement(s.name), r.nodes.members.get()
 	place.Joins = true
-	place.Members = filter(place.Members, func(m Member) bool { return m.Name == s.name || slices.Contains(members, m.Name) })
+	place.Members = filter(place.Members, func(m Member) bool {
+		return m.Name == s.name || slices.Contains(members, m.Name)
+	})
 	relauncher.LaunchAs(r.nodes.target.Spec(place))
 	if err := s.start(ctx, startNode); err != nil {
 		return err

@@ -151,7 +151,7 @@ func TestDocPathsInSources(t *testing.T) {
 // The README links to every page of the manual.
 func TestReadmeListsAllPages(t *testing.T) {
 	for _, page := range sourceFiles(t, `^docs/(reference/)?[^/]+\.md$`) {
-		assert.True(t, strings.Contains(prose(t, "README.md"), "]("+page+")"), page)
+		assert.Contains(t, prose(t, "README.md"), "]("+page+")")
 	}
 }
 

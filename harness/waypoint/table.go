@@ -127,7 +127,8 @@ var all = []Waypoint{
 	}},
 	// Only a power failure exposes a missing fsync: the kernel keeps the writes of a killed process.
 	{Name: "a power failure of a majority", met: func(s *state, m moment) bool {
-		return m.kind == injected && slices.ContainsFunc([]string{"lose-power", "lose-power-at", "lose-names"}, m.fault.does) &&
+		return m.kind == injected &&
+			slices.ContainsFunc([]string{"lose-power", "lose-power-at", "lose-names"}, m.fault.does) &&
 			len(s.nodes) > 0 && len(m.fault.takes.Down) > len(s.nodes)/2
 	}},
 	{Name: "a quorum lost for two election timeouts, and back", met: func(s *state, m moment) bool {

@@ -72,7 +72,7 @@ func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 func checkTakes(kind harness.DeedKind, d harness.Deed) (history.Takes, error) {
 	takes, err := kind.Takes(d)
 	if err != nil {
-		return takes, fmt.Errorf("Takes rejects the action: %w", err)
+		return takes, fmt.Errorf("the action is rejected by Takes: %w", err)
 	}
 	text, err := json.Marshal(d)
 	if err != nil {

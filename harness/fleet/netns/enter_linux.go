@@ -158,7 +158,8 @@ func enter(
 	switch {
 	case errors.As(err, &exit) && exit.ExitCode() >= 0:
 		return exit.ExitCode(), nil
-	case err != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() >= 0: // ctx ended, and the process exited in time
+	case err != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() >= 0:
+		// ctx ended, and the process exited in time.
 		return cmd.ProcessState.ExitCode(), nil
 	}
 	return 0, err

@@ -59,7 +59,8 @@ func build(ops []operation, named processes, name string) (*history.History, err
 				}
 				e.Value = value
 			case o.kind == history.OK || o.kind == history.Invoke:
-				return nil, fmt.Errorf("%s: the value %.200s is not a pair [key value] like the earlier ones", where(o), orNil(o.value))
+				return nil, fmt.Errorf("%s: the value %.200s is not a pair [key value] like the earlier ones",
+					where(o), orNil(o.value))
 			default:
 				e.Value = nil
 			}
