@@ -69,7 +69,7 @@ func TestAKilledControllerInContainers(t *testing.T) {
 	run := filepath.Base(c.dir)
 	code, stdout, _ := typed(t, "clean")
 	require.Equal(t, child.Valid, code)
-	require.Contains(t, stdout, "kept     "+run+": it lives")
+	require.Contains(t, stdout, "kept     "+run+": it is running")
 	require.NoError(t, c.cmd.Process.Kill())
 	_ = c.cmd.Wait()
 	require.Len(t, strings.Fields(ours(t, run)), 3+3+1+3)

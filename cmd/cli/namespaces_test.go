@@ -113,7 +113,7 @@ func TestAsAPlainUser(t *testing.T) {
 func TestInvalidPrograms(t *testing.T) {
 	needNamespaces(t)
 	for say, args := range map[string][]string{
-		"it is no program":            {"--target", "etcd", "--program", t.TempDir()},
+		"is not an executable file":   {"--target", "etcd", "--program", t.TempDir()},
 		"--program /nowhere/etcd":     {"--target", "etcd", "--program", "/nowhere/etcd"},
 		"is an option of fleet netns": {"--target", "etcd", "--program", "/nowhere/etcd", "--fleet", "docker"},
 		"nemesis defragment needs store.defragment, which target raft does not have": {"--target", "raft", "--nemesis", "defragment"},

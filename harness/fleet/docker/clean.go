@@ -72,15 +72,15 @@ func (r found) alive(lease string) string {
 	here, err := leasePlace()
 	switch {
 	case err != nil:
-		return fmt.Sprintf("it may be alive: %v", err)
+		return fmt.Sprintf("it may still be running: %v", err)
 	case r.place != here:
 		return fmt.Sprintf("it may still be running: it was started from %s, and this machine is %s", r.place, here)
 	}
 	switch ended, err := leaseEnded(lease); {
 	case err != nil:
-		return fmt.Sprintf("it may be alive: %v", err)
+		return fmt.Sprintf("it may still be running: %v", err)
 	case !ended:
-		return "it is alive"
+		return "it is running"
 	}
 	return ""
 }

@@ -375,7 +375,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 			require.Equal(t, Cleaned{Run: t.Name(), Containers: 2, Networks: 1, Volumes: 1}, c)
 			removed++
 		} else if c.Run == t.Name() {
-			require.Equal(t, "it is alive", c.Kept)
+			require.Equal(t, "it is running", c.Kept)
 			kept++
 		}
 	}
@@ -395,6 +395,6 @@ func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
 	require.Empty(t, found{name: "r", place: here}.alive("abcdefgh"))
 	// Labels are untrusted input.
 	for _, bad := range []string{"", "place", "../../x", "/etc/passwd", "ABCDEFGH"} {
-		require.Contains(t, found{name: "r", place: here}.alive(bad), "is no name of a run")
+		require.Contains(t, found{name: "r", place: here}.alive(bad), "is not the name of a run")
 	}
 }

@@ -42,5 +42,5 @@ func TestHostProgramInAnImage(t *testing.T) {
 	_, err = e.filesImage(t.Context(), []string{"/nowhere/program"}, &said)
 	require.ErrorContains(t, err, "/nowhere/program")
 	_, err = e.withSelf(t.Context(), "sunder/nowhere:v1", &said)
-	require.ErrorContains(t, err, "image sunder/nowhere:v1 is not there")
+	require.ErrorContains(t, err, "image sunder/nowhere:v1 does not exist")
 }
