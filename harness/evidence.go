@@ -24,7 +24,7 @@ func (e *evidence) beginAction(i int) {
 	e.action = i
 }
 
-// note records an observation. From the second action on, its key gets the action's number.
+// note records an observation. For each action of a fault but the first, it adds the action's number to the key.
 func (e *evidence) note(key string, value any) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -22,7 +22,7 @@ type View struct {
 	// Statuses has the status of each node that answered. A [Director] gets the latest ones that the run has seen, so
 	// that it never waits for a node.
 	Statuses map[string]history.Status
-	// Elapsed is how long the load has lasted, and Left is how much longer there will be faults. Elapsed, Left, Timing,
+	// Elapsed is how long the load has lasted, and Left is the time left for faults. Elapsed, Left, Timing,
 	// LogKept, Lease and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
 	// Standing are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the

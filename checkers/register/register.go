@@ -174,7 +174,7 @@ func (d decider) auto(ops []Op) Decision {
 	if out, ok := d.unique(ops, versioned); ok {
 		return out
 	}
-	// If the history is illegal even without its Differs, no search is needed.
+	// If the history is illegal even without the operations of kind Differs, no search is needed.
 	if rest := withoutDifferences(ops); len(rest) < len(ops) {
 		if out, ok := d.unique(rest, versioned); ok && out.Result == porcupine.Illegal {
 			if out.ByVersion {

@@ -69,7 +69,7 @@ func plainString(b []byte, i int) int {
 	return i + 1
 }
 
-// plain are the bytes that stand for themselves in a string.
+// plain marks the bytes that need no escaping in a JSON string.
 var plain = func() (is [256]bool) {
 	for c := ' '; c <= 0x7f; c++ {
 		is[c] = c != '"' && c != '\\'

@@ -209,8 +209,8 @@ func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairme
 	return nil
 }
 
-// patience is how long to wait for traffic of the nodes themselves before a link is probed. The nodes might bypass
-// the proxies and lose nothing, so the loss of their own traffic is better evidence.
+// patience is how long to wait for the nodes' own traffic before a link is probed. Dropped node traffic is better
+// evidence than a dropped probe, because it shows that the nodes do not bypass the proxies.
 const patience = 500 * time.Millisecond
 
 // Patience implements [harness.Prober].
