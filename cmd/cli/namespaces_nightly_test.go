@@ -167,7 +167,7 @@ func TestABugOfARealServer(t *testing.T) {
 func TestInsideAContainer(t *testing.T) {
 	needContainers(t)
 	_, stdout, stderr := typed(t, "images", "build", "raft")
-	image, _, made := strings.Cut(stdout, " is there")
+	image, _, made := strings.Cut(stdout, " is ready")
 	require.True(t, made, stdout+stderr)
 	run := func(options ...string) (int, string) {
 		args := append([]string{"run", "--rm", "--tmpfs", "/runs:mode=1777"}, options...)
