@@ -57,18 +57,23 @@ func (v *Verdict) UnmarshalText(text []byte) error {
 	return fmt.Errorf("unknown verdict %q", text)
 }
 
-// Worst returns the worst verdict among the results, or Unknown if there are none.
+// Worst returns the worst verdict among the results, or Unknown if none of them checked anything.
 func Worst(results []Result) Verdict {
-	worst := Unknown
-	for i, r := range results {
-		if i == 0 || r.Verdict == Invalid || (r.Verdict == Unknown && worst == Valid) {
-			worst = r.Verdict
-		}
-		if worst == Invalid {
-			break
+	valid, unknown := false, false
+	for _, r := range results {
+		switch {
+		case r.Verdict == Invalid:
+			return Invalid
+		case r.Verdict != Valid:
+			unknown = true
+		case !r.Unchecked:
+			valid = true
 		}
 	}
-	return worst
+	if valid && !unknown {
+		return Valid
+	}
+	return Unknown
 }
 
 // Result is the outcome of one checker.
@@ -88,6 +93,11 @@ type Result struct {
 	Took     time.Duration `json:"took_ns"`
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
+	// Tally says how much was checked. [Registry.Run] turns a valid result into an unknown one if its tally has an
+	// undecided item, or no checked one. A checker that stops early, at a violation or an error, may leave it nil.
+	Tally *Tally `json:"tally,omitempty"`
+	// Unchecked says that the check does not apply to the run. Verdict is then Valid, but does not count as a pass.
+	Unchecked bool `json:"unchecked,omitempty"`
 
 	// A checker that continues after its first violation sets parts to the distinct violations, and rest to the result
 	// without them. See [combined].

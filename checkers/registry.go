@@ -274,5 +274,5 @@ func guard(ctx context.Context, name string, c Checker, h *history.History) (r R
 	if err := ctx.Err(); err != nil {
 		return unknownf("not checked: %v", err)
 	}
-	return c.Check(ctx, h)
+	return settled(c.Check(ctx, h))
 }
