@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml"
-
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
@@ -58,10 +56,7 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 	var err error
 	converted := text
 	if !json.Valid(text) { // a run writes JSON, which may be too long for the YAML parser
-		if text, err = yamlfile.Check("", text); err != nil {
-			return nil, err
-		}
-		if converted, err = yaml.YAMLToJSON(text); err != nil {
+		if converted, err = yamlToJSON(text); err != nil {
 			return nil, err
 		}
 	}
@@ -101,6 +96,18 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 	return s, nil
 }
 
+func yamlToJSON(text []byte) ([]byte, error) {
+	doc, err := yamlfile.Parse("", text)
+	if err != nil {
+		return nil, err
+	}
+	var value any
+	if err := doc.Decode(&value); err != nil {
+		return nil, err
+	}
+	return json.Marshal(value)
+}
+
 // unread discards a JSON value without allocating.
 type unread struct{}
 
@@ -132,8 +139,8 @@ func missingUnit(fault json.RawMessage) error {
 
 // faultError adds the fault's number to err, and its line unless the text is too large for the YAML parser.
 func faultError(text []byte, i int, err error) error {
-	if text, tooLarge := yamlfile.Check("", text); tooLarge == nil {
-		if line, _ := yamlfile.Locate(text, fmt.Sprintf("faults[%d]", i)); line > 0 {
+	if doc, tooLarge := yamlfile.Parse("", text); tooLarge == nil {
+		if line, _ := doc.Locate(fmt.Sprintf("faults[%d]", i)); line > 0 {
 			return fmt.Errorf("line %d: fault %d: %w", line, i+1, err)
 		}
 	}

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
+	"slices"
 
-	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/child"
@@ -30,45 +29,38 @@ func (a app) applyDefaults(cmd *cobra.Command, _ []string) error {
 	if isNode || os.Getenv(child.OwnFlagsEnv) != "" {
 		return nil
 	}
-	text, err := yamlfile.Read(defaultsFile)
+	var sections map[string]map[string]defaultValues
+	doc, err := yamlfile.Load(defaultsFile, &sections)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	}
-	if err == nil {
-		text, err = yamlfile.Check(defaultsFile, text)
 	}
 	if err != nil {
 		return usage(cmd, err)
 	}
-	var sections map[string]yaml.MapSlice
-	if err := yaml.Unmarshal(text, &sections); err != nil {
-		return usage(cmd, fmt.Errorf("%s: %s", defaultsFile, strings.TrimSpace(yaml.FormatError(err, false, true))))
-	}
 	for name := range sections {
 		if found, _, err := cmd.Root().Find([]string{name}); err != nil || found == cmd.Root() {
-			return usage(cmd, placeOf(text, name, fmt.Errorf("there is no command %q", name)))
+			return usage(cmd, doc.Wrap(name, fmt.Errorf("there is no command %q", name)))
 		}
 	}
-	for _, item := range sections[cmd.Name()] {
-		name := fmt.Sprint(item.Key)
+	section := sections[cmd.Name()]
+	for _, name := range inFileOrder(doc, cmd.Name(), sorted(section)) {
+		wrong := func(err error) error { return usage(cmd, doc.Wrap(cmd.Name()+"."+name, err)) }
 		flag := cmd.Flags().Lookup(name)
 		if flag == nil {
-			return usage(cmd, placeOf(text, cmd.Name()+"."+name,
-				fmt.Errorf("'%s' has no flag --%s", cmd.CommandPath(), name)))
+			return wrong(fmt.Errorf("'%s' has no flag --%s", cmd.CommandPath(), name))
 		}
 		if other := cmd.Flags().Lookup(yieldsTo[name]); flag.Changed || other != nil && other.Changed {
 			continue
 		}
-		values, isList := item.Value.([]any)
-		if !isList {
-			values = []any{item.Value}
+		switch values := section[name]; {
+		case values.nested:
+			return wrong(errors.New(`expected a word, a number or a list of them; write pairs in quotes, such as "name=value"`))
+		case values.words == nil:
+			return wrong(errors.New("the value is missing"))
 		}
-		for _, value := range values {
-			if err := scalarValue(value); err != nil {
-				return usage(cmd, placeOf(text, cmd.Name()+"."+name, err))
-			}
-			if err := cmd.Flags().Set(name, fmt.Sprint(value)); err != nil {
-				return usage(cmd, placeOf(text, cmd.Name()+"."+name, err))
+		for _, word := range section[name].words {
+			if err := cmd.Flags().Set(name, word); err != nil {
+				return wrong(err)
 			}
 		}
 	}
@@ -84,20 +76,28 @@ func withoutDefaults(cmd *cobra.Command) *cobra.Command {
 // yieldsTo maps a flag of the file to a conflicting flag that overrides it when given on the command line.
 var yieldsTo = map[string]string{"nemesis": "schedule", "hold": "schedule", "rest": "schedule", "rate": "load"}
 
-func scalarValue(value any) error {
-	switch value.(type) {
-	case string, bool, int, int64, uint64, float64:
-		return nil
-	case nil:
-		return errors.New("the value is missing")
-	}
-	return errors.New(`expected a word, a number or a list of them; write pairs in quotes, such as "name=value"`)
+// defaultValues are the values of a flag in the file. A wrong one is an error only for the command that would use it.
+type defaultValues struct {
+	words  []string
+	nested bool
 }
 
-// placeOf adds the position in the file to an error.
-func placeOf(text []byte, path string, err error) error {
-	if line, column := yamlfile.Locate(text, path); line > 0 {
-		return fmt.Errorf("%s:%d:%d: %s: %w", defaultsFile, line, column, path, err)
+// UnmarshalYAML is called by [yamlfile.Document.Decode].
+func (v *defaultValues) UnmarshalYAML(decode func(any) error) error {
+	v.words = make([]string, 1)
+	if decode(&v.words[0]) != nil {
+		v.nested = decode(&v.words) != nil
 	}
-	return fmt.Errorf("%s: %s: %w", defaultsFile, path, err)
+	return nil
+}
+
+// inFileOrder sorts the keys of a section by their positions.
+func inFileOrder(doc *yamlfile.Document, section string, keys []string) []string {
+	at := map[string][]int{}
+	for _, key := range keys {
+		line, column := doc.Locate(section + "." + key)
+		at[key] = []int{line, column}
+	}
+	slices.SortStableFunc(keys, func(a, b string) int { return slices.Compare(at[a], at[b]) })
+	return keys
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
@@ -42,24 +40,18 @@ func (a *acceptFlag) Set(path string) error {
 	if *a = (acceptFlag{path: path}); path == "" { // the default, which a run records like any other value
 		return nil
 	}
-	text, err := yamlfile.Read(path)
-	if err == nil {
-		text, err = yamlfile.Check(path, text)
-	}
-	if err != nil {
-		return err
-	}
 	var file struct {
 		Findings []struct {
 			Signature string `yaml:"signature"`
 			Reason    string `yaml:"reason"`
 		} `yaml:"findings"`
 	}
-	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
-		return fmt.Errorf("%s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, true)))
+	doc, err := yamlfile.Load(path, &file)
+	if err != nil {
+		return err
 	}
 	for i, e := range file.Findings {
-		line, _ := yamlfile.Locate(text, fmt.Sprintf("findings[%d]", i))
+		line, _ := doc.Locate(fmt.Sprintf("findings[%d]", i))
 		switch reason := strings.Join(strings.Fields(e.Reason), " "); {
 		case !strings.Contains(e.Signature, "/"):
 			return fmt.Errorf("%s:%d: a finding needs its signature as a run prints it, such as "+

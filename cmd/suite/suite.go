@@ -11,11 +11,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
-
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -77,7 +72,7 @@ const maxCells = 10_000
 // many is one value or a list of them.
 type many []string
 
-// UnmarshalYAML implements [yaml.InterfaceUnmarshaler].
+// UnmarshalYAML is called by [yamlfile.Document.Decode].
 func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 	var list []string
 	if unmarshal(&list) == nil {
@@ -122,18 +117,18 @@ type Rules struct {
 
 // Parse reads a suite. Errors include the line and column.
 func Parse(name string, text []byte, rules Rules) (*Suite, error) {
-	text, err := yamlfile.Check(name, text)
+	doc, err := yamlfile.Parse(name, text)
 	if err != nil {
 		return nil, err
 	}
-	f, err := decode(name, text)
-	if err != nil {
+	var f file
+	if err := cmp.Or(doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
 		return nil, err
 	}
 	s := &Suite{Name: name, About: f.About}
 	// wrong adds the position in the file to an error.
 	wrong := func(path string, err error) error {
-		if line, column := yamlfile.Locate(text, path); line > 0 {
+		if line, column := doc.Locate(path); line > 0 {
 			return fmt.Errorf("%s:%d:%d: %w", name, line, column, err)
 		}
 		return fmt.Errorf("%s: %s: %w", name, path, err)
@@ -187,46 +182,6 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 	}
 	return s, nil
-}
-
-// decode decodes one YAML document. It rejects anchors and aliases: suites use lists for repetition.
-func decode(name string, text []byte) (f file, err error) {
-	tree, err := parser.ParseBytes(text, 0)
-	if err == nil {
-		for _, doc := range tree.Docs {
-			var found foreign
-			if ast.Walk(&found, doc.Body); found.node != nil {
-				at := found.node.GetToken().Position
-				return f, fmt.Errorf("%s:%d:%d: %s", name, at.Line, at.Column, found.why)
-			}
-		}
-		err = yaml.UnmarshalWithOptions(text, &f, yaml.Strict())
-	}
-	if err != nil {
-		return f, fmt.Errorf("%s: %s", name, strings.TrimSpace(yaml.FormatError(err, false, true)))
-	}
-	return f, nil
-}
-
-// foreign finds the first node that the YAML library accepts but suites do not.
-type foreign struct {
-	node ast.Node
-	why  string
-}
-
-func (f *foreign) Visit(n ast.Node) ast.Visitor {
-	switch n.(type) {
-	case *ast.AliasNode, *ast.AnchorNode, *ast.MergeKeyNode:
-		f.node, f.why = n, "anchors, aliases and merges are not supported"
-	case *ast.TagNode:
-		f.node, f.why = n, "tags are not supported"
-	case *ast.NullNode:
-		f.node, f.why = n, "a value is missing"
-	}
-	if f.node != nil {
-		return nil
-	}
-	return f
 }
 
 // cells returns all combinations of the values of an entry. If there is an error, field says where it is.

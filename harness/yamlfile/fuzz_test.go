@@ -3,11 +3,10 @@ package yamlfile
 import (
 	"testing"
 
-	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 )
 
-// Either Check rejects a text with a short message, or the YAML library handles it without crashing.
+// Either Parse rejects a text with a short message, or it is decoded without crashing.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range []string{
 		"a: [1, {b: c}]\r\nd: |\n  text\n", "\ufeff%YAML 1.2\n---\na: &x [1]\nb: *x\n<<: {c: !!str 1}\n", "\xff\xfea\x00:\x00",
@@ -16,13 +15,14 @@ func FuzzCheck(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		checked, err := Check("f.yaml", text)
+		d, err := Parse("f.yaml", text)
 		if err != nil {
 			require.Less(t, len(err.Error()), 1100)
 			return
 		}
 		var value any
-		_ = yaml.Unmarshal(checked, &value)
-		Locate(checked, "a[1].b")
+		_ = d.Decode(&value)
+		_ = d.Decode(new(sample))
+		d.Locate("a[1].b")
 	})
 }

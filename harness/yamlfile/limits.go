@@ -37,20 +37,61 @@ func checkDepth(tokens token.Tokens) error {
 	return nil
 }
 
-func checkExpansion(document ast.Node) error {
-	e := &expansion{anchors: make(map[string]int)}
+// checkKeys limits the keys of each mapping outside braces. Such keys begin in one column.
+func checkKeys(tokens token.Tokens) error {
+	type mapping struct{ column, keys int }
+	var open []mapping // from the outermost
+	brackets, line, column := 0, 0, 0
+	for _, t := range tokens {
+		if t.Position.Line != line && t.Type != token.CommentType {
+			line, column = t.Position.Line, t.Position.Column
+		}
+		switch t.Type {
+		case token.SequenceStartType, token.MappingStartType:
+			brackets++
+		case token.SequenceEndType, token.MappingEndType:
+			brackets = max(brackets-1, 0)
+		}
+		if brackets > 0 || t.Type != token.MappingValueType && t.Type != token.SequenceEntryType {
+			continue
+		}
+		for len(open) > 0 && open[len(open)-1].column > column {
+			open = open[:len(open)-1]
+		}
+		if t.Type == token.SequenceEntryType {
+			line = 0 // a key after the dash has its own column
+			continue
+		}
+		if len(open) == 0 || open[len(open)-1].column < column {
+			open = append(open, mapping{column: column})
+		}
+		open[len(open)-1].keys++
+		if open[len(open)-1].keys > limits.YAMLKeys {
+			return placedError{fmt.Errorf("%d:%d: a mapping has more than the limit of %d keys", line, column, limits.YAMLKeys)}
+		}
+	}
+	return nil
+}
+
+// resolveAliases returns the value of each alias, unless replacing them would make the document too large.
+func resolveAliases(document ast.Node) (map[*ast.AliasNode]ast.Node, error) {
+	e := &expansion{anchors: map[string]anchor{}, aliases: map[*ast.AliasNode]ast.Node{}}
 	ast.Walk(e, document)
-	return e.err
+	return e.aliases, e.err
+}
+
+type anchor struct {
+	value ast.Node
+	size  int
 }
 
 // expansion adds up the size of a document with its aliases replaced, without replacing them.
 type expansion struct {
 	size    int
-	anchors map[string]int // their sizes; incomplete while their values are visited
+	anchors map[string]anchor
+	aliases map[*ast.AliasNode]ast.Node
 	err     error
 }
-
-const incomplete = -1
 
 // Visit implements [ast.Visitor].
 func (e *expansion) Visit(n ast.Node) ast.Visitor {
@@ -60,19 +101,20 @@ func (e *expansion) Visit(n ast.Node) ast.Visitor {
 	switch n := n.(type) {
 	case *ast.AnchorNode:
 		name, before := n.Name.GetToken().Value, e.size
-		e.anchors[name] = incomplete
+		delete(e.anchors, name) // its value cannot refer to it
 		ast.Walk(e, n.Value)
-		e.anchors[name] = e.size - before
+		e.anchors[name] = anchor{n.Value, e.size - before}
 		return nil
 	case *ast.AliasNode:
 		name := n.Value.GetToken().Value
-		switch size, defined := e.anchors[name]; {
-		case !defined || size == incomplete:
-			e.err = errorAt(n, "the alias %.40q comes before the end of its anchor, or has none", name)
-		case e.size+size > limits.YAMLExpandedBytes:
+		switch a, defined := e.anchors[name]; {
+		case !defined:
+			e.err = errorAt(n, "the alias comes before the end of its anchor, or has none")
+		case e.size+a.size > limits.YAMLExpandedBytes:
 			e.err = errorAt(n, "aliases expand to more than the limit of %d MiB", limits.YAMLExpandedBytes>>20)
 		default:
-			e.size += size
+			e.size += a.size
+			e.aliases[n] = a.value
 		}
 		return nil
 	case ast.ScalarNode:

@@ -1,10 +1,11 @@
-// Package yamlfile reads the YAML files that users write: suites, target files, schedules and sunder.yaml. It accepts
-// them as editors save them, and refuses those that would exhaust the memory of a YAML decoder. It is not meant to be
-// imported by users.
+// Package yamlfile is the one reader of the YAML files that users write. It accepts them as editors save them, and
+// refuses those that would exhaust the time or memory of the parser. Its errors have a line and a column, and never
+// quote a value, which may be a secret. It is not meant to be imported by users.
 package yamlfile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -36,27 +37,50 @@ func Read(path string) ([]byte, error) {
 	return text, err
 }
 
-// Check returns text as UTF-8 without a byte order mark, if it is one YAML document that is safe to decode. Errors
-// begin with name, unless that is empty.
-func Check(name string, text []byte) ([]byte, error) {
-	text, err := normalize(text)
-	if err == nil {
-		err = check(text)
-	}
-	var at placedError
-	switch {
-	case err == nil:
-		return text, nil
-	case name == "":
+// A Document is a parsed file.
+type Document struct {
+	name    string
+	body    ast.Node // nil if the file is empty
+	aliases map[*ast.AliasNode]ast.Node
+}
+
+// Load reads a file, and decodes it as [Document.Decode] does.
+func Load(path string, v any) (*Document, error) {
+	text, err := Read(path)
+	if err != nil {
 		return nil, err
-	case errors.As(err, &at):
-		return nil, fmt.Errorf("%s:%w", name, err)
 	}
-	return nil, fmt.Errorf("%s: %w", name, err)
+	d, err := Parse(path, text)
+	if err != nil {
+		return nil, err
+	}
+	return d, d.Decode(v)
+}
+
+// Parse parses a text that has at most one YAML document. Errors begin with name, unless that is empty.
+func Parse(name string, text []byte) (*Document, error) {
+	d := &Document{name: name}
+	if err := d.parse(text); err != nil {
+		return nil, d.named(err)
+	}
+	return d, nil
+}
+
+// named puts the name of the file before an error, if there is one.
+func (d *Document) named(err error) error {
+	switch {
+	case err == nil || d.name == "":
+		return err
+	case errors.As(err, new(placedError)):
+		return fmt.Errorf("%s:%w", d.name, err)
+	}
+	return fmt.Errorf("%s: %w", d.name, err)
 }
 
 // placedError is an error whose text begins with a line and a column.
 type placedError struct{ error }
+
+func (e placedError) Unwrap() error { return e.error }
 
 func errorAt(n ast.Node, format string, args ...any) error {
 	at := n.GetToken().Position
@@ -81,43 +105,56 @@ func normalize(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(bytes.TrimPrefix(text, []byte(string(mark))), []byte("\r\n"), []byte("\n")), nil
 }
 
-func check(text []byte) error {
+func (d *Document) parse(text []byte) error {
+	text, err := normalize(text)
+	if err != nil {
+		return err
+	}
 	tokens := lexer.Tokenize(string(text))
-	if err := checkDepth(tokens); err != nil {
+	if err := cmp.Or(checkDepth(tokens), checkKeys(tokens)); err != nil {
 		return err
 	}
 	file, err := parser.Parse(tokens, 0)
 	if err != nil {
-		// The parser quotes whole lines, which may be long.
-		return errors.New(foreign.Clip(strings.TrimSpace(yaml.FormatError(err, false, true)), 1000))
+		// After a colon, the parser quotes the rest of a line that begins like a block of text.
+		message, _, _ := strings.Cut(yaml.FormatError(err, false, false), `: "`)
+		return errors.New(foreign.Clip(strings.TrimSpace(message), 1000))
 	}
-	seen := false
 	for _, doc := range file.Docs {
 		if doc.Body == nil || doc.Body.Type() == ast.DirectiveType {
 			continue
 		}
-		if seen {
+		if d.body != nil {
 			return errorAt(doc.Body, "the file has a second YAML document, but only one is allowed")
 		}
-		seen = true
-		if err := checkExpansion(doc.Body); err != nil {
-			return err
-		}
+		d.body = doc.Body
 	}
-	return nil
+	d.aliases, err = resolveAliases(d.body)
+	return err
 }
 
-// Locate returns the line and column of the value at a path such as "runs[2].seed", in a text that [Check] returned.
-// The line is 0 if there is no such value.
-func Locate(text []byte, path string) (line, column int) {
+// Locate returns the line and column of the value at a path such as "runs[2].seed". The line is 0 if there is no such
+// value.
+func (d *Document) Locate(path string) (line, column int) {
 	p, err := yaml.PathString("$." + path)
-	if err != nil {
+	if err != nil || d.body == nil {
 		return 0, 0
 	}
-	node, err := p.ReadNode(bytes.NewReader(text))
-	if err != nil {
+	node, err := p.FilterNode(d.body)
+	if err != nil || node == nil {
 		return 0, 0
 	}
 	at := node.GetToken().Position
 	return at.Line, at.Column
+}
+
+// Wrap adds the file, the position and the path of a value to an error about it. A missing value has the position of
+// its nearest parent.
+func (d *Document) Wrap(path string, err error) error {
+	for here := path; here != ""; here = here[:max(0, strings.LastIndexAny(here, ".["))] {
+		if line, column := d.Locate(here); line > 0 {
+			return d.named(placedError{fmt.Errorf("%d:%d: %s: %w", line, column, path, err)})
+		}
+	}
+	return d.named(fmt.Errorf("%s: %w", path, err))
 }

@@ -52,7 +52,7 @@ var refused = map[string]struct{ text, says string }{
 	"many aliases":      {doubling("x", 100), "aliases expand to more than the limit of 32 MiB"},
 	"large aliases":     {doubling(strings.Repeat("x", 100_000), 9), "aliases expand"},
 	"a large block":     {doubling("|\n  "+strings.Repeat("x", 100_000), 9), "aliases expand"},
-	"an endless alias":  {"&a [*a]", `the alias "a" comes before the end of its anchor`},
+	"an endless alias":  {"&a [*a]", `f.yaml:1:5: the alias comes before the end of its anchor`},
 	"size":              {strings.Repeat("#", limits.YAMLBytes+1), "f.yaml: the text is larger than the limit of 512 KiB"},
 	"half a character":  {"\xff\xfea", "in the middle of a UTF-16 character"},
 }

@@ -3,12 +3,9 @@ package consul
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/hashicorp/hcl"
 
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
@@ -28,38 +25,6 @@ func readConfig(path string) (deploy.Tree, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return given, nil
-}
-
-// parseConfig uses the same parser as Consul.
-func parseConfig(text string) (given deploy.Tree, err error) {
-	defer func() {
-		if p := recover(); p != nil { // it panics on some malformed numbers and escapes
-			err = fmt.Errorf("malformed file: %v", p)
-		}
-	}()
-	var blocks map[string]any
-	if err := hcl.Decode(&blocks, text); err != nil {
-		return nil, err
-	}
-	return merge([]map[string]any{blocks}), nil
-}
-
-// merge combines the blocks of one name into a section, and likewise those within them.
-func merge(blocks []map[string]any) map[string]any {
-	section, nested := map[string]any{}, map[string][]map[string]any{}
-	for _, block := range blocks {
-		for key, value := range block {
-			if inner, ok := value.([]map[string]any); ok {
-				nested[key] = append(nested[key], inner...)
-			} else {
-				section[key] = value
-			}
-		}
-	}
-	for key, inner := range nested {
-		section[key] = merge(inner)
-	}
-	return section
 }
 
 func checkConfig(given deploy.Tree) error {
@@ -100,30 +65,22 @@ var dropped = strings.Fields(`acl.tokens acl.enable_token_replication acl_agent 
 	primary_datacenter primary_gateways recursors reporting retry_join serf_lan serf_wan service. services snapshot_agent
 	start_join tagged_addresses telemetry ui_config.metrics ui_dir unix_sockets watches`)
 
-// withOwnFiles returns a user's settings with the certificates of the run, and without those that are dropped.
+// withOwnFiles returns a user's settings with the certificates of the run, and without those that are dropped. It
+// leaves no section empty, because Consul refuses some empty ones, such as a service.
 func withOwnFiles(given deploy.Tree, dataDir string) deploy.Tree {
 	files := map[string]string{
 		"ca_file": deploy.CAFile, "ca_path": deploy.CAFile, "cert_file": deploy.CertFile, "key_file": deploy.KeyFile,
 	}
 	used := deploy.Tree{}
-	maps.Copy(used, given)
 	for _, path := range given.Paths() {
 		section, key := path[:strings.LastIndex(path, ".")+1], path[strings.LastIndex(path, ".")+1:]
 		switch {
 		case slices.ContainsFunc(dropped, func(d string) bool { return strings.HasPrefix(path+".", d) }):
-			used = used.With(path, nil)
 		case files[key] != "":
-			used = used.With(path, nil).With(section+strings.Replace(key, "ca_path", "ca_file", 1), dataDir+"/"+files[key])
+			used.Add(section+strings.Replace(key, "ca_path", "ca_file", 1), dataDir+"/"+files[key])
+		default:
+			used.Add(path, given.Get(path))
 		}
 	}
-	return withoutEmpty(used)
-}
-
-// withoutEmpty removes the sections that have no settings left. Consul refuses some of them, such as a service.
-func withoutEmpty(t deploy.Tree) deploy.Tree {
-	pruned := deploy.Tree{}
-	for _, path := range t.Paths() {
-		pruned = pruned.With(path, t.Get(path))
-	}
-	return pruned
+	return used
 }

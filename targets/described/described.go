@@ -17,8 +17,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
@@ -161,13 +159,13 @@ func Read(path string) (*Description, error) {
 
 // Parse validates the text of the description at path. Errors include the line and column.
 func Parse(path string, text []byte) (*Description, error) {
-	text, err := yamlfile.Check(path, text)
+	doc, err := yamlfile.Parse(path, text)
 	if err != nil {
 		return nil, err
 	}
 	d := &Description{}
-	if err := decode(text, d); err != nil {
-		return nil, fmt.Errorf("%s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, true)))
+	if err := doc.Decode(d); err != nil {
+		return nil, err
 	}
 	file := filepath.Base(path)
 	d.Name = cmp.Or(d.Name, strings.TrimSuffix(file, filepath.Ext(file)))
@@ -184,7 +182,7 @@ func Parse(path string, text []byte) (*Description, error) {
 		d.checkPromise, d.checkRaft,
 	} {
 		if field, err := check(); err != nil {
-			return nil, withPosition(path, text, field, err)
+			return nil, doc.Wrap(field, err)
 		}
 	}
 	return d, nil
@@ -192,17 +190,6 @@ func Parse(path string, text []byte) (*Description, error) {
 
 // subfield returns the path of a field inside parent, or of parent if field is empty.
 func subfield(parent, field string) string { return strings.TrimSuffix(parent+"."+field, ".") }
-
-// withPosition adds the position of a field in the file to err.
-func withPosition(path string, text []byte, field string, err error) error {
-	for here := field; here != ""; { // for a missing field, use its nearest parent
-		if line, column := yamlfile.Locate(text, here); line > 0 {
-			return fmt.Errorf("%s:%d:%d: %s: %w", path, line, column, field, err)
-		}
-		here = here[:max(0, strings.LastIndexAny(here, ".["))]
-	}
-	return fmt.Errorf("%s: %s: %w", path, field, err)
-}
 
 // The values of the field serves.
 const (

@@ -34,7 +34,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 	require.True(t, filepath.IsAbs(d.Program), d.Program)
 	for _, c := range []struct{ line, spoiled, want string }{
 		{"name: db", "name: d b", "db.yaml:1:7: name: invalid name \"d b\": use letters"},
-		{"name: db", "nmae: db", "1:1] unknown field \"nmae\""},
+		{"name: db", "nmae: db", "db.yaml:1:1: unknown field \"nmae\""},
 		{"name: db", "name: [", "db.yaml: ["},
 		{"program: sh", "program: nothing-like-this", "db.yaml:2:10: program: exec: \"nothing-like-this\""},
 		{"program: sh", "program: ./nothing", "db.yaml:2:10: program: stat"},

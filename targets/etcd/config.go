@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
@@ -37,22 +35,13 @@ type config struct {
 
 // readConfig reads a configuration file, and refuses settings that one of the versions would ignore.
 func readConfig(path string, versions []string, auth bool) (*config, error) {
-	text, err := yamlfile.Read(path)
-	if err == nil {
-		text, err = yamlfile.Check(path, text)
-	}
+	c := &config{auth: auth}
+	doc, err := yamlfile.Load(path, &c.given)
 	if err != nil {
 		return nil, err
 	}
-	c := &config{auth: auth}
-	if err := yaml.Unmarshal(text, (*map[string]any)(&c.given)); err != nil {
-		return nil, fmt.Errorf("%s: %s", path, yaml.FormatError(err, false, false)) // the source may have secrets
-	}
 	if setting, err := c.check(versions); err != nil {
-		if line, column := yamlfile.Locate(text, setting); line > 0 {
-			path = fmt.Sprintf("%s:%d:%d", path, line, column)
-		}
-		return nil, fmt.Errorf("%s: %s: %w", path, setting, err)
+		return nil, doc.Wrap(setting, err)
 	}
 	if strings.HasPrefix(c.given.Text("auth-token"), "jwt") {
 		c.jwtKey = deploy.NewKey()
@@ -122,13 +111,15 @@ func (c *config) names(key string) (names []string) {
 
 // forMember returns the file that a member gets. own has the settings that follow from its placement.
 func (c *config) forMember(own [][2]string, dataDir string) deploy.Tree {
-	used := c.given
+	used := deploy.Tree{}
 	for _, path := range c.given.Paths() {
 		key := path[strings.LastIndex(path, ".")+1:]
-		if file, ok := certificateFiles[key]; dropped(path) || ok && c.given.Text(path) == "" {
-			used = used.With(path, nil)
-		} else if ok {
-			used = used.With(path, dataDir+"/"+file)
+		switch file, ok := certificateFiles[key]; {
+		case dropped(path):
+		case !ok:
+			used.Add(path, c.given.Get(path))
+		case c.given.Text(path) != "":
+			used.Add(path, dataDir+"/"+file)
 		}
 	}
 	for _, pair := range own {

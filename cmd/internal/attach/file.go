@@ -21,8 +21,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/sunder-dev/sunder/cmd/internal/strictyaml"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // A File describes a running cluster.
@@ -82,17 +82,16 @@ const (
 // Read reads and validates a file. It reads no secret, and contacts nothing.
 func Read(path string) (*File, error) {
 	f := &File{}
-	err := strictyaml.Read(path, f, func() (field string, err error) {
-		for _, check := range []func() (string, error){f.checkCluster, f.checkNodes, f.checkCommands} {
-			if field, err = check(); err != nil {
-				break
-			}
-		}
-		return field, err
-	})
-	if err == nil {
-		f.path, err = filepath.Abs(path)
+	doc, err := yamlfile.Load(path, f)
+	if err != nil {
+		return nil, err
 	}
+	for _, check := range []func() (string, error){f.checkCluster, f.checkNodes, f.checkCommands} {
+		if field, err := check(); err != nil {
+			return nil, doc.Wrap(field, err)
+		}
+	}
+	f.path, err = filepath.Abs(path)
 	return f, err
 }
 

@@ -19,7 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sunder-dev/sunder/cmd/internal/strictyaml"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // hostsFile is the file that --hosts names.
@@ -54,10 +54,14 @@ const (
 
 func readHosts(path string) (*hostsFile, error) {
 	f := &hostsFile{}
-	err := strictyaml.Read(path, f, f.check)
-	if err == nil {
-		f.dir, err = filepath.Abs(filepath.Dir(path))
+	doc, err := yamlfile.Load(path, f)
+	if err != nil {
+		return nil, err
 	}
+	if field, err := f.check(); err != nil {
+		return nil, doc.Wrap(field, err)
+	}
+	f.dir, err = filepath.Abs(filepath.Dir(path))
 	return f, err
 }
 

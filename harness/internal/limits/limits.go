@@ -47,6 +47,8 @@ const (
 	YAMLBytes = 512 << 10
 	// YAMLDepth is low because the parser's memory grows with the square of the depth.
 	YAMLDepth = 100
+	// YAMLKeys applies to one mapping, because the parser's time grows with the square of its keys.
+	YAMLKeys = 5000
 	// YAMLExpandedBytes is the size with each alias replaced by its value.
 	YAMLExpandedBytes = 32 << 20
 )

@@ -78,6 +78,27 @@ func (t Tree) With(path string, value any) Tree {
 	return changed
 }
 
+// Add puts a value at a path, unless it is nil. Unlike [Tree.With], it changes t and copies nothing.
+func (t Tree) Add(path string, value any) {
+	switch key, rest, nested := strings.Cut(path, "."); {
+	case value == nil:
+	case nested:
+		t.Section(key).Add(rest, value)
+	default:
+		t[key] = value
+	}
+}
+
+// Section returns the section under a key, and adds it to t if there is none.
+func (t Tree) Section(key string) Tree {
+	section, ok := t[key].(map[string]any)
+	if !ok {
+		section = map[string]any{}
+		t[key] = section
+	}
+	return section
+}
+
 // Paths returns the paths of all values other than sections, sorted.
 func (t Tree) Paths() (paths []string) {
 	for _, key := range slices.Sorted(maps.Keys(t)) {
