@@ -3,7 +3,9 @@ package yamlfile
 import (
 	"encoding"
 	"errors"
+	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -21,6 +23,14 @@ func (d *Document) Decode(v any) error {
 		return nil
 	}
 	return d.named(d.decode(d.body, reflect.ValueOf(v).Elem()))
+}
+
+// wrongValue returns an error with the position and the path of a value.
+func wrongValue(n ast.Node, format string, args ...any) error {
+	if path, ok := strings.CutPrefix(n.GetPath(), "$."); ok && n.Type() != ast.MappingType { // that has its first key's
+		return errorAt(n, "%.200s: %s", path, fmt.Sprintf(format, args...))
+	}
+	return errorAt(n, format, args...)
 }
 
 // content returns the scalar, list or mapping that a node stands for, and its tag if it has one.
@@ -49,7 +59,7 @@ func (d *Document) text(n ast.Node) (string, error) {
 	scalar, ok := content.(ast.ScalarNode)
 	switch {
 	case !ok:
-		return "", errorAt(n, "expected a single value; put it in quotes if it has brackets, braces or a colon")
+		return "", wrongValue(n, "expected a single value; put it in quotes if it has brackets, braces or a colon")
 	case scalar.GetToken().Type == token.ImplicitNullType:
 		return "", nil
 	}
@@ -65,13 +75,13 @@ func (d *Document) decode(n ast.Node, v reflect.Value) error {
 	case yaml.InterfaceUnmarshaler:
 		err := u.UnmarshalYAML(func(into any) error { return d.decode(n, reflect.ValueOf(into).Elem()) })
 		if err != nil && !errors.As(err, new(placedError)) {
-			return errorAt(n, "%v", err)
+			return wrongValue(n, "%v", err)
 		}
 		return err
 	case encoding.TextUnmarshaler:
 		text, err := d.text(n)
 		if err == nil && u.UnmarshalText([]byte(text)) != nil { // its error may quote the text
-			return errorAt(n, "the value is not a valid %s", v.Type())
+			return wrongValue(n, "the value is not a valid %s", v.Type())
 		}
 		return err
 	}
@@ -119,18 +129,18 @@ func (d *Document) decodeScalar(n ast.Node, v reflect.Value) error {
 	case yaml.NodeToValue(content, v.Addr().Interface()) == nil:
 		return nil
 	case v.Kind() == reflect.Bool:
-		return errorAt(n, "expected true or false")
+		return wrongValue(n, "expected true or false")
 	case v.Kind() == reflect.Interface:
-		return errorAt(n, "the value does not fit its tag")
+		return wrongValue(n, "the value does not fit its tag")
 	}
-	return errorAt(n, "expected a number without a unit, in the range of %s", v.Kind())
+	return wrongValue(n, "expected a number without a unit, in the range of %s", v.Kind())
 }
 
 func (d *Document) decodeList(n ast.Node, v reflect.Value) error {
 	content, _ := d.content(n)
 	list, ok := content.(*ast.SequenceNode)
 	if !ok {
-		return errorAt(n, "expected a list")
+		return wrongValue(n, "expected a list")
 	}
 	decode := d.decode
 	if v.Type().Elem().Kind() == reflect.String {
@@ -171,7 +181,7 @@ func (d *Document) eachPair(n ast.Node, seen map[string]bool, visit func(string,
 	content, _ := d.content(n)
 	mapping, ok := content.(*ast.MappingNode)
 	if !ok {
-		return errorAt(n, `expected a mapping, with lines such as "name: value"`)
+		return wrongValue(n, `expected a mapping, with lines such as "name: value"`)
 	}
 	var merged []ast.Node
 	for _, pair := range mapping.Values {
