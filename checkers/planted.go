@@ -22,10 +22,11 @@ func Missed(results []Result) bool {
 	return missed
 }
 
-// Unrelated reports whether a result is a violation of a kind that the run's planted bug cannot cause.
+// Unrelated reports whether a result is a violation of a kind that the run's planted bug cannot cause. An exceeded
+// threshold never shows a bug, because a correct system exceeds a low one too.
 func (r Result) Unrelated(t history.Test) bool {
 	name, _, _ := strings.Cut(r.Checker, ":")
-	return r.Verdict == Invalid && slices.Contains(t.Unrelated, name)
+	return r.Verdict == Invalid && (slices.Contains(t.Unrelated, name) || t.Bug != "" && name == ofThresholds)
 }
 
 // planted reports whether the planted bug was found, that is, whether there is a violation that the bug can cause.

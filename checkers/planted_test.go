@@ -41,3 +41,9 @@ func TestAPlantedBugIsFoundOnlyByAViolationThatItCanCause(t *testing.T) {
 type objector struct{}
 
 func (objector) Check(context.Context, *history.History) Result { return Result{Verdict: Invalid} }
+
+func TestAnExceededThresholdIsNotThePlantedBug(t *testing.T) {
+	exceeded := Result{Checker: ofThresholds, Verdict: Invalid}
+	require.Equal(t, Unknown, planted(history.Test{Bug: "stale-read"}, []Result{exceeded}).Verdict)
+	require.False(t, exceeded.Unrelated(history.Test{}))
+}

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -13,7 +14,8 @@ import (
 // found.
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
-// with none of them, whatever else it finds. This suits old releases, which have several bugs at once.
+// with none of them, whatever else it finds. This suits old releases, which have several bugs at once. After
+// "lacks:", a signature without a variant stands for all its variants.
 type Expectation string
 
 // The expectations without arguments. The empty expectation means valid, or invalid if a bug was planted.
@@ -33,7 +35,7 @@ func (e Expectation) Check(all checkers.Registry) error {
 	verdict, names, named := strings.Cut(string(e), ":")
 	if named && verdict == string(ExpectInvalid) {
 		for name := range strings.SplitSeq(names, ",") {
-			if _, _, err := all.Find(name); err != nil {
+			if err := all.CheckName(name); err != nil {
 				return err
 			}
 		}
@@ -41,12 +43,8 @@ func (e Expectation) Check(all checkers.Registry) error {
 	}
 	if named && (verdict == finds || verdict == lacks) {
 		for signature := range strings.SplitSeq(names, ",") {
-			checker, anomaly, _ := strings.Cut(signature, "/")
-			if _, _, err := all.Find(checker); err != nil {
+			if _, err := all.CheckSignature(signature); err != nil {
 				return err
-			}
-			if anomaly == "" {
-				return fmt.Errorf("%q is not a signature; use one that a run printed, such as linear/stale-read", signature)
 			}
 		}
 		return nil
@@ -56,6 +54,22 @@ func (e Expectation) Check(all checkers.Registry) error {
 	}
 	return fmt.Errorf("an expectation must be %s, %s, %s:CHECKER, %s:SIGNATURE or %s:SIGNATURE, got %q",
 		ExpectValid, ExpectInvalid, ExpectInvalid, finds, lacks, string(e))
+}
+
+// Doubts returns a warning for each signature after "lacks:" whose spelling cannot be verified. Every run lacks a
+// misspelt one.
+func (e Expectation) Doubts(all checkers.Registry) (warnings []string) {
+	signatures, ok := strings.CutPrefix(string(e), lacks+":")
+	if !ok {
+		return nil
+	}
+	for signature := range strings.SplitSeq(signatures, ",") {
+		if verified, err := all.CheckSignature(signature); err == nil && !verified {
+			warnings = append(warnings, fmt.Sprintf("the last part of %q cannot be verified; if it is misspelt, every run "+
+				"lacks it", signature))
+		}
+	}
+	return warnings
 }
 
 // Violation reports whether a violation is expected.
@@ -85,7 +99,9 @@ func (e Expectation) Ignores() []string {
 func (e Expectation) Unmet(s Summary) string {
 	kind, names, named := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
-	found := slices.IndexFunc(s.Signatures, func(signature string) bool { return slices.Contains(wanted, signature) })
+	found := slices.IndexFunc(s.Signatures, func(signature string) bool {
+		return slices.Contains(wanted, signature) || kind == lacks && slices.Contains(wanted, path.Dir(signature))
+	})
 	switch {
 	case kind == finds && found < 0:
 		return fmt.Sprintf("no finding has the signature %s: %s", strings.Join(wanted, " or "), s.Why)
