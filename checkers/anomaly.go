@@ -8,6 +8,8 @@ type Anomaly struct {
 	// Name is one of the constants below or, for transactions, a name such as "G1a" or "G-single-realtime". Names are
 	// stable: programs may compare them.
 	Name string `json:"name"`
+	// Or names another anomaly that explains the evidence too, if the history cannot tell the two apart.
+	Or string `json:"or,omitempty"`
 	// Why describes the evidence in one sentence, for people.
 	Why string `json:"why"`
 	// Violates are the consistency models that a violation among transactions rules out, the weakest first.
@@ -19,7 +21,7 @@ const (
 	StaleRead        = "stale read"               // a read returned a value that had been replaced before it began
 	ConflictingReads = "conflicting reads"        // one of two reads is stale, and the history does not show which
 	ReadInversion    = "read inversion"           // a pending write was read, and then the value before it
-	StaleCompare     = "stale compare-and-set"    // it succeeded on a value that had been replaced before it began
+	StaleCompare     = "stale compare-and-set"    // it compared with a value that had been replaced before it began
 	LostWrite        = "lost write"               // an acknowledged write disappeared
 	StaleOrLost      = "stale read or lost write" // after an election, a read missed a write that no read saw
 	RevertedValue    = "reverted value"           // a value was seen, then its predecessor returned for good

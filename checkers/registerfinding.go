@@ -68,6 +68,9 @@ func newRegisterViolation(h *history.History, k *keyHistory, p register.Proof, l
 		ordered := slices.ContainsFunc(line.Ops, func(o TimelineOp) bool { return o.Order > 0 })
 		v.Result = classify.Of(k.recorded(h), p, ordered)
 	}
+	if v.Kind == classify.FalseMismatch {
+		v.line.blame(int(v.Culprit.ID))
+	}
 	return v
 }
 
@@ -75,6 +78,9 @@ func (v registerViolation) finding() Finding {
 	culprit := v.line.culprit()
 	var proof []Evidence
 	for _, o := range v.line.Ops {
+		if v.Kind == classify.FalseMismatch && o.Return == history.Never && !v.writes(o.Index) {
+			continue // no operation saw it
+		}
 		// The proof does not depend on responses after the culprit's, but the anomaly's name may.
 		proof = append(proof, v.evidence(o, o.Return <= culprit.Return || v.names(o.Index)))
 	}
@@ -93,6 +99,19 @@ func (v registerViolation) finding() Finding {
 		}
 	}
 	return f
+}
+
+// writes reports whether an operation writes the value that the anomaly is about.
+func (v registerViolation) writes(index int) bool {
+	return slices.ContainsFunc(v.key.ops, func(o register.Op) bool { return int(o.ID) == index && o.Value == v.Value })
+}
+
+// blame makes another operation the culprit, and removes the hints about the previous one.
+func (t *Timeline) blame(index int) {
+	for i := range t.Ops {
+		t.Ops[i].Culprit, t.Ops[i].Order = t.Ops[i].Index == index, 0
+	}
+	t.Legal, t.MoreLegal = nil, false
 }
 
 // names reports whether the sentence about the anomaly refers to an operation.
@@ -115,7 +134,7 @@ func (v registerViolation) evidence(o TimelineOp, answered bool) Evidence {
 	e := Evidence{Index: o.Index, Node: o.Node, At: o.Return, Label: quoted(describe(op)), Culprit: o.Culprit}
 	if o.Return == history.Never || !answered {
 		e.At = o.Call
-		until := "did not answer"
+		until := "the outcome is unknown"
 		if o.Return != history.Never {
 			until = "answered only at " + seconds(o.Return)
 		}
@@ -188,7 +207,15 @@ func (v registerViolation) anomaly() Anomaly {
 	}
 	old, first, second := value(v.Value), v.First, v.Second
 	returned := fmt.Sprintf("%s returned %s at %s", blamed.actor(), old, seconds(blamed.Return))
+	if op := v.h.Op(blamed.Index); op.Return.Err == history.Mismatch {
+		returned = fmt.Sprintf("%s %s at %s", blamed.actor(), outcome(op), seconds(blamed.Return))
+	}
 	switch v.Kind {
+	case classify.FalseMismatch:
+		a := is(StaleCompare, "%s, but %s still found %s at %s, and no other operation shows that it had been replaced",
+			returned, who(first), old, when(first))
+		a.Or = StaleRead
+		return a
 	case classify.Phantom:
 		return is(PhantomValue, "%s, which no operation wrote", returned)
 	case classify.Dirty:
@@ -200,8 +227,11 @@ func (v registerViolation) anomaly() Anomaly {
 		return is(RejectedWrite, "%s, and at %s %s %s: the operation was applied and then evaluated again, or the read "+
 			"was dirty", returned, when(first), who(first), outcome(v.h.Op(int(first.ID))))
 	case classify.Reappeared:
-		return is(RepeatedWrite, "%s was written once, but was seen at %s, replaced by %s by %s, and seen again at %s", old,
-			when(first), value(second.Value), when(second), seconds(blamed.Return))
+		a := is(RepeatedWrite, "%s was written once, but was seen at %s, replaced by %s by %s, and seen again at %s: "+
+			"the write of %[3]s was lost, or that of %[1]s took effect twice", old, when(first), value(second.Value),
+			when(second), seconds(blamed.Return))
+		a.Or = LostWrite
+		return a
 	case classify.TwoVersions:
 		return is(RepeatedWrite, "%s was written once, but has version %d (%s, %s) and version %d (%s, %s)", old,
 			first.Version, who(first), when(first), second.Version, who(second), when(second))

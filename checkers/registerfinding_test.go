@@ -44,6 +44,12 @@ func TestRegisterAnomalies(t *testing.T) {
 		"a value before its write":         {[]call{r("n2", "1", 0, 1), w("n1", 1, 2, 3)}, NotLinearizable, 0},
 		"two swaps, revealed by a read":    {[]call{w("n1", 1, 0, 1), cas(1, 2, 2, 3), cas(1, 3, 2, 9), r("n2", "3", 4, 5)}, LostUpdate, 2},
 		"a swap of an old value":           {replaced(cas(1, 3, 4, 5)), StaleCompare, 2},
+		"a swap is rejected, and the value stays": {
+			[]call{inDoubt(w("n2", 7, 0, 1)), w("n1", 1, 2, 3), found(cas(1, 2, 4, 5), ""), r("n2", "1", 6, 7)}, StaleCompare, 2,
+		},
+		"... but its replacement is read": {
+			[]call{inDoubt(w("n2", 7, 0, 1)), w("n1", 1, 2, 3), found(cas(1, 2, 4, 5), ""), r("n2", "1", 6, 7), r("n1", "7", 8, 9)}, StaleRead, 3,
+		},
 		"a pending write, then its absence": {
 			[]call{w("n1", 1, 0, 9), r("n1", "1", 1, 2), r("n2", "null", 3, 4)}, ReadInversion, 2,
 		},

@@ -177,6 +177,9 @@ func (k *keyHistory) origin(h *history.History, p register.Proof) string {
 					"client should have recorded info", value, c.F(), c.Index())
 		}
 	}
+	if t, _ := h.Test(); t.Fleet != "" { // the registers of a run begin empty
+		return "No operation wrote " + value
+	}
 	return fmt.Sprintf("No operation wrote %s: if it is the initial value, pass --initial %s",
 		value, shellQuoted(k.text(found)))
 }

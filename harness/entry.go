@@ -55,6 +55,8 @@ type TargetEntry struct {
 	Workloads []string
 	// BugsVersion is the version that Bugs are planted in if a run names none. If it is empty, that is Version.
 	BugsVersion string
+	// Hazards are the dangerous settings of the servers. A run warns of those that it has, and its story names them.
+	Hazards []history.Hazard
 	// Bugs lists the bugs that can be planted in the target. If sunder builds the target's program from source, only
 	// the version's "+bugs" edition contains them; see [TargetEntry.Built].
 	Bugs []Bug

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -49,9 +51,9 @@ history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 					return usage(cmd, fmt.Errorf("--checker: %w%s", err, suggest.DidYouMean(family, sorted(a.Checkers))))
 				}
 			}
-			h, _, err := open(args[0], from, cmd.ErrOrStderr())
+			h, _, err := openUntilInterrupted(cmd, args[0], from)
 			if err != nil {
-				return usage(cmd, err)
+				return err
 			}
 			if h, err = viewOf(h, workload); err != nil {
 				return usage(cmd, err)
@@ -66,11 +68,14 @@ history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
 			if o.Initial = json.RawMessage(initial); initial != "" && !json.Valid(o.Initial) {
 				return usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
 			}
-			if format == printedJSON {
-				return a.judgeJSON(cmd, h, only, o)
+			results, err := a.recheck(cmd, h, only, o, &check.accept)
+			if err != nil {
+				return err
 			}
-			_, err = a.judge(cmd, h, only, o, verbose)
-			return err
+			if format == printedJSON {
+				return printJSON(cmd, h, results)
+			}
+			return printResults(cmd, h, results, verbose)
 		},
 	}
 	flags := cmd.Flags()
@@ -98,22 +103,29 @@ For a directory that contains runs or suites, only rewrite the index.`,
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if hasRuns(args[0]) {
+				cmd.Flags().Visit(func(f *pflag.Flag) {
+					warn(cmd.ErrOrStderr(), "--"+f.Name, []string{"it has no effect on an index; name one run to check it again"})
+				})
 				if err := index.Write(args[0]); err != nil {
 					return usage(cmd, err)
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), filepath.Join(args[0], reports.IndexFile))
 				return nil
 			}
-			h, dir, err := open(args[0], formatSunder, cmd.ErrOrStderr())
+			h, dir, err := openUntilInterrupted(cmd, args[0], formatSunder)
 			if err != nil {
-				return usage(cmd, err)
+				return err
 			}
 			names := checkers.ForHistory(h)
 			if err := check.appliesTo(names); err != nil {
 				return usage(cmd, err)
 			}
-			results, verdict := a.judge(cmd, h, names, check.options(cmd.ErrOrStderr()), verbose)
-			if results == nil || cmd.Context().Err() != nil {
+			results, err := a.recheck(cmd, h, names, check.options(cmd.ErrOrStderr()), &check.accept)
+			if err != nil {
+				return err
+			}
+			verdict := printResults(cmd, h, results, verbose)
+			if cmd.Context().Err() != nil {
 				return verdict // keep the earlier results
 			}
 			run := reports.Run{Dir: dir, History: h, Results: results, Trouble: reports.Trouble(dir)}
@@ -138,6 +150,34 @@ For a directory that contains runs or suites, only rewrite the index.`,
 	return cmd
 }
 
+// openUntilInterrupted reads a history. A read from a pipe cannot be cancelled, so a signal abandons it.
+func openUntilInterrupted(cmd *cobra.Command, path string, from inputFormat) (*history.History, string, error) {
+	var h *history.History
+	var dir string
+	var warnings strings.Builder
+	done := make(chan error, 1)
+	go func() {
+		defer func() {
+			if p := recover(); p != nil { // out of the reach of Execute
+				done <- fmt.Errorf("crashed: %v\n%s", p, debug.Stack())
+			}
+		}()
+		var err error
+		h, dir, err = open(path, from, &warnings)
+		if err != nil {
+			err = usage(cmd, err)
+		}
+		done <- err
+	}()
+	select {
+	case <-cmd.Context().Done():
+		return nil, "", cmd.Context().Err()
+	case err := <-done:
+		fmt.Fprint(cmd.ErrOrStderr(), warnings.String())
+		return h, dir, err
+	}
+}
+
 // hasRuns reports whether a directory contains runs or suites, and is not itself a run.
 func hasRuns(dir string) bool {
 	if slices.ContainsFunc(history.Files(), func(name string) bool { return exists(filepath.Join(dir, name)) }) {
@@ -155,33 +195,44 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// judge runs checkers and prints their results. A verdict other than valid is returned as the error.
-func (a app) judge(
-	cmd *cobra.Command, h *history.History, names []string, o checkers.Options, verbose bool,
+// recheck checks a recorded history. It first completes the description of the test, as a run with these options does.
+func (a app) recheck(
+	cmd *cobra.Command, h *history.History, names []string, o checkers.Options, accept *acceptFlag,
 ) ([]checkers.Result, error) {
+	if t := h.Notes().Test; t != nil {
+		if t.Hazards == nil { // the release that recorded it may not have known them
+			t.Hazards = a.hazardsOf(*t)
+		}
+		if t.Promise != "" && o.ConsistencyModel != "" {
+			t.Promise = string(o.ConsistencyModel)
+		}
+	}
+	accept.warnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
 		return nil, err
 	}
+	accept.warnOfUnused(cmd.ErrOrStderr(), a.Checkers, results)
+	return results, nil
+}
+
+// printResults prints the summary of a check. A verdict other than valid is returned as the error.
+func printResults(cmd *cobra.Command, h *history.History, results []checkers.Result, verbose bool) error {
 	out, verdict := console.New(cmd.OutOrStdout()), checkers.Worst(results)
 	out.Summary(console.Summary{History: h, Results: results, Story: story.Of(h, results), Verbose: verbose})
 	out.Verdict(h, verdict)
 	if err := cmd.Context().Err(); err != nil {
-		return results, err
-	}
-	if verdict != checkers.Valid {
-		return results, verdictError(verdict)
-	}
-	return results, nil
-}
-
-func (a app) judgeJSON(cmd *cobra.Command, h *history.History, names []string, o checkers.Options) error {
-	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
-	if err != nil {
 		return err
 	}
+	if verdict != checkers.Valid {
+		return verdictError(verdict)
+	}
+	return nil
+}
+
+func printJSON(cmd *cobra.Command, h *history.History, results []checkers.Result) error {
 	verdict := checkers.Worst(results)
-	err = console.WriteJSON(cmd.OutOrStdout(), struct {
+	err := console.WriteJSON(cmd.OutOrStdout(), struct {
 		Verdict     checkers.Verdict    `json:"verdict"`
 		Coverage    reports.Coverage    `json:"coverage"`
 		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`

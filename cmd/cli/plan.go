@@ -117,6 +117,10 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (_ *plan, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if c, ok := test.Target.(harness.Configured); ok {
+		test.About.Settings = c.Settings()
+	}
+	test.About.Hazards = f.hazardsOf(test.About)
 	p := &plan{test: test, fleets: where.Fleets, why: where.Why, config: where.Config, profile: s.Profile, drawn: random}
 	return p, f.check.appliesToTest(test)
 }

@@ -71,6 +71,8 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	enclosed, isEnclosed := fleet.(harness.Enclosed)
 	if !isEnclosed || !enclosed.Inside() { // the outer process has already printed this
 		p.introduce(console.New(cmd.ErrOrStderr()), f.verbose)
+		f.check.accept.warnOfMistakes(cmd.ErrOrStderr(), f.Checkers)
+		warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Doubts(f.Checkers))
 	}
 	if isEnclosed && !enclosed.Inside() {
 		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.spec.Seed, 10), "--fleet", test.About.Fleet)
@@ -119,6 +121,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
 			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
 		}
+		f.check.accept.warnOfUnused(cmd.ErrOrStderr(), f.Checkers, o.Results)
 		f.say(console.New(say), o)
 		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	}
@@ -141,8 +144,9 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 		parts += fmt.Sprintf(" The servers' clocks run %d times as fast.", t.Speed)
 	}
 	out.Linef("%s", parts)
-	if c, ok := t.Target.(harness.Configured); ok {
-		out.Settings(c.Settings(), verbose)
+	out.Settings(t.About.Settings, verbose)
+	for _, h := range t.About.Hazards {
+		out.Item("Warning: ", h.String()+".")
 	}
 	if w, ok := t.Target.(harness.Warner); ok {
 		for _, warning := range w.Warnings() {

@@ -138,6 +138,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return usage(cmd, err)
 	}
+	f.warnOfSignatures(cmd.ErrOrStderr(), s.Cells)
 	if f.list {
 		for _, c := range s.Cells {
 			fmt.Fprintf(cmd.OutOrStdout(), "%-7s  %s\n", c.Expect, c.Name())

@@ -92,6 +92,8 @@ type Test struct {
 	Settings []Setting `json:"settings,omitempty"`
 	// Warnings say what the target's vendor does not support about this run.
 	Warnings []string `json:"warnings,omitempty"`
+	// Hazards are the dangerous settings that the servers have.
+	Hazards []Hazard `json:"hazards,omitempty"`
 	// Unchecked lists what the verdict does not cover.
 	Unchecked []string `json:"unchecked,omitempty"`
 	// Attached says that the cluster ran before the test, and ExternalFaults that something else injects faults.

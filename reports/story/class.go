@@ -77,7 +77,7 @@ var kinds = []kind{
 	{checkers.BrokenWatch, BrokenWatch, "Broken watch"},
 	{checkers.MissedWakeup, BrokenWatch, "Missed wake-up"},
 	{checkers.IndexRegression, BrokenWatch, "Index went back"},
-	{checkers.StaleCompare, NotLinearizable, "Not linearizable"},
+	{checkers.StaleCompare, NotLinearizable, "Stale compare-and-set"},
 	{checkers.NotLinearizable, NotLinearizable, "Not linearizable"},
 	{checkers.NotSequential, NotLinearizable, "Not sequentially consistent"},
 	{checkers.ExceededThreshold, NoRecovery, "Threshold exceeded"},
@@ -113,6 +113,10 @@ func rank(a checkers.Anomaly) int {
 func kindOf(a checkers.Anomaly) kind {
 	k := kinds[rank(a)]
 	switch {
+	case a.Or == checkers.LostWrite: // the greater harm comes first
+		k.title = "Lost write or " + a.Name
+	case a.Or != "":
+		k.title += " or " + a.Or
 	case a.Name == checkers.DuplicateElement:
 		k.title = "Repeated write"
 	case k.class != NotSerializable || slices.Contains(a.Violates, serial.Serializable):

@@ -20,7 +20,7 @@ type clue struct {
 // clueTo returns the most specific protocol error that can have led to a finding within its period.
 func clueTo(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
 	switch f.Anomaly.Name {
-	case checkers.ForgottenTerm:
+	case checkers.ForgottenTerm, checkers.UnsavedVote, checkers.NoRecovery: // these have their own origin
 		return clue{}, false
 	case checkers.DoubleLeader:
 		if c, ok := fallenTerm(notes, p); ok { // a node that forgot its term has forgotten its vote too

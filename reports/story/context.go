@@ -19,6 +19,8 @@ type period struct {
 	nodes    []string
 	// seenLate says that the violation may have happened long before it was seen, as when a final read shows a loss.
 	seenLate bool
+	// explained says that the story already has the fault that matters.
+	explained bool
 }
 
 // before is the time ahead of a period within which a fault or an election still counts as context.
@@ -27,7 +29,8 @@ const before = time.Second
 // periodOf returns the period of a violation. Divergence is often detected long after it happened, so its period ends
 // with the first violation of any kind since the states last agreed.
 func periodOf(v violation, all []violation) period {
-	p := period{v.From, v.At, v.Nodes, v.Anomaly.Name == checkers.LostWrite}
+	p := period{from: v.From, to: v.At, nodes: v.Nodes}
+	p.seenLate = v.Anomaly.Name == checkers.LostWrite || v.Anomaly.Name == checkers.LostElement
 	if v.Anomaly.Name != checkers.DivergedState {
 		return p
 	}
@@ -52,18 +55,25 @@ func (s *Story) addContext(notes *history.Notes, p period) {
 	for _, c := range elections {
 		leaders = append(leaders, c.Node)
 	}
-	var facts []Fact // the most important first
-	for _, f := range faultsIn(notes, p, leaders) {
-		facts = append(facts, Fact{At: f.Since(), Index: f.Index, Text: FaultSentence(f)})
-	}
-	for _, c := range slices.Backward(elections) {
-		facts = append(facts, won(c))
-	}
-	for _, f := range facts {
-		if len(s.Facts) < most && !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
-			s.Facts = append(s.Facts, f)
+	if !p.explained {
+		for _, f := range faultsIn(notes, p, leaders) {
+			s.add(faultFact(f))
 		}
 	}
+	for _, c := range slices.Backward(elections) {
+		s.add(won(c))
+	}
+}
+
+// add adds a fact, unless the story has it or is full. The most important facts are therefore added first.
+func (s *Story) add(f Fact) {
+	if len(s.Facts) < most && !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
+		s.Facts = append(s.Facts, f)
+	}
+}
+
+func faultFact(f history.Fault) Fact {
+	return Fact{At: f.Since(), Index: f.Index, Text: FaultSentence(f)}
 }
 
 // won returns the fact that a node won an election.
@@ -92,9 +102,13 @@ func elections(notes *history.Notes) (all []history.Said[history.Claim]) {
 }
 
 // electionsIn returns the last elections up to the end of a period: those in it, and the one before them if there is
-// room. If the blamed node won an earlier election and still believed that it led, that one is included too.
+// room. If the blamed node won an earlier election and still believed that it led, that one is included too. For a
+// violation that was seen late, it returns the first elections of the period.
 func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
 	all := slices.DeleteFunc(elections(notes), func(c history.Said[history.Claim]) bool { return c.At > p.to })
+	for p.seenLate && len(all) > mostElections && all[len(all)-1-mostElections].At > p.from {
+		all = all[:len(all)-1]
+	}
 	first := max(0, len(all)-1)
 	for first > 0 && len(all)-first < mostElections && all[first].At > p.from-before {
 		first--

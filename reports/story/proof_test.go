@@ -17,6 +17,10 @@ func requireFromProof(t *testing.T, h *history.History, results []checkers.Resul
 	result := results[slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == s.Checker })]
 	var proof []int
 	for _, f := range result.Violations(h) {
+		if f.Signature != "" {
+			_, err := checkers.Default().CheckSignature(f.Signature)
+			require.NoError(t, err)
+		}
 		for _, e := range f.Proof {
 			if h.Event(e.Index).Process >= 0 {
 				proof = append(proof, h.Invocation(e.Index))
@@ -78,6 +82,14 @@ func TestContext(t *testing.T) {
 		"an election after the violation": {stale(r()).claim(5, "n1", 1).claim(520, "n3", 2), "won term 1", "won term 2"},
 		"a fault after a bad read, and before the states were compared": {
 			hash(hash(stale(r()), 900, "n1", "a"), 910, "n2", "b").breaks("pause", 100, 200, down).breaks("kill", 600, 700, down), "paused", "killed",
+		},
+		"a crash long before": {
+			r().breaks("kill", 50, 100, history.Takes{Down: []string{"n3"}}).write("n1", 5010, 5020, "1").write("n1", 5030, 5040, "2").read("n2", 5050, 5060, "1"),
+			"n3 was killed", "No fault",
+		},
+		"a pause of the stale node long before": {
+			r().breaks("pause", 50, 100, down).write("n1", 5010, 5020, "1").write("n1", 5030, 5040, "2").read("n2", 5050, 5060, "1"),
+			"n2 was paused", "No fault",
 		},
 		"a voter that is ahead": {
 			stale(r()).told(100, "n2", candidate(3)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2).breaks("kill", 200, 300, down),

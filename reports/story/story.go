@@ -27,7 +27,8 @@ type Story struct {
 	Headline string `json:"headline"`
 	// Facts are the proof and what preceded it, ordered by time.
 	Facts []Fact `json:"facts"`
-	// Calm is set if no fault was active from a second before From until At.
+	// Calm is set if no fault was active from a second before From until At, and no earlier one can have had a
+	// lasting effect.
 	Calm bool `json:"calm,omitempty"`
 	// Anomaly is the name of the finding's [checkers.Anomaly]. It is more specific than Class.
 	Anomaly string `json:"anomaly,omitempty"`
@@ -104,12 +105,13 @@ func Of(h *history.History, results []checkers.Result) *Story {
 		s.Headline += " " + c.sentence
 		s.Facts = append(s.Facts, c.facts...)
 		s.From, s.At, p = min(s.From, c.from), c.to, c.period
+	} else {
+		p = s.addOrigin(h, worst.Finding, p)
 	}
 	s.addContext(notes, p)
+	s.addLasting(notes, p.nodes)
+	s.addHazards(notes)
 	slices.SortStableFunc(s.Facts, func(a, b Fact) int { return cmp.Compare(a.At, b.At) })
-	s.Calm = notes.Test != nil && !slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= s.At && f.Healed >= s.From-before
-	})
 	return s
 }
 

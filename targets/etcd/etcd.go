@@ -63,6 +63,7 @@ func Entry() harness.TargetEntry {
 		Speed:       speedFor,
 		Bugs:        Bugs(),
 		BugsVersion: "v3.6.16",
+		Hazards:     hazards,
 		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			serializable := flags.Bool("serializable", false,

@@ -5,6 +5,7 @@
 package classify
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/register"
@@ -29,7 +30,7 @@ const (
 	// evaluated again.
 	RejectedLater
 	// Reappeared: v was written once. It was seen, then replaced while its write was still pending, and then seen
-	// again.
+	// again. The history does not show whether v was written again, or its replacement was lost.
 	Reappeared
 	// TwoVersions: a value was written once, and has two versions.
 	TwoVersions
@@ -53,6 +54,9 @@ const (
 	// Conflict: two reads returned different values, both written before either read began. One of the two is stale,
 	// and the values alone do not show which.
 	Conflict
+	// FalseMismatch: a compare-and-set that expected v was rejected, and a later operation found v. Only an
+	// indeterminate write that no operation saw can have replaced v. The culprit is the compare-and-set.
+	FalseMismatch
 )
 
 // Op is an operation as its client recorded it.
@@ -84,7 +88,8 @@ type Result struct {
 	// Value is the value that the anomaly is about.
 	Value register.Value
 	// First is the failed write (Dirty, SelfConflict, RejectedLater), the operation that saw Value first (Reappeared,
-	// TwoVersions), the first compare-and-set (LostUpdate), or the other read (Conflict).
+	// TwoVersions), the first compare-and-set (LostUpdate), the other read (Conflict), or the operation that still found
+	// Value (FalseMismatch).
 	First *Op
 	// Second is the operation that shows the higher version (TwoVersions), the second compare-and-set (LostUpdate), or
 	// the operation that shows that Value had been replaced. A stale read may have no single operation that shows it.
@@ -107,9 +112,9 @@ func Of(k Key, p register.Proof, minimal bool) Result {
 		return Result{}
 	}
 	c.minimal = minimal && !slices.ContainsFunc(p.Ops, func(o register.Op) bool { return o.Version != 0 })
-	for _, rule := range []func() Result{c.unwritten, c.twoVersions, c.lostUpdate, c.replaced} {
+	for _, rule := range []func() Result{c.unwritten, c.twoVersions, c.lostUpdate, c.falseMismatch, c.replaced} {
 		if r := rule(); r.Kind != Unnamed {
-			r.Culprit = c.culprit
+			r.Culprit = cmp.Or(r.Culprit, c.culprit)
 			return r
 		}
 	}
@@ -211,4 +216,25 @@ func (c *classifier) lostUpdate() Result {
 		}
 	}
 	return Result{}
+}
+
+// falseMismatch recognizes a proof in which one rejected compare-and-set is the only sign that a value was replaced.
+// The proof ends with the operation that revealed it, which agrees with all others.
+func (c *classifier) falseMismatch() Result {
+	i := slices.IndexFunc(c.proof, func(o *Op) bool { return o.Action == register.Differ && c.culprit.found(o.Old) })
+	if i < 0 {
+		return Result{}
+	}
+	rejected := c.proof[i]
+	v := rejected.Old
+	for _, o := range c.proof {
+		switch {
+		case o == rejected, o.found(v) && (o == c.culprit || !o.writes()), o.writes() && o.Value == v:
+		case o.definite():
+			return Result{}
+		case c.exists(func(r *Op) bool { return r.found(o.Value) && r.Return >= rejected.Call }):
+			return Result{} // this write did take effect, and may be what the compare-and-set found
+		}
+	}
+	return Result{Kind: FalseMismatch, Culprit: rejected, Value: v, First: c.culprit}
 }

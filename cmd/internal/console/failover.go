@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // failover reports the time to a new leader and the time without writes, with the size of each sample. It lists the
@@ -41,9 +42,20 @@ func (s Summary) failover() []Row {
 		}
 	}
 	if failover == nil {
-		failover = []Row{{"failover", "not measured: no fault led to a new leader"}}
+		failover = []Row{{"failover", "not measured: " + whyNoFailover(s.History.Notes())}}
 	}
 	return append(failover, downtime...)
+}
+
+// whyNoFailover says why a run has no failover time. A target may elect leaders that sunder cannot see.
+func whyNoFailover(notes *history.Notes) string {
+	switch {
+	case len(notes.Claims) == 0:
+		return "sunder cannot see this target's elections, because no member reported one"
+	case len(checkers.Elections(notes)) > 0:
+		return "leaders changed, but not during a fault that removed the leader; try longer faults at the leader"
+	}
+	return "no fault led to a new leader"
 }
 
 func spread(s checkers.Spread) string {

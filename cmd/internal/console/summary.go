@@ -166,6 +166,9 @@ func (s Summary) missed(names []string) string {
 // timelines prints the evidence of violations as text pictures, which wrapping would destroy.
 func (p Printer) timelines(s Summary) {
 	all := attached[checkers.Timeline](checkers.KindTimeline, s.Results...)
+	if i := slices.IndexFunc(all, s.tellsAbout); i > 0 {
+		all[0], all[i] = all[i], all[0]
+	}
 	for i, t := range all {
 		if i > 0 && !s.Verbose {
 			p.Item("    ", fmt.Sprintf("--verbose and the report show %d more.", len(all)-1))
@@ -173,6 +176,16 @@ func (p Printer) timelines(s Summary) {
 		}
 		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
 	}
+}
+
+// tellsAbout reports whether the story blames the same call as a timeline.
+func (s Summary) tellsAbout(t checkers.Timeline) bool {
+	return s.Story != nil && slices.ContainsFunc(s.Story.Facts, func(f story.Fact) bool {
+		return f.Culprit && s.History.Event(f.Index).Process >= 0 &&
+			slices.ContainsFunc(t.Ops, func(o checkers.TimelineOp) bool {
+				return o.Culprit && o.Index == s.History.Invocation(f.Index)
+			})
+	})
 }
 
 // findings lists the distinct findings by signature, and the known bugs that affect the verdict.

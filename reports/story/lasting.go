@@ -1,0 +1,60 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
+)
+
+// addLasting completes a story in whose period no fault was active. It adds the last earlier fault that may have had a
+// lasting effect on the nodes. Only if there is none is the story calm.
+func (s *Story) addLasting(notes *history.Notes, nodes []string) {
+	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return f.Began <= s.At && f.Healed >= s.From-before
+	}) {
+		return
+	}
+	s.Calm = notes.Test != nil && !notes.Test.ExternalFaults && notes.Interference == nil &&
+		(len(notes.Exits) == 0 || notes.Exits[0].At > s.At)
+	won := elections(notes)
+	for _, f := range slices.Backward(notes.Faults) {
+		if f.Began > s.At || !mayLast(f, nodes, won) {
+			continue
+		}
+		s.Calm = false
+		if f.Since() <= s.At {
+			s.add(faultFact(f))
+			return
+		}
+	}
+}
+
+// mayLast reports whether a healed fault may still affect some nodes. That is ruled out only for a fault that delayed
+// other nodes, and led to no election.
+func mayLast(f history.Fault, nodes []string, won []history.Said[history.Claim]) bool {
+	t := f.Took
+	changesState := t.Past || len(slices.Concat(t.Killed, t.Erased, t.Disk, t.Clock, t.Version)) > 0
+	elsewhere := len(nodes) > 0 && len(impact.Nodes(t)) > 0 && severity(t, nodes) == unaffected
+	return changesState || !elsewhere || slices.ContainsFunc(won, func(c history.Said[history.Claim]) bool {
+		return c.At >= f.Began && c.At-before <= f.Healed
+	})
+}
+
+// addHazards names the dangerous settings of the servers in the headline, if a fault had exposed them.
+func (s *Story) addHazards(notes *history.Notes) {
+	if notes.Test == nil {
+		return
+	}
+	const mostOfAReason = 200
+	lostPower := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return f.Began <= s.At && len(f.Took.Unsynced) > 0
+	})
+	for _, h := range notes.Test.Hazards {
+		if lostPower || !h.NeedsPowerLoss {
+			s.Headline += fmt.Sprintf(" The servers ran with %s.", foreign.Printable(h.String(), mostOfAReason))
+		}
+	}
+}

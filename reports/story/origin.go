@@ -1,0 +1,134 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// addOrigin adds the events with which a violation began, which may be long before it was seen. It returns the period
+// around them, for the context of the story.
+func (s *Story) addOrigin(h *history.History, f checkers.Finding, p period) period {
+	is := func(names ...string) bool {
+		return slices.Contains(names, f.Anomaly.Name) || slices.Contains(names, f.Anomaly.Or)
+	}
+	switch {
+	case is(checkers.NoRecovery):
+		return s.addOutage(h, f, p)
+	case is(checkers.LostWrite, checkers.LostElement, checkers.StaleOrLost, checkers.RevertedValue):
+		return s.addLoss(h, f, p)
+	case is(checkers.UnsavedVote, checkers.DoubleVote, checkers.ForgottenTerm, checkers.ForgottenEntry):
+		for _, e := range f.Proof {
+			crash, ok := firstCrash(h.Notes(), period{from: f.From, to: e.At, nodes: []string{e.Node}})
+			if ok && e.At > f.From {
+				s.add(faultFact(crash))
+				s.At = max(s.At, crash.Since()) // a vote is lost after its election
+			}
+		}
+	}
+	return p
+}
+
+// firstCrash returns the first fault of a period that killed its first node. It prefers one that lost data.
+func firstCrash(notes *history.Notes, p period) (crash history.Fault, ok bool) {
+	for _, f := range notes.Faults {
+		switch {
+		case f.Since() > p.to || f.Healed < p.from || !slices.Contains(f.Took.Killed, p.nodes[0]):
+		case losesData(f):
+			return f, true
+		case !ok:
+			crash, ok = f, true
+		}
+	}
+	return crash, ok
+}
+
+func losesData(f history.Fault) bool { return len(f.Took.Unsynced)+len(f.Took.Erased) > 0 }
+
+// addLoss adds the cut behind which a node acknowledged a lost write, or the crash that followed.
+func (s *Story) addLoss(h *history.History, f checkers.Finding, p period) period {
+	write, ok := lastWrite(h, f)
+	if !ok {
+		return p
+	}
+	notes, node := h.Notes(), write.Node()
+	since := period{from: write.Begin(), to: p.to, nodes: []string{node}, seenLate: true}
+	cut := slices.IndexFunc(notes.Faults, func(f history.Fault) bool {
+		unreached := 0
+		for _, member := range notes.MembersAt(write.End()) {
+			if slices.Contains(f.Took.Cut, history.Link{From: node, To: member}) {
+				unreached++
+			}
+		}
+		return f.Since() <= write.End() && f.Healed >= write.End() && unreached > 0 &&
+			2*unreached >= len(notes.MembersAt(write.End()))
+	})
+	if crash, ok := firstCrash(notes, since); ok && (cut < 0 || losesData(crash)) {
+		s.add(faultFact(crash))
+	}
+	if cut < 0 {
+		return p
+	}
+	s.add(faultFact(notes.Faults[cut]))
+	since.to, since.explained = min(p.to, notes.Faults[cut].Healed), true
+	return since
+}
+
+// lastWrite returns the last acknowledged write of a proof before its culprit.
+func lastWrite(h *history.History, f checkers.Finding) (history.Call, bool) {
+	for _, e := range slices.Backward(f.Proof) {
+		if e.Culprit || h.Event(e.Index).Process < 0 {
+			continue
+		}
+		c := h.Call(h.Invocation(e.Index))
+		if c.Kind() == history.OK && c.End() <= f.At && !h.Notes().ReadOnly(c.F()) {
+			return c, true
+		}
+	}
+	return history.Call{}, false
+}
+
+// addOutage adds the last success of a cluster that stopped serving, or stopped accepting writes.
+func (s *Story) addOutage(h *history.History, f checkers.Finding, p period) period {
+	if len(f.Nodes) > 0 { // the finding is about single members, and has their period
+		return p
+	}
+	notes, what := h.Notes(), "call"
+	last, ok := lastSuccess(h, p, func(string) bool { return true })
+	if !ok {
+		what = "write"
+		last, ok = lastSuccess(h, p, func(operation string) bool { return !notes.ReadOnly(operation) })
+	}
+	if !ok {
+		return p
+	}
+	s.From = last.End()
+	s.Headline += fmt.Sprintf(" The outage began at %s.", seconds(s.From))
+	s.add(noted(h.Op(last.Index()).Return.Index, last.Node(), s.From, "answered the last successful "+what))
+	for _, c := range elections(notes) {
+		if c.At > s.From && c.At <= p.to {
+			s.add(won(c))
+			break
+		}
+	}
+	// A fault is recorded as in effect a moment after it has stopped the cluster.
+	return period{from: s.From, to: min(p.to, s.From+before), nodes: []string{last.Node()}, seenLate: true}
+}
+
+// lastSuccess returns the last successful call of some operations up to the end of a period, if clients then went on
+// trying in vain.
+func lastSuccess(h *history.History, p period, counts func(operation string) bool) (last history.Call, ok bool) {
+	notes, found := h.Notes(), false
+	for c := range h.Calls() {
+		switch {
+		case c.Begin() > p.to || notes.Lasts(c.F()) || !counts(c.F()):
+		case c.Kind() == history.OK && c.End() <= p.to && (!found || c.End() > last.End()):
+			last, found, ok = c, true, false
+		case found && c.Begin() > last.End()+before:
+			ok = true
+		}
+	}
+	return last, ok
+}
