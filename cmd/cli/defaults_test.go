@@ -38,7 +38,7 @@ func TestDefaultsOfADirectory(t *testing.T) {
 		"run:\n  nodes: x\n":    "sunder.yaml:2:10: run.nodes: invalid argument \"x\"",
 		"rnu:\n  nodes: 3\n":    "rnu: there is no command \"rnu\"",
 		"run: [nodes\n":         "sunder.yaml: [1:6]",
-		"run: 3\n":              "sunder.yaml: ",
+		"run: 3\n":              "sunder.yaml:1:6: run: expected a mapping",
 		"run:\n  target:\n":     "run.target: the value is missing",
 		"run:\n  mix: {a: 1}\n": "run.mix: expected a word, a number or a list",
 		"run:\n  format: x\n":   "sunder.yaml:2:11: run.format: ",
