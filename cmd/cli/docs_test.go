@@ -240,3 +240,11 @@ func TestTheGuideCompiles(t *testing.T) {
 		require.NoError(t, err, string(out))
 	}
 }
+
+// Nothing of sunder is published, so no page may fetch it by a version.
+func TestDocsWorkFromAClone(t *testing.T) {
+	for _, page := range sourceFiles(t, `\.md$|^docs/examples/`) {
+		assert.Empty(t, regexp.MustCompile(`(go (install|get|run) github.com/|uses: )sunder-dev\S*`).FindString(string(storedBytes(t, page))), page)
+	}
+	require.Regexp(t, `^go run ./cmd/sunder run .*\nmake test .*\n$`, codeBlocks(t, "README.md", "sh")[0])
+}

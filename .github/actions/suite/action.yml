@@ -1,6 +1,7 @@
-# Runs a suite in any repository, and uploads its results:
+# Runs a suite in any repository, and uploads its results. sunder is not published yet, so use the action from a copy of
+# its source in that repository (docs/nightly.md):
 #
-#   - uses: sunder-dev/sunder/.github/actions/suite@main
+#   - uses: ./tools/sunder/.github/actions/suite
 #     with:
 #       suite: sunder/nightly.yaml
 name: sunder suite
@@ -13,7 +14,7 @@ inputs:
     description: extra flags for `sunder suite`, such as --time-budget 20m
     default: ""
   version:
-    description: a tag, branch or commit of sunder (defaults to the one that this action is pinned to)
+    description: a tag, branch or commit of sunder, once it is published (defaults to the source around this action)
     default: ""
   name:
     description: name of the output directory and the artifact; matrix jobs and repeated uses in a job add a suffix
@@ -33,7 +34,7 @@ runs:
       run: |
         if [ -n "$VERSION" ]; then
           go install "github.com/sunder-dev/sunder/cmd/sunder@$VERSION"
-        else # the runner has downloaded the whole repository with this action
+        else # the runner has the whole repository with this action
           GOWORK=off go -C "$GITHUB_ACTION_PATH/../../.." install ./cmd/sunder
         fi
     - name: Allow unprivileged user namespaces
