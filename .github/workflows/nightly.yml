@@ -116,6 +116,35 @@ jobs:
             !gallery/*/data
             !gallery/latest
           retention-days: 14
+  pairwise:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - name: Allow unprivileged user namespaces
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: make build images && bin/sunder build etcd@v3.6.16 consul@v1.20.6
+      - name: Run every pair of features
+        env:
+          SEED: ${{ inputs.seed || github.run_number }}
+        run: |
+          seed=$(.github/seed "$SEED")
+          bin/sunder suite pairwise --seed "$seed" -o pairwise
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: always()
+        with:
+          name: pairwise
+          path: |
+            pairwise/
+            !pairwise/*/data
+            !pairwise/latest
+          retention-days: 14
   score:
     strategy:
       fail-fast: false

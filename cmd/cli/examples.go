@@ -9,13 +9,15 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/docs/examples"
 	"github.com/sunder-dev/sunder/harness"
 )
 
-// examplePrefix begins a value of --target that names a built-in target file.
+// examplePrefix begins the name of a built-in file.
 const examplePrefix = "example:"
 
 // errExampleNotInstalled means that a built-in target file is correct, but its programs are missing.
@@ -26,7 +28,9 @@ func (c Catalogue) describeExample(example string) (name string, entry harness.T
 	files, _ := fs.Glob(examples.Files, "*/*.yaml") // the pattern is valid
 	known := map[string]string{}
 	for _, file := range files {
-		known[path.Dir(file)] = file
+		if path.Dir(file) != flagExamples {
+			known[strings.TrimSuffix(path.Base(file), ".yaml")] = file
+		}
 	}
 	file, err := suggest.Find("example", known, example)
 	if err != nil {
@@ -41,6 +45,32 @@ func (c Catalogue) describeExample(example string) (name string, entry harness.T
 		err = fmt.Errorf("%w; %w", err, errExampleNotInstalled)
 	}
 	return name, entry, err
+}
+
+// flagExamples is the directory of the built-in files that are not target files.
+const flagExamples = "deployment"
+
+// resolveExample returns the value of a suite's flag, with the path of a built-in file in place of "example:FILE".
+func resolveExample(flag, value string) (string, error) {
+	file, ok := strings.CutPrefix(value, examplePrefix)
+	if !ok || flag != "server-config" && flag != "accept" {
+		return value, nil
+	}
+	dir, err := unpack(examples.Files)
+	if err != nil {
+		return "", fmt.Errorf("unpack the examples: %w", err)
+	}
+	return filepath.Join(dir, flagExamples, file), nil
+}
+
+// resolveExamples replaces the built-in files among the flags of a test case. Its name stays the same on all machines.
+func resolveExamples(c suite.Cell) (err error) {
+	for flag, value := range c.Flags {
+		if c.Flags[flag], err = resolveExample(flag, value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // unpack returns a directory with a copy of files in the user's cache. Its name depends on their contents, so that

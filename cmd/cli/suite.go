@@ -266,9 +266,18 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 			if flags.Lookup(name) == nil {
 				return fmt.Errorf("sunder run has no flag --%s", name)
 			}
+			value, err := resolveExample(name, value)
+			if err != nil {
+				return err
+			}
 			return flags.Set(name, value)
 		},
-		Cell:   func(c suite.Cell) error { return a.try(c.Args()) },
+		Cell: func(c suite.Cell) error {
+			if err := resolveExamples(c); err != nil {
+				return err
+			}
+			return a.try(c.Args())
+		},
 		Expect: func(e reports.Expectation) error { return e.Check(a.Checkers) },
 	})
 	if err != nil {

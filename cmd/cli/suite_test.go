@@ -21,7 +21,7 @@ import (
 
 // The built-in suites contain only valid runs, and the bugs suite has every bug's reproduction command.
 func TestEmbeddedSuites(t *testing.T) {
-	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "track-record"}, app{Catalogue: Default()}.suiteNames())
+	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "pairwise", "track-record"}, app{Catalogue: Default()}.suiteNames())
 	for _, name := range (app{Catalogue: Default()}).suiteNames() {
 		s, err := app{Catalogue: Default()}.readSuite(name)
 		require.NoError(t, err)

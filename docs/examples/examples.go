@@ -1,10 +1,11 @@
-// Package examples holds the target files that are built into sunder, so that its demos and suites need no clone. It
-// is not meant for users, who name such a file with --target example:NAME.
+// Package examples holds the files that are built into sunder, so that its demos and suites need no clone. It
+// is not meant for users, who name such a file with the prefix "example:".
 package examples
 
 import "embed"
 
-// Files has a file NAME/NAME.yaml for each example, and the drivers that they use.
+// Files has target files, the programs that they use, and in deployment/ the files for flags.
 //
-//go:embed patroni/patroni.yaml drivers/*.py
+//go:embed patroni/patroni.yaml drivers/*.py python/store.py python/store.yaml python/sequential.yaml
+//go:embed python/eventual.yaml deployment/etcd*.yaml deployment/consul*.hcl deployment/accept.yaml
 var Files embed.FS
