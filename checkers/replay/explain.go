@@ -29,11 +29,11 @@ func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 	}
 	for _, w := range worlds {
 		for _, e := range w.last.Events {
-			if !slices.Contains(a.keys, e.Key) {
-				a.keys = append(a.keys, e.Key)
-			}
+			a.keys = append(a.keys, e.Key)
 		}
 	}
+	slices.Sort(a.keys)
+	a.keys = slices.Clone(slices.Compact(a.keys))
 	p.ambiguous[at] = a
 }
 

@@ -29,16 +29,15 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	}
 	next = slices.DeleteFunc(p.candidates(at, w, trusting), func(one *world) bool { return !fits(one) })
 	seen := map[int64]bool{}
-	for _, kv := range w.store.All() {
-		if kv.Lease == 0 || seen[kv.Lease] || !p.over(kv.Lease, at) {
+	for _, kv := range w.store.Leased() {
+		if seen[kv.Lease] || !p.over(kv.Lease, at) {
 			continue
 		}
 		seen[kv.Lease] = true
 		after := *w.store // a shallow copy suffices: the store is copy-on-write
 		one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
-		before := w.store.All()
 		one.store.End(kv.Lease)
-		one.note(before, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
+		one.note(w.store, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
 		if fits(one) {
 			next = append(next, one)
 		}
@@ -53,18 +52,9 @@ const manyGuesses = 16
 
 // candidates returns the successors of w in which an indeterminate call made revision at.
 func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
-	var able []int // indices into p.indeterminate
-	for place, i := range p.indeterminate {
-		c := p.calls[i]
-		if c.Begin >= p.known[at] {
-			break // sorted by call, so the rest were invoked too late as well
-		}
-		if !w.used.has(place) && c.Op.Revoke == nil && p.may(c.Op, at, trusting) {
-			able = append(able, place)
-		}
-	}
+	able := p.able(at, w, trusting)
 	same := map[string]int{} // by shape: the number of candidates
-	if len(able) >= manyGuesses && len(p.hints[at])+len(p.told[at]) == 0 {
+	if p.width != 1 && len(able) >= manyGuesses && len(p.hints[at])+len(p.told[at]) == 0 {
 		for _, place := range able {
 			same[p.shapes[place]]++
 		}
@@ -77,9 +67,8 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 		if many > 1 {
 			same[p.shapes[place]] = -1
 		}
-		before := w.store.All()
 		c := p.calls[p.indeterminate[place]]
-		for _, told := range outcomes(c.Op, before) {
+		for _, told := range outcomes(c.Op, w.store) {
 			after := *w.store // a shallow copy suffices: the store is copy-on-write
 			var err error
 			if c.Result, err = after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
@@ -91,7 +80,7 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 			} else {
 				one.used = w.used.with(place)
 			}
-			one.note(before, c)
+			one.note(w.store, c)
 			next = append(next, one)
 		}
 	}
@@ -99,11 +88,84 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 }
 
 // outcomes returns the results to try for comparisons with unknown values: all fail, or all succeed.
-func outcomes(op mvcc.Op, state []mvcc.KV) []mvcc.Result {
-	if op.Txn == nil || !slices.ContainsFunc(state, func(kv mvcc.KV) bool { return kv.Value == mvcc.UnknownValue }) {
+func outcomes(op mvcc.Op, state *mvcc.Store) []mvcc.Result {
+	if !comparesUnknown(op, state) {
 		return []mvcc.Result{{}}
 	}
 	return []mvcc.Result{{}, holding(op)}
+}
+
+func comparesUnknown(op mvcc.Op, state *mvcc.Store) bool {
+	if op.Txn == nil {
+		return false
+	}
+	for _, c := range op.Txn.If {
+		if c.Field != mvcc.ByValue {
+			continue
+		}
+		compared, _ := state.Apply(mvcc.Op{Range: &mvcc.Range{Span: c.Span}}) // a range cannot fail
+		if slices.ContainsFunc(compared.KVs, func(kv mvcc.KV) bool { return kv.Value == mvcc.UnknownValue }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else), func(inner mvcc.Op) bool {
+		return comparesUnknown(inner, state)
+	})
+}
+
+// able returns the indeterminate calls that may have made revision at, as indices into p.indeterminate. A beam gets
+// only the most recent ones, the newest first: a call that takes effect usually does so soon.
+func (p *plan) able(at int64, w *world, trusting bool) (able []int) {
+	invoked := p.invokedBy(at)
+	unable := func(place int) bool {
+		op := p.calls[p.indeterminate[place]].Op
+		return place >= invoked || w.used.has(place) || op.Revoke != nil || !p.may(op, at, trusting)
+	}
+	if kv, ok := p.shownAt(at, trusting); ok {
+		return slices.DeleteFunc(p.writersOf(kv), unable)
+	}
+	limited := p.width > 0 && len(p.told[at]) == 0
+	for place := invoked - 1; place >= 0 && (!limited || len(able) < p.guesses); place-- {
+		if !unable(place) && !p.reserved[place] {
+			able = append(able, place)
+		}
+	}
+	if p.width == 0 {
+		slices.Reverse(able)
+	}
+	return able
+}
+
+// shownAt returns a key that revision at wrote according to an answer or, if trusting is set, to a watch.
+func (p *plan) shownAt(at int64, trusting bool) (kv mvcc.KV, ok bool) {
+	if hints := p.hints[at]; len(hints) > 0 {
+		return hints[0], true
+	}
+	for _, e := range p.told[at] {
+		if trusting && !e.Deleted && (!ok || e.Key < kv.Key) {
+			kv, ok = e.KV, true
+		}
+	}
+	return kv, ok
+}
+
+func (p *plan) indexWriters() {
+	p.writers = map[[2]string][]int{}
+	for place, i := range p.indeterminate {
+		for _, op := range leaves(p.calls[i].Op) {
+			if op.Put != nil {
+				written := [2]string{op.Put.Key, putAt(op.Put, 0).Value}
+				p.writers[written] = append(p.writers[written], place)
+			}
+		}
+	}
+}
+
+// writersOf returns the indeterminate calls that can write a key and value, as sorted indices into p.indeterminate.
+func (p *plan) writersOf(kv mvcc.KV) []int {
+	places := slices.Concat(p.writers[[2]string{kv.Key, kv.Value}], p.writers[[2]string{kv.Key, mvcc.UnknownValue}])
+	slices.Sort(places)
+	return slices.Compact(places)
 }
 
 // holding returns the result of a transaction whose comparisons all succeed.

@@ -14,6 +14,7 @@ import (
 // plan indexes the calls by revision, before the replay.
 type plan struct {
 	conditions
+	strategy
 	calls []Call
 	last  int64           // the highest revision in any answer
 	made  map[int64][]int // by revision: the acknowledged calls that made it, normally one
@@ -26,6 +27,11 @@ type plan struct {
 	grants        map[int64][]int
 	indeterminate []int    // indeterminate writes
 	shapes        []string // the shapeOf each indeterminate write
+	// writers indexes the indeterminate writes by the key and value that they may put. A put that keeps the value is
+	// listed under [mvcc.UnknownValue].
+	writers  map[[2]string][]int
+	reserved map[int]bool // see [plan.reservations]; only a beam uses it
+	byKey    *evidence    // see [plan.evidence]
 	// hints and told describe revisions that no acknowledged call made. hints holds the keys that, according to
 	// answers, were last modified at such a revision. told holds the events that watches received for it.
 	hints map[int64][]mvcc.KV
@@ -85,6 +91,7 @@ func newPlan(calls []Call, run conditions) *plan {
 			p.last = max(p.last, c.Revision)
 		}
 	}
+	p.indexWriters()
 	p.keys = slices.Compact(slices.Sorted(slices.Values(p.keys)))
 	slices.SortStableFunc(p.reads, func(a, b int) int { return cmp.Compare(calls[a].state(), calls[b].state()) })
 	for _, c := range calls {
@@ -239,7 +246,7 @@ func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Find
 // apply applies an acknowledged change. It describes any mismatch with the answer, and reports whether the writes
 // match.
 func (w *world) apply(c Call) (why string, wrote bool) {
-	before := w.store.All()
+	before := w.store.Clone()
 	want, err := w.store.ApplyAs(c.Op, c.Result)
 	switch {
 	case err != nil:
@@ -326,7 +333,7 @@ func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
 		}
 		var found *Finding
 		left := slices.DeleteFunc(slices.Clone(worlds), func(w *world) bool {
-			kvs := w.store.All()
+			kvs := w.store.Leased()
 			kept := slices.IndexFunc(kvs, func(kv mvcc.KV) bool { return kv.Lease == lease.ID })
 			if kept >= 0 && found == nil {
 				found = p.contradiction(c, w, "")

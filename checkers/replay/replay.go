@@ -83,7 +83,7 @@ type Replay struct {
 	// Changes are the replayed changes, from revision 2 on: Changes[i] made revision i+2.
 	Changes []Change
 	// Skipped counts the revisions that could not be replayed, because consecutive indeterminate writes had too many
-	// possible orders. Answers at these revisions were not checked.
+	// possible orders. Answers at these revisions are undecided.
 	Skipped int64
 	// Doubts counts the indeterminate writes that took effect. Worlds is the peak number of simultaneous explanations.
 	Doubts, Worlds int
@@ -104,6 +104,7 @@ type Replay struct {
 	// continues after it.
 	KeysOnly *Finding
 
+	crowded    bool // there were too many worlds to keep
 	conditions conditions
 	marks      markLimits
 	shown      map[string][]time.Duration // by node: when it first showed a revision, or a later one
@@ -127,7 +128,7 @@ func Of(ctx context.Context, h *history.History) (*Replay, error) {
 	return replay(ctx, calls, conditionsOf(h.Notes())), nil
 }
 
-func replay(ctx context.Context, calls []Call, run conditions) *Replay {
+func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *Replay {
 	r := &Replay{Calls: calls, conditions: run}
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
@@ -136,6 +137,10 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 		return r
 	}
 	p := newPlan(slices.Concat(calls, pastReads(calls)), run)
+	p.strategy = s
+	if s.width > 0 {
+		p.reserved = p.reservations()
+	}
 	p.unrecorded, r.Calls = unrecorded, p.calls[:len(calls)]
 	// The replay runs even if real-time order is violated, because watches are checked against its changes.
 	worlds, stop := r.run(ctx, p)
@@ -277,7 +282,7 @@ func checkRealTime(calls []Call) (found findings) {
 		}
 	}
 	slices.SortFunc(byEnd, func(a, b int) int { return cmp.Compare(calls[a].End, calls[b].End) })
-	slices.SortFunc(byBegin, func(a, b int) int { return cmp.Compare(calls[a].Begin, calls[b].Begin) })
+	slices.SortFunc(byBegin, func(a, b int) int { return cmp.Or(cmp.Compare(calls[a].Begin, calls[b].Begin), a-b) })
 	for _, c := range calls {
 		if c.ordered() && c.state() > c.Revision {
 			found = found.with(&Finding{Variant: futureRead, Calls: []Call{c}, Why: fmt.Sprintf(
@@ -286,6 +291,7 @@ func checkRealTime(calls []Call) (found findings) {
 	}
 	newest := -1 // the completed call with the highest revision
 	next := 0
+	own := map[int]int{} // by process: its newest answer, which precedes its next call even at equal times
 	for _, i := range byBegin {
 		c := calls[i]
 		for ; next < len(byEnd) && calls[byEnd[next]].End < c.Begin; next++ {
@@ -293,10 +299,18 @@ func checkRealTime(calls []Call) (found findings) {
 				newest = byEnd[next]
 			}
 		}
-		if newest < 0 {
+		before := newest
+		if last, ok := own[c.Process]; ok && calls[last].End <= c.Begin && calls[last].Index < c.Index &&
+			(before < 0 || calls[last].Revision > calls[before].Revision) {
+			before = last
+		}
+		if last, ok := own[c.Process]; c.ordered() && (!ok || c.Revision > calls[last].Revision) {
+			own[c.Process] = i
+		}
+		if before < 0 {
 			continue
 		}
-		seen := calls[newest]
+		seen := calls[before]
 		switch made := c.Op.Changes(c.Result); {
 		case c.ahead() && c.Op.Range.Revision > seen.Revision:
 		case c.ahead():
@@ -375,9 +389,21 @@ type made struct {
 }
 
 // note records the change that led from the state before to the world's current state.
-func (w *world) note(before []mvcc.KV, by Call) {
-	change := Change{Revision: w.store.Revision, By: by, Events: eventsOf(before, w.store.All(), w.store.Revision)}
+func (w *world) note(before *mvcc.Store, by Call) {
+	keys := w.store.DifferentKeys(before)
+	events := eventsOf(lookUp(before, keys), lookUp(w.store, keys), w.store.Revision)
+	change := Change{Revision: w.store.Revision, By: by, Events: events}
 	w.last = &made{change, w.last}
+}
+
+// lookUp returns those of the keys that a store has.
+func lookUp(s *mvcc.Store, keys []string) (kvs mvcc.KVs) {
+	for _, key := range keys {
+		if kv, ok := s.Get(key); ok {
+			kvs = append(kvs, kv)
+		}
+	}
+	return kvs
 }
 
 // eventsOf returns the difference between two states, by key.
@@ -411,7 +437,13 @@ func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 	p.mergedAt = at
 	same := map[string]*world{}
 	for _, w := range worlds {
-		state, _ := mvcc.KVs(w.store.All()).MarshalJSON() // cannot fail
+		var differences mvcc.KVs
+		for _, key := range w.store.DifferentKeys(worlds[0].store) {
+			kv, _ := w.store.Get(key)
+			kv.Key = key // even if it is missing
+			differences = append(differences, kv)
+		}
+		state, _ := differences.MarshalJSON() // cannot fail
 		first, ok := same[string(state)]
 		if !ok {
 			same[string(state)] = w
@@ -427,7 +459,7 @@ func (p *plan) merged(at int64, worlds []*world) (left []*world) {
 func agreed(worlds []*world) (used bitSet, same bool) {
 	used = worlds[0].used
 	for _, w := range worlds[1:] {
-		if !slices.Equal(w.store.All(), worlds[0].store.All()) {
+		if len(w.store.DifferentKeys(worlds[0].store)) > 0 {
 			return nil, false
 		}
 		used = used.and(w.used)
@@ -440,6 +472,7 @@ func agreed(worlds []*world) (used bitSet, same bool) {
 func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Finding) {
 	worlds = []*world{{store: &mvcc.Store{Revision: firstRevision}}}
 	r.Worlds = 1
+	visited := 0
 	sure := worlds[0] // the last state on which all worlds agreed
 	for at := int64(firstRevision); at <= p.last; at++ {
 		var next []*world
@@ -457,9 +490,19 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 			worlds = next
 			p.noteAmbiguity(at, worlds)
 		}
-		if worlds = p.merged(at, worlds); len(worlds) > maxWorlds {
+		worlds = p.merged(at, worlds)
+		visited += len(worlds)
+		if p.quick && (len(worlds) > maxWorlds || visited > quickWorlds+quickWorldsPerRevision*int(at)) {
+			r.crowded = true
+			r.Undecided = fmt.Sprintf("there was no time to order the indeterminate changes from revision %d on", at)
+			found = p.checkKeys(ctx, sure, p.last)
+			break
+		}
+		if p.width == 0 && len(worlds) > maxWorlds {
+			r.crowded = true
 			var after *world
-			if after, found = p.skip(at, sure); found != nil {
+			after, found = p.skip(ctx, at, sure)
+			if found != nil {
 				break
 			}
 			if after == nil {
@@ -473,6 +516,9 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 		r.Worlds = max(r.Worlds, len(worlds))
 		if worlds, found = p.checkReads(at, worlds); found != nil {
 			break
+		}
+		if p.width > 0 {
+			worlds = p.narrowed(at, worlds)
 		}
 		if p.mergedAt < at { // the reads may have resolved the ambiguity
 			p.noteAmbiguity(at, worlds)

@@ -1,38 +1,27 @@
 package replay
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"sort"
 
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// skip resumes the replay at the next read of all keys, after too many consecutive indeterminate writes. It trusts that
-// read, provided it fits the last certain state: unchanged keys must be the same, and changed keys must hold a value
-// that some call wrote. skip returns nil if there is no such read.
-func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
-	var whole *Call
-	for _, i := range p.reads {
-		if c := p.calls[i]; c.state() >= at && p.hasAll(c) {
-			whole = &c
-			break // reads are sorted by revision
-		}
+// skip resumes the replay at the next read of all keys, after too many consecutive indeterminate writes. It returns
+// nil if there is no such read. It returns a finding instead if an answer on the way is wrong in every order of those
+// writes. The absence of a finding proves nothing, so the skipped revisions stay undecided.
+func (p *plan) skip(ctx context.Context, at int64, sure *world) (*world, *Finding) {
+	i := slices.IndexFunc(p.reads, func(i int) bool { return p.calls[i].state() >= at && p.hasAll(p.calls[i]) })
+	if i < 0 {
+		return nil, p.checkKeys(ctx, sure, p.last)
 	}
-	if whole == nil {
-		return nil, nil
+	whole := p.calls[p.reads[i]]
+	if found := p.checkKeys(ctx, sure, whole.state()); found != nil {
+		return nil, found
 	}
-	for _, kv := range whole.Result.KVs {
-		before, known := sure.store.Get(kv.Key)
-		if kv.Mod <= sure.store.Revision && (!known || !before.Is(kv)) {
-			return nil, p.contradiction(*whole, sure,
-				fmt.Sprintf("it has %s, which differs from the state at revision %d", kv, sure.store.Revision))
-		}
-		if kv.Mod > sure.store.Revision && !p.written(kv) {
-			return nil, p.contradiction(*whole, sure, fmt.Sprintf("it has %s, which no client wrote", kv))
-		}
-	}
-	for len(p.reads) > 0 && p.calls[p.reads[0]].state() < whole.state() {
+	for p.calls[p.reads[0]].state() < whole.state() {
 		p.reads = p.reads[1:]
 	}
 	w := &world{store: mvcc.Holding(whole.state(), whole.Result.KVs), last: sure.last, used: sure.used}
@@ -44,14 +33,113 @@ func (p *plan) skip(at int64, sure *world) (*world, *Finding) {
 	return w, nil
 }
 
-// hasAll reports whether a read returned all keys with their values.
+// hasAll reports whether a read returned all keys with their values and metadata.
 func (p *plan) hasAll(c Call) bool {
 	q := c.Op.Range
-	return q != nil && !q.KeysOnly && !q.CountOnly && !c.Result.More && !bounded(q) &&
-		!slices.ContainsFunc(p.keys, func(key string) bool { return !q.Has(key) })
+	return q != nil && !q.KeysOnly && complete(q, c.Result) && len(p.keysIn(q.Span)) == len(p.keys) &&
+		!slices.ContainsFunc(c.Result.KVs, func(kv mvcc.KV) bool { return kv.Create == mvcc.Unrecorded })
 }
 
-// written reports whether any acknowledged or indeterminate call writes the given key and value.
-func (p *plan) written(kv mvcc.KV) bool {
-	return slices.ContainsFunc(p.calls, func(c Call) bool { return c.Kind != history.Fail && sets(c.Op, kv) })
+// checkKeys follows each key by itself from a certain state to revision last. It returns the earliest answer that
+// contradicts the preceding fact about its key.
+func (p *plan) checkKeys(ctx context.Context, sure *world, last int64) *Finding {
+	var first struct {
+		before, next fact
+		key, why     string
+	}
+	for key, facts := range p.evidence().facts {
+		if ctx.Err() != nil {
+			break
+		}
+		before := fact{slot: stateSlot(sure.store.Revision)}
+		before.kv, before.exists = sure.store.Get(key)
+		for _, next := range factsFrom(facts, before.slot+1) {
+			if next.slot > stateSlot(last) {
+				break
+			}
+			if next.by.Op.Watch != nil { // a wrong event is a finding about the watch
+				continue
+			}
+			if next.written() {
+				before = p.afterWrite(before, next)
+				continue
+			}
+			why := p.whyNot(before, next)
+			if why != "" && (first.why == "" || next.slot < first.next.slot || next.slot == first.next.slot && key < first.key) {
+				first.before, first.next, first.key, first.why = before, next, key, why
+			}
+			before = next
+		}
+	}
+	if first.why == "" {
+		return nil
+	}
+	found := p.contradiction(*first.next.by, sure, first.why)
+	found.Calls = []Call{*first.next.by}
+	for _, f := range slices.Backward(p.evidence().facts[first.key]) {
+		if f.slot <= first.before.slot && f.by.Op.Watch == nil && f.by.Index != first.next.by.Index {
+			found.Calls = []Call{*f.by, *first.next.by}
+			break
+		}
+	}
+	return found
+}
+
+// afterWrite adds the create revision and the version to the fact of a put, if no hidden change can have altered them.
+func (p *plan) afterWrite(before, put fact) fact {
+	switch from, to := before.slot.revision(), put.slot.revision(); {
+	case !put.exists || p.evidence().gapsIn(from, to) > 0:
+	case !before.exists:
+		put.kv.Create, put.kv.Version = to, 1
+	case before.kv.Version > 0:
+		put.kv.Create, put.kv.Version = before.kv.Create, before.kv.Version+1
+	}
+	return put
+}
+
+// whyNot says why an observation of a key cannot follow the preceding fact about it, or returns "". Every
+// acknowledged write of the key is a fact, so only unacknowledged changes lie between the two.
+func (p *plan) whyNot(before, seen fact) string {
+	from, to, kv := before.slot.revision(), seen.slot.revision(), seen.kv
+	switch {
+	case !seen.exists:
+		if before.exists && !p.mayVanish(before.kv, from, to) {
+			return fmt.Sprintf("it lacks key %s, which existed at revision %d and was not deleted", kv.Key, from)
+		}
+	case kv.Mod <= from:
+		if !before.exists || !compatible(before.kv, kv) {
+			return fmt.Sprintf("it has %s, which differs from the state at revision %d", seen, from)
+		}
+	case kv.Mod > to || len(p.made[kv.Mod]) > 0 || !p.mayWrite(kv):
+		return fmt.Sprintf("it has %s, which no client wrote", seen)
+	case before.exists && kv.Create > from && !p.mayVanish(before.kv, from, to):
+		return fmt.Sprintf("it has %s as a new key, but the key existed at revision %d and was not deleted", seen, from)
+	}
+	return ""
+}
+
+// mayWrite reports whether an indeterminate call can have written a key at its modification revision.
+func (p *plan) mayWrite(kv mvcc.KV) bool {
+	if kv.Value == mvcc.UnknownValue {
+		return len(p.keysIn(mvcc.Span{Key: kv.Key})) > 0
+	}
+	writers := p.writersOf(kv)
+	return len(writers) > 0 && writers[0] < p.invokedBy(kv.Mod)
+}
+
+// mayVanish reports whether an unacknowledged change after revision from, and up to revision to, can have deleted a
+// key. That takes an indeterminate delete, or a lease, which an indeterminate put may also have attached.
+func (p *plan) mayVanish(kv mvcc.KV, from, to int64) bool {
+	removes := func(op mvcc.Op) bool {
+		return op.Delete != nil && op.Delete.Has(kv.Key) || op.Put != nil && op.Put.Key == kv.Key && op.Put.Lease != 0
+	}
+	return p.evidence().gapsIn(from, to) > 0 && (kv.Lease != 0 ||
+		slices.ContainsFunc(p.indeterminate[:p.invokedBy(to)], func(i int) bool {
+			return slices.ContainsFunc(leaves(p.calls[i].Op), removes)
+		}))
+}
+
+// invokedBy returns the number of indeterminate writes that were invoked early enough to have made a revision.
+func (p *plan) invokedBy(at int64) int {
+	return sort.Search(len(p.indeterminate), func(i int) bool { return p.calls[p.indeterminate[i]].Begin >= p.known[at] })
 }

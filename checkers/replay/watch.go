@@ -319,6 +319,7 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 		return w.broke(Reliable, c, "received the event \"%s\", but that revision did not change the key", e)
 	}
 	want := c.Events[i]
+	e.KV = e.FilledFrom(want.KV)
 	switch {
 	case c.By.Begin > w.call.End:
 		return w.broke(Reliable, c, "received the event \"%s\" before any client had requested that change", e)

@@ -21,12 +21,29 @@ type KV struct {
 // UnknownValue is the value of a key in a model if one of several indeterminate changes has set it.
 const UnknownValue = "\x00unknown"
 
+// Unrecorded is the create revision, version or lease of a key in an answer that was recorded without that field.
+const Unrecorded int64 = -1 << 53
+
 // Is reports whether a key of a model matches one that a store returned.
 func (kv KV) Is(told KV) bool {
 	if kv.Value == UnknownValue {
 		kv.Value = told.Value
 	}
-	return kv == told
+	return kv == told.FilledFrom(kv)
+}
+
+// FilledFrom returns the key with its [Unrecorded] fields taken from a model.
+func (kv KV) FilledFrom(model KV) KV {
+	if kv.Create == Unrecorded {
+		kv.Create = model.Create
+	}
+	if kv.Version == Unrecorded {
+		kv.Version = model.Version
+	}
+	if kv.Lease == Unrecorded {
+		kv.Lease = model.Lease
+	}
+	return kv
 }
 
 // String describes the key for a message.

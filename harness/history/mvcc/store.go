@@ -4,48 +4,33 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // Store is a model of a store at one revision. The zero Store is empty, at revision 0; etcd begins at 1.
 type Store struct {
 	Revision int64
-	kvs      []KV // sorted by key
+	kvs      *tree
 }
 
 // Clone returns a copy.
-func (s *Store) Clone() *Store { return &Store{s.Revision, slices.Clone(s.kvs)} }
+func (s *Store) Clone() *Store { return &Store{s.Revision, s.kvs} }
 
 // Get returns a key, if it exists.
-func (s *Store) Get(key string) (KV, bool) {
-	i, ok := s.find(key)
-	if !ok {
-		return KV{}, false
-	}
-	return s.kvs[i], true
-}
+func (s *Store) Get(key string) (KV, bool) { return s.kvs.get(key) }
 
-// All returns all keys, sorted. The result must not be changed.
-func (s *Store) All() []KV { return s.kvs }
+// All returns all keys, sorted.
+func (s *Store) All() []KV { return s.span(Prefix("")) }
 
-func (s *Store) find(key string) (int, bool) {
-	return slices.BinarySearchFunc(s.kvs, key, func(kv KV, key string) int { return strings.Compare(kv.Key, key) })
-}
+// Leased returns the keys that are attached to any lease, sorted.
+func (s *Store) Leased() []KV { return s.kvs.appendLeased(nil) }
 
-// span returns the range of indices of a span's keys.
-func (s *Store) span(of Span) (from, to int) {
-	from, found := s.find(of.Key)
-	switch {
-	case of.End == "" && found:
-		return from, from + 1
-	case of.End == "":
-		return from, from
-	case of.End == "\x00":
-		return from, len(s.kvs)
-	}
-	to, _ = s.find(of.End)
-	return from, max(from, to)
-}
+// DifferentKeys returns the keys that are not the same in both stores, sorted. If the stores are copies of one, its
+// cost depends on the number of changes since then, and hardly on the number of keys.
+func (s *Store) DifferentKeys(other *Store) []string { return appendDifferent(nil, s.kvs, other.kvs) }
+
+func (s *Store) span(of Span) []KV { return s.kvs.appendSpan(nil, of) }
+
+func (s *Store) set(kv KV) { s.kvs = s.kvs.with(leaf(kv)) }
 
 // ErrNoKey says that a put should keep the value or lease of a key that does not exist.
 var ErrNoKey = errors.New("the key is not there")
@@ -62,9 +47,6 @@ func (s *Store) ApplyAs(op Op, told Result) (Result, error) {
 	path, err := s.choose(op, told)
 	if err != nil {
 		return Result{}, err
-	}
-	if !op.ReadOnly() {
-		s.kvs = slices.Clone(s.kvs) // so that it can be undone
 	}
 	changed := false
 	r, err := s.do(op, next, &path, &changed)
@@ -120,8 +102,7 @@ func (t Txn) branch(holds bool) []Op {
 
 // holds evaluates a comparison. The result is not sure if it depends on an [UnknownValue].
 func (s *Store) holds(c Compare) (holds, sure bool, err error) {
-	from, to := s.span(c.Span)
-	all := s.kvs[from:to]
+	all := s.span(c.Span)
 	if len(all) == 0 {
 		if c.Field == ByValue {
 			return false, true, nil // there is no value
@@ -150,10 +131,10 @@ func (s *Store) holds(c Compare) (holds, sure bool, err error) {
 
 // Forget replaces the values that were set at the newest revision with [UnknownValue].
 func (s *Store) Forget() {
-	s.kvs = slices.Clone(s.kvs)
-	for i := range s.kvs {
-		if s.kvs[i].Mod == s.Revision {
-			s.kvs[i].Value = UnknownValue
+	for _, kv := range s.All() {
+		if kv.Mod == s.Revision {
+			kv.Value = UnknownValue
+			s.set(kv)
 		}
 	}
 }
@@ -166,12 +147,14 @@ func (s *Store) do(op Op, at int64, path *[]bool, changed *bool) (r Result, err 
 			*changed = true
 		}
 	case op.Delete != nil:
-		from, to := s.span(op.Delete.Span)
-		r.Count = int64(to - from)
+		deleted := s.span(op.Delete.Span)
+		r.Count = int64(len(deleted))
 		if op.Delete.Prev {
-			r.KVs = append(r.KVs, s.kvs[from:to]...)
+			r.KVs = deleted
 		}
-		s.kvs = slices.Delete(s.kvs, from, to)
+		for _, kv := range deleted {
+			s.kvs = s.kvs.without(kv.Key)
+		}
 		*changed = *changed || r.Count > 0
 	case op.Range != nil:
 		r = s.read(*op.Range)
@@ -192,10 +175,9 @@ func (s *Store) do(op Op, at int64, path *[]bool, changed *bool) (r Result, err 
 }
 
 func (s *Store) put(p Put, at int64) (r Result, err error) {
-	i, there := s.find(p.Key)
+	old, there := s.Get(p.Key)
 	kv := KV{Key: p.Key, Value: p.Value, Create: at, Mod: at, Version: 1, Lease: p.Lease}
 	if there {
-		old := s.kvs[i]
 		kv.Create, kv.Version = old.Create, old.Version+1
 		if p.KeepValue {
 			kv.Value = old.Value
@@ -206,24 +188,24 @@ func (s *Store) put(p Put, at int64) (r Result, err error) {
 		if p.Prev {
 			r.KVs = KVs{old}
 		}
-		s.kvs[i] = kv
+		s.set(kv)
 		return r, nil
 	}
 	if p.KeepValue || p.KeepLease {
 		return r, ErrNoKey
 	}
-	s.kvs = slices.Insert(s.kvs, i, kv)
+	s.set(kv)
 	return r, nil
 }
 
 // read reads the current state, and ignores the requested revision.
 func (s *Store) read(q Range) (r Result) {
-	from, to := s.span(q.Span)
-	r.Count = int64(to - from)
+	all := s.span(q.Span)
+	r.Count = int64(len(all))
 	if q.CountOnly {
 		return r
 	}
-	for _, kv := range s.kvs[from:to] {
+	for _, kv := range all {
 		if kv.Mod < q.MinMod || q.MaxMod != 0 && kv.Mod > q.MaxMod ||
 			kv.Create < q.MinCreate || q.MaxCreate != 0 && kv.Create > q.MaxCreate {
 			continue
@@ -253,7 +235,11 @@ func (want Result) Unlimited() KVs { return want.whole }
 
 // Under returns the keys that are attached to a lease.
 func (s *Store) Under(lease int64) (keys []string) {
-	for _, kv := range s.kvs {
+	among := s.Leased
+	if lease == 0 {
+		among = s.All
+	}
+	for _, kv := range among() {
 		if kv.Lease == lease {
 			keys = append(keys, kv.Key)
 		}
@@ -263,11 +249,13 @@ func (s *Store) Under(lease int64) (keys []string) {
 
 // End ends a lease and deletes its keys. If it had any, the store advances to the next revision and End reports true.
 func (s *Store) End(lease int64) bool {
-	left := slices.DeleteFunc(slices.Clone(s.kvs), func(kv KV) bool { return kv.Lease == lease })
-	if lease == 0 || len(left) == len(s.kvs) {
+	keys := s.Under(lease)
+	if lease == 0 || len(keys) == 0 {
 		return false
 	}
-	s.kvs = left
+	for _, key := range keys {
+		s.kvs = s.kvs.without(key)
+	}
 	s.Revision++
 	return true
 }
@@ -321,6 +309,7 @@ func (want Result) Differs(op Op, got Result) string {
 
 // difference describes how two keys differ.
 func difference(got, want KV) string {
+	got = got.FilledFrom(want)
 	switch {
 	case got.Key != want.Key:
 		return fmt.Sprintf("it has %s instead of %s", got, want)
@@ -363,7 +352,9 @@ func (want Result) differsSorted(q Range, got Result) string {
 
 // Holding returns a store that has the given keys at a revision.
 func Holding(revision int64, kvs []KV) *Store {
-	s := &Store{Revision: revision, kvs: slices.Clone(kvs)}
-	slices.SortFunc(s.kvs, func(a, b KV) int { return strings.Compare(a.Key, b.Key) })
+	s := &Store{Revision: revision}
+	for _, kv := range kvs {
+		s.set(kv)
+	}
 	return s
 }

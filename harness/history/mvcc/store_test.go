@@ -90,7 +90,7 @@ func TestDiffers(t *testing.T) {
 	sorted := Op{Range: &Range{Span: Span{"a", "\x00"}, Sort: ByVersion, Limit: 1}}
 	want, err := s.Apply(sorted)
 	require.NoError(t, err)
-	a, b, c := s.kvs[0], s.kvs[1], s.kvs[2]
+	a, b, c := s.All()[0], s.All()[1], s.All()[2]
 	for _, kv := range []KV{a, c} { // both have version 1
 		require.Empty(t, want.Differs(sorted, Result{KVs: KVs{kv}, Count: 3, More: true}))
 	}

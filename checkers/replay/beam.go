@@ -1,0 +1,161 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
+)
+
+// A violation must hold in every world, but one world is enough to show that a history is legal. If there are too many
+// to keep, a beam search follows only those that best fit the later answers. It checks them like any others, so its
+// ranking can cost a decision but cannot falsify one. A contradiction that only a beam finds is discarded, because a
+// dropped world might have avoided it.
+
+// strategy says which worlds a replay keeps. The zero strategy keeps all, and skips ahead if there are too many.
+type strategy struct {
+	quick   bool // stop undecided once the worlds become costly
+	width   int  // if positive, keep only this many
+	guesses int  // with width: the number of indeterminate calls to try for a revision that nothing shows
+}
+
+// A quick replay may visit a fixed number of worlds, and some more for each revision.
+const (
+	quickWorlds            = 1 << 15
+	quickWorldsPerRevision = 4
+)
+
+// The beams, the cheapest first. The narrow ones cost less than keeping all worlds.
+var (
+	narrowBeams = []strategy{{width: 1, guesses: 16}, {width: 1, guesses: 1024}}
+	wideBeams   = []strategy{{width: 16, guesses: 512}, {width: 256, guesses: 2048}}
+)
+
+// replay tries the strategies until one decides.
+func replay(ctx context.Context, calls []Call, run conditions) *Replay {
+	r := replayWith(ctx, calls, run, strategy{quick: true})
+	if !r.crowded || findings(r.Findings).stopped() {
+		return r
+	}
+	for _, s := range narrowBeams {
+		if beam := replayWith(ctx, calls, run, s); beam.completes(r) {
+			return beam
+		}
+	}
+	if ctx.Err() != nil {
+		return r
+	}
+	r = replayWith(ctx, calls, run, strategy{})
+	for _, s := range slices.Concat(narrowBeams, wideBeams) { // r may now prove the findings of a narrow one
+		if !r.crowded || findings(r.Findings).stopped() || ctx.Err() != nil {
+			break
+		}
+		if beam := replayWith(ctx, calls, run, s); beam.completes(r) {
+			return beam
+		}
+	}
+	return r
+}
+
+// completes reports whether a beam explains the whole history, including the watches, except for the kinds of
+// findings that a replay of all worlds has proved.
+func (r *Replay) completes(proved *Replay) bool {
+	within := func(some, all findings) bool { return len(some.common(all)) == len(some) }
+	if r.Undecided != "" || findings(r.Findings).stopped() || !within(r.Findings, proved.Findings) {
+		return false
+	}
+	beam, all := *r, *proved // Watches changes its receiver
+	beam.Watches()
+	all.Watches()
+	return within(beam.Breaks, all.Breaks) && (beam.Silent == nil || all.Silent != nil)
+}
+
+// reservations returns the indeterminate writes that are the only explanation of some revision.
+func (p *plan) reservations() map[int]bool {
+	reserved := map[int]bool{}
+	for at := range p.last + 1 {
+		if kv, ok := p.shownAt(at, true); ok {
+			if writers := p.writersOf(kv); len(writers) == 1 {
+				reserved[writers[0]] = true
+			}
+		}
+	}
+	return reserved
+}
+
+// narrowed returns the most promising worlds that fit into the beam.
+func (p *plan) narrowed(at int64, worlds []*world) []*world {
+	if len(worlds) <= p.width {
+		return worlds
+	}
+	// Only the differences between worlds affect their rank, so the cost is relative to that of the first.
+	base, cost, alike := worlds[0].store, map[*world]float64{}, map[string]int{}
+	for _, w := range worlds {
+		var outline mvcc.KVs
+		for _, key := range w.store.DifferentKeys(base) {
+			cost[w] += p.distance(at, w.store, key) - p.distance(at, base, key)
+			kv, _ := w.store.Get(key)
+			if other, _ := base.Get(key); kv.Version != other.Version || kv.Value != other.Value {
+				outline = append(outline, mvcc.KV{Key: key, Value: kv.Value, Version: kv.Version})
+			}
+		}
+		if p.width > 1 { // permutations of the same writes must not fill the beam
+			text, _ := outline.MarshalJSON() // cannot fail
+			cost[w] += float64(alike[string(text)])
+			alike[string(text)]++
+		}
+	}
+	slices.SortStableFunc(worlds, func(a, b *world) int { return cmp.Compare(cost[a], cost[b]) })
+	return worlds[:p.width]
+}
+
+// unreachable is the distance to an observation that a key can no longer match.
+const unreachable = 1 << 20
+
+// distance estimates how hard it is for a key to match its next observation: it is the share of the unobserved
+// revisions until then that must change the key.
+func (p *plan) distance(at int64, store *mvcc.Store, key string) float64 {
+	e := p.evidence()
+	now, exists := store.Get(key)
+	share := func(needed, until int64) float64 {
+		until = min(max(until, at), p.last)
+		if needed < 0 || needed > e.gapsIn(at, until) {
+			return unreachable
+		}
+		return float64(needed) / (float64(e.blind[until]-e.blind[at]) + 0.5)
+	}
+	var puts int64
+	for _, f := range factsFrom(e.facts[key], stateSlot(at)) {
+		switch kv := f.kv; {
+		case f.written() && f.exists:
+			puts++
+			continue
+		case f.written():
+			if !exists && puts == 0 { // the delete found a key, perhaps this one
+				return min(1, share(1, f.slot.revision())) / 2
+			}
+		case !f.exists:
+			if exists && puts == 0 {
+				return share(1, f.slot.revision())
+			}
+		case kv.Mod <= at:
+			if !exists || !compatible(now, kv) {
+				return unreachable
+			}
+		case kv.Create == mvcc.Unrecorded:
+		case kv.Create > at:
+			if exists {
+				return share(1, kv.Create-1)
+			}
+		case now.Create != kv.Create:
+			return unreachable
+		case len(p.made[kv.Mod]) == 0: // the observed put is not among the acknowledged ones
+			return share(kv.Version-now.Version-puts-1, kv.Mod-1)
+		default:
+			return share(kv.Version-now.Version-puts, kv.Mod)
+		}
+		break
+	}
+	return 0
+}
