@@ -3,6 +3,7 @@ package serial
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // checkOpenOrders decides whether the chains of each key can be ordered without a forbidden cycle. The known
-// dependencies alone have no such cycle. If the search gives up, it records the number of chains in loose.
+// dependencies alone have no such cycle. If the budget ends first, it records the number of chains in loose.
 func (a *analysis) checkOpenOrders() *Finding {
 	var open []int32
 	for i, c := range a.chains {
@@ -28,16 +29,20 @@ func (a *analysis) checkOpenOrders() *Finding {
 		if l != a.level && len(a.components(a.view(l))) > 0 {
 			continue
 		}
-		switch s, result := a.searchOrder(l, open); result {
+		effort := a.shortEffort(l)
+		s, result := a.searchOrder(l, open, effort)
+		if result == gaveUp && l == a.level {
+			s, result = a.searchParts(open, s)
+		}
+		switch result {
 		case orderFound:
 			return nil
 		case noOrder:
-			few := a.minimize(l, open, s.furthest)
 			if l != a.level {
-				_, result = a.searchOrder(a.level, few)
+				_, result = a.searchOrder(a.level, s.core, effort)
 			}
 			if result == noOrder {
-				return a.explainNoOrder(few)
+				return a.explainNoOrder(a.minimize(s.core))
 			}
 		}
 	}
@@ -45,28 +50,54 @@ func (a *analysis) checkOpenOrders() *Finding {
 	return nil
 }
 
-// minimize returns a small subset of the chains that still has no order at level l. It first tries the chains around
-// transaction near.
-func (a *analysis) minimize(l level, chains []int32, near int32) []int32 {
+// searchParts continues after a short search has given up. Before it spends the remaining time on all chains, it sets
+// aside each group of keys at which a short search got stuck, so that a hard one does not hide a violation in another.
+// Fewer chains mean fewer constraints, so such a violation is one of the whole history.
+func (a *analysis) searchParts(open []int32, s *search) (*search, outcome) {
+	group, rest := a.keyGroups(), slices.Clone(open)
+	for result := gaveUp; result == gaveUp && a.budget.Err() == nil && len(s.constraints) > 0; {
+		stuck := a.chains[s.holds[s.constraints[len(s.constraints)-1].later].chain].key
+		rest = slices.DeleteFunc(rest, func(i int32) bool { return group(a.chains[i].key) == group(stuck) })
+		s, result = a.searchOrder(a.level, rest, a.shortEffort(a.level))
+		if result == noOrder {
+			return s, noOrder
+		}
+	}
+	return a.searchOrder(a.level, open, math.MaxInt)
+}
+
+// keyGroups returns a function that gives the same number to keys that transactions connect.
+func (a *analysis) keyGroups() func(key int32) int32 {
+	parent := make([]int32, len(a.keys))
+	for k := range parent {
+		parent[k] = int32(k)
+	}
+	root := func(k int32) int32 {
+		for ; parent[k] != k; k = parent[k] {
+			parent[k] = parent[parent[k]]
+		}
+		return k
+	}
+	for _, x := range a.All {
+		for _, o := range x.ops {
+			parent[root(o.key)] = root(x.ops[0].key)
+		}
+	}
+	return root
+}
+
+// minimize returns a small subset of the chains that still has no order.
+func (a *analysis) minimize(chains []int32) []int32 {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	effort := 4 * (searchEffort + a.view(l).size()*searchEffortPerNode)
+	effort := a.shortEffort(a.level)
 	impossible := func(some []int32) bool {
-		s, result := a.searchOrder(l, some)
-		if effort -= s.work; effort < 0 || a.budget.Err() != nil {
+		s, result := a.searchOrder(a.level, some, effort)
+		effort -= s.work
+		if effort < 0 || a.budget.Err() != nil {
 			stop()
 		}
 		return result == noOrder
-	}
-	for radius := int32(32); int(radius) < len(a.All) && ctx.Err() == nil; radius *= 4 {
-		window := slices.DeleteFunc(slices.Clone(chains), func(i int32) bool {
-			c := &a.chains[i]
-			return c.latest < near-radius || a.versions[c.head].writer > near+radius
-		})
-		if impossible(window) {
-			chains = window
-			break
-		}
 	}
 	pick := func(keep []int) (some []int32) {
 		for _, i := range keep {
@@ -84,7 +115,7 @@ func (a *analysis) explainNoOrder(chains []int32) *Finding {
 	weakest := a.level
 	for _, d := range definitions {
 		if d.level.isolation >= snapshot && d.level != a.level && a.level.implies(d.level) {
-			if _, result := a.searchOrder(d.level, chains); result == noOrder {
+			if _, result := a.searchOrder(d.level, chains, a.shortEffort(d.level)); result == noOrder {
 				weakest = d.level
 				break
 			}

@@ -2,9 +2,7 @@ package serial
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
-	"time"
 )
 
 type outcome uint8
@@ -21,79 +19,76 @@ const (
 // for the last time. Snapshot isolation adds a second lock, from the snapshot of the first writer to the commit of the
 // last, because concurrent transactions must not write the same key.
 type hold struct {
-	lock    int32
-	pending int32 // nodes that must run before the lock is free
-	depth   int32 // of the choice that acquired it
-	due     time.Duration
+	chain, lock int32
+	acquirer    int32
+	pending     int32   // releasers that have not run
+	releasers   []int32 // nodes that must run before the lock is free
 }
 
 // effect is what running a node does to a hold.
 type effect struct {
-	node, hold int32
-	acquire    bool
+	hold    int32
+	acquire bool
 }
 
-// choice is a point at which the search picks a node that acquires locks.
-type choice struct {
-	node  int32
-	trail int   // the length of the trail before the choice
-	open  int32 // holds that it acquired and that are not released
-	// retry is the choice to revise if the state after this one is a dead end. Later choices are skipped: they have
-	// released every lock that they acquired, so they cannot have caused the dead end.
-	retry int32
+// constraint says that one hold ends before another begins. It is either a guess, or follows from other constraints.
+type constraint struct {
+	earlier, later int32
+	serial         int           // counts the constraints that were made before it
+	guesses        []*constraint // on which it rests, by serial; a guess rests on itself
+	reasons        []*constraint // from which it follows
 }
 
 // search looks for a topological order of a view in which no two holds of a lock overlap. Such an order is a legal
-// execution. Nodes that acquire nothing run as soon as they can; the others are tried depth first.
+// execution.
+//
+// It runs the nodes in an order that is close to real time. Where two holds overlap, it constrains one to precede the
+// other, and repairs the order. If both directions close a cycle, it reverses the latest guess on which those cycles
+// rest, and keeps all constraints that do not rest on that guess (dynamic backtracking; Ginsberg, 1993). Independent
+// parts of a history share no cycle, so their costs add up instead of multiplying. If the cycles rest on no guess,
+// there is no order.
+//
+// The search ends. Group the derived constraints by the latest guess on which they rest: each reversal adds one to a
+// group and leaves all earlier groups unchanged, and there are only finitely many pairs of holds.
 type search struct {
 	*analysis
 	view    view
 	holds   []hold
-	effects []effect // ordered by node, acquisitions first
-	first   []int32  // the effects of node x are effects[first[x]:first[x+1]]
-	busy    []bool   // by lock
+	effects lists[effect] // by node; the acquisition of a hold comes before its release
+	holder  []int32       // by lock: the hold that has it, or none
+	ran     int32         // the number of nodes of the order that have run
 
-	waiting []int32 // by node: predecessors that have not run
-	ready   []int32 // nodes that acquire locks and wait for no predecessor
-	place   []int32 // by node: its index in ready
-	trail   []int32 // nodes that have run
-	choices []choice
-	state   [2]uint64 // hash of the set of nodes that have run
-	failed  map[[2]uint64]struct{}
+	topology
+	constraints []*constraint // by serial
+	serial      int
+	core        []int32 // chains that have no order, after noOrder
 
 	work     int
 	reserved int
-	furthest int32 // the latest transaction that was chosen
 }
 
-// The effort of a search, in arcs and candidates examined: a fixed amount, and an amount for each node.
+// The effort of a search that is only a shortcut, in nodes and arcs visited: a fixed amount, and one for each node.
 const (
 	searchEffort        = 1 << 24
-	searchEffortPerNode = 1 << 8
+	searchEffortPerNode = 1 << 10
 )
 
+func (a *analysis) shortEffort(l level) int {
+	return searchEffort + a.view(l).size()*searchEffortPerNode
+}
+
 // searchOrder searches for an order of the given chains that satisfies level l. The view of l must be acyclic.
-func (a *analysis) searchOrder(l level, chains []int32) (*search, outcome) {
-	s := &search{analysis: a, view: a.view(l), failed: map[[2]uint64]struct{}{}}
+func (a *analysis) searchOrder(l level, chains []int32, effort int) (*search, outcome) {
+	s := &search{analysis: a, view: a.view(l)}
 	defer func() { a.budget.Release(s.reserved) }()
-	const bytesPerNode, bytesPerChain = 20, 256
-	size := s.view.size()
-	if !s.reserve(size*bytesPerNode + len(chains)*bytesPerChain) {
+	const bytesPerNode, bytesPerEdge, bytesPerChain = 64, 8, 192
+	if !s.reserve(s.view.size()*bytesPerNode + len(s.view.edges)*bytesPerEdge + len(chains)*bytesPerChain) {
 		return s, gaveUp
 	}
-	s.first, s.waiting, s.place = make([]int32, size+1), make([]int32, size), make([]int32, size)
-	s.trail, s.busy = make([]int32, 0, size), make([]bool, 2*len(a.keys))
+	s.holder = filled(2 * len(a.keys))
 	s.addHolds(chains)
-	for x := range int32(size) {
-		s.successors(x, func(y int32) { s.waiting[y]++ })
-	}
-	for x := range int32(size) {
-		if s.waiting[x] == 0 {
-			s.enable(x)
-		}
-	}
-	s.runFrom(0)
-	return s, s.run(searchEffort + size*searchEffortPerNode)
+	s.sortNodes()
+	return s, s.run(effort)
 }
 
 func (s *search) reserve(bytes int) bool {
@@ -103,16 +98,16 @@ func (s *search) reserve(bytes int) bool {
 
 func (s *search) addHolds(chains []int32) {
 	v := s.view
+	s.holds = make([]hold, 0, len(chains)<<v.shift)
 	for _, i := range chains {
 		c := &s.chains[i]
 		head, tail := s.versions[c.head].writer, s.versions[c.tail].writer
 		add := func(lock, acquirer int32, readers []int32) {
-			id := int32(len(s.holds))
-			s.holds = append(s.holds, hold{lock: lock, pending: int32(1 + len(readers)), due: s.firstEnd(c)})
-			s.effects = append(s.effects, effect{acquirer, id, true}, effect{v.commitOf(tail), id, false})
+			releasers := append(make([]int32, 0, 1+len(readers)), v.commitOf(tail))
 			for _, reader := range readers {
-				s.effects = append(s.effects, effect{v.snapshotOf(reader), id, false})
+				releasers = append(releasers, v.snapshotOf(reader))
 			}
+			s.holds = append(s.holds, hold{i, lock, acquirer, int32(len(releasers)), releasers})
 		}
 		if s.registers {
 			add(2*c.key, v.commitOf(head), c.readers)
@@ -121,168 +116,144 @@ func (s *search) addHolds(chains []int32) {
 			add(2*c.key+1, v.snapshotOf(head), nil)
 		}
 	}
-	slices.SortFunc(s.effects, func(x, y effect) int {
-		if x.node == y.node && x.acquire != y.acquire {
-			if x.acquire {
-				return -1
+	s.effects = newLists(v.size(), func(add func(int32, effect)) {
+		for i, h := range s.holds {
+			add(h.acquirer, effect{int32(i), true})
+			for _, x := range h.releasers {
+				add(x, effect{int32(i), false})
 			}
-			return 1
 		}
-		return cmp.Compare(x.node, y.node)
 	})
-	for _, e := range s.effects {
-		s.first[e.node+1]++
-	}
-	for x := range v.size() {
-		s.first[x+1] += s.first[x]
-	}
-}
-
-func (s *search) effectsOf(x int32) []effect { return s.effects[s.first[x]:s.first[x+1]] }
-
-func (s *search) acquires(x int32) bool { return len(s.effectsOf(x)) > 0 && s.effectsOf(x)[0].acquire }
-
-func (s *search) successors(x int32, visit func(int32)) {
-	from, to := s.view.arcs(x)
-	s.work += int(to-from) + 1
-	for i := from; i < to; i++ {
-		if y := s.view.follow(x, i); y != none {
-			visit(y)
-		}
-	}
-}
-
-// enable schedules a node whose predecessors have all run.
-func (s *search) enable(x int32) {
-	if s.acquires(x) {
-		s.addReady(x)
-	} else {
-		s.trail = append(s.trail, x)
-	}
-}
-
-func (s *search) addReady(x int32) { s.place[x], s.ready = int32(len(s.ready)), append(s.ready, x) }
-
-func (s *search) removeReady(x int32) {
-	last := s.ready[len(s.ready)-1]
-	s.ready[s.place[x]], s.place[last] = last, s.place[x]
-	s.ready = s.ready[:len(s.ready)-1]
-}
-
-// toggle adds a node to the hash of the state, or removes it.
-func (s *search) toggle(x int32) {
-	for i, seed := range [...]uint64{0x9e3779b97f4a7c15, 0xd1b54a32d192ed03} {
-		hi, lo := bits.Mul64((uint64(x)+1)*seed, (uint64(x)+seed)*0xbf58476d1ce4e5b9)
-		s.state[i] ^= hi ^ lo
-	}
-}
-
-// runFrom runs the nodes of the trail from index i on, and all that become free to run without acquiring a lock.
-func (s *search) runFrom(i int) {
-	for ; i < len(s.trail); i++ {
-		x := s.trail[i]
-		s.toggle(x)
-		for _, e := range s.effectsOf(x) {
-			if h := &s.holds[e.hold]; e.acquire {
-				s.busy[h.lock], h.depth = true, int32(len(s.choices)-1)
-				s.choices[h.depth].open++
-			} else if h.pending--; h.pending == 0 {
-				s.busy[h.lock] = false
-				s.choices[h.depth].open--
-			}
-		}
-		s.successors(x, func(y int32) {
-			if s.waiting[y]--; s.waiting[y] == 0 {
-				s.enable(y)
-			}
-		})
-	}
-}
-
-// undo reverts the last choice and returns its node.
-func (s *search) undo() int32 {
-	c := s.choices[len(s.choices)-1]
-	for _, x := range slices.Backward(s.trail[c.trail:]) {
-		s.toggle(x)
-		s.successors(x, func(y int32) {
-			if s.waiting[y]++; s.waiting[y] == 1 && s.acquires(y) {
-				s.removeReady(y)
-			}
-		})
-		for _, e := range slices.Backward(s.effectsOf(x)) {
-			if h := &s.holds[e.hold]; e.acquire {
-				s.busy[h.lock] = false
-			} else if h.pending++; h.pending == 1 {
-				s.busy[h.lock] = true
-				s.choices[h.depth].open++
-			}
-		}
-	}
-	s.trail, s.choices = s.trail[:c.trail], s.choices[:len(s.choices)-1]
-	s.addReady(c.node)
-	return c.node
-}
-
-// compare orders the candidates of a choice: first those whose writes were seen or acknowledged first.
-func (s *search) compare(x, y int32) int {
-	return cmp.Or(cmp.Compare(s.holds[s.effectsOf(x)[0].hold].due, s.holds[s.effectsOf(y)[0].hold].due), cmp.Compare(x, y))
-}
-
-// candidate returns the first ready node after the given one whose locks are free, or none.
-func (s *search) candidate(after int32) int32 {
-	best := int32(none)
-	s.work += len(s.ready)
-	for _, x := range s.ready {
-		if (after == none || s.compare(x, after) > 0) && (best == none || s.compare(x, best) < 0) &&
-			!slices.ContainsFunc(s.effectsOf(x), func(e effect) bool { return e.acquire && s.busy[s.holds[e.hold].lock] }) {
-			best = x
-		}
-	}
-	return best
-}
-
-func (s *search) choose(x int32) {
-	s.furthest = max(s.furthest, x>>s.view.shift)
-	s.removeReady(x)
-	s.choices = append(s.choices, choice{node: x, trail: len(s.trail)})
-	s.trail = append(s.trail, x)
-	s.runFrom(len(s.trail) - 1)
-	retry := int32(len(s.choices) - 1)
-	for retry != none && s.choices[retry].open == 0 {
-		if s.work++; retry == 0 {
-			retry = none
-		} else {
-			retry = s.choices[retry-1].retry
-		}
-	}
-	s.choices[len(s.choices)-1].retry = retry
 }
 
 func (s *search) run(effort int) outcome {
-	const bytesPerState = 48
-	tried := int32(none)
-	for counted := 0; len(s.trail) < s.view.size(); {
+	var next *constraint // a derived constraint that is yet to be added
+	for counted := 0; next != nil || int(s.ran) < len(s.order); {
 		if !s.budget.Step(s.work-counted) || s.work > effort {
 			return gaveUp
 		}
 		counted = s.work
-		if _, failed := s.failed[s.state]; !failed {
-			if x := s.candidate(tried); x != none {
-				s.choose(x)
-				tried = none
-				continue
-			}
+		if next == nil {
+			next = s.advance()
+			continue
 		}
-		if len(s.choices) == 0 || s.choices[len(s.choices)-1].retry == none {
+		reasons, cyclic := s.trace(next.earlier, next.later)
+		if !cyclic {
+			s.add(next)
+			next = nil
+			continue
+		}
+		reasons = append(reasons, next)
+		guesses := s.guessesOf(reasons)
+		if len(guesses) == 0 {
+			s.core = s.chainsOf(reasons)
 			return noOrder
 		}
-		for retry := int(s.choices[len(s.choices)-1].retry); len(s.choices) > retry; {
-			if _, known := s.failed[s.state]; !known {
-				s.failed[s.state] = struct{}{}
-				s.reserve(bytesPerState)
-			}
-			tried = s.undo()
-		}
+		wrong := guesses[len(guesses)-1]
+		s.retract(wrong)
+		next = &constraint{earlier: wrong.later, later: wrong.earlier, guesses: guesses[:len(guesses)-1], reasons: reasons}
 	}
 	return orderFound
+}
+
+// advance runs the next node. If one of its locks is taken, it orders the two holds instead: it returns the constraint
+// that a cycle forces, or else adds a guess.
+func (s *search) advance() *constraint {
+	s.work++
+	effects := s.effects.of(s.order[s.ran])
+	for _, e := range effects {
+		holder := s.holder[s.holds[e.hold].lock]
+		if !e.acquire || holder == none {
+			continue
+		}
+		for _, pair := range [][2]int32{{e.hold, holder}, {holder, e.hold}} {
+			if reasons, cyclic := s.trace(pair[0], pair[1]); cyclic {
+				return &constraint{earlier: pair[1], later: pair[0], guesses: s.guessesOf(reasons), reasons: reasons}
+			}
+		}
+		guess := &constraint{earlier: holder, later: e.hold}
+		guess.guesses = []*constraint{guess}
+		s.add(guess)
+		return nil
+	}
+	for _, e := range effects {
+		h := &s.holds[e.hold]
+		if e.acquire {
+			s.holder[h.lock] = e.hold
+			continue
+		}
+		h.pending--
+		if h.pending == 0 {
+			s.holder[h.lock] = none
+		}
+	}
+	s.ran++
+	return nil
+}
+
+// rewind reverts the nodes from a position of the order on.
+func (s *search) rewind(to int32) {
+	for ; s.ran > to; s.ran-- {
+		for _, e := range slices.Backward(s.effects.of(s.order[s.ran-1])) {
+			if h := &s.holds[e.hold]; e.acquire {
+				s.holder[h.lock] = none
+			} else {
+				s.holder[h.lock] = e.hold
+				h.pending++
+			}
+		}
+	}
+}
+
+// add adds the constraint for which the last call of trace found no cycle.
+func (s *search) add(c *constraint) {
+	const constraintBytes, pointerBytes = 96, 8
+	s.reserve(constraintBytes + pointerBytes*(cap(c.guesses)+cap(c.reasons))) // it may live on as a reason
+	c.serial = s.serial
+	s.serial++
+	x := s.holds[c.later].acquirer
+	s.constraints, s.into[x] = append(s.constraints, c), append(s.into[x], c)
+	s.rewind(s.position[x])
+	s.moveBefore(x)
+}
+
+func bySerial(x, y *constraint) int { return cmp.Compare(x.serial, y.serial) }
+
+// retract removes a guess and all constraints that rest on it. The order stays topological.
+func (s *search) retract(guess *constraint) {
+	from, _ := slices.BinarySearchFunc(s.constraints, guess, bySerial)
+	s.work += len(s.constraints) - from
+	kept := s.constraints[:from]
+	for _, c := range s.constraints[from:] {
+		if !slices.Contains(c.guesses, guess) {
+			kept = append(kept, c)
+			continue
+		}
+		x := s.holds[c.later].acquirer
+		s.into[x] = slices.DeleteFunc(s.into[x], func(other *constraint) bool { return other == c })
+	}
+	s.constraints = kept
+}
+
+// guessesOf returns the guesses on which any of the constraints rests, by serial.
+func (s *search) guessesOf(constraints []*constraint) (guesses []*constraint) {
+	for _, c := range constraints {
+		guesses = append(guesses, c.guesses...)
+	}
+	s.work += len(guesses)
+	slices.SortFunc(guesses, bySerial)
+	return slices.Compact(guesses)
+}
+
+// chainsOf returns the chains of some constraints, and of all those from which they follow.
+func (s *search) chainsOf(todo []*constraint) (chains []int32) {
+	seen := map[*constraint]bool{}
+	for ; len(todo) > 0; todo = todo[1:] {
+		if c := todo[0]; !seen[c] {
+			seen[c], todo = true, append(todo, c.reasons...)
+			chains = append(chains, s.holds[c.earlier].chain, s.holds[c.later].chain)
+		}
+	}
+	slices.Sort(chains)
+	return slices.Compact(chains)
 }

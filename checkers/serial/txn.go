@@ -92,6 +92,6 @@ func (t *Transactions) Sees(n int) bool {
 	return false
 }
 
-// Loose returns the number of writes whose order the last [Check] could not determine. If it is 0 and Check found
-// nothing, the model holds. Otherwise Check has shown only that the known dependencies have no forbidden cycle.
+// Loose returns the number of writes whose order the last [Check] was searching for when it reached a limit. It is 0
+// unless Check returned an error.
 func (t *Transactions) Loose() int { return t.loose }
