@@ -96,3 +96,8 @@ func (c Call) End() time.Duration {
 	}
 	return c.reply.at
 }
+
+// Precedes reports whether c completed before another call began: at an earlier time, or in the same process.
+func (c Call) Precedes(other Call) bool {
+	return c.End() < other.Begin() || c.call.process == other.call.process && c.index < other.index
+}

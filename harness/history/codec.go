@@ -56,7 +56,7 @@ type raw struct {
 	number             uint64 // the packed value; see pack
 	form               form
 	stamp              Stamp
-	has                int
+	has, null          int // the fields that the line has, and those of them that are null
 }
 
 var errLine = errors.New("not a history event")
@@ -107,6 +107,12 @@ func decodeAny(line []byte, r *raw) error {
 }
 
 func (d *decoder) field(bit int, r *raw) (err error) {
+	d.space()
+	if bit&(fieldsRequired|fieldValue) == 0 && hasAt(d.buf, d.pos, "null") { // as if the field were missing
+		d.pos += len("null")
+		r.null |= bit
+		return nil
+	}
 	switch bit {
 	case fieldIndex:
 		r.index, err = d.integer(0, math.MaxInt32)

@@ -27,6 +27,8 @@ type History struct {
 	last    int      // the same for the last one
 	calls   []uint32 // the number of calls, by key
 
+	tied bool // see [History.HasTies]
+
 	remarks      []string
 	processNames map[int32]string
 
@@ -127,6 +129,7 @@ type client struct {
 	open    uint32 // index of its open invocation
 	isOpen  bool
 	retired bool
+	free    time.Duration // 1 plus the time of its last completion, or 0
 }
 
 // clients has the state of each process: in a slice for low numbers, and in a slower map for sparse high ones.
@@ -228,6 +231,7 @@ func (h *History) pair(rec *record) error {
 	case rec.kind == Invoke && c.isOpen:
 		return fmt.Errorf("process %s calls while its call at index %d is open", h.process(rec), c.open)
 	case rec.kind == Invoke:
+		h.tied = h.tied || rec.at < c.free
 		*c = client{open: uint32(h.n), isOpen: true}
 		if int(rec.key) >= len(h.calls) {
 			h.calls = append(h.calls, make([]uint32, max(int(rec.key)+1, 2*len(h.calls))-len(h.calls))...)
@@ -246,7 +250,7 @@ func (h *History) pair(rec *record) error {
 				"called at index %d", h.process(rec), c.open)
 		}
 		call.pair, rec.pair = uint32(h.n), c.open
-		*c = client{retired: rec.kind == Info}
+		*c = client{retired: rec.kind == Info, free: rec.at + 1}
 	}
 	return nil
 }
@@ -316,6 +320,10 @@ func (h *History) Remark(text string) { h.remarks = append(h.remarks, text) }
 
 // Remarks returns the remarks.
 func (h *History) Remarks() []string { return h.remarks }
+
+// HasTies reports whether some process invoked a call at the very time at which its previous one completed. The two
+// are ordered all the same, whereas calls of different processes that touch are concurrent.
+func (h *History) HasTies() bool { return h.tied }
 
 // KeyIDs returns an upper bound for [Call.KeyID].
 func (h *History) KeyIDs() int { return len(h.calls) }

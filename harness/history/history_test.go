@@ -81,7 +81,7 @@ func TestReadRefuses(t *testing.T) {
 		"value with a zero":  {`{"at":1,"process":0,"kind":"invoke","f":"x","value":012}` + "\n" + ok, `"012" is not JSON`},
 		"bad string":         {`{"at":1,"process":0,"kind":"invoke","f":"\q"}` + "\n" + ok, `field "f"`},
 		"trailing":           {`{"at":1,"process":0,"kind":"invoke","f":"x"} x` + "\n" + ok, `unexpected text after the closing brace`},
-		"empty line":         {ok + "\n" + ok, "h.jsonl:2: not a history event: the line is empty"},
+		"after a blank line": {ok + "\n?\n", "h.jsonl:3: not a history event"},
 		"gap in the index":   {ok + `{"index":2,"at":6,"process":0,"kind":"ok","f":"read"}` + "\n", "h.jsonl:2: not a history event: got index 2 instead of 1"},
 		"time backwards":     {ok + `{"at":4,"process":0,"kind":"ok","f":"read"}` + "\n", "h.jsonl:2: time runs backwards"},
 		"two open calls":     {ok + strings.Replace(ok, `"index":0`, `"index":1`, 1), "calls while its call at index 0 is open"},

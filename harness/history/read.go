@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/sunder-dev/sunder/harness/internal/limits"
@@ -37,16 +38,11 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 	h = &History{}
 	ids := make(map[*worker]*translation)
 	line := 1
-	blank := false // the text so far ends with blank lines, which only the end of the file may follow
 	for c := range chunks {
 		<-c.done
 		if c.broken != nil {
 			return nil, "", fmt.Errorf("%s: the file cannot be read to its end: %w", name, c.broken)
 		}
-		if blank && (len(c.records) > 0 || c.err != nil) {
-			return nil, "", fmt.Errorf("%s:%d: %w", name, line, errEmptyLine)
-		}
-		blank = blank || c.blank
 		if ids[c.worker] == nil {
 			ids[c.worker] = &translation{symbols: []uint32{0}, names: []uint32{0}}
 		}
@@ -56,11 +52,11 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 		}
 		switch {
 		case err != nil && at == c.cutAt:
-			return h, fmt.Sprintf("%s:%d: the last line is cut off and was dropped", name, line+at), nil
+			return h, fmt.Sprintf("%s:%d: the last line is cut off and was dropped", name, line+c.lineOf(at)), nil
 		case err != nil:
-			return nil, "", fmt.Errorf("%s:%d: %w", name, line+at, err)
+			return nil, "", fmt.Errorf("%s:%d: %w", name, line+c.lineOf(at), err)
 		}
-		line += c.lines
+		line += c.lineOf(len(c.records))
 		c.release()
 	}
 	return h, "", nil
@@ -69,8 +65,8 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 // translation maps the symbol numbers of one worker to those of the history.
 type translation struct{ symbols, names []uint32 }
 
-// addChunk adds the decoded events of a chunk. It returns the line of the chunk at which it stopped.
-func (h *History) addChunk(c *chunk, ids *translation) (line int, err error) {
+// addChunk adds the decoded events of a chunk. It returns the record at which it stopped.
+func (h *History) addChunk(c *chunk, ids *translation) (at int, err error) {
 	for _, name := range c.symbols {
 		ids.symbols = append(ids.symbols, h.symbols.id([]byte(name)))
 	}
@@ -121,10 +117,9 @@ type chunk struct {
 	symbols, names []string // those that are new to the worker
 	texts          arena
 	extras         []extra
-	lines          int // the number of decoded lines
 	err            error
-	cutAt          int   // the line in which the file is truncated, or -1
-	blank          bool  // it ends with blank lines
+	cutAt          int   // the record in which the file is truncated, or -1
+	blanks         []int // for each blank line, the number of records before it
 	broken         error // the read error, if any
 	// indexed has the first record with an explicit index, and the first whose index contradicts it.
 	indexed [2]struct{ at, index int }
@@ -231,10 +226,8 @@ func (w *worker) decode(c *chunk) {
 		line, after, whole := bytes.Cut(rest, []byte{'\n'})
 		rest = after
 		if blank := c.decodeLine(line, whole, &event); blank {
-			if c.blank = len(bytes.TrimSpace(rest)) == 0; !c.blank {
-				c.err = errEmptyLine
-			}
-			break
+			c.blanks = append(c.blanks, len(c.records))
+			continue
 		}
 		if c.err == nil {
 			var rec record
@@ -244,12 +237,15 @@ func (w *worker) decode(c *chunk) {
 			}
 		}
 	}
-	c.lines = len(c.records)
 	c.texts, c.extras = w.texts, w.extras
 	c.symbols, c.names = w.symbols.since(symbols), w.names.since(names)
 }
 
-var errEmptyLine = fmt.Errorf("%w: the line is empty", errLine)
+// lineOf returns the line of the chunk that has a record, from 0.
+func (c *chunk) lineOf(record int) int {
+	blanks, _ := slices.BinarySearch(c.blanks, record+1)
+	return record + blanks
+}
 
 // decodeLine decodes one line, or sets the chunk's error. It reports whether the line is blank.
 func (c *chunk) decodeLine(line []byte, whole bool, event *raw) (blank bool) {
@@ -278,7 +274,7 @@ func isCut(line []byte) bool {
 
 // note tracks the explicit index of a line, if it has one.
 func (c *chunk) note(r *raw, at int) {
-	if r.has&fieldIndex == 0 {
+	if r.has&^r.null&fieldIndex == 0 {
 		return
 	}
 	switch first := &c.indexed[0]; {

@@ -1,13 +1,14 @@
 package history
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// Blank lines may end a file but not interrupt it, even where they fill whole chunks.
+// Blank lines are skipped but counted, even where they fill whole chunks.
 func TestBlankLines(t *testing.T) {
 	const line = `{"at":1,"process":0,"kind":"invoke","f":"read"}` + "\n"
 	for _, blanks := range []string{"\r\n \n", strings.Repeat("\n", chunkBytes+1)} {
@@ -17,6 +18,6 @@ func TestBlankLines(t *testing.T) {
 		require.Equal(t, 1, h.Len())
 
 		_, _, err = Read(strings.NewReader(line+blanks+line), "h")
-		require.ErrorContains(t, err, "h:2: not a history event: the line is empty")
+		require.ErrorContains(t, err, fmt.Sprintf("h:%d: process 0 calls while", 2+strings.Count(blanks, "\n")))
 	}
 }

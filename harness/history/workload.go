@@ -71,7 +71,7 @@ func (h *History) ByWorkload() []*History {
 		own.Test, own.Last = &test, notes.lasts[w.Name]
 		views = append(views, &History{
 			builder: h.builder, blocks: h.blocks, n: h.n, others: h.others, first: h.first, last: h.last, calls: h.calls,
-			remarks: h.remarks, processNames: h.processNames, notes: &own, notesOf: h.n, workload: w.Name,
+			remarks: h.remarks, processNames: h.processNames, notes: &own, notesOf: h.n, workload: w.Name, tied: h.tied,
 		})
 	}
 	return views

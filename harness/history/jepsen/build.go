@@ -10,7 +10,7 @@ import (
 )
 
 // build converts operations to a history. The values of jepsen.independent are pairs [key value].
-func build(ops []operation, named processes, name string) (*history.History, error) {
+func build(ops []operation, named processes, others otherFields, name string) (*history.History, error) {
 	h := &history.History{}
 	where := func(o *operation) string {
 		if o.pos < 0 {
@@ -18,10 +18,14 @@ func build(ops []operation, named processes, name string) (*history.History, err
 		}
 		return fmt.Sprintf("%s:%d", name, o.pos)
 	}
-	for _, fill := range []func([]operation) (*operation, error){assignProcesses, assignFunctions} {
+	for _, fill := range []func([]operation) (*operation, error){assignProcesses, assignFunctions, assignKeys} {
 		if o, err := fill(ops); err != nil {
 			return nil, fmt.Errorf("%s: %w", where(o), err)
 		}
+	}
+	sorted, culprit, err := sortByTime(ops)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", where(culprit), err)
 	}
 	complete(ops)
 	transactions, sets := has(ops, transaction), has(ops, add)
@@ -32,13 +36,19 @@ func build(ops []operation, named processes, name string) (*history.History, err
 			name,
 		)
 	}
+	if others.selector != "" && !keyed && !transactions {
+		return nil, fmt.Errorf("%s: the field %q may say which register or set an operation uses: make it part of the "+
+			"field key if it does, or else remove it", name, others.selector)
+	}
 	names := named.names()
 	var last time.Duration
 	unknown := 0 // reads of nil
 	for i := range ops {
 		o := &ops[i]
-		// Keep Jepsen's order: a later operation gets a later time, if only by a nanosecond.
-		last = max(last+1, time.Duration(o.time))
+		if !sorted {
+			last++ // keep Jepsen's order: a later line gets a later time, if only by a nanosecond
+		}
+		last = max(last, time.Duration(o.time))
 		if last >= history.Never {
 			return nil, fmt.Errorf("%s: :time %d is too large", where(o), o.time)
 		}
@@ -47,6 +57,9 @@ func build(ops []operation, named processes, name string) (*history.History, err
 		}
 		e := history.Event{At: last, Process: o.process, Kind: o.kind, F: o.f, Err: o.err, Value: o.value}
 		e.ProcessName = names[o.process]
+		if !keyed && !isNil(o.key) {
+			e.Key = keyName(o.key)
+		}
 		if keyed {
 			key, value, ok := history.Pair(o.value)
 			if three := triple(o); three != nil {
@@ -54,10 +67,10 @@ func build(ops []operation, named processes, name string) (*history.History, err
 			}
 			switch {
 			case ok:
-				if json.Unmarshal(key, &e.Key) != nil || key[0] != '"' || json.Valid([]byte(e.Key)) {
-					e.Key = string(key) // a number, or a string that looks like one
+				if !isNil(o.key) && string(o.key) != string(key) {
+					key = fmt.Appendf(nil, "[%s,%s]", o.key, key)
 				}
-				e.Value = value
+				e.Key, e.Value = keyName(key), value
 			case o.kind == history.OK || o.kind == history.Invoke:
 				return nil, fmt.Errorf("%s: the value %.200s is not a pair [key value] like the earlier ones",
 					where(o), orNil(o.value))
@@ -82,7 +95,11 @@ func build(ops []operation, named processes, name string) (*history.History, err
 			return nil, fmt.Errorf("%s: %w", where(o), err)
 		}
 	}
-	if !keyed && pairs(ops) {
+	if sorted {
+		h.Remark("times go back in the file, so the operations were sorted by time")
+	}
+	others.remark(h)
+	if !keyed && !transactions && !sets && !hasKeys(ops) && pairs(ops) {
 		h.Remark("all values are pairs, but were read as values of one key, because reads are not invoked with [key nil]")
 	}
 	switch {

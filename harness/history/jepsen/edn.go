@@ -16,6 +16,7 @@ import (
 // scanner converts EDN (github.com/edn-format/edn) to JSON. It is written by hand because Jepsen's files have a million
 // operations, and forms that Go's only EDN library refuses (tagged maps, #object[… 0x1f …]).
 type scanner struct {
+	others otherFields
 	buf    []byte
 	pos    int
 	depth  int

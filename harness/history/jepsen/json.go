@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -14,7 +14,7 @@ import (
 )
 
 // ReadJSON reads operations as JSON objects, either in one array or one after the other:
-// [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN, and others are ignored.
+// [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN.
 func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	limited := &lookahead{window: window{r: r}}
 	limited.refill()
@@ -53,7 +53,7 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 	default:
 		return nil, errors.Join(fmt.Errorf("%s: unexpected text after the operations", name), err)
 	}
-	return build(ops, s.processes, name)
+	return build(ops, s.processes, s.others, name)
 }
 
 // lookahead feeds a JSON decoder from a window, and limits its buffering to the maximum size of an operation.
@@ -85,6 +85,7 @@ type operationJSON struct {
 	Process json.RawMessage `json:"process"`
 	Type    string          `json:"type"`
 	F       string          `json:"f"`
+	Key     json.RawMessage `json:"key"`
 	Value   json.RawMessage `json:"value"`
 	Time    json.RawMessage `json:"time"`
 	Error   json.RawMessage `json:"error"`
@@ -97,7 +98,8 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 	if err := d.Decode(&text); err != nil {
 		return o, false, err
 	}
-	if err := checkFields(text); err != nil {
+	others, err := checkFields(text)
+	if err != nil {
 		return o, false, err
 	}
 	var e operationJSON
@@ -113,54 +115,59 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 	}
 	o.f, o.err = s.name([]byte(strings.TrimPrefix(e.F, ":"))), s.note(compact(e.Error))
 	o.value, o.found = compact(e.Value), compact(e.Found)
-	if o.time, err = strconv.ParseInt(string(e.Time), 10, 64); err != nil {
-		o.time = -1
+	o.key, o.time = compact(e.Key), -1
+	if !o.setTime(e.Time) {
+		others = append(others, otherField{"time", e.Time})
 	}
+	s.others.add(others)
 	return o, true, nil
 }
 
 // fieldsJSON are the fields that have a meaning.
-var fieldsJSON = []string{"process", "type", "f", "value", "time", "error", "found"}
+var fieldsJSON = []string{"process", "type", "f", "key", "value", "time", "error", "found"}
 
 // checkFields refuses an object with a duplicate field, or with a known field in the wrong case. Both mistakes would
-// change the history unnoticed.
-func checkFields(text []byte) error {
+// change the history unnoticed. It returns the fields that have no meaning.
+func checkFields(text []byte) (others []otherField, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	switch token, err := d.Token(); {
 	case err != nil:
-		return err
+		return nil, err
 	case token == nil:
-		return errors.New("null is not allowed")
+		return nil, errors.New("null is not allowed")
 	case token != json.Delim('{'):
-		return errors.New("it is not an object")
+		return nil, errors.New("it is not an object")
 	}
 	seen := make(map[string]bool, len(fieldsJSON))
 	for d.More() {
 		token, err := d.Token()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		name, _ := token.(string) // the decoder allows nothing else here
 		if seen[name] {
-			return fmt.Errorf("field %.40q appears twice", name)
+			return nil, fmt.Errorf("field %.40q appears twice", name)
 		}
 		if seen[name] = true; len(seen) > limits.EventFields {
-			return limits.ErrEventFields
+			return nil, limits.ErrEventFields
 		}
 		for _, known := range fieldsJSON {
 			if name != known && strings.EqualFold(name, known) {
-				return fmt.Errorf("field %q is unknown: write %q", name, known)
+				return nil, fmt.Errorf("field %q is unknown: write %q", name, known)
 			}
 		}
 		var value json.RawMessage
 		if err := d.Decode(&value); err != nil {
-			return err
+			return nil, err
 		}
 		if limits.TooDeep(value) {
-			return limits.ErrValueDepth
+			return nil, limits.ErrValueDepth
+		}
+		if !slices.Contains(fieldsJSON, name) {
+			others = append(others, otherField{name, value})
 		}
 	}
-	return nil
+	return others, nil
 }
 
 // compact removes the white space of a pretty-printed value.

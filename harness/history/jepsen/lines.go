@@ -104,7 +104,7 @@ func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte
 	if len(ops) == 0 {
 		return nil, fmt.Errorf("%s: no line is an operation such as %s", name, example)
 	}
-	return build(ops, named, name)
+	return build(ops, named, otherFields{}, name)
 }
 
 // fromLine reads the fields after the process, and returns the operation's error text.

@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -22,14 +21,16 @@ import (
 
 // operation is an event in Jepsen's form.
 type operation struct {
-	process int // or noProcess
-	kind    history.Kind
-	f       string // empty if the history does not say
-	value   []byte // JSON
-	time    int64  // in nanoseconds; negative if unknown
-	err     string
-	found   []byte // the value that a failed compare-and-set found; an extension of sunder
-	pos     int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
+	process    int // or noProcess
+	kind       history.Kind
+	f          string // empty if the history does not say
+	value      []byte // JSON
+	time       int64  // in nanoseconds; negative if unknown
+	billionths int32  // the fraction of a time that is not an integer
+	key        []byte // the field :key, as JSON
+	err        string
+	found      []byte // the value that a failed compare-and-set found; an extension of sunder
+	pos        int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
 }
 
 var kinds = map[string]history.Kind{
@@ -49,7 +50,7 @@ func ReadEDN(r io.Reader, name string) (*history.History, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s:%d: %w", name, w.lineAt(w.pos), err)
 	}
-	return build(ops, w.processes, name)
+	return build(ops, w.processes, w.others, name)
 }
 
 // operations reads maps, or a vector or a list of them, to the end of the text.
@@ -115,6 +116,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 	}
 	has := make(map[string]bool, 8)
 	o.time, s.fields = -1, s.fields[:0]
+	others := make([]otherField, 0, 4)
 	var process, kind, f []byte
 	for {
 		if end, err := s.eat('}'); err != nil || end {
@@ -151,18 +153,23 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		case ":value":
 			o.value = s.keep(v)
 		case ":time":
-			if at, err := strconv.ParseInt(string(v), 10, 64); err == nil {
-				o.time = at
+			if !o.setTime(v) {
+				others = append(others, otherField{"time", v})
 			}
+		case ":key":
+			o.key = s.keep(v)
 		case ":error":
 			o.err = s.note(v)
 		case ":found":
 			o.found = s.keep(v)
+		default:
+			others = append(others, otherField{strings.Trim(field, `:"`), v})
 		}
 	}
 	if o.process, client = s.processes.of(process); !client {
 		return o, false, nil
 	}
+	s.others.add(others)
 	if len(kind) == 0 {
 		return o, false, errors.New("an operation has no :type")
 	}
