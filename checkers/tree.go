@@ -61,6 +61,11 @@ func treeViolations(b *budget.Budget, h *history.History, trees map[string][]*tr
 // treesOf returns the calls that were answered or may have had an effect, by the root of their tree.
 func treesOf(b *budget.Budget, h *history.History) (map[string][]*treecheck.Call, error) {
 	trees := make(map[string][]*treecheck.Call)
+	type client struct {
+		root    string
+		process int
+	}
+	last := make(map[client]*treecheck.Call)
 	prompt := Starved(h) == "" && (h.Notes().Machine == nil || h.Notes().Machine.LateMax < promptly/2)
 	for op := range budgeted(b, opBytes, h.Calls()) {
 		if !slices.Contains([]string{kvtree.FRead, kvtree.FWait, kvtree.FWrite, kvtree.FTxn, kvtree.FSession}, op.F()) {
@@ -83,6 +88,11 @@ func treesOf(b *budget.Budget, h *history.History) (map[string][]*treecheck.Call
 		}
 		root := kvtree.Root(op.Key())
 		trees[root] = append(trees[root], c)
+		caller := client{root, op.Process()}
+		if before := last[caller]; before != nil && before.End == c.Begin {
+			c.Previous = before
+		}
+		last[caller] = c
 		c.IgnoreIndex = c.End-trees[root][0].Begin > h.Notes().Test.Real(tombstoneLife)
 		if prompt {
 			requireWakeup(h.Notes(), c)

@@ -24,8 +24,15 @@ func unexplained(h *history.History, root string, whole int, v *treecheck.Violat
 	case r.After > 0:
 		variant = "blocking-" + variant
 	}
-	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; the longest legal order leaves %s",
-		quoted(root), describeTreeCall(v.Culprit), seconds(v.Culprit.End), describeEntries(v.Entries))
+	reason := "the longest legal order leaves " + describeEntries(v.Entries)
+	switch e := v.Wrong; {
+	case e != nil && v.Changes == nil:
+		reason = fmt.Sprintf("no call had written %s=%s", e.Key, e.Value)
+	case e != nil:
+		reason = fmt.Sprintf("%s=%s had been overwritten before the call began", e.Key, e.Value)
+	}
+	why := fmt.Sprintf("no order of the calls on tree %s explains %s at %s; %s",
+		quoted(root), describeTreeCall(v.Culprit), seconds(v.Culprit.End), reason)
 	if v.OnlyIndex {
 		variant += "-index"
 		why += ", but the index is not that of the last change that the read covers"

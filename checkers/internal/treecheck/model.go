@@ -10,13 +10,15 @@ import (
 )
 
 // step executes a call in the state from, and returns the resulting states that agree with the call's answer. There are
-// several only if the outcome depends on an index that is not known yet. It stops early if more returns false.
-func step(from *state, c *Call, steady Steady, more func() bool) (next []*state) {
+// several only if the outcome depends on an index that is not known yet. It overwrites scratch, and stops early if
+// more returns false.
+func step(from, scratch *state, c *Call, steady Steady, more func() bool) (next []*state) {
 	for choices := []int{}; more(); {
-		t := trial{state: from.clone(), call: c, steady: steady, choices: choices}
+		scratch.assign(from)
+		t := trial{state: scratch, call: c, steady: steady, choices: choices}
 		if t.run(from) && !t.impossible {
 			t.compact()
-			next = append(next, t.state)
+			next = append(next, t.clone())
 		}
 		// Advance to the next sequence of choices, like an odometer.
 		for choices = t.choices; len(choices) > 0 && choices[len(choices)-1] == 0; {
@@ -156,8 +158,14 @@ func (t *trial) applyOther(op kvtree.Op, k *key) bool {
 	return true
 }
 
-func (t *trial) key(name string) *key {
-	return &t.keys[slices.IndexFunc(t.keys, func(k key) bool { return k.name == name })]
+// key returns nil for a name that no request has.
+func (s *state) key(name string) *key {
+	for i := range s.keys {
+		if s.keys[i].name == name {
+			return &s.keys[i]
+		}
+	}
+	return nil
 }
 
 // below returns the existing keys with a prefix.

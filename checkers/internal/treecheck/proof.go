@@ -53,9 +53,11 @@ func (c *config) violation(culprit *Call) *Violation {
 
 // touches reports whether an operation of the call names a key, or a prefix of it.
 func (c *Call) touches(name string) bool {
-	return slices.ContainsFunc(c.Request.Ops, func(op kvtree.Op) bool {
-		return op.Key == name || op.Verb.OnPrefix() && strings.HasPrefix(name, op.Key)
-	})
+	return slices.ContainsFunc(c.Request.Ops, func(op kvtree.Op) bool { return covers(op, name) })
+}
+
+func covers(op kvtree.Op, name string) bool {
+	return op.Key == name || op.Verb.OnPrefix() && strings.HasPrefix(name, op.Key)
 }
 
 // Regression searches linearizable calls for two listings of one prefix, where the later listing has the lower index.

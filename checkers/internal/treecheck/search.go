@@ -3,7 +3,8 @@
 //
 // The search is Wing and Gong's, with Lowe's cache of visited configurations. It is best-first: a depth-first search
 // tries every subset of the indeterminate calls at each dead end, and most dead ends come from the order of two
-// completed calls.
+// completed calls. Its cost is exponential in the number of concurrent writes, so it takes turns with a [walk], which
+// finds most legal orders quickly.
 package treecheck
 
 import (
@@ -27,6 +28,8 @@ type Call struct {
 	Answer *kvtree.Answer
 	// IgnoreIndex leaves the index of a read unchecked.
 	IgnoreIndex bool
+	// Previous is the call of the same client that ended just when this one began, if there is one. It comes first.
+	Previous *Call
 }
 
 // Steady reports whether one leader served without faults throughout a period.
@@ -42,6 +45,9 @@ type Violation struct {
 	Entries []kvtree.Entry
 	// OnlyIndex reports that the culprit is a read whose answer is correct after that order, except for its index.
 	OnlyIndex bool
+	// Wrong is set instead of Entries if the culprit returned a value that no order allows. Changes then has its last
+	// write and a call that overwrote it, or nothing if the value was never written.
+	Wrong *kvtree.Entry
 }
 
 // config is a legal order of some calls.
@@ -84,9 +90,11 @@ type search struct {
 	indeterminate []*Call
 	concurrent    [][]int // for each completed call, itself and the later ones that began before its end
 	queue         queue
+	best          *config // the longest order so far
 	// visited records, for each state and set of completed calls, the sets of indeterminate calls that led there.
 	visited map[string][][]int
 	serial  int
+	scratch state
 }
 
 // Check returns nil if the calls are linearizable. Its result means nothing if the budget is exceeded.
@@ -94,25 +102,69 @@ func Check(b *budget.Budget, calls []*Call, steady Steady) *Violation {
 	before := b.Used()
 	defer func() { b.Release(b.Used() - before) }()
 	s := search{budget: b, steady: steady, visited: map[string][][]int{}}
-	best := &config{state: newState(s.load(calls))}
-	for s.queue = (queue{best}); len(s.queue) > 0 && b.Step(1); {
-		c := heap.Pop(&s.queue).(*config)
-		if c.next == len(s.completed) {
+	names := s.load(calls)
+	s.best = &config{state: newState(names)}
+	s.queue = queue{s.best}
+	all := s.sources(names)
+	if wrong := s.wrongValue(all); wrong != nil {
+		s.run(explainEffort)
+		if len(s.queue) > 0 || !b.Step(0) {
+			return wrong
+		}
+		return s.violation() // it may be earlier, and says what the tree held
+	}
+	turn := len(calls) + 1
+	for w := s.newWalk(s.best.state, all); len(s.queue) > 0; {
+		if w.run(s.walkSteps()*turn) || s.run(turn) || !b.Step(0) {
 			return nil
 		}
-		if cmp.Or(cmp.Compare(c.next, best.next), cmp.Compare(c.score(), best.score())) > 0 {
-			best = c
+	}
+	return s.violation()
+}
+
+// explainEffort is the number of configurations that the search may expand once a violation is certain.
+const explainEffort = 1 << 11
+
+// walkSteps returns the number of steps that the walk takes for each configuration that the search expands. The more
+// calls are open at once, the less likely the search is to finish: it is about 4 for 6 calls, and 40 for 20.
+func (s *search) walkSteps() int {
+	open := 0
+	for _, calls := range s.concurrent {
+		open += len(calls)
+	}
+	open /= max(1, len(s.concurrent))
+	return min(2+open*open/10, 64)
+}
+
+// run expands up to n more configurations, and reports whether it has found a legal order.
+func (s *search) run(n int) bool {
+	for ; n > 0 && len(s.queue) > 0 && s.budget.Step(1); n-- {
+		if s.queue[0].next == len(s.completed) {
+			return true
+		}
+		c := heap.Pop(&s.queue).(*config)
+		if cmp.Or(cmp.Compare(c.next, s.best.next), cmp.Compare(c.score(), s.best.score())) > 0 {
+			s.best = c
 		}
 		s.expand(c)
 	}
-	if !b.Step(0) {
-		return nil
-	}
-	v := best.violation(s.completed[best.next])
+	return false
+}
+
+// violation describes where an exhausted search got stuck.
+func (s *search) violation() *Violation {
+	v := s.best.violation(s.completed[s.best.next])
 	lenient := *v.Culprit
 	lenient.IgnoreIndex = true
-	v.OnlyIndex = len(s.step(best, &lenient)) > 0
+	v.OnlyIndex = len(s.step(s.best.state, &lenient)) > 0
 	return v
+}
+
+// waits reports whether the previous call of the same client is not in an order yet.
+func (s *search) waits(c *config, call *Call) bool {
+	return call.Previous != nil && slices.ContainsFunc(s.concurrent[c.next], func(i int) bool {
+		return s.completed[i] == call.Previous && !slices.Contains(c.ahead, i)
+	})
 }
 
 // load sorts the calls and returns the names of their keys.
@@ -142,11 +194,11 @@ func (s *search) load(calls []*Call) (names []string) {
 func (s *search) expand(c *config) {
 	var reads, writes []*config
 	for _, i := range slices.Backward(s.concurrent[c.next]) { // the last one that is queued is tried first
-		if slices.Contains(c.ahead, i) {
+		if slices.Contains(c.ahead, i) || s.waits(c, s.completed[i]) {
 			continue
 		}
 		call := s.completed[i]
-		for _, next := range s.step(c, call) {
+		for _, next := range s.step(c.state, call) {
 			switch child := c.completing(i, call, next); {
 			case call.Request.Writes() && !call.Answer.Refused():
 				writes = append(writes, child)
@@ -162,18 +214,18 @@ func (s *search) expand(c *config) {
 		s.push(child)
 	}
 	for i, call := range s.indeterminate {
-		if call.Begin > s.completed[c.next].End || slices.Contains(c.used, i) {
+		if call.Begin > s.completed[c.next].End || slices.Contains(c.used, i) || s.waits(c, call) {
 			continue
 		}
-		for _, next := range s.step(c, call) {
+		for _, next := range s.step(c.state, call) {
 			s.push(&config{state: next, parent: c, last: call, next: c.next, ahead: c.ahead, used: with(c.used, i)})
 		}
 	}
 }
 
-func (s *search) step(c *config, call *Call) []*state {
-	work := len(c.state.keys) * len(call.Request.Ops)
-	return step(c.state, call, s.steady, func() bool { return s.budget.Step(work) })
+func (s *search) step(from *state, call *Call) []*state {
+	work := len(from.keys) * len(call.Request.Ops)
+	return step(from, &s.scratch, call, s.steady, func() bool { return s.budget.Step(work) })
 }
 
 // completing returns the order that ends with completed call i.

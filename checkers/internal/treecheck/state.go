@@ -50,6 +50,12 @@ func (s *state) clone() *state {
 	return &state{slices.Clone(s.keys), slices.Clone(s.sessions), slices.Clone(s.indices), s.floor}
 }
 
+// assign makes s a copy of another state, and reuses its memory.
+func (s *state) assign(from *state) {
+	s.keys, s.sessions = append(s.keys[:0], from.keys...), append(s.sessions[:0], from.sessions...)
+	s.indices, s.floor = append(s.indices[:0], from.indices...), from.floor
+}
+
 // newVersion adds a change after all others.
 func (s *state) newVersion() version {
 	s.indices = append(s.indices, span{s.floor + 1, math.MaxUint64})
