@@ -67,7 +67,7 @@ func (all awaitedValues) check(wait history.Call, said history.Woken) (r Result,
 	shown := all.changes[wait.Key()]
 	newer := sort.Search(len(shown), func(i int) bool { return shown[i].highest > said.Version })
 	switch {
-	case newer < len(shown) && shown[newer].End() < wait.Begin():
+	case newer < len(shown) && shown[newer].Precedes(wait):
 		return all.invalid(StaleRead, fmt.Sprintf("version %d had been seen at %s", shown[newer].highest,
 			seconds(shown[newer].End())), said, shown[newer].Call, wait), true
 	case first.value != said.Value:

@@ -45,10 +45,12 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 		found, err = serial.Check(ctx, txns)
 	}
 	switch {
+	case txns == nil:
+		return unreadable(h, err)
 	case err != nil:
-		return Result{Verdict: Unknown, Why: printable(err.Error())}
+		return Tally{Unit: "transaction", Undecided: len(txns.All)}.unknownf("%s", printable(err.Error()))
 	case found != nil:
-		return caveated(h, anomalous(h, txns, found))
+		return remarked(caveated(h, anomalous(h, txns, found)), h)
 	}
 	done, read := 0, false
 	for n, x := range txns.All {
@@ -57,18 +59,15 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 		}
 		read = read || txns.Sees(n)
 	}
+	tally := tallied(done, "transaction", nil)
 	switch {
 	case !read:
 		return unknownf("no transaction read another transaction's append or write, so the order of %s "+
 			"is unknown", count(len(txns.All), "transaction"))
-	case txns.Loose() > 0:
-		return validf("no dependency cycle was found among %s; this does not prove %s, "+
-			"because the order of %s could not be determined", count(done, "transaction"), model.Noun(),
-			count(txns.Loose(), "write"))
 	case model == serial.StrictSerializable && done > 1:
-		return validf("%d transactions are strictly serializable", done)
+		return remarked(tally.passf("%d transactions are strictly serializable", done), h)
 	}
-	return validf("%s holds for %s", model.Noun(), count(done, "transaction"))
+	return remarked(tally.passf("%s holds for %s", model.Noun(), count(done, "transaction")), h)
 }
 
 // cycleViolation says which models a finding rules out.

@@ -119,7 +119,7 @@ func lostWrite(b *budget.Budget, a *accesses, calls []int, final int, restarted 
 				if !b.Step(1) || overlapsAny(restarted[c.Node()], interval{before.Begin(), c.End()}) {
 					break
 				}
-				if before.End() < c.Begin() {
+				if before.Precedes(c.Call) {
 					return []int{j, i}
 				}
 			}

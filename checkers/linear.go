@@ -46,7 +46,7 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 	start := time.Now()
 	keys, err := registers(h, l.Initial, l.model)
 	if err != nil {
-		return Result{Verdict: Unknown, Why: err.Error()}
+		return unreadable(h, err)
 	}
 	if len(keys) == 0 {
 		return Result{Verdict: Unknown, Why: "there are no operations on registers"}
@@ -57,7 +57,7 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 	decisions := l.decide(timed, keys, w)
 
 	var bad, open []int
-	ops, definite, written, readBack := 0, 0, 0, 0
+	ops, definite, written, readBack, left := 0, 0, 0, 0, 0
 	for i, k := range keys {
 		ops += len(k.ops)
 		for j := range k.ops {
@@ -79,15 +79,17 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 		case porcupine.Ok:
 		default:
 			open = append(open, i)
+			left += len(k.ops)
 		}
 	}
+	tally := tallied(ops, "operation", nil).leaving(left)
 	switch {
 	case len(bad) > 0:
 		ctx, stop := context.WithDeadline(ctx, start.Add(l.Time+l.Time/10+minMargin))
 		defer stop()
 		return remarked(caveated(h, l.explain(ctx, h, w, keys, decisions, bad)), h)
 	case len(open) > 0:
-		return Result{Verdict: Unknown, Why: undecided(keys, decisions, open)}
+		return tally.unknownf("%s", undecided(keys, decisions, open))
 	}
 	if i := slices.IndexFunc(keys, func(k *keyHistory) bool { return k.falseMismatch > 0 }); i >= 0 {
 		return unknownf("event %d: a compare-and-set failed as a mismatch, but reports that it found the expected value; "+
@@ -103,7 +105,7 @@ func (l linear) Check(ctx context.Context, h *history.History) Result {
 		return unknownf("no value that was written was ever read back, so %s proved nothing: let clients read the "+
 			"keys that they write", count(ops, "operation"))
 	}
-	return remarked(validf("%s on %s are linearizable (%s); the order was verified by replay",
+	return remarked(tally.passf("%s on %s are linearizable (%s); the order was verified by replay",
 		count(ops, "operation"), count(len(keys), "key"), engines(decisions)), h)
 }
 
@@ -161,7 +163,7 @@ func decideSafely(
 			d = register.Decision{Result: porcupine.Unknown, Engine: engine, Why: fmt.Sprintf("the engine crashed: %v", p)}
 		}
 	}()
-	d = register.Decide(ctx, k.ops, engine, limits)
+	d = k.decide(ctx, w.h, engine, limits)
 	if d.Result == porcupine.Ok {
 		if err := w.replays(k, d.Order); err != nil {
 			why := fmt.Sprintf("the order that was found is not legal (%v): %s", err, pleaseReport)

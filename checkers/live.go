@@ -129,7 +129,8 @@ func (l *Live) begin(first history.Event) {
 func (l *Live) addStream(names []string, owns func(process int) bool) {
 	s := &liveStream{owns: owns, keys: map[string]*liveKey{}, retired: map[string]bool{}, open: map[int]string{}}
 	for _, name := range names {
-		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != NotLive {
+		// Under an eventual model, a later read can make up for the last one of a prefix.
+		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != NotLive && model != modelEventual {
 			s.checkers = append(s.checkers, liveChecker{name: name, checker: entry.New(l.options, model), entry: entry})
 			if entry.Live == LiveWhole && s.whole == nil {
 				s.whole = &livePrefix{}

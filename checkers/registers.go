@@ -18,6 +18,7 @@ type keyHistory struct {
 	ops  []register.Op
 	// falseMismatch is 1 plus the index of a compare-and-set that was refused although it found the expected value, or 0.
 	falseMismatch int
+	tied          bool // two operations of one client touch
 	values
 }
 
@@ -53,6 +54,9 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 	}
 	kept := keys[:0]
 	for _, k := range keys {
+		if h.HasTies() {
+			k.markTies(h)
+		}
 		if len(k.ops) > 0 {
 			kept = append(kept, k)
 		}

@@ -121,9 +121,11 @@ func Default() Registry {
 			New:   func(o Options, _ string) Checker { return tree{o} },
 		},
 		"set": {
-			About: "an element that was added to a set appears exactly once in every later read",
-			Live:  LiveCalls,
-			New:   func(o Options, _ string) Checker { return set{o} },
+			About: "an element that was added to a set appears exactly once in every later read; set:eventual allows " +
+				"stale reads",
+			Models: []string{modelEventual},
+			Live:   LiveCalls,
+			New:    func(o Options, model string) Checker { return set{o, model} },
 		},
 		"session": {
 			About: "stale reads by one client at one node are monotonic; also measures their staleness",

@@ -68,7 +68,7 @@ func (restore) check(b *budget.Budget, h *history.History) Result {
 				return a.violation(DirtyRead, found+", whose write failed", writer)
 			case text != "" && a.all[writer].Begin() > note.Ended:
 				return a.violation(PhantomValue, found+", whose write began after "+snapshot, writer)
-			case written && (text == "" || a.all[writer].Kind() == history.OK && a.all[writer].End() < a.all[last].Begin()):
+			case written && (text == "" || a.all[writer].Kind() == history.OK && a.all[writer].Precedes(a.all[last].Call)):
 				proof := slices.DeleteFunc([]int{writer, last}, func(i int) bool { return i == none })
 				return a.violation(LostWrite, fmt.Sprintf("%s, but %s was acknowledged later, at %s, and before %s", found,
 					a.text(a.all[last].wrote), seconds(a.all[last].End()), snapshot), proof...)

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
@@ -14,7 +15,14 @@ import (
 // set checks grow-only sets element by element, as Jepsen's set-full does with linearizable reads: a read has only
 // elements whose add was invoked, and it has every element that was known to be present when it began. The check takes
 // time linear in the size of the history, and memory linear in the number of elements.
-type set struct{ Options }
+type set struct {
+	Options
+	// model is [modelEventual] to allow stale reads, as set-full does by default. Only the last read of each set must
+	// then have every element that was known to be present.
+	model string
+}
+
+const modelEventual = "eventual"
 
 // noCall is a missing index of an invocation.
 const noCall = -1
@@ -38,6 +46,20 @@ type setState struct {
 	members  map[canonical.ID]*member
 	pending  sightings
 	required []*member
+	lastRead int
+	// own has the elements that a process learned of at one instant, if the history has ties. They are required in its
+	// later reads of that instant, but not yet in those of other processes.
+	own map[instant][]ownSighting
+}
+
+type instant struct {
+	process int
+	at      time.Duration
+}
+
+type ownSighting struct {
+	member *member
+	call   int
 }
 
 // sighting says that an element is present from some time on.
@@ -73,7 +95,9 @@ type setCheck struct {
 	values canonical.Table
 	sets   map[int]*setState // by key
 
-	elements, seen int
+	eventual bool
+
+	elements, seen, reads, stale int
 	// ambiguous is set if a read has an element twice that was also added twice.
 	ambiguous error
 }
@@ -85,6 +109,7 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 		return Result{Verdict: Unknown, Why: "--initial applies to registers, but this history is of sets, which start empty"}
 	}
 	c := &setCheck{h: h, budget: budget.New(ctx, s.Memory), sets: map[int]*setState{}}
+	c.eventual = s.model == modelEventual
 	var found *setViolation
 	err := c.loadAdds()
 	if err == nil {
@@ -92,9 +117,9 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 	}
 	switch {
 	case err != nil:
-		return Result{Verdict: Unknown, Why: printable(err.Error())}
+		return unreadable(h, err)
 	case found != nil:
-		return caveated(h, c.explain(found))
+		return remarked(caveated(h, c.explain(found)), h)
 	case c.seen == 0:
 		return Result{Verdict: Unknown, Why: "nothing that was added was ever read"}
 	}
@@ -102,15 +127,19 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 	if c.seen == 1 {
 		verb = "was"
 	}
-	return validf("of %s, %d %s read, and no read lacks one that was known to be present",
-		count(c.elements, "element"), c.seen, verb)
+	holds := "no read lacks one that was known to be present"
+	if c.eventual {
+		holds = fmt.Sprintf("none was lost (%s allowed)", count(c.stale, "stale read"))
+	}
+	tally := tallied(c.reads, "read", nil)
+	return remarked(tally.passf("of %s, %d %s read, and %s", count(c.elements, "element"), c.seen, verb, holds), h)
 }
 
 func (c *setCheck) setOf(call history.Call) *setState {
 	s := c.sets[call.KeyID()]
 	if s == nil {
 		c.budget.Reserve(setBytes)
-		s = &setState{members: map[canonical.ID]*member{}}
+		s = &setState{members: map[canonical.ID]*member{}, own: map[instant][]ownSighting{}}
 		c.sets[call.KeyID()] = s
 	}
 	return s
@@ -121,6 +150,10 @@ func (c *setCheck) loadAdds() error {
 	for call := range c.h.Calls() {
 		switch call.F() {
 		case "read":
+			if call.Kind() == history.OK {
+				c.setOf(call).lastRead = call.Index()
+				c.reads++
+			}
 		case "add":
 			if err := c.loadAdd(call); err != nil {
 				return fmt.Errorf("event %d: %w", call.Index(), err)
@@ -169,6 +202,11 @@ func (c *setCheck) loadAdd(call history.Call) error {
 
 // sight records that an element is present by the end of a call.
 func (c *setCheck) sight(s *setState, m *member, call history.Call) {
+	if c.h.HasTies() && call.End() <= m.since {
+		c.budget.Reserve(2 * sightingBytes)
+		at := instant{call.Process(), call.End()}
+		s.own[at] = append(s.own[at], ownSighting{m, call.Index()})
+	}
 	if call.End() < m.since {
 		c.budget.Reserve(sightingBytes)
 		m.since, m.witness = call.End(), call.Index()
@@ -221,16 +259,36 @@ func (c *setCheck) checkRead(read history.Call) (found *setViolation, err error)
 		}
 		c.sight(s, m, read)
 	})
-	switch {
-	case err != nil:
-		return nil, err
-	case found != nil || required == len(s.required):
-		return found, nil
+	if found != nil || err != nil {
+		return found, err
 	}
-	for _, m := range s.required {
-		if m.lastRead != read.Index() {
-			return c.missing(m, read)
+	if c.eventual && read.Index() != s.lastRead {
+		if required < len(s.required) {
+			c.stale++
 		}
+		return nil, nil
+	}
+	if required < len(s.required) {
+		i := slices.IndexFunc(s.required, func(m *member) bool { return m.lastRead != read.Index() })
+		return c.missing(s.required[i], read)
+	}
+	return c.checkOwn(s, read)
+}
+
+// checkOwn checks that a read has the elements that its process learned of at the instant at which it began.
+func (c *setCheck) checkOwn(s *setState, read history.Call) (*setViolation, error) {
+	at := instant{read.Process(), read.Begin()}
+	earlier := func(o ownSighting) bool { return o.call < read.Index() }
+	own := s.own[at]
+	for _, o := range own {
+		if earlier(o) && o.member.lastRead != read.Index() {
+			o.member.witness = o.call
+			return c.missing(o.member, read)
+		}
+	}
+	if own != nil {
+		c.budget.Step(len(own))
+		s.own[at] = slices.DeleteFunc(own, earlier) // the sightings of this read replace them
 	}
 	return nil, nil
 }
@@ -242,7 +300,8 @@ func (c *setCheck) checkSource(read history.Call, value canonical.ID, m *member)
 		return &setViolation{PhantomElement, value, "is there, but was never added", noCall, read.Index()}
 	case m.adds == 0:
 		return &setViolation{FailedElement, value, "is there, although adding it had failed", m.add, read.Index()}
-	case read.End() < m.since && read.End() < c.h.Call(m.add).Begin():
+	case read.End() > m.since: // an earlier call has shown the element
+	case read.End() < c.h.Call(m.add).Begin() || m.adds == 1 && read.Precedes(c.h.Call(m.add)):
 		return &setViolation{PhantomElement, value, "is there, but had not been added yet", m.add, read.Index()}
 	}
 	return nil

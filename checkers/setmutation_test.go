@@ -130,7 +130,7 @@ func TestSetMutationsAgreeWithOracle(t *testing.T) {
 			c.key, c.kind = fmt.Sprint(o.key), o.kind
 			calls = append(calls, c)
 		}
-		got := set{Defaults()}.Check(t.Context(), historyOf(t, calls...))
+		got := set{Options: Defaults()}.Check(t.Context(), historyOf(t, calls...))
 		require.Equal(t, setOracle(ops), got.Verdict, "seed %d: %s: %+v", seed, got.Why, ops)
 		verdicts[got.Verdict]++
 	}

@@ -73,5 +73,8 @@ func (c *setCheck) explain(v *setViolation) Result {
 		}
 		t.add(op, text)
 	}
+	if v.anomaly == StaleElement {
+		why += "; if reads may be stale, use --checker set:" + modelEventual
+	}
 	return t.result(v.anomaly, "", why)
 }

@@ -52,6 +52,9 @@ func sameValue(a, b history.Value) bool {
 // step converts a recorded call for the referee.
 func (w *witness) step(c history.Call) referee.Step[history.Value] {
 	s := referee.Step[history.Value]{Call: int64(c.Begin()), Return: int64(c.End()), New: c.Asked()}
+	if w.h.HasTies() {
+		s.Client = uint32(c.Process()) + 1
+	}
 	if s.Return == int64(history.Never) {
 		s.Return = referee.Never
 	}

@@ -32,6 +32,9 @@ type Step[V any] struct {
 	Old     V
 	New     V
 	Action  Action
+	// Client, unless it is 0, names the caller. Its steps take effect in the order in which they are listed, even if
+	// they touch.
+	Client uint32
 }
 
 // Register is the sequential model of a register.

@@ -2,6 +2,7 @@ package referee
 
 import (
 	"context"
+	"math/big"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -12,24 +13,40 @@ import (
 // such a compare-and-set is modelled as a no-op where it finds another value.
 func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.CheckResult {
 	calls := make([]porcupine.Operation, len(steps))
-	for i := range steps {
-		calls[i] = porcupine.Operation{ClientId: i, Input: &steps[i], Call: steps[i].Call, Return: steps[i].Return}
+	previous := map[int]int{} // by step: the one before it of the same client
+	last := map[uint32]int{}
+	for i, step := range steps {
+		calls[i] = porcupine.Operation{ClientId: i, Input: i, Call: step.Call, Return: step.Return}
+		if before, ok := last[step.Client]; ok && step.Client != 0 && steps[before].Return == step.Call {
+			previous[i] = before
+		}
+		last[step.Client] = i
+	}
+	type progress struct {
+		state[V]
+		placed *big.Int // a bit for each step, if any must wait for another
 	}
 	model := porcupine.Model{
-		Init: func() any { return state[V]{value: r.Initial} },
-		Step: func(now, input, _ any) (bool, any) {
-			before, step := now.(state[V]), input.(*Step[V])
+		Init: func() any { return progress{state[V]{value: r.Initial}, new(big.Int)} },
+		Step: func(from, input, _ any) (bool, any) {
+			now, i := from.(progress), input.(int)
 			if ctx.Err() != nil {
-				return false, before // aborts the search; the result is discarded below
+				return false, now // aborts the search; the result is discarded below
 			}
-			after, ok := r.after(before, step)
-			if !ok && step.Action == Swap && step.Return == Never {
-				return true, before
+			if before, waits := previous[i]; waits && now.placed.Bit(before) == 0 {
+				return false, now
 			}
-			return ok, after
+			if len(previous) > 0 {
+				now.placed = new(big.Int).SetBit(now.placed, i, 1)
+			}
+			after, ok := r.after(now.state, &steps[i])
+			if !ok && steps[i].Action == Swap && steps[i].Return == Never {
+				return true, now
+			}
+			return ok, progress{after, now.placed}
 		},
-		Equal: func(a, b any) bool {
-			x, y := a.(state[V]), b.(state[V])
+		Equal: func(a, b any) bool { // porcupine itself compares the sets of placed steps
+			x, y := a.(progress), b.(progress)
 			return x.version == y.version && x.exact == y.exact && r.Same(x.value, y.value)
 		},
 	}

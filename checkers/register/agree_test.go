@@ -30,7 +30,9 @@ func bruteForce(ops []Op, now held) bool {
 	}
 	for i, o := range ops {
 		// An operation may come first if none of the others ended before it began.
-		if slices.ContainsFunc(ops, func(other Op) bool { return other.Return < o.Call }) {
+		if slices.ContainsFunc(ops, func(other Op) bool {
+			return other.Return < o.Call || o.Client != 0 && other.Client == o.Client && other.ID < o.ID
+		}) {
 			continue
 		}
 		rest := slices.Concat(ops[:i], ops[i+1:])
@@ -183,7 +185,7 @@ var refereed = referee.Register[Value]{Same: func(a, b Value) bool { return a ==
 
 // stepOf converts an operation to the referee's form.
 func stepOf(o Op) referee.Step[Value] {
-	s := referee.Step[Value]{Call: o.Call, Return: o.Return, Version: o.Version, Old: o.Old, New: o.Value, Action: referee.Action(o.Action)}
+	s := referee.Step[Value]{Call: o.Call, Return: o.Return, Version: o.Version, Old: o.Old, New: o.Value, Action: referee.Action(o.Action), Client: uint32(o.Client)}
 	if o.Action == Read {
 		s.Old = o.Value
 	}
@@ -251,4 +253,54 @@ func TestAgreesWithPorcupine(t *testing.T) {
 		return n.agree(byPorcupine, farVersions(r, mediumLoad(r)))
 	})
 	n.check(t, *medium)
+}
+
+func TestClientOrderAgreesWithBruteForce(t *testing.T) {
+	var n compared
+	var decisive atomic.Int64
+	forAll(t, *small/2, func(seed uint64) error {
+		r := rand.New(rand.NewPCG(seed, 9))
+		ops := withoutVersions(tiny(r))
+		for i := range ops {
+			ops[i].Call = r.Int64N(2)
+			if !ops[i].indeterminate() {
+				ops[i].Return = ops[i].Call + r.Int64N(2)
+			}
+		}
+		byCall(ops)
+		anonymous := byBruteForce(ops)
+		var free [2]int64 // by client: when its last operation returned
+		for i := range ops {
+			o, client := &ops[i], r.IntN(len(free))
+			o.ID = uint32(i)
+			if free[client] <= o.Call {
+				o.Client, free[client] = uint16(client+1), o.Return
+			}
+		}
+		if byBruteForce(ops) != anonymous {
+			decisive.Add(1)
+		}
+		return n.agree(byBruteForce, ops)
+	})
+	require.Greater(t, decisive.Load(), int64(*small/1000))
+}
+
+// A stretch is illegal only if its history is, and its proof holds whatever the omitted writes did.
+func TestStretchesAreSound(t *testing.T) {
+	var found atomic.Int64
+	forAll(t, 1000, func(seed uint64) error {
+		ops := mediumLoad(rand.New(rand.NewPCG(seed, 4)))
+		part := decider{ctx: t.Context()}.illegalStretch(ops)
+		if part == nil {
+			return nil
+		}
+		found.Add(1)
+		p := Prove(t.Context(), ops, Decision{stretch: part}, Limits{})
+		last := ops[slices.IndexFunc(ops, func(o Op) bool { return o.ID == p.Last })]
+		if Decide(t.Context(), ops, Compact, Limits{}).Result != porcupine.Illegal || !provable(upTo(ops, last.Return), p.Ops) || !confirmed(t.Context(), p) {
+			return fmt.Errorf("the proof\n%sproves nothing of\n%s", textOf(p.Ops), textOf(ops))
+		}
+		return nil
+	})
+	require.Greater(t, found.Load(), int64(100))
 }

@@ -177,7 +177,8 @@ func (s *explorer[M]) settle(c *config[M], note func(op int32)) {
 		for n := range len(c.mask) {
 			for open := left(&s.observers, &c.mask, n); open != 0; open &= open - 1 {
 				slot := nextSlot(n, open)
-				if after, ok := now.step(&s.ops[s.window.slots[slot]]); ok && after == now {
+				o := &s.ops[s.window.slots[slot]]
+				if after, ok := now.step(o); ok && after == now && !s.waits(c, o) {
 					set(&c.mask, slot)
 					if note != nil {
 						note(s.window.slots[slot])
@@ -250,6 +251,9 @@ func (s *explorer[M]) expand(c *config[M]) {
 	for _, kind := range s.candidates(c) {
 		slot := s.first[kind]
 		o := &s.ops[s.window.slots[slot]]
+		if s.waits(c, o) {
+			continue
+		}
 		if after, ok := now.step(o); ok {
 			s.push(c, now, after, c.used, slot)
 		} else {
@@ -294,7 +298,7 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	if o.Action == Differ {
 		for _, t := range s.spoilers {
 			d := &s.pending[t]
-			if d.op.Value == o.Old || !s.available(c.used, t, c.p) {
+			if d.op.Value == o.Old || !s.available(c.used, t, c.p) || s.waits(c, &d.op) {
 				continue
 			}
 			if after, ok := now.step(&d.op); ok && (now.value == after.value || !s.needed(c, now.value, slot)) {
@@ -338,7 +342,7 @@ func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 	}
 	s.onPath[want] = true
 	for _, t := range s.makers[want] {
-		if !s.available(c.used, t, c.p) {
+		if !s.available(c.used, t, c.p) || s.waits(c, &s.pending[t].op) {
 			continue
 		}
 		s.chain = append(s.chain, t)

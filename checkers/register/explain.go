@@ -124,7 +124,7 @@ func (s *ordering) explain(now held) bool {
 	}
 	for _, indeterminate := range []bool{false, true} {
 		for i, o := range s.ops {
-			if s.done[i] || o.indeterminate() != indeterminate || o.Call > first {
+			if s.done[i] || o.indeterminate() != indeterminate || o.Call > first || s.waits(&o) {
 				continue
 			}
 			after, ok := now.step(&o)
@@ -139,5 +139,15 @@ func (s *ordering) explain(now held) bool {
 		}
 	}
 	s.dead[place] = true
+	return false
+}
+
+// waits reports whether an earlier operation of the same client is not in the order yet.
+func (s *ordering) waits(o *Op) bool {
+	for i := range s.ops {
+		if !s.done[i] && o.follows(&s.ops[i]) {
+			return true
+		}
+	}
 	return false
 }

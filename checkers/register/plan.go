@@ -18,7 +18,8 @@ type plan struct {
 	slots    int
 	kindOf   []uint32 // by op: the same for ops that differ only in their times
 	kinds    int
-	places   []uint32 // by op: its index in the history
+	places   []uint32         // by op: its index in the history
+	previous map[uint32]int32 // by ID: the op of the same client that it touches and follows
 	pending  []pendingGroup
 	makers   [][]uint32 // by value: the groups in pending that install it
 	spoilers []uint32   // all groups, if a Differ may need one
@@ -54,6 +55,7 @@ func newPlan(ops []Op) *plan {
 	}
 	pending = p.relevant(pending)
 	p.order()
+	p.linkClients(pending)
 	p.groupPending(pending)
 	p.index()
 	p.assignSlots()
@@ -202,8 +204,8 @@ func (p *plan) assignSlots() {
 	}
 }
 
-// assignKinds gives the same number to operations that differ only in their times. Each operation with a version gets
-// its own number.
+// assignKinds gives the same number to operations that differ only in their times. Each operation with a version or a
+// client gets its own number.
 func (p *plan) assignKinds() {
 	type kind struct {
 		action     Action
@@ -215,10 +217,10 @@ func (p *plan) assignKinds() {
 		o := &p.ops[i]
 		k := kind{o.Action, o.Old, o.Value}
 		n, ok := known[k]
-		if !ok || o.Version != 0 {
+		if !ok || o.Version != 0 || o.Client != 0 {
 			n = uint32(p.kinds)
 			p.kinds++
-			if o.Version == 0 {
+			if o.Version == 0 && o.Client == 0 {
 				known[k] = n
 			}
 		}
@@ -243,9 +245,11 @@ func (p *plan) groupPending(pending []pendingOp) {
 		}
 		k := kind{o.Action, o.Old, o.Value}
 		i, ok := known[k]
-		if !ok {
+		if !ok || o.Client != 0 {
 			i = len(p.pending)
-			known[k] = i
+			if o.Client == 0 {
+				known[k] = i
+			}
 			p.pending = append(p.pending, pendingGroup{op: o.Op})
 		}
 		p.pending[i].opensAt = append(p.pending[i].opensAt, uint32(at))

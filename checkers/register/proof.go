@@ -25,10 +25,18 @@ type Proof struct {
 func Prove(ctx context.Context, ops []Op, d Decision, limits Limits) Proof {
 	ops = judged(ops, d)
 	m := minimizer{ctx: ctx, limits: limits}
-	known := named(m.firstIllegal(ops, d), ops)
-	part := m.fewerValues(renumber(known))
-	part = m.fewerOps(part)
-	part = m.withOrigins(named(part, ops), known)
+	var part []Op
+	if d.stretch != nil {
+		// A stretch proves something only while a write hides the earlier ones, so each step is tested against them.
+		part = judged(d.stretch, d)
+		end := m.illegalFrom(part)
+		known := upTo(ops, end)
+		part = m.withOrigins(m.fewerOps(upTo(part, end), known), known)
+	} else {
+		known := named(m.firstIllegal(ops, d), ops)
+		part = m.fewerValues(renumber(known))
+		part = m.withOrigins(named(m.fewerOps(part, part), ops), known)
+	}
 	byCall(part)
 	p := Proof{Ops: part}
 	last := int64(earliest)
@@ -217,10 +225,9 @@ func (m *minimizer) fewerObservations(ops []Op) []Op {
 	return ops
 }
 
-// fewerOps removes operations, and weakens compare-and-sets.
-func (m *minimizer) fewerOps(ops []Op) []Op {
+// fewerOps removes operations, and weakens compare-and-sets, while the rest proves that all is illegal.
+func (m *minimizer) fewerOps(ops, all []Op) []Op {
 	byCall(ops)
-	all := ops
 	ops = m.fewerObservations(ops)
 	for {
 		kept := ddmin.Minimize(m.ctx, len(ops), func(keep []int) bool {

@@ -56,6 +56,8 @@ type Op struct {
 	// ID identifies the operation for the caller.
 	ID     uint32
 	Action Action
+	// Client, unless it is 0, orders operations that touch: of two with the same Client, the lower ID comes first.
+	Client uint16
 }
 
 func (o *Op) indeterminate() bool { return o.Return == Never }
@@ -114,6 +116,8 @@ type Decision struct {
 	Limited bool
 	// conflict names values whose operations alone are illegal, if the engine knows.
 	conflict []Value
+	// stretch is a part of the history that is illegal by itself, if the engine found one.
+	stretch []Op
 }
 
 // name sets ByVersion and ByValue of an illegal history from the result for its values alone.
@@ -143,7 +147,7 @@ func Decide(ctx context.Context, ops []Op, engine Engine, limits Limits) Decisio
 	switch engine {
 	case Unique, Versioned:
 		if out, ok := d.unique(ops, engine == Versioned); ok {
-			return out
+			return d.inClientOrder(ops, out)
 		}
 		return Decision{
 			Result: porcupine.Unknown, Engine: engine,
@@ -152,9 +156,9 @@ func Decide(ctx context.Context, ops []Op, engine Engine, limits Limits) Decisio
 	case Compact:
 		return d.compact(ops)
 	case Porcupine:
-		return d.search(ops)
+		return d.inClientOrder(ops, d.search(ops))
 	case Auto:
-		return d.auto(ops)
+		return d.staged(ops)
 	default:
 		return Decision{Result: porcupine.Unknown, Engine: engine, Why: fmt.Sprintf("there is no engine %q", engine)}
 	}
@@ -172,7 +176,7 @@ func (d decider) auto(ops []Op) Decision {
 	}
 	versioned := hasVersions(ops)
 	if out, ok := d.unique(ops, versioned); ok {
-		return out
+		return d.inClientOrder(ops, out)
 	}
 	// If the history is illegal even without the operations of kind Differs, no search is needed.
 	if rest := withoutDifferences(ops); len(rest) < len(ops) {
@@ -191,7 +195,7 @@ func (d decider) auto(ops []Op) Decision {
 		out.Limited = true
 		return out
 	}
-	return d.search(ops)
+	return d.inClientOrder(ops, d.search(ops))
 }
 
 func withoutDifferences(ops []Op) []Op {
