@@ -37,7 +37,8 @@ func newCheckCommand(a app) *cobra.Command {
 
 The argument is a run directory, a history file, or "-" for standard input. The
 file is in sunder's JSON lines format or in one of Jepsen's (history.edn,
-history.txt, log lines or JSON), and may be compressed with gzip or zstd.`,
+history.txt, log lines or JSON), and may be compressed with gzip or zstd.
+The report directory of one of etcd's robustness tests is read as well.`,
 		Example: `  sunder check runs/latest
   sunder check store/latest/history.edn               # a Jepsen register test
   sunder check store/latest/history.edn --initial 0   # registers start at 0

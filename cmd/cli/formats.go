@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/robustness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
@@ -126,6 +127,10 @@ func open(path string, from inputFormat, warnings io.Writer) (h *history.History
 	if err != nil {
 		return nil, "", err
 	}
+	if report, ok := robustness.Containing(path); ok && from == formatAuto {
+		return nil, "", fmt.Errorf("%s has only one client of an etcd robustness test: check the whole report, %s",
+			path, report)
+	}
 	if !info.IsDir() {
 		h, err := openHistory(path, from, warnings)
 		return h, filepath.Dir(path), err
@@ -135,6 +140,13 @@ func open(path string, from inputFormat, warnings io.Writer) (h *history.History
 		if !errors.Is(err, os.ErrNotExist) {
 			return h, path, err
 		}
+	}
+	if from == formatAuto && robustness.IsReport(path) {
+		h, warning, err := robustness.Read(path)
+		if warning != "" {
+			fmt.Fprintln(warnings, "warning:", warning)
+		}
+		return h, path, err
 	}
 	return nil, "", fmt.Errorf("%s is not a run directory: it has no %s", path, history.File)
 }

@@ -43,10 +43,14 @@ type input struct {
 var (
 	oneKey     = input{"one-key", registers(1, 0, false), []string{"linear"}}
 	manyKeys   = input{"many-keys", registers(10, 2000, false), []string{"linear"}}
+	shortLines = input{"short-lines", terse, []string{"linear"}}
 	listAppend = input{"list-append", transactions("append", false), []string{"cycles"}}
 
 	inputs = []input{
-		oneKey, manyKeys, listAppend,
+		oneKey, manyKeys, shortLines, listAppend,
+		{"50-clients", fewValues, []string{"linear"}},
+		{"20-writers", crowdedTrees, []string{"tree"}},
+		{"revisions-many-keys", wideStore, []string{"kv"}},
 		{"versioned", registers(10, 2000, true), []string{"sequential"}},
 		{"rw-register", transactions("w", true), []string{"cycles"}},
 		{"blind-writes", transactions("w", false), []string{"cycles"}},
@@ -154,7 +158,7 @@ func checkout(b *testing.B, commit string) string {
 // BenchmarkCheck runs each command -check.rounds times, whatever b.N is: use -benchtime 1x.
 func BenchmarkCheck(b *testing.B) {
 	sunder := build(b, *program, func() string { return root })
-	for _, in := range []input{oneKey, manyKeys} {
+	for _, in := range []input{oneKey, manyKeys, shortLines} {
 		b.Run("sha256sum/"+in.name, func(b *testing.B) {
 			file := in.file(b, *calls)
 			compare(b, []string{sunder, "check", file}, []string{"sha256sum", file})

@@ -22,6 +22,7 @@ type workload func(s *simulation, n int)
 // at least that of its parent.
 type simulation struct {
 	*rand.Rand
+	out *bufio.Writer // under log
 	log *history.Log
 	now time.Duration
 
@@ -38,7 +39,7 @@ func generate(t testing.TB, path string, w workload, n int) {
 	file, err := os.Create(path)
 	require.NoError(t, err)
 	out := bufio.NewWriter(file)
-	s := &simulation{Rand: rand.New(rand.NewPCG(1, 1))}
+	s := &simulation{Rand: rand.New(rand.NewPCG(1, 1)), out: out}
 	s.log = history.NewLog(out, func() time.Duration {
 		s.now += time.Duration(1 + s.IntN(500_000))
 		return s.now
@@ -86,9 +87,11 @@ func (s *simulation) do(process int, c call) {
 
 // concurrently makes n calls of busy clients. Each call takes effect at a random point of its interval. One in a
 // hundred of those that may change something loses its answer.
-func (s *simulation) concurrently(n int, next func() call) {
-	var open [clients]*call
-	var retired [clients]int
+func (s *simulation) concurrently(n int, next func() call) { s.crowd(clients, n, next) }
+
+// crowd is concurrently with any number of clients.
+func (s *simulation) crowd(clients, n int, next func() call) {
+	open, retired := make([]*call, clients), make([]int, clients)
 	for busy := 0; n > 0 || busy > 0; {
 		switch i := s.IntN(clients); {
 		case open[i] == nil && n > 0:

@@ -169,17 +169,27 @@ func revisions(s *simulation, n int) {
 
 // trees sets and gets four keys of a tree, one call at a time. The tree is replaced after 400 calls.
 func trees(s *simulation, n int) {
+	for next := treeCalls(s, 50); s.calls < n; {
+		s.do(s.calls%clients, next())
+	}
+}
+
+// crowdedTrees is [trees] with busy clients that mostly write.
+func crowdedTrees(s *simulation, n int) { s.concurrently(n, treeCalls(s, 80)) }
+
+// treeCalls returns a source of calls on trees, with a percentage of writes.
+func treeCalls(s *simulation, writes int) func() call {
 	held := map[string]kvtree.Entry{}
 	index := uint64(1)
-	for s.calls < n {
+	return func() call {
 		root, key := fmt.Sprintf("t%d/", s.calls/400), fmt.Sprint("k", s.IntN(4))
 		op := kvtree.Op{Verb: kvtree.Get, Key: key}
-		if s.IntN(2) == 0 {
+		if s.IntN(100) < writes {
 			op.Verb, op.Value = kvtree.Set, strconv.Itoa(s.calls)
 		}
 		f := map[kvtree.Verb]string{kvtree.Get: kvtree.FRead, kvtree.Set: kvtree.FWrite}[op.Verb]
 		asked := history.Event{F: f, Key: root, Value: marshal(kvtree.Request{Ops: []kvtree.Op{op}})}
-		s.do(s.calls%clients, call{asked, func(e *history.Event) {
+		return call{asked, func(e *history.Event) {
 			var answer kvtree.Answer
 			switch entry, exists := held[root+key]; {
 			case op.Verb == kvtree.Set:
@@ -191,7 +201,7 @@ func trees(s *simulation, n int) {
 				answer.Index = index
 			}
 			e.Value = marshal(answer)
-		}})
+		}}
 	}
 }
 
@@ -275,5 +285,57 @@ func restored(s *simulation, n int) {
 	s.log.Append(history.Event{Process: n + clients, Kind: history.OK, F: "read", Node: "n1", Key: "last", Value: text("1")})
 	s.note(history.Controller, history.FRestore, "", history.Restore{
 		Node: "n1", Began: s.now + 1, Ended: s.now + 1, Values: map[string]map[string]json.RawMessage{"n1": {"last": text("1")}},
+	})
+}
+
+// terse reads and writes 5,000 keys at random, in the shortest lines that another tool would write.
+func terse(s *simulation, n int) {
+	const line = `{"at":%d,"process":%d,"kind":%q,"f":%q,"key":"k%d"%s}` + "\n"
+	var held [5000]string
+	for i := range n {
+		key, f, asked := s.IntN(len(held)), "read", ""
+		if held[key] == "" || s.IntN(2) == 0 {
+			held[key] = fmt.Sprintf(`,"value":%d`, i)
+			f, asked = "write", held[key]
+		}
+		fmt.Fprintf(s.out, line, 2*i, i%clients, "invoke", f, key, asked)
+		fmt.Fprintf(s.out, line, 2*i+1, i%clients, "ok", f, key, held[key])
+	}
+}
+
+// fewValues has 50 clients that read, write, and compare and set five values of one register, as in Jepsen's tests.
+func fewValues(s *simulation, n int) {
+	held := null
+	s.crowd(50, n, func() call {
+		old, value := text("%d", s.IntN(5)), text("%d", s.IntN(5))
+		switch s.IntN(3) {
+		case 0:
+			return call{history.Event{F: "read"}, func(e *history.Event) { e.Value = held }}
+		case 1:
+			return call{history.Event{F: "write", Value: value}, func(*history.Event) { held = value }}
+		}
+		return call{history.Event{F: "cas", Value: text("[%s,%s]", old, value)}, func(e *history.Event) {
+			if bytes.Equal(held, old) {
+				held = value
+			} else {
+				e.Kind, e.Value = history.Fail, nil
+			}
+		}}
+	})
+}
+
+// wideStore puts and reads half as many keys as it makes calls, so most indeterminate puts are never observed.
+func wideStore(s *simulation, n int) {
+	store := mvcc.Holding(1, nil)
+	s.concurrently(n, func() call {
+		key := fmt.Sprint("k", s.IntN(n/2))
+		f, op := "range", mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}}
+		if s.IntN(2) == 0 {
+			f, op = "put", mvcc.Op{Put: &mvcc.Put{Key: key, Value: strconv.Itoa(s.calls)}}
+		}
+		return call{history.Event{F: f, Value: marshal(op)}, func(e *history.Event) {
+			result, _ := store.Apply(op) // neither can fail
+			e.Value, e.Stamp.Revision = marshal(result), uint64(store.Revision)
+		}}
 	})
 }
