@@ -30,23 +30,18 @@ type combination map[string]string
 
 // combinationOf returns the features of the test that a test case plans.
 func combinationOf(t *testing.T, cell suite.Cell) combination {
-	f := runFlags{app: app{Catalogue: Default()}}
-	cmd := f.newRun(&f)
-	require.NoError(t, cmd.ParseFlags(cell.Args()))
-	p, err := f.plan(cmd.Flags())
-	require.NoError(t, err)
-	defer closeTarget(p.test.Target)
+	f, test := planRun(t, cell.Args()...)
 	target, versions, _ := strings.Cut(cell.Target, "@")
-	c := combination{"target": target, "fleet": p.test.About.Fleet, "promise": string(f.check.model)}
+	c := combination{"target": target, "fleet": test.About.Fleet, "promise": string(f.check.model)}
 	if example, ok := strings.CutPrefix(target, examplePrefix); ok {
 		c["target"], c["promise"] = "file", strings.TrimPrefix(example, "store")
 	}
 	tls := cell.Flags["tls"] == "true"
-	for _, s := range p.test.About.Settings {
+	for _, s := range test.About.Settings {
 		tls = tls || strings.HasSuffix(s.Value, "cert.pem")
 	}
 	for name, on := range map[string]bool{
-		"config": len(p.test.About.Settings) > 0, "tls": tls, "speed": p.test.Speed > 1, "restore": p.test.Restore,
+		"config": len(test.About.Settings) > 0, "tls": tls, "speed": test.Speed > 1, "restore": test.Restore,
 		"upgrade":   strings.Contains(versions, ",") && strings.HasPrefix(cell.Nemesis, "upgrade"),
 		"threshold": len(f.check.thresholds) > 0, "accept": len(f.check.accept.findings) > 0,
 	} {

@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -163,6 +164,13 @@ func TestStoredRunsCanBeRepeated(t *testing.T) {
 			require.NoError(t, os.WriteFile(args[i], storedBytes(t, storedPath("targets/store.yaml")), 0o644))
 			providePrograms(t, args[i])
 		}
+		for i, arg := range args {
+			if arg == "--server-config" || arg == "--accept" {
+				paths, err := gate.Releases("inputs/" + args[i+1])
+				require.NoError(t, err)
+				args[i+1] = paths[0]
+			}
+		}
 		if summary.Fleet == "netns" && runtime.GOOS != "linux" {
 			t.Skip("the run needs network namespaces")
 		}
@@ -237,11 +245,51 @@ func TestStoredTargetFiles(t *testing.T) {
 	})
 }
 
+// The files that flags name keep their meaning. No host or cluster is contacted.
+func TestStoredInputs(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the runs need Linux")
+	}
+	eachStored(t, "inputs", func(t *testing.T, dir string) {
+		t.Chdir(dir)
+		for flags, setting := range map[string]history.Setting{
+			"--target etcd --auth --server-config etcd.yaml --hosts hosts.yaml": {Name: "quota-backend-bytes", Value: "4294967296"},
+			"--target consul --server-config consul.hcl --accept accept.yaml":   {Name: "autopilot.cleanup_dead_servers", Value: "false"},
+			"--target consul --server-config consul.json":                       {Name: "performance.raft_multiplier", Value: "2"},
+		} {
+			setting.Source = history.FromFile
+			_, test := planRun(t, strings.Fields(flags)...)
+			require.Contains(t, test.About.Settings, setting)
+		}
+		require.Contains(t, requireExit(t, child.Valid, "run", "--dry-run"), "kill, undo:", "from sunder.yaml and attach.yaml")
+		require.Contains(t, requireExit(t, child.Valid, "run", "--dry-run", "--attach", "chaos-mesh.yaml", "--nemesis", "partition"), "partition, check:")
+	})
+}
+
+// Each file has the same stale read, in another format.
+func TestStoredHistories(t *testing.T) {
+	eachStored(t, "histories/*", func(t *testing.T, path string) {
+		require.Contains(t, requireExit(t, child.Invalid, "check", path), "finding: linear/stale-read\n")
+	})
+}
+
+// planRun returns the flags and the test of a run, without starting it.
+func planRun(t *testing.T, args ...string) (*runFlags, *harness.Test) {
+	t.Helper()
+	f := &runFlags{app: app{Catalogue: Default()}}
+	cmd := f.newRun(f)
+	require.NoError(t, cmd.ParseFlags(args))
+	p, err := f.plan(cmd.Flags())
+	require.NoError(t, err)
+	require.NoError(t, closeTarget(p.test.Target))
+	return f, p.test
+}
+
 // providePrograms creates the programs that a target file names. They must exist, but are never started.
 func providePrograms(t *testing.T, path string) {
 	dir := filepath.Dir(path)
 	t.Setenv("PATH", dir)
-	for _, m := range regexp.MustCompile(`(?m)^ *program: (\S+)`).FindAllSubmatch(storedBytes(t, path), -1) {
+	for _, m := range regexp.MustCompile(`\bprogram: ([^\s,}]+)`).FindAllSubmatch(storedBytes(t, path), -1) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, string(m[1])), nil, 0o755))
 	}
 }

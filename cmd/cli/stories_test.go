@@ -52,12 +52,7 @@ func TestHazardsOfARun(t *testing.T) {
 		"--target-flag=unsafe-no-fsync=false":                                   {},
 		"--server-config=" + writeFile(t, "etcd.yaml", "unsafe-no-fsync: true"): Default().Targets["etcd"].Hazards[:1],
 	} {
-		f := runFlags{app: app{Catalogue: Default()}}
-		cmd := f.newRun(&f)
-		require.NoError(t, cmd.ParseFlags([]string{"--target=etcd", flag}))
-		p, err := f.plan(cmd.Flags())
-		require.NoError(t, err)
-		require.Equal(t, want, p.test.About.Hazards, flag)
-		require.NoError(t, closeTarget(p.test.Target))
+		_, test := planRun(t, "--target=etcd", flag)
+		require.Equal(t, want, test.About.Hazards, flag)
 	}
 }

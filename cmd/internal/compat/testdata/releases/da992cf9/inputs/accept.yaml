@@ -1,0 +1,3 @@
+findings:
+  - signature: log/panic/panic-shutdown-timed-out
+    reason: harmless, and fixed in the next release
