@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -151,6 +153,9 @@ For a directory that contains runs or suites, only rewrite the index.`,
 	return cmd
 }
 
+// readGrace is how long reading may go on after a signal, so that a short history still gets its summary.
+const readGrace = time.Second
+
 // openUntilInterrupted reads a history. A read from a pipe cannot be cancelled, so a signal abandons it.
 func openUntilInterrupted(cmd *cobra.Command, path string, from inputFormat) (*history.History, string, error) {
 	var h *history.History
@@ -170,8 +175,11 @@ func openUntilInterrupted(cmd *cobra.Command, path string, from inputFormat) (*h
 		}
 		done <- err
 	}()
+	abandon := make(chan struct{})
+	stop := context.AfterFunc(cmd.Context(), func() { time.AfterFunc(readGrace, func() { close(abandon) }) })
+	defer stop()
 	select {
-	case <-cmd.Context().Done():
+	case <-abandon:
 		return nil, "", cmd.Context().Err()
 	case err := <-done:
 		fmt.Fprint(cmd.ErrOrStderr(), warnings.String())

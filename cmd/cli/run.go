@@ -122,6 +122,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
 		}
 		f.check.accept.warnOfUnused(cmd.ErrOrStderr(), f.Checkers, o.Results)
+		warn(cmd.ErrOrStderr(), "--expect", absentCheckers(f.spec.Expect, o.Results))
 		f.say(console.New(say), o)
 		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	}

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // warn prints the first few warnings about a flag or a file, and counts the others.
@@ -49,6 +51,18 @@ func (a *acceptFlag) warnOfUnused(w io.Writer, all checkers.Registry, results []
 		}
 	}
 	warn(w, a.path, unused)
+}
+
+// absentCheckers returns a warning for each checker that an expectation names, but that did not check the run.
+func absentCheckers(e reports.Expectation, results []checkers.Result) (warnings []string) {
+	_, names, _ := strings.Cut(string(e), ":")
+	for name := range strings.SplitSeq(names, ",") {
+		checker, _, _ := strings.Cut(name, "/")
+		if checker != "" && !slices.ContainsFunc(results, func(r checkers.Result) bool { return r.Checker == checker }) {
+			warnings = append(warnings, fmt.Sprintf("this run has no checker %s, so nothing can match %s", checker, name))
+		}
+	}
+	return warnings
 }
 
 // warnOfSignatures prints the warnings with which the runs of a suite begin, since a suite does not show their output.

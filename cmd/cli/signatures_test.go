@@ -38,6 +38,10 @@ func TestMisspeltExpectations(t *testing.T) {
 	require.Equal(t, child.Valid, code)
 	require.Contains(t, stderr, `"log/panic/x" cannot be verified`)
 
+	ran := []checkers.Result{{Checker: "log"}}
+	require.Empty(t, absentCheckers("valid", ran))
+	require.Equal(t, []string{"this run has no checker kv, so nothing can match kv/stale-read"}, absentCheckers("lacks:log/panic,kv/stale-read", ran))
+
 	panicked := reports.Summary{Verdict: checkers.Invalid, Signatures: []string{"log/panic/x"}}
 	require.NotEmpty(t, reports.Expectation("lacks:log/panic").Unmet(panicked))
 	require.Empty(t, reports.Expectation("lacks:log/panic/y").Unmet(panicked))

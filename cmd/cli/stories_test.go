@@ -10,7 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The histories are from real runs, whose causes are known from the servers' logs.
+// The histories are from real runs, whose causes are known from the servers' logs. That of Redis is cut down to one
+// key, and lacks one short fault before the loss.
 func TestStoriesBeginAtTheCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		checker string
@@ -19,6 +20,7 @@ func TestStoriesBeginAtTheCause(t *testing.T) {
 	}{
 		"dead-since-25s":    {"recovery", []string{"n2 answered the last successful call at 25.631 s", "n2 was killed at 25.672 s"}, "90.791 s"},
 		"unsaved-vote":      {"stored", []string{"n1 lost power", "n2 lost power", "ran with unsafe-no-fsync=true: a power failure"}, "No fault was active"},
+		"redis-lost-writes": {"eventual", []string{"Lost write: n1 acknowledged 530003", "from 18.621 s to 72.958 s"}, "killed"},
 		"stale-cas":         {"linear", []string{"Stale compare-and-set or stale read: n3 rejected the compare-and-set from 180002"}, "was asked"},
 		"lost-not-repeated": {"linear", []string{"Lost write or repeated write: ", "the write of 100015 was lost"}, "Repeated write"},
 	} {
@@ -55,4 +57,9 @@ func TestHazardsOfARun(t *testing.T) {
 		_, test := planRun(t, "--target=etcd", flag)
 		require.Equal(t, want, test.About.Hazards, flag)
 	}
+}
+
+func TestFailoverOfATargetWithoutAStatus(t *testing.T) {
+	out := requireExit(t, child.Valid, "check", storedPath("run/described-valid"))
+	require.Contains(t, out, "not measured: sunder cannot see this target's elections")
 }

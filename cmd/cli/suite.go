@@ -87,12 +87,14 @@ type suiteFlags struct {
 func newSuiteCommand(a app) *cobra.Command {
 	f := suiteFlags{app: a}
 	cmd := &cobra.Command{
-		Use:   "suite FILE|" + strings.Join(a.suiteNames(), "|"),
+		Use:   "suite FILE|NAME",
 		Short: "Run a suite of tests",
 		Long: `Run the tests of a suite, each in its own process. A suite is a YAML file with
 lists of targets, fleets, workloads, nemeses and seeds; every combination is a
 test. A test that expects a violation fails if it finds none. Failed tests are
 not retried, because a failure that occurs only sometimes is a finding too.
+
+Built-in suites: ` + strings.Join(a.suiteNames(), ", ") + `.
 
 The output directory gets a directory per run, index.html, junit.xml, summary.md
 and suite.json. On GitHub Actions, failures also appear as annotations, and

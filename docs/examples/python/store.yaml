@@ -1,5 +1,5 @@
 # sunder run --target docs/examples/python/store.yaml
-# It needs python3. To plant a bug, add --target-flag reads=local
+# To plant a bug, add --target-flag reads=local
 name: store
 program: python3
 arguments:
