@@ -10,7 +10,7 @@ export RAPID_SEED ?= 1
 
 # Packages that CI does not run under the race detector, which makes them up to ten times as slow: the command runs real
 # clusters, and the others spend their time in simulations and oracles. race-all includes them.
-SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial \
+SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial checkers/internal/planting \
 	targets/raft targets/raft/sim targets/paxos/core
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
@@ -68,9 +68,10 @@ sim: ## the Raft simulation, over many more seeds than in test
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
 
-mutations: ## each checker of a safety property against its oracle, over 100,000 histories
+mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 10,000 planted violations
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
+	$(GO) test ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m
 	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -set.histories 100000 -lease.mutations 100000 -timeout 60m
 
 fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for one shard

@@ -175,7 +175,7 @@ func TestMutationsOfSessions(t *testing.T) {
 		events: func(i int, a answer) []history.Event {
 			t := timed(i, a)
 			if a.killed {
-				return faultEvents(i, t.from, t.to, history.Takes{Down: []string{a.node}})
+				return faultEvents(i, t.from, t.to, history.Takes{Down: []string{a.node}, Killed: []string{a.node}})
 			}
 			c := call{f: "read", node: a.node, start: int(t.from / ms(1)), end: int(t.to / ms(1)), kind: history.Fail}
 			if !a.failed {
@@ -192,7 +192,7 @@ func TestMutationsOfSessions(t *testing.T) {
 			return anyPair(all, func(a, b timedAnswer) bool {
 				return dated(a) && dated(b) && a.client == b.client && a.node == b.node && a.to < b.from &&
 					b.revision < a.revision && !slices.ContainsFunc(all, func(k timedAnswer) bool {
-					return k.killed && k.node == a.node && k.from <= b.to && a.from <= k.to+recovered
+					return k.killed && k.node == a.node && k.from <= b.to && a.from <= k.to+5*time.Second
 				})
 			})
 		},
@@ -263,7 +263,7 @@ func TestMutationsOfWaits(t *testing.T) {
 				return wait.f == await && !wait.woken && write.f == "write" && write.key == wait.key &&
 					write.version > wait.version && ms(wait.end-max(write.end, wait.start)) >= promptly &&
 					!slices.ContainsFunc(all, func(e waitStep) bool {
-						return e.f == history.FClaim && ms(wait.start)-deposed <= ms(e.start) && e.start <= wait.end
+						return e.f == history.FClaim && ms(wait.start)-2*time.Second <= ms(e.start) && e.start <= wait.end
 					})
 			})
 		},

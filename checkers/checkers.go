@@ -105,12 +105,8 @@ type Result struct {
 	rest  *Result
 }
 
-// unknownf and validf return a result with a formatted reason.
+// unknownf returns an unknown result with a formatted reason.
 func unknownf(format string, args ...any) Result { return Result{Why: fmt.Sprintf(format, args...)} }
-
-func validf(format string, args ...any) Result {
-	return Result{Verdict: Valid, Why: fmt.Sprintf(format, args...)}
-}
 
 // Name names the checker and, in a run with several workloads, the workload: "linear (register)".
 func (r Result) Name() string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -32,19 +33,20 @@ func (eventual) check(b *budget.Budget, h *history.History) Result {
 		return *violation
 	}
 	notes := h.Notes()
-	settled, bound := settledAt(a), recoveryBound(notes)
+	settled, bound := settledAt(a), excuse.RecoverWithin(notes)
 	byKey := make([][]int, h.KeyIDs())
 	for i, c := range a.all {
 		if c.Kind() == history.OK {
 			byKey[c.KeyID()] = append(byKey[c.KeyID()], i)
 		}
 	}
-	restarted := restarts(notes)
+	excuses := excuse.For(h)
 	var diverged *Result
-	keys, writes := 0, 0
+	keys, writes, unread := 0, 0, 0
 	for _, calls := range byKey {
 		n := slices.IndexFunc(calls, func(i int) bool { return a.all[i].Begin() >= settled })
 		if n < 0 {
+			unread += a.writes(calls)
 			continue
 		}
 		final, first := calls[n:], a.all[calls[n]]
@@ -56,18 +58,14 @@ func (eventual) check(b *budget.Budget, h *history.History) Result {
 			}
 			continue
 		}
-		if proof := lostWrite(b, a, calls[:n], first.saw, restarted); proof != nil {
+		if proof := lostWrite(b, a, calls[:n], first.saw, excuses); proof != nil {
 			lost := a.all[proof[len(proof)-1]]
 			return a.violation(LostWrite, fmt.Sprintf("%s acknowledged %s for %s at %s, but all final reads returned %s, "+
 				"which precedes it", quoted(lost.Node()), a.text(lost.wrote), named(lost.Key()), seconds(lost.End()),
 				a.text(first.saw)), append(proof, final[0])...)
 		}
 		keys++
-		for _, i := range calls[:n] {
-			if a.all[i].wrote != none {
-				writes++
-			}
-		}
+		writes += a.writes(calls[:n])
 	}
 	switch {
 	case diverged != nil && starvedOut(h) != "":
@@ -78,8 +76,22 @@ func (eventual) check(b *budget.Budget, h *history.History) Result {
 		return unknownf("no key with an acknowledged write was read once writes and faults had ended for %s "+
 			"(--recover-timeout), so lost writes would not have been noticed", bound)
 	}
-	return validf("the final reads of %s agree, and none of their %s was lost",
-		count(keys, "key"), count(writes, "acknowledged write"))
+	r := tallied(writes, "acknowledged write", excuses.Take()).passf(
+		"the final reads of %s agree, and none of their %s was lost", count(keys, "key"), count(writes, "acknowledged write"))
+	if unread > 0 {
+		r.Why += fmt.Sprintf("; %d more went to keys outside the sample of the final reads", unread)
+	}
+	return r
+}
+
+// writes counts the writes among some accesses.
+func (a *accesses) writes(calls []int) (n int) {
+	for _, i := range calls {
+		if a.all[i].wrote != none {
+			n++
+		}
+	}
+	return n
 }
 
 // settledAt returns the time by which the members must have converged, or [history.Never].
@@ -98,13 +110,13 @@ func settledAt(a *accesses) time.Duration {
 			quiet = max(quiet, c.End())
 		}
 	}
-	bound := recoveryBound(notes)
+	bound := excuse.RecoverWithin(notes)
 	return min(quiet, history.Never-bound) + bound
 }
 
 // lostWrite looks among the successful calls on a key for a write that the key's final version precedes. It returns
 // that write, after the call that proves the order if one is needed, or nil.
-func lostWrite(b *budget.Budget, a *accesses, calls []int, final int, restarted map[string][]interval) []int {
+func lostWrite(b *budget.Budget, a *accesses, calls []int, final int, excuses *excuse.Ledger) []int {
 	known := map[string][]int{} // by node: the calls that returned or acknowledged the final version
 	for _, i := range calls {
 		switch c := a.all[i]; {
@@ -116,12 +128,13 @@ func lostWrite(b *budget.Budget, a *accesses, calls []int, final int, restarted 
 		default:
 			for _, j := range slices.Backward(known[c.Node()]) {
 				before := a.all[j]
-				if !b.Step(1) || overlapsAny(restarted[c.Node()], interval{before.Begin(), c.End()}) {
+				if b.Step(1) && !before.Precedes(c.Call) {
+					continue
+				}
+				if excuses.Excuses(c.Index(), c.Node(), before.Begin(), c.End(), excuse.Restart) {
 					break
 				}
-				if before.Precedes(c.Call) {
-					return []int{j, i}
-				}
+				return []int{j, i}
 			}
 		}
 	}

@@ -49,7 +49,7 @@ func (fencing) check(b *budget.Budget, h *history.History) Result {
 		r.Why = "nothing was ever written to the guarded resource, so no token was checked"
 		return r
 	}
-	r.Verdict = Valid
+	r.Verdict, r.Tally = Valid, new(tallied(len(t.All), "tenure", nil))
 	r.Why = fmt.Sprintf("clients held %s %s, each time with a higher token; the resource accepted %s, none with an "+
 		"outdated token", count(len(t.locks()), "lock"), times(len(t.All)),
 		count(len(t.Writes)-t.Refused, "write"))

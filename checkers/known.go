@@ -3,10 +3,12 @@ package checkers
 import (
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -24,7 +26,7 @@ func combined(rest Result, found ...violation) Result {
 		return rest
 	}
 	r := found[0].Result
-	r.Findings, r.parts, r.rest = nil, found, &rest
+	r.Findings, r.Tally, r.parts, r.rest = nil, rest.Tally, found, &rest
 	for _, v := range found {
 		r.Findings = append(r.Findings, v.Findings...)
 	}
@@ -60,8 +62,7 @@ func (o Options) judge(ctx context.Context, name string, c Checker, h *history.H
 		r.Findings = r.Violations(h)
 		r = combined(Result{}, violation{Result: r})
 	}
-	t, _ := h.Test()
-	known := slices.Concat(o.Accepted, t.KnownBugs)
+	known := o.knownBugs(h)
 	rest := *r.rest
 	var counted []violation
 	var tolerated []Finding
@@ -70,7 +71,7 @@ func (o Options) judge(ctx context.Context, name string, c Checker, h *history.H
 		for i := range v.Findings {
 			f := &v.Findings[i]
 			f.identify(name, known)
-			counts = counts || f.Known == nil || !f.Known.Tolerated || o.FailOnKnownBugs && f.Known.Ref != ""
+			counts = counts || !excuse.Tolerates(f.Known, o.FailOnKnownBugs)
 		}
 		if counts {
 			counted = append(counted, v)
@@ -80,9 +81,33 @@ func (o Options) judge(ctx context.Context, name string, c Checker, h *history.H
 			rest = Result{Why: "checking stopped at a tolerated finding, which may hide others: " + v.Why}
 		}
 	}
+	if rest.Tally != nil {
+		rest.Tally = new(rest.Tally.tolerating(tolerated))
+	}
 	out := combined(rest, counted...)
 	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
 	return out
+}
+
+// knownBugs returns the findings that the user accepts now, and the bugs that the run recorded.
+func (o Options) knownBugs(h *history.History) []history.KnownBug {
+	t, _ := h.Test()
+	return slices.Concat(o.Accepted, t.KnownBugs)
+}
+
+// tolerating moves an item from the checked ones to the excused ones for each tolerated violation.
+func (t Tally) tolerating(tolerated []Finding) Tally {
+	if len(tolerated) == 0 {
+		return t
+	}
+	excused := map[string]int{}
+	maps.Copy(excused, t.Excused)
+	for _, f := range tolerated {
+		excused[excuse.KnownBug.Name] += 1 + f.Repeats
+		t.Checked = max(0, t.Checked-1-f.Repeats)
+	}
+	t.Excused = excused
+	return t
 }
 
 // identify sets the signature of a finding, and the known bug that has it.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -123,6 +124,8 @@ func TestExitsAtToleratedPanics(t *testing.T) {
 		note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, KnownBugs: known})
 		note(t, h, 10, history.Observer, history.FAlarm, "n1", history.Alarm{What: tt.what, Line: "panic: a != b"})
 		note(t, h, tt.at, history.Observer, history.FExit, tt.node, history.Exit{})
-		require.Len(t, unexplainedExits(h.Notes()), tt.remains, "%+v", tt)
+		require.Len(t, Options{}.unexplainedExits(h, excuse.For(h)), tt.remains, "%+v", tt)
+		h.Notes().Test.KnownBugs = nil
+		require.Len(t, Options{Accepted: known}.unexplainedExits(h, excuse.For(h)), tt.remains, "accepted afterwards: %+v", tt)
 	}
 }

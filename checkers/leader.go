@@ -50,7 +50,7 @@ func (leader) check(b *budget.Budget, h *history.History) Result {
 		claims(terms, byStatus(notes.Statuses))
 	}
 	if len(terms) == 0 && notes.Test != nil && notes.Test.Attached && !termChanged(notes.Statuses) {
-		return validf("there was no election during the run")
+		return uncheckedf("there was no election during the run")
 	}
 	if len(terms) == 0 {
 		return Result{Verdict: Unknown, Why: "no node ever claimed to lead, so there is nothing to " +
@@ -64,7 +64,7 @@ func (leader) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if len(split) == 0 {
-		return validf("%s had a leader, and none had two", count(len(terms), "term"))
+		return tallied(len(terms), "term", nil).passf("%s had a leader, and none had two", count(len(terms), "term"))
 	}
 	slices.Sort(split)
 	for _, term := range split {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -31,8 +32,8 @@ func judgeLeaderships(h *history.History, recovered Result) Result {
 		}
 		why += fmt.Sprintf(": after %s with no partition and all members up, %s", seconds(l.Took), quoted(l.Why))
 		nodes := append(slices.Clone(l.Behind), turn.Node)
-		if excuse := leadershipExcuse(h, turn, nodes); excuse != "" {
-			return unknownf("%s, but %s", why, excuse)
+		if doubt := leadershipExcuse(h, turn, nodes); doubt != "" {
+			return unknownf("%s, but %s", why, doubt)
 		}
 		return Result{Verdict: Invalid, Why: why, Ops: []int{turn.Index}, Findings: []Finding{{
 			Anomaly: Anomaly{Name: NoRecovery, Why: why}, Variant: variant, Nodes: nodes, From: turn.At - l.Took, At: turn.At,
@@ -47,19 +48,15 @@ func judgeLeaderships(h *history.History, recovered Result) Result {
 // leadershipExcuse says why a failed turn that involves the given nodes is no violation, or returns "".
 func leadershipExcuse(h *history.History, turn history.Said[history.Leadership], nodes []string) string {
 	notes := h.Notes()
-	if bound := recoveryBound(notes); turn.What.Took < bound {
+	if bound := excuse.RecoverWithin(notes); turn.What.Took < bound {
 		return fmt.Sprintf("that is less than --recover-timeout (%s)", bound)
 	}
-	damaged := func(node string) bool { // a replacement has an empty disk too, but is a new member
-		return slices.Contains(nodes, node) && !slices.ContainsFunc(notes.Memberships,
-			func(m history.Said[history.Members]) bool { return !slices.Contains(m.What.Nodes, node) })
-	}
-	for _, f := range notes.Faults {
-		if i := slices.IndexFunc(f.Took.Erased, damaged); i >= 0 {
-			return fmt.Sprintf("%s had lost data that it had synced, which Raft does not tolerate", quoted(f.Took.Erased[i]))
+	for _, node := range nodes {
+		if cause := excuse.For(h).Cause(node, excuse.LostSyncedData); cause != "" {
+			return printable(cause)
 		}
 	}
-	if wait := turn.What.CPUWait; wait != nil && *wait < starvedWait { // the load, which may have starved it, is over
+	if excuse.NodesRan(turn.What.CPUWait) { // the load, which may have starved it, is over
 		return ""
 	}
 	return starvedOut(h)

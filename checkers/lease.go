@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
-	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -37,8 +35,8 @@ func (c lease) Check(ctx context.Context, h *history.History) Result {
 }
 
 func (lease) check(b *budget.Budget, h *history.History) Result {
-	handovers := handover.Of(h.Notes())
-	all, err := leasesOf(b, h, slices.Concat(handovers, handover.CatchUps(h, "grant")))
+	excuses := excuse.For(h)
+	all, err := leasesOf(b, h, excuses)
 	if odd := (phantomRead{}); errors.As(err, &odd) {
 		return caveated(h, odd.invalid())
 	}
@@ -52,7 +50,7 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 		}
 		return l.overdue(final.From)
 	}
-	retries := sync.OnceValue(func() handover.Periods { return handover.Retries(h.Notes()) })
+	dropFastRenewals(h, all, excuses)
 	keys := tenanciesOf(b, h, all)
 	var found []violation
 	// Refused grants come last. They are skipped if another lease of the key has a violation, which could make a
@@ -68,24 +66,18 @@ func (lease) check(b *budget.Budget, h *history.History) Result {
 			if find == nil {
 				continue
 			}
-			if find.early && handovers.Overlap(find.ops[0].Call.At, find.ops[1].Return.At) {
-				find.why += "; " + handover.EarlyExpiry
-				find.variant += "-in-handover"
-				if t, _ := h.Test(); strings.HasPrefix(t.Target, "etcd@") {
-					find.why += handover.EtcdIssue
-				}
-			} else if t, _ := h.Test(); find.early && strings.HasPrefix(t.Target, "consul@") {
-				find.attributeToConsul(l, h.Notes().Faults, retries())
+			if find.early && find.attribute(l, excuses) {
+				find = cmp.Or(l.readAfterEnd(), find) // a known bug must not hide that
 			}
 			broken[l.key] = true
 			found = grouped(found, violation{caveated(h, l.invalid(find)), true})
 		}
 	}
-	return combined(exercised(all), found...)
+	return combined(exercised(all, excuses, len(found) == 0), found...)
 }
 
 // exercised returns the result if there is no violation: valid if some leases expired, and some were kept alive.
-func exercised(all []*granted) Result {
+func exercised(all []*granted, excuses *excuse.Ledger, faultless bool) Result {
 	ended, kept := 0, 0
 	for _, l := range all {
 		if l.ranOut() {
@@ -102,8 +94,13 @@ func exercised(all []*granted) Result {
 		return Result{Verdict: Unknown, Why: "no key was read after its original TTL, so renewal was not tested: use a " +
 			"longer run, or more clients (--clients)"}
 	}
-	return validf("%s: %d expired, none early; %d were renewed past "+
-		"their first TTL; no expired key reappeared", count(len(all), "lease"), ended, kept)
+	tally := tallied(len(all), "lease", excuses.Take())
+	if !faultless {
+		return tally.passf("%s: %d expired and %d were renewed past their first TTL, with no violation besides the "+
+			"tolerated ones", count(len(all), "lease"), ended, kept)
+	}
+	return tally.passf("%s: %d expired, none early; %d were renewed past their first TTL; no expired key reappeared",
+		count(len(all), "lease"), ended, kept)
 }
 
 // granted is a lease, with the operations on its key in the order of their invocations.
@@ -141,7 +138,7 @@ type extension struct {
 func (e extension) until() time.Duration { return e.Call.At + e.ttl }
 
 // leasesOf returns the leases of a history in the order of their grants.
-func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) ([]*granted, error) {
+func leasesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) ([]*granted, error) {
 	byValue := make(map[uint64]*granted)
 	var all []*granted
 	for op := range budgeted(b, 0, h.Ops()) {
@@ -168,8 +165,11 @@ func leasesOf(b *budget.Budget, h *history.History, handovers handover.Periods) 
 		}
 		switch {
 		case op.Return.Kind == history.Fail:
-			stale := op.Call.F == "keepalive" && handovers.Overlap(op.Call.At, op.Return.At)
-			if op.Return.Err == history.Gone && op.Call.F != "grant" && !stale {
+			if op.Return.Err != history.Gone || op.Call.F == "grant" {
+				continue
+			}
+			if op.Call.F == "revoke" || !excuses.Excuses(l.grant.Call.Index, op.Call.Node, op.Call.At, op.Return.At,
+				excuse.Handover, excuse.NewLeader) {
 				l.refusals = append(l.refusals, op)
 			}
 		case op.Call.F == "revoke":
@@ -302,20 +302,25 @@ func (l *granted) broken() *finding {
 			}
 		}
 	}
-	if len(l.gone) > 0 {
-		first := l.gone[0]
-		if l.once && l.last.Call.At > first.Return.At {
-			return &finding{variant: "came-back", why: fmt.Sprintf(
-				"came back: at %s it was gone, and at %s its value was read again",
-				seconds(first.Return.At), seconds(l.last.Return.At)), ops: []history.Op{first, l.last}}
+	if f := l.readAfterEnd(); f != nil {
+		return f
+	}
+	for _, e := range l.extends {
+		if len(l.gone) > 0 && e.Call.At > l.gone[0].Return.At {
+			return &finding{variant: "renewed-after-end", why: fmt.Sprintf(
+				"was kept alive after it was gone: at %s it was gone, and the keep-alive of %s succeeded",
+				seconds(l.gone[0].Return.At), seconds(e.Call.At)), ops: []history.Op{l.gone[0], e.Op}}
 		}
-		for _, e := range l.extends {
-			if e.Call.At > first.Return.At {
-				return &finding{variant: "renewed-after-end", why: fmt.Sprintf(
-					"was kept alive after it was gone: at %s it was gone, and the keep-alive of %s "+
-						"succeeded", seconds(first.Return.At), seconds(e.Call.At)), ops: []history.Op{first, e.Op}}
-			}
-		}
+	}
+	return nil
+}
+
+// readAfterEnd looks for a read of the lease's value after it was gone or revoked.
+func (l *granted) readAfterEnd() *finding {
+	if len(l.gone) > 0 && l.once && l.last.Call.At > l.gone[0].Return.At {
+		return &finding{variant: "came-back", why: fmt.Sprintf(
+			"came back: at %s it was gone, and at %s its value was read again",
+			seconds(l.gone[0].Return.At), seconds(l.last.Return.At)), ops: []history.Op{l.gone[0], l.last}}
 	}
 	for _, r := range l.revokes {
 		if r.Return.Kind != history.OK {

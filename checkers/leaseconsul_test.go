@@ -39,13 +39,3 @@ func TestEarlyExpiryInConsul(t *testing.T) {
 		require.Equal(t, c.want, r.Findings[0].Variant, c.name)
 	}
 }
-
-func TestAFaultDelaysTheEndOfASession(t *testing.T) {
-	op := func(at int) history.Op {
-		return history.Op{Call: history.Event{At: ms(at)}, Return: history.Event{At: ms(at + 10)}}
-	}
-	l := &granted{extends: []extension{{op(0), ms(2000)}}}
-	require.False(t, l.lapsedJustBefore(op(9000), nil))
-	require.True(t, l.lapsedJustBefore(op(9000), []history.Fault{{Began: ms(3000), Healed: ms(8000)}}))
-	require.False(t, l.lapsedJustBefore(op(9000), []history.Fault{{Began: ms(1000), Healed: ms(5000)}}))
-}

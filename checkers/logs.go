@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -18,21 +18,24 @@ type logs struct{}
 func (logs) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	var bad []history.Said[history.Alarm]
+	excuses := excuse.For(h)
 	for _, a := range notes.Alarms {
 		mistake := a.What.What == "data race" || a.What.What == "memory error" // no disk fault excuses these
-		if mistake || !slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-			failed := slices.Contains(f.Took.Disk, a.Node) && slices.Contains(f.Took.Down, a.Node) // not merely slow
-			return failed && f.Began <= a.At && a.At <= f.Healed
-		}) {
+		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk) {
 			bad = append(bad, a)
 		}
+	}
+	// The history has only the alarms of a log. The rest of each member's log is one more item.
+	tally := tallied(max(1, len(notes.MembersAt(-1)))+len(notes.Alarms), "log section", excuses.Take())
+	if len(notes.Alarms) == 0 && (notes.Test == nil || notes.Test.Attached) {
+		return uncheckedf("the members' logs were not read")
 	}
 	if len(bad) == 0 {
 		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
 			why += fmt.Sprintf(", except for %s of nodes whose disk failed", count(n, "line"))
 		}
-		return Result{Verdict: Valid, Why: why}
+		return tally.passf("%s", why)
 	}
 	first := bad[0]
 	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
@@ -54,10 +57,10 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 		}
 		r.Findings = []Finding{newFinding(Anomaly{Name: Panic, Why: r.Why}, "",
 			observation(a.Index, a.Node, a.At, "logged a "+quoted(a.What.What)).blamed())}
-		r.Findings[0].Variant = variantOf(a.What)
+		r.Findings[0].Variant = variantOf(a, excuses)
 		found = grouped(found, violation{r, true})
 	}
-	return combined(Result{Verdict: Valid, Why: "no other panics or corruption alarms in the logs"}, found...)
+	return combined(tally.passf("no other panics or corruption alarms in the logs"), found...)
 }
 
 var (
@@ -68,26 +71,36 @@ var (
 	varying = regexp.MustCompile(`\w*\d\w*|\b(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d+\b`)
 )
 
-// variantOf returns the variant that the target gave an alarm, or else the gist of its line.
-func variantOf(a history.Alarm) string {
-	if _, variant, named := strings.Cut(a.What, "("); named {
-		return slug(variant)
-	}
-	return gist(a.Line)
+// preconditions has the variants of alarms that are a known bug only after certain events.
+var preconditions = map[string]*excuse.Rule{
+	"database-ahead-of-snapshot": excuse.RestartedLeader, "received-snapshot-is-gone": excuse.SecondSnapshot,
 }
 
-// unexplainedExits returns the exits of nodes, except those that follow the panic of a tolerated bug.
-func unexplainedExits(notes *history.Notes) []history.Said[history.Exit] {
-	const soon = 3 * time.Second // an exit is recorded once the node's last lines have been read
+// variantOf returns the variant that the target gave an alarm, or else the gist of its line.
+func variantOf(a history.Said[history.Alarm], excuses *excuse.Ledger) string {
+	_, variant, named := strings.Cut(a.What.What, "(")
+	if rule := preconditions[slug(variant)]; named && (rule == nil || excuses.Covers(rule, a.Node, a.At, a.At)) {
+		return slug(variant)
+	}
+	return gist(a.What.Line)
+}
+
+// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted.
+func (o Options) unexplainedExits(h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
+	notes, known := h.Notes(), o.knownBugs(h)
 	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
-		return notes.Test != nil && slices.ContainsFunc(notes.Alarms, func(a history.Said[history.Alarm]) bool {
-			if a.Node != e.Node || e.At < a.At || e.At > a.At+soon {
-				return false
+		for _, a := range notes.Alarms {
+			if !excuse.ExitFollows(a, e) {
+				continue
 			}
-			f := Finding{Anomaly: Anomaly{Name: Panic}, Variant: variantOf(a.What)}
-			f.identify("log", notes.Test.KnownBugs)
-			return f.Known != nil && f.Known.Tolerated
-		})
+			f := Finding{Anomaly: Anomaly{Name: Panic}, Variant: variantOf(a, excuses)}
+			f.identify("log", known)
+			if excuse.Tolerates(f.Known, o.FailOnKnownBugs) {
+				excuses.Count(excuse.ToleratedPanic, e.Index)
+				return true
+			}
+		}
+		return false
 	})
 }
 

@@ -12,7 +12,7 @@ func TestLogs(t *testing.T) {
 	alarm := func(h *history.History, at int) {
 		note(t, h, at, history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: "panic: no\x1b[31m way"})
 	}
-	require.Equal(t, Valid, check(t, "log", &history.History{}).Verdict)
+	require.True(t, check(t, "log", &history.History{}).Unchecked)
 
 	h := &history.History{}
 	during(t, h, "kill", history.Takes{Down: []string{"n2"}}, 1, 9, func() { alarm(h, 5) })

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -20,9 +21,7 @@ func (c monotonic) Check(ctx context.Context, h *history.History) Result {
 func (monotonic) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	last := map[string]history.Said[history.Status]{}
-	erased := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
-		return f.Took.Erased, interval{f.Began, f.Healed}
-	})
+	excuses := excuse.For(h)
 	compared := 0
 	for s := range budgeted(b, 0, slices.Values(notes.Statuses)) {
 		if s.What.Vague {
@@ -30,17 +29,18 @@ func (monotonic) check(b *budget.Budget, h *history.History) Result {
 		}
 		before, known := last[s.Node]
 		last[s.Node] = s
-		if !known || overlapsAny(erased[s.Node], interval{before.At, s.At}) {
+		if !known {
 			continue
 		}
-		if compared++; s.What.Term < before.What.Term {
+		compared++
+		if !excuses.Excuses(s.Index, s.Node, before.At, s.At, excuse.ErasedDisk) && s.What.Term < before.What.Term {
 			return forgotten(before, s)
 		}
 	}
 	if compared == 0 {
 		return Result{Verdict: Unknown, Why: "no node reported its term twice"}
 	}
-	return validf("no term decreased in %s", count(compared, "answer"))
+	return tallied(compared, "answer", excuses.Take()).passf("no term decreased in %s", count(compared, "answer"))
 }
 
 // forgotten returns the result for a term that decreased between two statuses of a node.

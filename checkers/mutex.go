@@ -50,7 +50,7 @@ func (mutex) check(b *budget.Budget, h *history.History) Result {
 		r.Why = why
 		return r
 	}
-	r.Verdict = Valid
+	r.Verdict, r.Tally = Valid, new(tallied(len(t.All), "tenure", nil))
 	r.Why = fmt.Sprintf("clients held %s %s, and no lock was held by two at once; the resource accepted %s in the "+
 		"order of their holders", count(len(t.locks()), "lock"), times(len(t.All)), count(len(t.Writes)-t.Refused, "write"))
 	return r

@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // progress rejects runs that prove nothing: too few operations, unconfirmed faults, an early end, or no final reads.
 // Its verdict is then Unknown, and never Invalid. docs/checking.md lists the conditions.
-type progress struct{}
+type progress struct{ Options }
 
 // DefaultMinRate is the default for the successful calls per second that are required while a quorum is reachable.
 const DefaultMinRate = 50
@@ -29,19 +30,15 @@ const electionShare = 0.2
 // shortest is the minimum period over which a rate is meaningful.
 const shortest = time.Second
 
-// vetoes are tried in order. Each returns a reason, or "".
-var vetoes = []func(*history.Notes) string{vetoFailFast, vetoIncomplete, vetoFaults, vetoDegraded, vetoExits, vetoEnd}
-
 func (p progress) Check(_ context.Context, h *history.History) Result {
-	notes := h.Notes()
-	for _, veto := range vetoes {
-		if why := veto(notes); why != "" {
-			r := Result{Verdict: Unknown, Why: why}
-			if len(notes.Exits) > 0 {
-				r.Attach = attach(KindExits, exitsOf(notes))
-			}
-			return r
+	notes, excuses := h.Notes(), excuse.For(h)
+	if why := cmp.Or(vetoFailFast(notes), vetoIncomplete(notes), vetoFaults(notes, excuses), vetoDegraded(notes),
+		vetoExits(p.unexplainedExits(h, excuses)), vetoEnd(notes)); why != "" {
+		r := Result{Verdict: Unknown, Why: why}
+		if len(notes.Exits) > 0 {
+			r.Attach = attach(KindExits, exitsOf(notes))
 		}
+		return r
 	}
 	if at := limitReached(h); at != history.Never {
 		return unknownf("the run stopped writing at %s, because it had reached its limit: raise max_bytes, or lower --rate "+
@@ -59,10 +56,12 @@ func (p progress) Check(_ context.Context, h *history.History) Result {
 			why = "workload " + quoted(view.Notes().Test.Workload) + ": " + why
 		}
 	}
+	why = cmp.Or(why, tooFewWrites(h))
 	if why != "" {
 		return Result{Verdict: Unknown, Why: why}
 	}
-	return Result{Verdict: Valid, Why: said}
+	// The load and the final reads are two conditions, and each fault and each exit is one more.
+	return tallied(2+len(notes.Faults)+len(notes.Exits), "condition", excuses.Take()).passf("%s", said)
 }
 
 // vetoFailFast vetoes a run that --fail-fast ended. It comes first, because the other vetoes would blame the settings.
@@ -92,12 +91,9 @@ func vetoIncomplete(notes *history.Notes) string {
 	return ""
 }
 
-// enough is how many faults must be confirmed before a fault that reported no effect may be ignored.
-const enough = 3
-
 // vetoFaults requires that faults were confirmed and healed. A few may report that they did nothing. More may if they
 // were chosen at random, because the user did not ask for them, and a busy cluster refuses many operations.
-func vetoFaults(notes *history.Notes) string {
+func vetoFaults(notes *history.Notes, excuses *excuse.Ledger) string {
 	var unconfirmed []string
 	acted, nothing, asked := 0, 0, 0
 	for _, f := range notes.Faults {
@@ -107,6 +103,7 @@ func vetoFaults(notes *history.Notes) string {
 			continue
 		case f.Nothing:
 			nothing++
+			excuses.Count(excuse.IdleFault, f.Index)
 		}
 		if !f.Randomized {
 			asked++
@@ -114,7 +111,7 @@ func vetoFaults(notes *history.Notes) string {
 		unconfirmed = append(unconfirmed, fmt.Sprintf("%s at %s (%s)",
 			quoted(f.F), seconds(f.Began), orElse(quoted(f.Err), "no answer was recorded")))
 	}
-	if n := len(unconfirmed); n > 0 && (n > nothing || acted < max(enough, 2*n) || asked > max(1, len(notes.Faults)/10)) {
+	if n := len(unconfirmed); n > 0 && (n > nothing || !excuse.FewIdleFaults(acted, n, asked)) {
 		return fmt.Sprintf("%d of %s had no confirmed effect: %s; longer faults (--hold) and more load (--rate) are easier "+
 			"to confirm", n, count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
 	}
@@ -147,8 +144,7 @@ func vetoDegraded(notes *history.Notes) string {
 	return ""
 }
 
-func vetoExits(notes *history.Notes) string {
-	exits := unexplainedExits(notes)
+func vetoExits(exits []history.Said[history.Exit]) string {
 	if len(exits) == 0 {
 		return ""
 	}

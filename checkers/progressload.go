@@ -3,9 +3,12 @@ package checkers
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -23,10 +26,11 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 	}
 	parts := reachable(notes, span)
 	e := edgesOf(notes, span)
-	n := tallyOf(h, span, parts, e)
+	n := successesIn(h, span, parts, e)
+	advice := func(from, to time.Duration, more string) string { return remedy(h, interval{from, to}, moreLoad+more) }
 	if len(notes.Faults) == 0 {
 		all := n.before + n.during + n.after
-		if why := tooFew(all, length(parts, span), floor, "", moreLoad); why != "" {
+		if why := tooFew(all, length(parts, span), floor, "", advice(span.from, span.to, "")); why != "" {
 			return why, ""
 		}
 		return "", fmt.Sprintf("%s succeeded, %s a second; sunder injected no faults",
@@ -37,14 +41,15 @@ func load(h *history.History, notes *history.Notes) (why, said string) {
 	// succeed. Such a run still tests durability.
 	if quorate := length(parts, e.inForce); quorate > 0 {
 		during = tooFew(n.during, quorate, electionShare*floor, " between the first fault and the last heal",
-			moreLoad+", or use shorter faults (--hold)")
+			advice(e.first, e.last, ", or use shorter faults (--hold)"))
 	}
 	for _, why := range []string{
-		tooFew(n.served, length(parts, span), floor, "", moreLoad),
-		tooFew(n.before, length(parts, interval{span.from, e.first}), floor, " before the first fault", moreLoad),
+		tooFew(n.served, length(parts, span), floor, "", advice(span.from, span.to, "")),
+		tooFew(n.before, length(parts, interval{span.from, e.first}), floor, " before the first fault",
+			advice(span.from, e.first, "")),
 		during,
 		tooFew(n.after, length(parts, interval{min(n.again, span.to), span.to}), floor, " after the last heal",
-			moreLoad+", or --time-limit"),
+			advice(e.last, span.to, ", or --time-limit")),
 	} {
 		if why != "" {
 			return why, ""
@@ -96,15 +101,15 @@ func edgesOf(notes *history.Notes, span interval) edges {
 	return e
 }
 
-// tally counts the successful calls before, during and after the faults, and while a quorum was reachable.
-type tally struct {
+// successCounts counts the successful calls before, during and after the faults, and while a quorum was reachable.
+type successCounts struct {
 	before, during, after, served int
 	again                         time.Duration // the first success after the last heal, or [history.Never]
 }
 
-// tallyOf counts the calls in span. quorate are the periods in which a quorum was reachable.
-func tallyOf(h *history.History, span interval, quorate []interval, e edges) tally {
-	n, notes := tally{again: history.Never}, h.Notes()
+// successesIn counts the calls in span. quorate are the periods in which a quorum was reachable.
+func successesIn(h *history.History, span interval, quorate []interval, e edges) successCounts {
+	n, notes := successCounts{again: history.Never}, h.Notes()
 	for c := range h.Calls() {
 		if c.Kind() != history.OK || c.Begin() >= span.to || c.Begin() < span.from ||
 			notes.Lasts(c.F()) || notes.ByCanary(c) {
@@ -144,6 +149,56 @@ func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) 
 }
 
 const moreLoad = "raise --rate or --clients"
+
+// remedy says what to do about too few successes in a period. More load does not help if most calls fail.
+func remedy(h *history.History, period interval, otherwise string) string {
+	calls, errs := 0, map[string]int{}
+	for c := range h.Calls() {
+		if c.Begin() < period.from || c.Begin() >= period.to {
+			continue
+		}
+		calls++
+		if c.Kind() != history.OK && c.Err() != history.Mismatch {
+			errs[c.Err()]++
+		}
+	}
+	// Errors that differ only in their numbers, such as redirects, are of one kind.
+	failed, kinds, example := 0, map[string]int{}, ""
+	for _, text := range slices.Sorted(maps.Keys(errs)) {
+		failed += errs[text]
+		kinds[gist(text)] += errs[text]
+		if kinds[gist(text)] > kinds[gist(example)] {
+			example = text
+		}
+	}
+	if failed < minCalls || 2*failed <= calls {
+		return otherwise
+	}
+	return fmt.Sprintf("%d of %s failed, most often like %q; look at that error and at the node logs", failed,
+		count(calls, "call"), foreign.Clip(example, maxText))
+}
+
+// minWrites is how many writes a run with faults must have acknowledged. A store that loses one write in ten keeps 30
+// in a row in 4 % of runs, so fewer prove little.
+const minWrites = 30
+
+// tooFewWrites explains why a run has too few acknowledged writes, or returns "".
+func tooFewWrites(h *history.History) string {
+	notes, writes, needed := h.Notes(), 0, minWrites
+	for c := range h.Calls() {
+		if c.Kind() == history.OK && !notes.ReadOnly(c.F()) {
+			writes++
+		}
+	}
+	if len(notes.Faults) == 0 {
+		needed = minCalls
+	}
+	if writes >= needed {
+		return ""
+	}
+	return fmt.Sprintf("the run has only %s, and %d are needed to notice lost ones: %s",
+		count(writes, "acknowledged write"), needed, remedy(h, interval{0, history.Never}, moreLoad+", or --time-limit"))
+}
 
 // short formats a rate with three significant digits, or as an integer from 100 on.
 func short(rate float64) string {

@@ -3,7 +3,6 @@ package checkers
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -94,25 +93,4 @@ func length(parts []interval, span interval) (sum time.Duration) {
 		}
 	}
 	return sum
-}
-
-// periodsByNode maps each fault to nodes and an interval, and returns each node's merged intervals.
-func periodsByNode(faults []history.Fault, of func(history.Fault) ([]string, interval)) map[string][]interval {
-	periods := make(map[string][]interval)
-	for _, f := range faults {
-		nodes, period := of(f)
-		for _, node := range nodes {
-			periods[node] = append(periods[node], period)
-		}
-	}
-	for node, parts := range periods {
-		periods[node] = merged(parts)
-	}
-	return periods
-}
-
-// overlapsAny reports whether s intersects any of the merged intervals.
-func overlapsAny(parts []interval, s interval) bool {
-	i := sort.Search(len(parts), func(i int) bool { return parts[i].to >= s.from })
-	return i < len(parts) && parts[i].from <= s.to
 }

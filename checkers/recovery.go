@@ -7,23 +7,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // recovery checks that a cluster serves again within a time limit after the last fault is healed. This is the only
 // liveness requirement, because availability during a fault depends on the fault. On an overloaded machine, a slow
 // recovery is Unknown instead of Invalid. A cluster that never recovers is Invalid as long as its nodes got CPU time.
-type recovery struct{}
+type recovery struct{ Options }
 
 // DefaultRecoverWithin is the default time within which a healed cluster must serve.
-const DefaultRecoverWithin = 30 * time.Second
-
-func recoveryBound(notes *history.Notes) time.Duration {
-	if notes.Test != nil && notes.Test.RecoverWithin > 0 {
-		return notes.Test.RecoverWithin
-	}
-	return DefaultRecoverWithin
-}
+const DefaultRecoverWithin = excuse.DefaultRecoverWithin
 
 // grace is how late the controller may record that the members agreed, since it inspects their containers first.
 const grace = 10 * time.Second
@@ -62,7 +56,7 @@ func spreadOf(periods []interval) Spread {
 	return Spread{len(periods), median.to - median.from, longest.to - longest.from, longest.from}
 }
 
-func (recovery) Check(_ context.Context, h *history.History) Result {
+func (c recovery) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
 	if !ok {
@@ -74,45 +68,54 @@ func (recovery) Check(_ context.Context, h *history.History) Result {
 		end = p.From
 	}
 	a := availability(notes, served, firsts, interval{span.From, end})
-	r := judgeRecovery(h, notes, firsts, end)
+	r := c.judgeRecovery(h, firsts, end)
 	if r.Verdict == Invalid && len(served) == 0 {
 		r = Result{Verdict: Unknown, Why: "no call ever succeeded, so there was no service to recover"}
 	}
-	switch {
-	case r.Verdict != Invalid:
-	case notes.Interference != nil:
-		r = unknownf("%s, but %s", r.Why, quoted(notes.Interference.Why))
-	case notes.Test != nil && notes.Test.ExternalFaults:
-		r = unknownf("%s, but an external fault may still have been active", r.Why)
+	if doubt := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); r.Verdict == Invalid && doubt != "" {
+		r = unknownf("%s, but %s", r.Why, quoted(doubt))
 	}
 	if r.Verdict == Valid {
 		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on", seconds(a.Longest), seconds(a.From))
+		silent := judgeSilence(h, r)
 		r = judgeLeaderships(h, r)
+		if silent.Verdict == Invalid || silent.Verdict == Unknown && r.Verdict != Invalid {
+			r = silent
+		}
 	}
 	r.Attach = attach(KindAvailability, a)
 	return r
 }
 
-func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSuccess, loadEnd time.Duration) Result {
-	whole := time.Duration(0) // time of the last heal
+// lastHeal returns when the last fault was healed or, without faults, when the load began.
+func lastHeal(notes *history.Notes) time.Duration {
+	load, _ := notes.Phase(history.PhaseLoad)
+	healed := load.From
+	for _, f := range notes.Faults {
+		healed = max(healed, f.Healed)
+	}
+	return healed
+}
+
+func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadEnd time.Duration) Result {
+	notes, excuses := h.Notes(), excuse.For(h)
 	for _, f := range notes.Faults {
 		if f.Healed == history.Never {
 			return unknownf("%s at %s was never healed, so recovery was not tested", quoted(f.F), seconds(f.Began))
 		}
-		whole = max(whole, f.Healed)
 	}
-	if span, _ := notes.Phase(history.PhaseLoad); len(notes.Faults) == 0 {
-		whole = span.From
-	}
-	if len(unexplainedExits(notes)) > 0 {
+	whole := lastHeal(notes)
+	if len(c.unexplainedExits(h, excuses)) > 0 {
 		return judgeExits(h, whole)
 	}
-	bound := recoveryBound(notes)
+	// The cluster as a whole must recover, and so must each member, from the faults and from each exit.
+	tally := tallied(1+len(notes.MembersAt(h.End()))+len(notes.Exits), "recovery check", excuses.Take())
+	bound := excuse.RecoverWithin(notes)
 	first := firstAfter(firsts, whole)
 	final, served := afterRecovery(notes)
-	unless := func(excuse, why string) Result {
-		if excuse != "" {
-			return unknownf("%s, but %s", why, excuse)
+	unless := func(doubt, why string) Result {
+		if doubt != "" {
+			return unknownf("%s, but %s", why, doubt)
 		}
 		outage := Finding{Anomaly: Anomaly{Name: NoRecovery, Why: why}, From: whole, At: whole + bound}
 		return Result{Verdict: Invalid, Why: why, Findings: []Finding{outage}}
@@ -163,12 +166,12 @@ func judgeRecovery(h *history.History, notes *history.Notes, firsts []firstSucce
 		return unknownf("no call succeeded after the last heal; the members agreed on a leader at %s", seconds(final.From))
 	}
 	if notes.Test != nil && notes.Test.ExternalFaults {
-		return validf("the cluster served at the end; external faults are not recorded")
+		return tally.passf("the cluster served at the end; external faults are not recorded")
 	}
 	if len(notes.Faults) == 0 {
-		return validf("no fault was injected, and the first call succeeded after %s", seconds(first-whole))
+		return tally.passf("no fault was injected, and the first call succeeded after %s", seconds(first-whole))
 	}
-	return validf("after the last heal the first call succeeded within %s", seconds(first-whole))
+	return tally.passf("after the last heal the first call succeeded within %s", seconds(first-whole))
 }
 
 // afterRecovery returns the final phase if the whole cluster had recovered by then. A run may also make its final reads

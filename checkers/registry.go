@@ -155,11 +155,11 @@ func Default() Registry {
 		},
 		"recovery": {
 			About: "the healed cluster serves again in time, including writes and locks; also measures availability",
-			New:   func(Options, string) Checker { return recovery{} },
+			New:   func(o Options, _ string) Checker { return recovery{o} },
 		},
 		"progress": {
 			About: "the run tested enough: sufficient load, every fault took effect, and the final reads succeeded",
-			New:   func(Options, string) Checker { return progress{} },
+			New:   func(o Options, _ string) Checker { return progress{o} },
 		},
 		"stats": {
 			About: "every kind of operation succeeded at least once, also during faults; reports counts and latencies",

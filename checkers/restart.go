@@ -1,11 +1,12 @@
 package checkers
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -17,7 +18,7 @@ const minStarts = 3
 func judgeExits(h *history.History, healed time.Duration) Result {
 	notes := h.Notes()
 	r := Result{Why: fmt.Sprintf("%s exited unexpectedly, so not all members were up", quoted(notes.Exits[0].Node))}
-	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < recoveryBound(notes) {
+	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < excuse.RecoverWithin(notes) {
 		return r
 	}
 	for _, node := range notes.MembersAt(h.End()) {
@@ -35,12 +36,17 @@ func judgeExits(h *history.History, healed time.Duration) Result {
 		}
 		r.Why = fmt.Sprintf("%s cannot restart: it exited at each of %d starts after the last heal (%s)", quoted(node),
 			len(exits), seconds(healed))
+		if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+			return !f.Nothing && slices.Contains(f.Took.Upgraded, node)
+		}) {
+			r.Why += ", with the version of the upgrade"
+		}
 		line := exitReason(notes, exits[len(exits)-2], last)
 		if line != "" {
 			r.Why += "; it logged " + quoted(line)
 		}
-		if excuse := excuseExit(h, last); excuse != "" {
-			return Result{Why: r.Why + "; but " + excuse} // other members may exit because this one is missing
+		if doubt := excuseExit(h, last); doubt != "" {
+			return Result{Why: r.Why + "; but " + doubt} // other members may exit because this one is missing
 		}
 		var proof []Evidence
 		for _, e := range exits[:minStarts] {
@@ -68,25 +74,9 @@ func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) s
 	return ""
 }
 
-// exhausted matches the C library's messages for errors that the machine causes, whatever the program does.
-var exhausted = regexp.MustCompile(
-	`(?i)address already in use|no space left on device|too many open files|cannot allocate memory|out of memory`)
-
 // excuseExit returns a reason why a member may be unable to start through no fault of its own, or "".
 func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
-	for _, f := range h.Notes().Faults {
-		switch {
-		case slices.Contains(f.Took.Erased, exit.Node),
-			slices.Contains(f.Took.Disk, exit.Node) && slices.Contains(f.Took.Down, exit.Node):
-			return fmt.Sprintf("%s at %s may have damaged its data", quoted(f.F), seconds(f.Began))
-		case slices.Contains(f.Took.Version, exit.Node):
-			return fmt.Sprintf("%s at %s changed its version, which may not read its data", quoted(f.F), seconds(f.Began))
-		}
-	}
-	for _, line := range exit.What.Log {
-		if lack := exhausted.FindString(line); lack != "" {
-			return "the machine may be the cause: " + lack
-		}
-	}
-	return ""
+	excuses := excuse.For(h)
+	lack, _ := excuses.Find(excuse.ExhaustedMachine, exit.Node, exit.At, exit.At)
+	return printable(cmp.Or(excuses.Cause(exit.Node, excuse.DamagedData, excuse.MixedVersion), lack.Cause))
 }

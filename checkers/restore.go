@@ -75,9 +75,41 @@ func (restore) check(b *budget.Budget, h *history.History) Result {
 			}
 		}
 	}
+	if r, differ := restoredDifferently(note); differ {
+		return r
+	}
 	if acknowledged == 0 {
 		return unknownf("no write was acknowledged before the snapshot at %s", seconds(note.Began))
 	}
-	return validf("%s restored from the snapshot that %s saved at %s; none of the %s before it is lost",
+	keys, read := 0, 0
+	for _, values := range note.Values {
+		keys, read = max(keys, len(values)), read+len(values)
+	}
+	all := keys * len(note.Values)
+	return tallied(all, "restored value", nil).leaving(all-read).passf(
+		"%s restored from the snapshot that %s saved at %s; none of the %s before it is lost",
 		count(len(note.Values), "member"), quoted(note.Node), seconds(note.Began), count(acknowledged, "acknowledged write"))
+}
+
+// restoredDifferently looks for a key on which two members disagree. All come from one snapshot, and no client writes
+// to them.
+func restoredDifferently(note *history.Restore) (r Result, differ bool) {
+	type held struct{ node, value string }
+	firsts := map[string]held{}
+	for _, node := range slices.Sorted(maps.Keys(note.Values)) {
+		for _, key := range slices.Sorted(maps.Keys(note.Values[node])) {
+			text, _ := canonical.Of(history.ValueOf(note.Values[node][key]))
+			own := held{node, cmp.Or(text, "null")}
+			first := cmp.Or(firsts[key], own)
+			firsts[key] = first
+			if own.value != first.value {
+				why := fmt.Sprintf("members that were restored from one snapshot differ in %s: %s has %s, and %s has %s",
+					named(key), quoted(first.node), quoted(first.value), quoted(node), quoted(own.value))
+				f := newFinding(Anomaly{Name: DivergedState, Why: why}, key)
+				f.Nodes, f.From, f.At = []string{node, first.node}, note.Began, note.Ended
+				return Result{Verdict: Invalid, Why: why, Findings: []Finding{f}}, true
+			}
+		}
+	}
+	return r, false
 }

@@ -23,7 +23,7 @@ func TestRestore(t *testing.T) {
 			h := historyOf(t, calls...)
 			note(t, h, 200, history.Controller, history.FRestore, "", history.Restore{
 				Node: "n1", Began: ms(100), Ended: ms(110),
-				Values: map[string]map[string]json.RawMessage{"n1": {"k": []byte("4")}, "n2": {"k": []byte(value)}},
+				Values: map[string]map[string]json.RawMessage{"n1": {"k": []byte(value)}, "n2": {"k": []byte(value)}},
 			})
 			r := check(t, "restore", h)
 			if want == "" {
@@ -32,7 +32,7 @@ func TestRestore(t *testing.T) {
 			}
 			require.Equal(t, Invalid, r.Verdict, r.Why)
 			require.Equal(t, want, r.Findings[0].Anomaly.Name)
-			require.Contains(t, r.Why, "n2")
+			require.Contains(t, r.Why, "n1")
 		})
 	}
 }
@@ -50,5 +50,22 @@ func TestARestoreThatProvesNothing(t *testing.T) {
 		r := check(t, "restore", h)
 		require.Equal(t, Unknown, r.Verdict, why)
 		require.Contains(t, r.Why, why)
+	}
+}
+
+func TestRestoredMembersAgree(t *testing.T) {
+	for name, c := range map[string]struct {
+		n2   map[string]json.RawMessage
+		want Verdict
+	}{
+		"the same value":      {map[string]json.RawMessage{"k": []byte("4")}, Valid},
+		"another legal value": {map[string]json.RawMessage{"k": []byte("3")}, Invalid},
+		"not read":            {map[string]json.RawMessage{}, Unknown},
+	} {
+		h := historyOf(t, wrote("k", 3, 20, 40), wrote("k", 4, 30, 50))
+		note(t, h, 200, history.Controller, history.FRestore, "", history.Restore{
+			Node: "n1", Began: ms(100), Ended: ms(110), Values: map[string]map[string]json.RawMessage{"n1": {"k": []byte("4")}, "n2": c.n2},
+		})
+		require.Equal(t, c.want, check(t, "restore", h).Verdict, name)
 	}
 }

@@ -74,14 +74,16 @@ func replayed(r *replay.Replay) Result {
 	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
 		"%s matches the state at its revision",
 		count(len(r.Changes), "revision"), r.Doubts, count(len(r.Calls), "answer"))
+	tally := tallied(len(r.Calls), "call", r.Excused)
 	if r.Skipped > 0 {
-		why += fmt.Sprintf("; except for %s from many concurrent indeterminate changes, whose order was not observed",
-			count(int(r.Skipped), "revision"))
+		return tally.leaving(int(r.Skipped)).unknownf("%s", skipped(r))
 	}
-	if int(r.Skipped) > len(r.Changes)/4 {
-		return Result{Verdict: Unknown, Why: why + ": that is too much of the run; give calls more time (--op-timeout)"}
-	}
-	return Result{Verdict: Valid, Why: why}
+	return tally.passf("%s", why)
+}
+
+func skipped(r *replay.Replay) string {
+	return fmt.Sprintf("%s could not be replayed, because the order of many indeterminate changes was not observed: "+
+		"give calls more time (--op-timeout)", count(int(r.Skipped), "revision"))
 }
 
 // watches checks the events of watches against the changes that the responses to all clients imply.
@@ -139,6 +141,8 @@ func watched(r *replay.Replay, events int) Result {
 	switch {
 	case r.Undecided != "":
 		return Result{Verdict: Unknown, Why: r.Undecided}
+	case r.Skipped > 0:
+		return unknownf("%s", skipped(r))
 	case events == 0:
 		return Result{Verdict: Unknown, Why: "no watch received an event that could be checked: use a longer run"}
 	}
@@ -148,7 +152,8 @@ func watched(r *replay.Replay, events int) Result {
 			n++
 		}
 	}
-	return validf("%d watches received every change, once and in order: %s were compared", n, count(events, "event"))
+	return tallied(n, "stream", r.ExcusedWatches).passf(
+		"%d watches received every change, once and in order: %s were compared", n, count(events, "event"))
 }
 
 // finished reports whether a history is complete, as opposed to that of a run in progress.

@@ -103,7 +103,8 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		answer("grant", `{"grant":{"id":3,"ttl":9}}`, `{"ttl":9}`, 0, 1),
 		answer("put", `{"put":{"key":"x","value":"v"}}`, `{}`, 2, 2),
 		answer("range", `{"range":{"key":"x"}}`, `{"kvs":[["x","v",2,2,1,0]],"count":1}`, 4, 2),
-		{f: "revoke", ask: `{"revoke":{"id":3}}`, start: 6, end: 7, kind: history.Fail, err: history.NoLease},
+		answer("keepalive", `{"keepalive":{"id":3}}`, `{"ttl":9}`, 5000, 0),
+		{f: "revoke", ask: `{"revoke":{"id":3}}`, start: 9006, end: 9007, kind: history.Fail, err: history.NoLease},
 	}
 	for name, c := range map[string]struct {
 		more    []call
@@ -111,18 +112,18 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		counted []string
 	}{
 		"alone":          {nil, Valid, nil},
-		"a wrong read":   {[]call{answer("range", `{"range":{"key":"x"}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-read"}},
-		"the same lease": {[]call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 8, 2)}, Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
+		"a wrong read":   {[]call{answer("range", `{"range":{"key":"x"}}`, `{}`, 9008, 2)}, Invalid, []string{"kv/wrong-answer/wrong-read"}},
+		"the same lease": {[]call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 9008, 2)}, Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
 	} {
 		h, calls := &history.History{}, historyOf(t, slices.Concat(early, c.more)...)
 		note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
 		note(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+		note(t, h, 0, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+		note(t, h, 0, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
 		for i := range calls.Len() {
 			require.NoError(t, h.Append(calls.Event(i)))
 		}
-		note(t, h, 10, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
-		note(t, h, 11, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
-		note(t, h, 12, history.Controller, history.FPhase, "", history.PhaseEnd)
+		note(t, h, 9012, history.Controller, history.FPhase, "", history.PhaseEnd)
 		results, err := Default().Run(t.Context(), h, []string{"kv"},
 			Options{Accepted: []history.KnownBug{{Signatures: []string{signature}, Tolerated: true}}})
 		require.NoError(t, err)

@@ -235,9 +235,11 @@ func TestProgressCountsOnlyCallsUnderFaults(t *testing.T) {
 // No progress is required while all members are down.
 func TestWholeOutage(t *testing.T) {
 	r := aRun()
-	r.faults, r.perSecond, r.duringReads, r.test.MinRate = r.faults[:1], 16, 0, 1
+	r.faults, r.perSecond, r.duringReads, r.test.MinRate = r.faults[:1], 20, 0, 1
 	r.faults[0].what = `{"nodes":["n1","n2","n3"]}`
 	require.Equal(t, Valid, check(t, "progress", r.history(t)).Verdict)
+	r.perSecond = 18
+	require.Contains(t, check(t, "progress", r.history(t)).Why, "only 27 acknowledged writes")
 }
 
 // A failed final read counts as missing.

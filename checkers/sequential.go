@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -13,15 +14,17 @@ import (
 // respects the order of each session. A session is a process's run of answered calls at one node, without a restart of
 // that node, because a client that reconnects tells the server nothing about what it has seen.
 //
-// Deciding this is NP-complete even with unique values (Gibbons and Korach 1997). The checker collects constraints
-// that every legal order must obey, and looks for a cycle. A cycle proves a violation, but its absence proves nothing.
+// Deciding this is NP-complete even with unique values (Gibbons and Korach 1997). The checker first collects
+// constraints that every legal order must obey, because a cycle among them is a short proof. Without one, it searches.
 type sequential struct{ Options }
 
 func (s sequential) Check(ctx context.Context, h *history.History) Result {
-	return s.limited(ctx, h, s.check)
+	ctx, cancel := context.WithTimeout(ctx, s.orDefaults().Time)
+	defer cancel()
+	return s.limited(ctx, h, func(b *budget.Budget, h *history.History) Result { return s.check(ctx, b, h) })
 }
 
-func (sequential) check(b *budget.Budget, h *history.History) Result {
+func (s sequential) check(ctx context.Context, b *budget.Budget, h *history.History) Result {
 	a, err := accessesOf(b, h)
 	if err != nil {
 		return unknownf("%v", err)
@@ -49,16 +52,23 @@ func (sequential) check(b *budget.Budget, h *history.History) Result {
 	}
 	g.findChains(took)
 	g.orderValues(took)
-	g.orderSessions(b, took)
-	if proof := g.cycle(b); proof != nil {
+	excuses := excuse.For(h)
+	sessions := g.orderSessions(b, took, excuses)
+	tally, proof := tallied(ops, "operation", excuses.Take()), g.cycle(b)
+	if proof == nil && b.Step(0) {
+		proof, err = a.searchOrder(ctx, sessions, s.Memory)
+	}
+	if err != nil {
+		return tally.leaving(tally.Checked).unknownf("%s", printable(err.Error()))
+	}
+	if proof != nil {
 		return a.violation(NotSequential, fmt.Sprintf("%s have no order that is legal and keeps the order of each "+
 			"client's calls at one node", count(len(proof), "operation")), proof...)
 	}
 	if readBack == 0 {
 		return unknownf("no value that was written was ever read back, so %s proved nothing", count(ops, "operation"))
 	}
-	return validf("no ordering cycle was found among %s; this does not prove sequential consistency",
-		count(ops, "operation"))
+	return tally.passf("%s have an order that is legal and keeps the order of each session", count(ops, "operation"))
 }
 
 // precedence is a graph of what must come before what. Its vertices are the accesses, followed by the end of each
@@ -127,19 +137,21 @@ func (g *precedence) orderValues(took []bool) {
 	}
 }
 
-// orderSessions adds the order of each session's accesses, and of the versions that it saw.
-func (g *precedence) orderSessions(b *budget.Budget, took []bool) {
+// orderSessions adds the order of each session's accesses, and of the versions that it saw. It returns a
+// number for the session of each access that took effect, and none for the others.
+func (g *precedence) orderSessions(b *budget.Budget, took []bool, excuses *excuse.Ledger) []int {
+	numbers := slices.Repeat([]int{none}, len(g.all))
 	type session struct {
 		last     history.Call
 		previous int         // access
 		byKey    map[int]int // the last access to each key
 	}
-	sessions, restarted := map[int]*session{}, restarts(g.h.Notes())
+	sessions := map[int]*session{}
 	next := 0
 	for call := range budgeted(b, callBytes, g.h.Calls()) {
 		s := sessions[call.Process()]
 		if s == nil || s.last.Node() != call.Node() || s.last.Kind() != history.OK && s.last.Err() != history.Mismatch ||
-			overlapsAny(restarted[call.Node()], interval{s.last.Begin(), call.End()}) {
+			excuses.Excuses(call.Index(), call.Node(), s.last.Begin(), call.End(), excuse.Restart) {
 			s = &session{previous: none, byKey: map[int]int{}}
 			sessions[call.Process()] = s
 		}
@@ -151,7 +163,9 @@ func (g *precedence) orderSessions(b *budget.Budget, took []bool) {
 		if next++; !took[i] {
 			continue
 		}
+		numbers[i] = i
 		if s.previous != none {
+			numbers[i] = numbers[s.previous]
 			g.edges[s.previous] = append(g.edges[s.previous], precedes{to: i, session: true})
 		}
 		if before, ok := s.byKey[call.KeyID()]; ok {
@@ -159,6 +173,7 @@ func (g *precedence) orderSessions(b *budget.Budget, took []bool) {
 		}
 		s.previous, s.byKey[call.KeyID()] = i, i
 	}
+	return numbers
 }
 
 // orderVersions adds that the version of one access precedes that of a later one, and so does its whole chain. Within

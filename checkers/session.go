@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -42,7 +43,7 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		node, key string
 	}
 	last := map[client]history.Call{}
-	restarted, compared := restarts(notes), 0
+	excuses, compared := excuse.For(h), 0
 	type sight struct {
 		revision uint64
 		at       time.Duration
@@ -61,10 +62,13 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		who := client{op.Process(), op.Node(), now.key}
 		before, known := last[who]
 		last[who] = op
-		if !known || overlapsAny(restarted[who.node], interval{before.Begin(), op.End()}) {
+		if !known {
 			continue
 		}
 		compared++
+		if excuses.Excuses(op.Index(), who.node, before.Begin(), op.End(), excuse.Restart, excuse.Rejoin) {
+			continue
+		}
 		if was, _ := datedBy(before); now.at < was.at {
 			of := "revision"
 			if now.key != "" {
@@ -105,18 +109,5 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		why = fmt.Sprintf("no node gave a client an older answer than before; %d of %s were stale, by at most %s", stale,
 			count(len(reads), "read"), seconds(most))
 	}
-	return Result{Verdict: Valid, Why: why}
-}
-
-// restarts returns the periods during and shortly after each node's restarts. A node may then be behind responses that
-// it gave earlier, or that other nodes gave on its behalf.
-func restarts(notes *history.Notes) map[string][]interval {
-	periods := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
-		until := min(f.Healed, history.Never-recovered) + recovered
-		return slices.Concat(f.Took.Down, f.Took.Version), interval{f.Began, until}
-	})
-	for _, e := range notes.Exits {
-		periods[e.Node] = merged(append(periods[e.Node], interval{e.At, history.Never}))
-	}
-	return periods
+	return tallied(compared, "answer", excuses.Take()).passf("%s", why)
 }

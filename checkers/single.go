@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -23,20 +24,6 @@ const modelSingle = "single"
 // be certain.
 type single struct{ Options }
 
-// outages returns the sorted times at which each node exited, was killed or was paused.
-func outages(notes *history.Notes) map[string][]interval {
-	at := periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
-		return f.Took.Down, interval{f.Began, f.Began}
-	})
-	for _, e := range notes.Exits {
-		at[e.Node] = append(at[e.Node], interval{e.At, e.At})
-	}
-	for node, moments := range at {
-		at[node] = merged(moments)
-	}
-	return at
-}
-
 // answerWithin is the longest time that a status request takes. Statuses further apart are certainly in order.
 const answerWithin = 500 * time.Millisecond
 
@@ -46,7 +33,7 @@ func (c single) Check(ctx context.Context, h *history.History) Result {
 
 func (single) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
-	load, loaded := notes.Phase(history.PhaseLoad)
+	_, loaded := notes.Phase(history.PhaseLoad)
 	if !loaded && notes.Test != nil {
 		return Result{Verdict: Unknown, Why: "the cluster never served, and several nodes may lead before it does"}
 	}
@@ -54,18 +41,19 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 	var reigns []reign
 	open := make(map[string]int) // by node: the index of its current reign
 	var leads []history.Said[history.Status]
-	downs := outages(notes)
+	excuses := excuse.For(h)
 	for s := range budgeted(b, 2*noteBytes, slices.Values(notes.Statuses)) {
 		i, reigning := open[s.Node]
-		if reigning && overlapsAny(downs[s.Node], interval{reigns[i].last.At + 1, s.At}) {
-			reigning = false // it may have been elected again
+		if reigning && s.What.Role == "leader" &&
+			excuses.Excuses(s.Index, s.Node, reigns[i].last.At+1, s.At, excuse.Outage) {
+			reigning = false
 		}
 		if s.What.Role != "leader" {
 			delete(open, s.Node)
 			continue
 		}
-		if s.At < load.From {
-			continue // the first node to start may lead until the others are up
+		if excuses.Excuses(s.Index, s.Node, s.At, s.At, excuse.Launch) {
+			continue
 		}
 		leads = append(leads, s)
 		if reigning && reigns[i].first.What.Term == s.What.Term {
@@ -96,8 +84,9 @@ func (single) check(b *budget.Budget, h *history.History) Result {
 	if len(notes.Claims) == 0 && len(reigns) == 0 {
 		return unknownf("no node ever said that it leads, so there is nothing to check: use a longer run")
 	}
-	return validf("leaders were elected %s, and no two led at once, as far as their "+
-		"status could be read", times(len(Elections(notes))+1))
+	return tallied(len(notes.Statuses), "status report", excuses.Take()).passf(
+		"leaders were elected %s, and no two led at once, as far as their status could be read",
+		times(len(Elections(notes))+1))
 }
 
 // atOnce returns the finding for a claim to lead that lies between two claims of another node.

@@ -106,8 +106,10 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 				"not compared; if it is slow to catch up, raise --recover-timeout", node)
 		}
 	}
-	return validf("nodes were in the same state at each of %s at which they were compared, %d of them before the last "+
-		"heal; all %d agree at the end%s", count(compared, "point"), before, len(agree), comparedParts(parts, len(agree)))
+	tally := tallied(compared, "comparison", nil)
+	return tally.passf(
+		"nodes were in the same state at each of %s at which they were compared, %d of them before the last "+
+			"heal; all %d agree at the end%s", count(compared, "point"), before, len(agree), comparedParts(parts, len(agree)))
 }
 
 // comparedParts lists the other parts of the state in which all nodes agree, and those that were not fully compared.

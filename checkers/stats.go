@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -30,10 +31,6 @@ type Counts struct {
 	// Mismatch counts the calls in Fail that were compare-and-sets which found another value.
 	Mismatch int `json:"mismatch,omitempty"`
 }
-
-// rare is the share of all calls below which an operation need not succeed during faults: its few calls may all have
-// hit an outage by chance. The result still names such an operation.
-const rare = 0.01
 
 func (stats) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
@@ -104,7 +101,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			counts[f] = c
 			switch {
 			case could < shortest || under[f]:
-			case float64(c.OK+c.Fail+c.Info) < rare*float64(all) || secondary(f):
+			case excuse.IsRare(c.OK+c.Fail+c.Info, all, !secondary(f)):
 				untested = append(untested, quoted(f))
 			default:
 				calm = append(calm, quoted(f))
@@ -122,6 +119,11 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 		words = append(words, fmt.Sprintf("%s %s, %d fail, %d info", quoted(f), answered, c.Fail-c.Mismatch, c.Info))
 	}
 	r := Result{Verdict: Valid, Why: strings.Join(words, "; "), Attach: attach(KindCounts, counts)}
+	var excused map[string]int
+	if n := len(seldom) + len(untested); n > 0 {
+		excused = map[string]int{excuse.RareOperation.Name: n}
+	}
+	r.Tally = new(tallied(len(counts), "operation type", excused).leaving(len(never) + len(calm)))
 	if len(seldom) > 0 {
 		r.Why += "; " + strings.Join(seldom, ", ") + " had too few calls to succeed, and was not tested"
 	}

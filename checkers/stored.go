@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -41,16 +42,24 @@ func (stored) check(b *budget.Budget, h *history.History) Result {
 	for claim := range budgeted(b, noteBytes, slices.Values(notes.Claims)) {
 		add(votes.elected(b, claim))
 	}
-	rest := validf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; logs "+
-		"matched in %s", count(votes.readings, "reading"), count(len(votes.confirmed), "election"),
-		count(entries.compared, "comparison"))
-	for _, node := range notes.MembersAt(h.End()) {
-		if _, erased := votes.erased[node]; !erased && (unreadable[node] != "" || len(votes.byNode[node]) == 0) {
-			rest = unknownf("the disk of %s was not read: %s", quoted(node),
-				quoted(cmp.Or(unreadable[node], "the history has no reading of it")))
+	var unread []string
+	members := notes.MembersAt(h.End())
+	for i, node := range members {
+		if (unreadable[node] != "" || len(votes.byNode[node]) == 0) &&
+			!votes.excuses.Excuses(h.Len()+i, node, 0, history.Never, excuse.ErasedVoter) {
+			unread = append(unread, node)
 		}
 	}
-	if votes.readings == 0 && rest.Verdict == Valid {
+	// The items are the readings, the elections, and the final state of each member.
+	tally := tallied(votes.readings+len(notes.Claims)+len(members), "observation", votes.excuses.Take())
+	rest := tally.passf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; "+
+		"logs matched in %s", count(votes.readings, "reading"), count(len(votes.confirmed), "election"),
+		count(entries.compared, "comparison"))
+	switch n := len(unread); {
+	case n > 0:
+		rest = tally.leaving(n).unknownf("the disk of %s was not read: %s", quoted(unread[n-1]),
+			quoted(cmp.Or(unreadable[unread[n-1]], "the history has no reading of it")))
+	case votes.readings == 0:
 		rest = unknownf("no disk was read")
 	}
 	return combined(rest, found...)

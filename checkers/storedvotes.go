@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -17,24 +18,18 @@ type reading struct {
 
 // storedVotes checks the terms and votes on the members' disks.
 type storedVotes struct {
-	notes *history.Notes
-	// erased has the periods in which nodes lost synced data, and unsynced those in which they may have lost other data.
-	erased, unsynced map[string][]interval
-	names            map[string]string // of nodes, by name and by alias
-	byNode           map[string][]reading
-	readings         int
-	confirmed        map[uint64]bool // the terms in which a quorum has stored its vote
+	notes     *history.Notes
+	excuses   *excuse.Ledger
+	names     map[string]string // of nodes, by name and by alias
+	byNode    map[string][]reading
+	readings  int
+	confirmed map[uint64]bool // the terms in which a quorum has stored its vote
 }
 
 func newStoredVotes(notes *history.Notes) *storedVotes {
 	v := &storedVotes{
 		notes: notes, names: map[string]string{}, byNode: map[string][]reading{}, confirmed: map[uint64]bool{},
-		erased: periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
-			return f.Took.Erased, interval{f.Began, f.Healed}
-		}),
-		unsynced: periodsByNode(notes.Faults, func(f history.Fault) ([]string, interval) {
-			return slices.Concat(f.Took.Erased, f.Took.Unsynced, f.Took.Disk), interval{f.Began, f.Healed}
-		}),
+		excuses: excuse.ForNotes(notes),
 	}
 	for _, node := range notes.MembersAt(-1) {
 		v.names[node] = node
@@ -65,7 +60,8 @@ func (v *storedVotes) read(s history.Said[history.Stored]) *Finding {
 		}
 	}
 	// A state that was not synced may be lost, because no other node has heard of it.
-	if len(earlier) == 0 || overlapsAny(v.unsynced[s.Node], interval{earlier[len(earlier)-1].At, s.At}) {
+	if len(earlier) == 0 ||
+		v.excuses.Excuses(s.Index, s.Node, earlier[len(earlier)-1].At, s.At, excuse.ErasedDisk, excuse.PowerFailure) {
 		return nil
 	}
 	before := earlier[len(earlier)-1]
@@ -121,7 +117,7 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 		return nil
 	}
 	won := observation(claim.Index, claim.Node, claim.At, fmt.Sprintf("won term %d", term))
-	proof, lacking, found := []Evidence{won}, []string(nil), 0
+	proof, lacking, found, erased := []Evidence{won}, []string(nil), 0, 0
 	for _, node := range nodes {
 		b.Step(1 + len(v.byNode[node]))
 		i := slices.IndexFunc(v.byNode[node], func(r reading) bool { return r.Index > claim.Index })
@@ -134,7 +130,9 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 		switch {
 		case voted && (!known || candidate == claim.Node):
 			found++
-		case r.What.States[0].Term > term, overlapsAny(v.erased[node], interval{0, r.At}):
+		case r.What.States[0].Term > term:
+		case v.mayHaveLostVote(node, claim, r):
+			erased++
 		default:
 			lacking = append(lacking, quoted(node))
 			proof = append(proof, observation(r.Index, node, r.At,
@@ -144,7 +142,13 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	if found >= quorum {
 		v.confirmed[term] = true
 	}
-	if len(nodes)-len(lacking) >= quorum {
+	switch possible := len(nodes) - len(lacking); {
+	case possible-erased > len(nodes)/2:
+		return nil
+	case possible >= quorum:
+		v.excuses.Count(excuse.ErasedVoter, claim.Index)
+		return nil
+	case v.excuses.Excuses(claim.Index, claim.Node, claim.At, claim.At, excuse.UnknownVoters):
 		return nil
 	}
 	why := fmt.Sprintf("%s won term %d, which takes %s, but %s stored none for it", quoted(claim.Node), term,
@@ -154,16 +158,37 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	return &f
 }
 
+// mayHaveLostVote reports whether a fault explains why a reading lacks a vote. The disk of a member that was replaced
+// is intact, so it has every vote for a term that began afterwards.
+func (v *storedVotes) mayHaveLostVote(node string, claim history.Said[history.Claim], r reading) bool {
+	if v.excuses.Covers(excuse.LostSyncedData, node, r.At, r.At) {
+		return true
+	}
+	return v.excuses.Covers(excuse.ErasedDisk, node, v.notStanding(claim), r.At)
+}
+
+// notStanding returns a time at which the winner of an election had not yet asked for its votes.
+func (v *storedVotes) notStanding(claim history.Said[history.Claim]) (at time.Duration) {
+	for _, s := range v.notes.Statuses {
+		if s.Index < claim.Index && s.Node == claim.Node && s.What.Term < claim.What.Term && !s.What.Vague {
+			at = s.At - answerWithin
+		}
+	}
+	return at
+}
+
 // leastQuorum returns the fewest votes that can have won an election at a time. Once members have been replaced, a
 // candidate may use any earlier configuration, and one of its members may not be a voter yet.
 func (v *storedVotes) leastQuorum(at time.Duration) int {
 	voters := len(v.notes.MembersAt(-1))
-	for _, periods := range v.erased {
-		if periods[0].from <= at && len(v.notes.Memberships) > 0 {
-			for _, m := range v.notes.Memberships {
-				voters = min(voters, len(m.What.Nodes)-1)
+	erased := func(node string) bool { return v.excuses.Covers(excuse.ErasedVoter, node, at, at) }
+	if slices.ContainsFunc(v.notes.MembersAt(-1), erased) {
+		learners := 0 // until a member has been added
+		for i, m := range v.notes.Memberships {
+			if i > 0 && len(m.What.Nodes) > len(v.notes.Memberships[i-1].What.Nodes) {
+				learners = 1
 			}
-			break
+			voters = min(voters, len(m.What.Nodes)-learners)
 		}
 	}
 	return voters/2 + 1

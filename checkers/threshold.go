@@ -63,9 +63,12 @@ func (texts thresholds) Check(_ context.Context, h *history.History) Result {
 		}
 		results = append(results, t.check(h, failovers))
 	}
-	all := Result{Verdict: Worst(results)}
+	all := Result{Verdict: Worst(results), Tally: new(tallied(len(results), "threshold", nil))}
 	var whys []string
 	for _, r := range results {
+		if r.Verdict == Unknown {
+			*all.Tally = all.Tally.leaving(1)
+		}
 		if r.Verdict == all.Verdict {
 			whys, all.Findings = append(whys, r.Why), append(all.Findings, r.Findings...)
 		}
@@ -108,5 +111,5 @@ func (t threshold) check(h *history.History, failovers []Failover) Result {
 	case t.metric == "failover" && f.Unfinished > 0 && (t.statistic == "max" || 2*f.Unfinished >= spread.N):
 		return unknownf("%s may be exceeded: at least %s; use faults that last longer than %s", t.text, said, t.limit)
 	}
-	return validf("%s holds: %s", t.text, said)
+	return tallied(spread.N, "fault", nil).passf("%s holds: %s", t.text, said)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/treecheck"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
@@ -17,29 +18,28 @@ import (
 // tree checks that the calls on each tree of keys are linearizable, refusals included; see package kvtree.
 type tree struct{ Options }
 
-// tombstoneLife is the minimum lifetime of a tombstone: Consul keeps it for 15 minutes, on a clock that a fault can
-// speed up tenfold. The index of a listing may decrease once the tombstone is removed.
-const tombstoneLife = 90 * time.Second
-
 // Check implements [Checker]. The violations that it has found count even if a later tree exceeds the limits.
 func (c tree) Check(ctx context.Context, h *history.History) Result {
 	var found []violation
 	rest := c.limited(ctx, h, func(b *budget.Budget, h *history.History) Result {
-		trees, err := treesOf(b, h)
+		excuses := excuse.For(h)
+		trees, err := treesOf(b, h, excuses)
 		if err != nil {
 			return Result{Verdict: Unknown, Why: err.Error()}
 		}
-		found = treeViolations(b, h, trees)
-		return treeCoverage(trees)
+		found = treeViolations(b, h, trees, excuses)
+		return treeCoverage(trees, excuses)
 	})
 	return combined(rest, found...)
 }
 
 // treeViolations returns the first violation of each kind, wrong answers first.
-func treeViolations(b *budget.Budget, h *history.History, trees map[string][]*treecheck.Call) []violation {
-	notes := h.Notes()
+func treeViolations(
+	b *budget.Budget, h *history.History, trees map[string][]*treecheck.Call, excuses *excuse.Ledger,
+) []violation {
+	// The model asks about the time up to the end of a call, so that time stands for the call in the count.
 	steady := func(from, to time.Duration) bool {
-		return calm(notes.Faults, from, to) == to-from && !elected(notes, from-deposed, to+deposed)
+		return !excuses.Excuses(-int(to), excuse.AnyNode, from, to, excuse.AnyFault, excuse.NearElection)
 	}
 	var wrong, regressions []violation
 	roots := slices.SortedFunc(maps.Keys(trees), func(a, b string) int { return trees[a][0].ID - trees[b][0].ID })
@@ -59,14 +59,13 @@ func treeViolations(b *budget.Budget, h *history.History, trees map[string][]*tr
 }
 
 // treesOf returns the calls that were answered or may have had an effect, by the root of their tree.
-func treesOf(b *budget.Budget, h *history.History) (map[string][]*treecheck.Call, error) {
+func treesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) (map[string][]*treecheck.Call, error) {
 	trees := make(map[string][]*treecheck.Call)
 	type client struct {
 		root    string
 		process int
 	}
 	last := make(map[client]*treecheck.Call)
-	prompt := Starved(h) == "" && (h.Notes().Machine == nil || h.Notes().Machine.LateMax < promptly/2)
 	for op := range budgeted(b, opBytes, h.Calls()) {
 		if !slices.Contains([]string{kvtree.FRead, kvtree.FWait, kvtree.FWrite, kvtree.FTxn, kvtree.FSession}, op.F()) {
 			continue
@@ -93,10 +92,8 @@ func treesOf(b *budget.Budget, h *history.History) (map[string][]*treecheck.Call
 			c.Previous = before
 		}
 		last[caller] = c
-		c.IgnoreIndex = c.End-trees[root][0].Begin > h.Notes().Test.Real(tombstoneLife)
-		if prompt {
-			requireWakeup(h.Notes(), c)
-		}
+		c.IgnoreIndex = c.Answer == nil || excuses.TombstonesGone(c.ID, c.End-trees[root][0].Begin)
+		requireWakeup(excuses, c)
 	}
 	return trees, nil
 }
@@ -112,11 +109,10 @@ func wellFormed(r kvtree.Request) bool {
 
 // requireWakeup shortens the interval of a blocking query that timed out while there was no fault: its answer must
 // still have been current shortly before the timeout. The index of the whole store is exempt, as it wakes no query.
-func requireWakeup(notes *history.Notes, c *treecheck.Call) {
+func requireWakeup(excuses *excuse.Ledger, c *treecheck.Call) {
 	patience := time.Duration(c.Request.Patience) * time.Millisecond
-	from := c.Begin - recovered
 	if c.Request.After == 0 || patience <= promptly || c.End-c.Begin < patience || c.Answer.Index > c.Request.After ||
-		calm(notes.Faults, from, c.End) < c.End-from || elected(notes, from, c.End+deposed) {
+		excuses.Excuses(c.ID, excuse.AnyNode, c.Begin, c.End, excuse.RecentFault, excuse.NearElection, excuse.BusyMachine) {
 		return
 	}
 	c.Begin += patience - promptly
@@ -124,7 +120,7 @@ func requireWakeup(notes *history.Notes, c *treecheck.Call) {
 }
 
 // treeCoverage is the result if there is no violation. It says which verbs have succeeded.
-func treeCoverage(trees map[string][]*treecheck.Call) Result {
+func treeCoverage(trees map[string][]*treecheck.Call, excuses *excuse.Ledger) Result {
 	type use struct {
 		verb kvtree.Verb
 		txn  bool
@@ -173,7 +169,7 @@ func treeCoverage(trees map[string][]*treecheck.Call) Result {
 		}
 		return "all verbs but " + list(never)
 	}
-	return validf(
+	return tallied(answers, "answer", excuses.Take()).passf(
 		"%s in %s are linearizable (%d refused, %d to blocking queries); %s succeeded alone, and %s in transactions",
 		count(answers, "answer"), count(len(trees), "tree"), refusals, blocking,
 		verbs(kvtree.SingleVerbs(), false), verbs(kvtree.TxnVerbs(), true))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -26,33 +28,29 @@ type wakeup struct{ Options }
 // await is the operation of a client that waits for a change of a key.
 const await = "await"
 
-const (
-	// promptly is the time within which a store must report a change, not counting faults.
-	promptly = time.Second
-	// deposed is how long after an election a node may still forward calls to the former leader.
-	deposed = 2 * time.Second
-	// recovered is the time after a fault by which a node has certainly caught up.
-	recovered = 5 * time.Second
-)
+// promptly is the time within which a store must report a change, not counting faults.
+const promptly = time.Second
 
 func (c wakeup) Check(ctx context.Context, h *history.History) Result {
 	return c.limited(ctx, h, c.check)
 }
 
 func (wakeup) check(b *budget.Budget, h *history.History) Result {
-	notes := h.Notes()
-	changes, restarted := shownChangesOf(b, h), restarts(notes)
+	changes, excuses := shownChangesOf(b, h), excuse.For(h)
 	values := awaitedValuesOf(b, h, changes)
-	woken, excused := 0, 0
-	starved, answers := starvedOut(h), sync.OnceValue(func() answerTimes { return answerTimesOf(h) })
-	var undecided Result // about the last miss that a busy machine may explain
+	answers := sync.OnceValue(func() answerTimes { return answerTimesOf(h) })
+	waits, woken, undecided, doubt := 0, 0, 0, ""
 	for op := range budgeted(b, 0, h.Calls()) {
-		var asked history.Awaited
-		var said history.Woken
-		if op.F() != await || op.Kind() != history.OK || json.Unmarshal(op.Asked().Text(), &asked) != nil ||
-			json.Unmarshal(op.Answer().Text(), &said) != nil {
+		if op.F() != await || op.Kind() != history.OK {
 			continue
 		}
+		var asked history.Awaited
+		var said history.Woken
+		err := errors.Join(json.Unmarshal(op.Asked().Text(), &asked), json.Unmarshal(op.Answer().Text(), &said))
+		if err != nil {
+			return unknownf("event %d is not a valid wait: %s", op.Index(), printable(err.Error()))
+		}
+		waits++
 		if r, wrong := values.check(op, said); wrong {
 			return r
 		}
@@ -63,44 +61,67 @@ func (wakeup) check(b *budget.Budget, h *history.History) Result {
 		if said.Woken || len(shown) == 0 {
 			continue
 		}
-		b.Step(len(shown) + len(notes.Faults) + len(notes.Claims))
-		gaveUp := min(op.Begin()+time.Duration(asked.Patience)*time.Millisecond, op.End())
-		first := 0 // without a fault, the change must have reached the client's node
-		if from := op.Begin() - recovered; calm(notes.Faults, from, gaveUp) < gaveUp-from {
-			first = slices.IndexFunc(shown, func(c shownChange) bool {
-				return c.Stamp().Version > asked.Version && c.Node() == op.Node() &&
-					!overlapsAny(restarted[op.Node()], interval{c.Begin(), op.End()})
-			})
-		}
-		if first < 0 {
-			excused++
+		b.Step(len(shown))
+		miss, missed := unexcusedMiss(excuses, op, asked, said, shown)
+		if !missed {
 			continue
 		}
-		faults := notes.Faults
-		if said.Version > 0 {
-			faults = stalling(notes, op)
+		doubt = excuses.Cause(op.Node(), excuse.NoCPU)
+		if doubt == "" || answers().keptAnswering(op.Node(), miss.period) {
+			doubt = excuses.Cause(op.Node(), excuse.StalledMachine)
 		}
-		unnotified := interval{max(shown[first].End(), op.Begin()), gaveUp}
-		switch late := calm(faults, unnotified.from, unnotified.to); {
-		case late < promptly || elected(notes, op.Begin()-notes.Test.Real(deposed), gaveUp):
-			excused++
-		case starved != "" && !answers().keptAnswering(op.Node(), unnotified):
-			undecided = unknownf("a client was not notified of a change, and %s", starved)
-		case notes.Machine != nil && notes.Machine.LateMax >= promptly:
-			return unknownf("a client was not notified of a change, but the machine "+
-				"once stalled for %s", seconds(notes.Machine.LateMax))
-		default:
-			return missedWakeup(h, h.Op(op.Index()), h.Op(shown[first].Index()), late)
+		if doubt == "" {
+			return missedWakeup(h, h.Op(op.Index()), h.Op(miss.change.Index()), miss.late)
+		}
+		undecided++
+	}
+	tally := tallied(waits, "wait", excuses.Take()).leaving(undecided)
+	switch {
+	case undecided > 0:
+		return tally.unknownf("a client was not notified of a change, but %s", doubt)
+	case woken == 0:
+		return tally.unknownf("no waiting client was notified of a change: use a longer run")
+	}
+	return tally.passf("waiting clients were notified of %s", count(woken, "change"))
+}
+
+// miss is a change of which a waiting client was not notified for a period. late is the part of it without an excuse.
+type miss struct {
+	change shownChange
+	period interval
+	late   time.Duration
+}
+
+// unexcusedMiss reports whether a wait that was not woken should have been. shown are the answers that show a change.
+func unexcusedMiss(
+	excuses *excuse.Ledger, wait history.Call, asked history.Awaited, said history.Woken, shown shownChanges,
+) (m miss, missed bool) {
+	node, gaveUp := wait.Node(), min(wait.Begin()+time.Duration(asked.Patience)*time.Millisecond, wait.End())
+	from := func(c shownChange) time.Duration { return max(c.End(), wait.Begin()) }
+	if gaveUp-from(shown[0]) < promptly {
+		return m, false
+	}
+	if excuses.Covers(excuse.RecentFault, node, wait.Begin(), gaveUp) { // only the node's own answers count
+		shown = slices.DeleteFunc(slices.Clone(shown), func(c shownChange) bool {
+			return c.Stamp().Version <= asked.Version || c.Node() != node ||
+				excuses.Excuses(wait.Index(), node, c.Begin(), wait.End(), excuse.Restart, excuse.Rejoin)
+		})
+		if len(shown) == 0 || gaveUp-from(shown[0]) < promptly {
+			excuses.Count(excuse.RecentFault, wait.Index())
+			return m, false
 		}
 	}
-	if undecided.Why != "" {
-		return undecided
+	// A store that returns a version has ended the wait itself, at the called member or at the leader.
+	rule, leader := excuse.AnyFault, excuses.LeaderAt(wait.Begin())
+	if said.Version > 0 && leader != "" {
+		rule = excuse.NodeFault
 	}
-	if woken == 0 {
-		return Result{Verdict: Unknown, Why: "no waiting client was notified of a change: use a longer run"}
+	m = miss{shown[0], interval{from(shown[0]), gaveUp}, excuses.Uncovered(rule, from(shown[0]), gaveUp, node, leader)}
+	if m.late < promptly {
+		excuses.Count(rule, wait.Index())
+		return m, false
 	}
-	return validf("waiting clients were notified of %s; %d more were missed, which is allowed during faults and when a "+
-		"client gives up", count(woken, "change"), excused)
+	return m, !excuses.Excuses(wait.Index(), node, wait.Begin(), gaveUp, excuse.Election)
 }
 
 // shownChange is an answer that shows a version of a key, and the highest version that any answer had shown by then.
@@ -144,38 +165,4 @@ func missedWakeup(h *history.History, waited, change history.Op, late time.Durat
 		quoted(waited.Call.Node), waited.Call.Process, quoted(waited.Call.Key), seconds(change.Return.At), seconds(late)))
 	slices.Sort(r.Ops)
 	return r
-}
-
-// stalling returns the faults that can explain why the store itself ended a wait with an old version. The wait is timed
-// by the called member or by the leader, and that member had the change. Link faults between members only delay its
-// answer, and faults of other nodes do not affect it.
-func stalling(notes *history.Notes, wait history.Call) []history.Fault {
-	var leader history.Said[history.Claim]
-	for _, c := range notes.Claims {
-		if c.At <= wait.Begin() && c.What.Term >= leader.What.Term {
-			leader = c
-		}
-	}
-	if leader.Node == "" {
-		return notes.Faults
-	}
-	return slices.DeleteFunc(slices.Clone(notes.Faults), func(f history.Fault) bool {
-		return f.Took.Spares(wait.Node()) && f.Took.Spares(leader.Node)
-	})
-}
-
-// calm returns how much of an interval is free of the given faults, which are sorted by their start.
-func calm(faults []history.Fault, from, to time.Duration) (sum time.Duration) {
-	for _, f := range faults {
-		if f.Began > from {
-			sum += max(0, min(f.Began, to)-from)
-		}
-		from = max(from, f.Healed)
-	}
-	return sum + max(0, to-from)
-}
-
-func elected(notes *history.Notes, from, to time.Duration) bool {
-	return slices.ContainsFunc(notes.Claims,
-		func(c history.Said[history.Claim]) bool { return c.At >= from && c.At <= to })
 }

@@ -53,28 +53,9 @@ func TestWakeup(t *testing.T) {
 	}
 }
 
-// Time under faults does not count against the store.
-func TestFaultFreeTime(t *testing.T) {
-	notes := &history.Notes{Faults: []history.Fault{
-		{Began: 10 * time.Second, Healed: 14 * time.Second},
-		{Began: 11 * time.Second, Healed: 12 * time.Second},
-		{Began: 13 * time.Second, Healed: 15 * time.Second},
-		{Began: 20 * time.Second, Healed: history.Never},
-	}}
-	for _, c := range []struct{ from, to, want time.Duration }{
-		{5, 9, 4}, {5, 12, 5}, {5, 17, 7}, {11, 13, 0}, {14, 16, 1}, {15, 25, 5}, {21, 25, 0},
-	} {
-		require.Equal(t, c.want*time.Second, calm(notes.Faults, c.from*time.Second, c.to*time.Second), "from %d to %d", c.from, c.to)
-	}
-}
-
 // A wait that overlaps an election is not checked, because the node may have asked a deposed leader.
 func TestElected(t *testing.T) {
 	notes := &history.Notes{Claims: []history.Said[history.Claim]{{At: 10 * time.Second}}}
-	require.True(t, elected(notes, 9*time.Second, 12*time.Second))
-	require.False(t, elected(notes, 11*time.Second, 12*time.Second))
-	require.False(t, elected(notes, 5*time.Second, 9*time.Second))
-
 	wait := call{f: "await", key: "k", ask: `{"version":1,"patience_ms":3000}`, tell: `{"woken":false}`, start: 0, end: 3010, kind: ok}
 	changed := call{f: "read", key: "k", tell: "2", start: 900, end: 1000, kind: ok, version: 2}
 	h := historyOf(t, wait, changed)

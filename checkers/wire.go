@@ -52,23 +52,26 @@ func (c wire) Check(ctx context.Context, h *history.History) Result {
 func (wire) check(b *budget.Budget, h *history.History) Result {
 	notes := h.Notes()
 	if len(notes.Taps) == 0 {
-		return validf("the wire was not checked: the run recorded no tap")
+		return uncheckedf("the run recorded no tap")
 	}
 	tap := notes.Taps[len(notes.Taps)-1].What
 	switch {
 	case tap.Off != "":
-		return validf("the wire was not checked: %s", printable(tap.Off))
+		return uncheckedf("%s", printable(tap.Off))
 	case len(notes.Messages) == 0 && tap.Lost != "":
-		return validf("the wire was not checked: the tap could not follow the traffic (%s)", printable(tap.Lost))
+		return unknownf("the tap could not follow the traffic (%s): check the target's Raft protocol, or use --no-tap",
+			printable(tap.Lost))
+	case len(notes.Messages) == 0 && len(notes.MembersAt(-1)) == 1:
+		return uncheckedf("a single member sends no messages")
 	case len(notes.Messages) == 0:
-		return validf("the wire was not checked: no connection to the peer port carried messages of %s",
-			quoted(tap.Protocol))
+		return unknownf("no connection to the peer port carried messages of %s: check the target's Raft protocol, or use "+
+			"--no-tap", quoted(tap.Protocol))
 	}
 	r := newRaftRules(b, notes)
 	for m := range budgeted(b, 2*noteBytes, slices.Values(notes.Messages)) {
 		r.take(m)
 	}
-	return combined(validf("%s", r.coverage()), r.found...)
+	return combined(tallied(len(notes.Messages), "message", r.excuses.Take()).passf("%s", r.coverage()), r.found...)
 }
 
 // coverage says what was checked, and what was not.

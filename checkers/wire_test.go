@@ -3,6 +3,7 @@ package checkers
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -181,7 +182,12 @@ func TestWireRules(t *testing.T) {
 			w.ask("n2", "n3", 3, 3, 1)
 			w.answer(history.MessageAck, 1)
 		}, "forgotten-term"},
+		{"back to a term that has no leader", fullTap, func(w *tapped) {
+			w.ask("n2", "n3", 4, 3, 1)
+			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() + time.Microsecond})
+		}, "forgotten-term"},
 		{"two new terms in the wrong order", fullTap, func(w *tapped) {
+			w.elect("n1", "n3", 3, 3, 1)
 			w.ask("n2", "n3", 4, 3, 1)
 			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() + time.Microsecond})
 		}, "forgotten-term/skipped-term"},
@@ -269,9 +275,9 @@ func TestWireSaysWhatItDidNotCheck(t *testing.T) {
 		play func(*tapped)
 		want string
 	}{
-		{history.Tap{Off: "no tap here"}, func(*tapped) {}, "the wire was not checked: no tap here"},
-		{fullTap, func(*tapped) {}, "the wire was not checked: no connection"},
-		{fullTap, (*tapped).lose, "the wire was not checked: the tap could not follow the traffic (it fell behind)"},
+		{history.Tap{Off: "no tap here"}, func(*tapped) {}, "unchecked: no tap here"},
+		{fullTap, func(*tapped) {}, "unknown: no connection"},
+		{fullTap, (*tapped).lose, "unknown: the tap could not follow the traffic (it fell behind)"},
 		{fullTap, func(w *tapped) { elect(w); w.lose() }, "the tap missed traffic from 6.000 s on (it fell behind)"},
 		{history.Tap{AllVote: true}, elect, "syncs were not checked"},
 		{history.Tap{Syncs: true, NoSync: true}, elect, "members may not sync"},
@@ -280,8 +286,8 @@ func TestWireSaysWhatItDidNotCheck(t *testing.T) {
 		w := newTapped(t, c.tap)
 		c.play(w)
 		r := w.check()
-		require.Equal(t, Valid, r.Verdict)
-		require.Contains(t, r.Why, c.want)
+		require.Equal(t, !strings.HasPrefix(c.want, "unknown"), r.Verdict == Valid)
+		require.Contains(t, r.Status()+": "+r.Why, c.want)
 	}
 }
 

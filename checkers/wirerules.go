@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -21,11 +22,11 @@ type nodeTerm struct {
 // raftRules applies the rules of the checker wire to messages, in the order in which they were recorded. A rule looks
 // only at earlier notes, so a violation in a prefix of a history is one of the whole.
 type raftRules struct {
-	budget *budget.Budget
-	notes  *history.Notes
-	tap    history.Tap
-	loss   *history.Said[history.Tap] // the tap's first loss, or nil
-	erased []history.Fault            // the faults that destroy synced data
+	budget  *budget.Budget
+	notes   *history.Notes
+	tap     history.Tap
+	loss    *history.Said[history.Tap] // the tap's first loss, or nil
+	excuses *excuse.Ledger
 
 	leaders   []wireNote                 // the first message of each leader of each term
 	leaderOf  map[uint64][]wireNote      // the same, by term
@@ -46,7 +47,7 @@ type raftRules struct {
 
 func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 	r := &raftRules{
-		budget: b, notes: notes, tap: notes.Taps[0].What,
+		budget: b, notes: notes, tap: notes.Taps[0].What, excuses: excuse.ForNotes(notes),
 		leaderOf: map[uint64][]wireNote{}, requests: map[nodeTerm][]wireNote{}, votes: map[nodeTerm][]wireNote{},
 		grants: map[nodeTerm][]wireNote{}, inherited: map[nodeTerm]wireNote{}, entries: map[[2]uint64]wireNote{},
 		acked: map[string]wireNote{}, snapshot: map[string]uint64{}, reached: map[string][]wireNote{},
@@ -54,11 +55,6 @@ func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 	}
 	if i := slices.IndexFunc(notes.Taps, func(t history.Said[history.Tap]) bool { return t.What.Lost != "" }); i >= 0 {
 		r.loss = &notes.Taps[i]
-	}
-	for _, f := range notes.Faults {
-		if len(f.Took.Erased) > 0 {
-			r.erased = append(r.erased, f)
-		}
 	}
 	return r
 }
@@ -108,28 +104,20 @@ func compareEntries(a, b history.Message) int {
 
 // complete reports whether the tap had missed nothing before a message. Rules that argue from the absence of a message
 // need that.
-func (r *raftRules) complete(m wireNote) bool { return r.loss == nil || m.Index < r.loss.Index }
+func (r *raftRules) complete(m wireNote) bool { return !r.excuses.TapMissed(m.Index) }
 
 // remembers reports whether a node must have had the same persistent state for two of its messages.
 func (r *raftRules) remembers(a, b wireNote) bool {
 	from, to := min(a.What.Started, b.What.Started), max(a.What.Started, b.What.Started)
-	if from == to {
-		return true
-	}
-	r.budget.Step(len(r.erased) + len(r.notes.Memberships))
-	wiped := slices.ContainsFunc(r.erased, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Erased, a.Node) && f.Began <= to && f.Healed >= from
-	})
-	replaced := slices.ContainsFunc(r.notes.Memberships, func(m history.Said[history.Members]) bool {
-		return !slices.Contains(m.What.Nodes, a.Node) && from <= m.At && m.At <= to
-	})
-	return !r.tap.NoSync && !wiped && !replaced
+	return from == to || !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
 }
 
 // quorum returns the least size of a quorum at a message, or 0 if it is unknown. One member may be missing because it
 // is being replaced, and a member that lost its disk may have formed a cluster of its own.
 func (r *raftRules) quorum(m wireNote) int {
-	if !r.tap.AllVote || r.notes.Test == nil || !r.complete(m) || len(r.erased) > 0 && r.erased[0].Index < m.Index {
+	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.ErasedVoter) }
+	if r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.UnknownVoters) || !r.complete(m) ||
+		slices.ContainsFunc(r.notes.Test.Nodes, erased) {
 		return 0
 	}
 	return (len(r.notes.Test.Nodes)-1)/2 + 1
@@ -216,7 +204,8 @@ func (r *raftRules) termGrows(m wireNote) {
 			m.What.Started == high.What.Started && m.What.Asked > high.What.Sent && r.complete(m)
 		if later && m.What.Term < high.What.Term && r.remembers(high, m) {
 			variant := ""
-			if m.What.Started == high.What.Started && r.entered[key] > cmp.Or(high.What.Asked, high.What.Sent) {
+			if led := r.leaderOf[m.What.Term]; len(led) > 0 &&
+				excuse.HeartbeatRaced(high.What, m.What, r.entered[key], led[0].What.Sent) {
 				variant = "skipped-term" // it adopted two new terms in the wrong order
 			}
 			why := fmt.Sprintf("%s was in term %d at %s, but acted in term %d at %s%s", quoted(m.Node), high.What.Term,
@@ -343,7 +332,8 @@ func (r *raftRules) logKept(request wireNote) {
 // syncedFirst checks that a node began and finished a sync between a question and its answer.
 func (r *raftRules) syncedFirst(m wireNote) {
 	a := m.What
-	if a.Synced == nil || *a.Synced >= a.Asked || r.tap.NoSync || !r.complete(m) {
+	if a.Synced == nil || *a.Synced >= a.Asked || !r.complete(m) ||
+		r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.NoSync) {
 		return
 	}
 	variant, did, since := "entry", "acknowledged "+entryAt(a), "the entry was first sent to it"

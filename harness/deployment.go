@@ -22,6 +22,12 @@ type Configured interface {
 	Settings() []history.Setting
 }
 
+// TraitReporter is a target whose version or settings decide which answers are legal.
+type TraitReporter interface {
+	// Traits says which traits the members of the test have.
+	Traits() map[history.Trait]bool
+}
+
 // Warner is a target that can run as requested, although its vendor does not support that.
 type Warner interface{ Warnings() []string }
 

@@ -16,6 +16,7 @@ func describe(t *Test, known []history.KnownBug, clients *clientEnv, record reco
 	about.Version, about.Started, about.Timing = 1, started.UTC(), timingOf(t.Target)
 	about.Seed, about.Nodes, about.Clients = t.Seed, NodeNames(t.Nodes), t.Clients
 	about.MinRate, about.RecoverWithin, about.FailFast = t.MinRate, t.RecoverTimeout, t.FailFast
+	about.OpTimeout = t.OpTimeout
 	if t.Speed > 1 {
 		about.Speed = t.Speed
 	}
@@ -25,11 +26,18 @@ func describe(t *Test, known []history.KnownBug, clients *clientEnv, record reco
 	if c, ok := t.Target.(Configured); ok {
 		about.Settings = c.Settings()
 	}
+	if r, ok := t.Target.(TraitReporter); ok {
+		about.Traits = r.Traits()
+	}
 	if w, ok := t.Target.(Warner); ok {
 		about.Warnings = w.Warnings()
 	}
 	if p, ok := t.Target.(Partial); ok {
 		about.Unchecked = slices.Concat(about.Unchecked, p.Unchecked())
+	}
+	_, stores := t.Target.(Storer)
+	if _, readable := t.Fleet.(LocalDisks); stores && !readable {
+		about.Unchecked = append(slices.Clip(about.Unchecked), "Raft's rules on disk, because this fleet cannot read disks")
 	}
 	if teller, ok := t.Target.(Teller); ok {
 		about.Tells = teller.Tells()

@@ -19,6 +19,8 @@ type finalCalls struct {
 	patience time.Duration
 	// hurried says that a finding has ended the load, so that the run does not wait for locks or leases.
 	hurried bool
+	// recovered says that every member was ready after the last heal.
+	recovered bool
 }
 
 // run makes the final calls of all workloads concurrently.
@@ -64,7 +66,11 @@ func (f finalCalls) runGroup(ctx context.Context, g *clientGroup) {
 	retrying, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	if plan.AnyMember {
-		callAtAny(ctx, retrying, newWorker(f.env, g, g.clients, 0), calls)
+		first := newWorker(f.env, g, g.clients, 0)
+		callAtAny(ctx, retrying, first, calls)
+		if f.recovered && !f.hurried && len(calls) > 0 && calls[0].ReadOnly {
+			f.probeMembers(ctx, first, calls[0])
+		}
 		return
 	}
 	var wait sync.WaitGroup
@@ -73,6 +79,33 @@ func (f finalCalls) runGroup(ctx context.Context, g *clientGroup) {
 			w := newWorker(f.env, g, g.clients+i, i)
 			f.guard.spawn(&wait, "a final call", func() { callAll(ctx, retrying, w, calls) })
 		}
+	}
+	wait.Wait()
+}
+
+// probeMembers repeats a read at every member until it answers or refuses. Where only the leader serves, nothing else
+// would show that a follower hangs. first is the worker of the first member's process slot.
+func (f finalCalls) probeMembers(ctx context.Context, first *worker, read Call) {
+	var wait sync.WaitGroup
+	for i, node := range first.group.nodes {
+		if !slices.Contains(f.env.cluster.Members(), node) {
+			continue
+		}
+		w := first
+		if i > 0 {
+			w = newWorker(f.env, first.group, first.group.clients+i, i)
+		}
+		w.moveTo(node)
+		f.guard.spawn(&wait, "a final call", func() {
+			defer w.disconnect()
+			// The extra timeout ensures that the recorded calls span the whole patience.
+			for end := time.Now().Add(f.patience + f.env.test.OpTimeout); ctx.Err() == nil && time.Now().Before(end); {
+				began := time.Now()
+				if w.call(ctx, read) || time.Since(began) < f.env.test.OpTimeout/2 {
+					return
+				}
+			}
+		})
 	}
 	wait.Wait()
 }

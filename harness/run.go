@@ -185,6 +185,7 @@ func (r *runner) phases(ctx context.Context) (err error) {
 		}
 		finalCalls{
 			env: r.clients, record: r.record, guard: r.guard, patience: r.status.patience(), hurried: r.status.failedFast(),
+			recovered: served,
 		}.run(ctx)
 	}
 	settle := minSettleTime

@@ -24,7 +24,7 @@ var upgrade = newFamily(Family{
 		if s.Version == "" {
 			return history.Takes{}, errors.New(`the action needs "version"`)
 		}
-		return history.Takes{Version: nodes}, exactlyOne(nodes)
+		return history.Takes{Version: nodes, Upgraded: nodes}, exactlyOne(nodes)
 	}, func(ctx context.Context, in *harness.Injection, nodes []string, s versionSettings) error {
 		return in.Upgrade(ctx, s.Version, nodes[0])
 	})},

@@ -203,6 +203,9 @@ func (r Run) Summarize() Summary {
 	s.NewLeader = s.Availability.NewLeader.Median
 	for _, result := range r.Results {
 		s.Check += result.Took
+		if result.Unchecked {
+			s.Unchecked = append(slices.Clip(s.Unchecked), result.Name()+": "+result.Why)
+		}
 	}
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -63,6 +64,11 @@ func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 		}
 	}
 	all = all.accumulated()
+	for _, c := range calls {
+		if run.autoCompaction != autoCompactionOff && c.reportedMark() > all.by(c.End) {
+			run.excuses.Count(excuse.AutoCompaction, c.Index)
+		}
+	}
 	if run.autoCompaction == autoCompactionOn {
 		all = markLimits{{0, math.MaxInt64}}
 		return all, all

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -12,7 +12,7 @@ import (
 type conditions struct {
 	test           *history.Test // may be nil
 	faults         []history.Fault
-	handovers      handover.Periods
+	excuses        *excuse.Ledger
 	autoCompaction autoCompaction
 	// shared says that other workloads make revisions too.
 	shared bool
@@ -30,7 +30,7 @@ const (
 
 func conditionsOf(n *history.Notes) conditions {
 	return conditions{
-		test: n.Test, faults: n.Faults, handovers: handover.Of(n), autoCompaction: autoCompactionOf(n.Test),
+		test: n.Test, faults: n.Faults, excuses: excuse.ForNotes(n), autoCompaction: autoCompactionOf(n.Test),
 		shared: n.Test != nil && len(n.Test.Workloads) > 1, otherLimits: otherLimits(n.Test),
 	}
 }
@@ -41,42 +41,31 @@ func otherLimits(t *history.Test) bool {
 		return false
 	}
 	flags := t.Options["target-flag"]
-	return !plainEtcd(t) || strings.Contains(flags, "max-txn-ops") || strings.Contains(flags, "max-request-bytes")
+	return !excuse.PlainEtcd(t) || strings.Contains(flags, "max-txn-ops") || strings.Contains(flags, "max-request-bytes")
 }
 
-// plainEtcd reports whether a run is of an etcd that only the recorded flags configure.
-func plainEtcd(t *history.Test) bool {
-	flags, recorded := t.Options["target-flag"]
-	target, _, _ := strings.Cut(t.Target, "@")
-	return recorded && target == "etcd" && t.Caveat == "" && !strings.Contains(flags, "config-file") &&
-		t.Options["program"]+t.Options["image"]+t.Options["server-config"] == ""
-}
-
-// autoCompactionOf reads the setting from the description of a run. In etcd it is off unless a flag, a configuration
-// file or the environment turns it on. The target records the last case as a caveat. A history without a description is
-// assumed to list every compaction.
 func autoCompactionOf(t *history.Test) autoCompaction {
-	if t == nil {
-		return autoCompactionOff
-	}
-	switch {
-	case strings.Contains(t.Options["target-flag"], "auto-compaction-retention"):
+	switch may, does := excuse.MayCompactItself(t); {
+	case does:
 		return autoCompactionOn
-	case !plainEtcd(t):
+	case may:
 		return autoCompactionUnknown
 	}
 	return autoCompactionOff
 }
 
-// expiry returns the earliest time at which a lease can expire after a call gave it a TTL in seconds. From the first
-// clock fault on, a lease may expire at any time.
+// ttl converts a TTL in seconds on the members' clocks to real time.
+func (c conditions) ttl(seconds int64) time.Duration {
+	const longest = int64(history.Never/time.Second) / 4
+	return c.test.Real(time.Duration(min(max(seconds, 0), longest)) * time.Second)
+}
+
+// expiry returns the earliest time at which a lease can expire after a call gave it a TTL in seconds.
 func (c conditions) expiry(call Call, ttl int64) time.Duration {
-	const longest = int64(history.Never/time.Second) / 2
-	at := call.Begin + c.test.Real(time.Duration(min(max(ttl, 0), longest))*time.Second)
-	for _, f := range c.faults {
-		if len(f.Took.Clock) > 0 {
-			return min(at, max(call.Begin, f.Began))
-		}
+	at := call.Begin + c.ttl(ttl)
+	if w, ok := c.excuses.Find(excuse.ClockFault, call.Node, call.Begin, at); ok {
+		c.excuses.Count(excuse.ClockFault, call.Index)
+		return max(call.Begin, w.From)
 	}
 	return at
 }

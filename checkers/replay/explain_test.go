@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -49,9 +49,9 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 	vanished := leased(accepted(keepAlive, 0, 4*s), read("a", "", 0, 3, 6*s))
 	revived := leased(accepted(revoke, 3, 2*s), accepted(keepAlive, 0, 3*s))
 	compacted := written(refusal(readAt(2), history.Compacted, 3*s))
-	election := conditions{handovers: handover.Periods{{From: 2 * s, To: 7 * s}}}
+	election := handover(2*s, 7*s)
 	fault := func(at time.Duration, took history.Takes) conditions {
-		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Took: took}}}
+		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Healed: at, Took: took}}}
 	}
 	// Indeterminate grants, each of which can explain one revoke.
 	regranted := func(grants, revokes int) (calls []Call) {
@@ -74,8 +74,9 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 		{name: "renewed after a revoke", calls: revived, why: `lease 1 had ended: n1 accepted "revoke lease 1" at 2.001 s`},
 		{name: "renewed by a deposed leader", calls: revived, run: election},
 		{name: "gone after a renewal", calls: vanished, why: "2.999 s early: revision 3 deleted the keys of lease 1"},
-		{name: "gone after an election", calls: vanished, run: election, why: "etcd#15247"},
+		{name: "gone after an election", calls: vanished, run: election, why: "a deposed leader"},
 		{name: "gone under a clock fault", calls: vanished, run: fault(5*s, history.Takes{Clock: []string{"n1"}})},
+		{name: "gone after a clock fault was healed", calls: vanished, run: fault(3*s, history.Takes{Clock: []string{"n1"}}), why: "lease 1"},
 		{name: "gone before a clock fault", calls: vanished, run: fault(7*s, history.Takes{Clock: []string{"n1"}}), why: "early"},
 		{name: "not found", calls: leased(refusal(keepAlive, history.Gone, 3*s)), why: "reported missing 1.999 s early"},
 		{name: "not found by a deposed leader", calls: leased(refusal(keepAlive, history.Gone, 3*s)), run: election},
@@ -144,5 +145,43 @@ func TestAutoCompactionOf(t *testing.T) {
 		"a caveat":             {&history.Test{Target: "etcd", Options: plain, Caveat: "any"}, autoCompactionUnknown},
 	} {
 		require.Equal(t, c.want, autoCompactionOf(c.test), name)
+	}
+}
+
+// handover returns a run in which n1 leads, is replaced, and learns of that, with a handover between two times.
+func handover(from, to time.Duration) conditions {
+	const margin = 500 * time.Millisecond
+	return conditionsOf(&history.Notes{
+		Claims: []history.Said[history.Claim]{
+			{Node: "n1", What: history.Claim{Term: 1}}, {Node: "n2", At: from + margin, What: history.Claim{Term: 2}},
+		},
+		Statuses: []history.Said[history.Status]{{Node: "n1", At: to - margin, What: history.Status{Term: 2}}},
+	})
+}
+
+// With FastLeaseKeepAlive, the leader n1 may renew a lease until it shows that it has applied the revocation.
+func TestRenewalAfterRevocation(t *testing.T) {
+	const s = time.Second
+	lease := &mvcc.Lease{ID: 1, TTL: 5}
+	at := func(node string, c Call) Call { c.Node = node; return c }
+	for name, c := range map[string]struct {
+		target, revoker, renewer, reader string
+		legal                            bool
+	}{
+		"at the leader":         {"etcd@v3.7.5", "n2", "n1", "n2", true},
+		"without the gate":      {"etcd@v3.6.16", "n2", "n1", "n2", false},
+		"forwarded":             {"etcd@v3.7.5", "n2", "n3", "n2", false},
+		"the leader revoked it": {"etcd@v3.7.5", "n1", "n1", "n2", false},
+		"the leader is current": {"etcd@v3.7.5", "n2", "n1", "n1", false},
+	} {
+		calls := []Call{
+			accepted(mvcc.Op{Grant: lease}, 1, 0), at(c.revoker, accepted(mvcc.Op{Revoke: lease}, 1, s)),
+			at(c.reader, read("a", "", 0, 1, 2*s)), at(c.renewer, accepted(mvcc.Op{KeepAlive: lease}, 0, 3*s)),
+		}
+		r := replay(t.Context(), calls, conditionsOf(&history.Notes{
+			Test: &history.Test{Target: c.target}, Claims: []history.Said[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}},
+		}))
+		require.Equal(t, c.legal, r.Found == nil, name)
+		require.Equal(t, c.legal, r.Excused[excuse.FastKeepAlive.Name] == 1, name)
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers/internal/handover"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -55,7 +54,7 @@ func TestVariants(t *testing.T) {
 		accepted(mvcc.Op{Grant: lease(1)}, 1, 0), accepted(mvcc.Op{Grant: lease(2)}, 1, 0),
 		accepted(set("a", "3", 2), 2, s/10), put("b", "2", 3, 2*s/10), put("c", "1", 4, 3*s/10), read("b", "2", 3, 4, 4*s+s/2),
 	}
-	run := conditions{handovers: handover.Periods{{From: s, To: 2 * s}}}
+	run := handover(-9*s/2, 2*s) // the new leader's timers run out at 0.5 s
 	tolerated := map[string]Call{
 		earlyInHandover:         refusal(mvcc.Op{Revoke: lease(1)}, history.NoLease, 2*s),
 		limitBeforeSort:         sorted(true, b, s),

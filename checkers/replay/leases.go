@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/internal/handover"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -85,37 +85,18 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 			if undecided = cmp.Or(undecided, err); stuck == nil {
 				break
 			}
+			if s.antedateFastRenewals(all[id], stuck.step.last.at) {
+				continue
+			}
 			f := s.leaseFinding(id, stuck)
-			if f.Variant == earlyExpiry && all[id].endedByPredecessor(stuck.state.cause, stuck.step.last.at) {
-				f.Variant = earlyAfterReuse
-				f.Why += "; an earlier lease with this ID was due to expire then"
+			if f.Variant == earlyExpiry {
+				s.attribute(f, all[id], stuck.state.cause, stuck.state.at, stuck.step.last.at)
 			}
 			f.Passed = (f.Variant == earlyInHandover || f.Variant == earlyAfterReuse) && all[id].waive(stuck.state.cause)
 			found, again = append(found, f), f.Passed
 		}
 	}
 	return found, undecided
-}
-
-// revokeTimeout is how long etcd's leader tries to revoke an expired lease, with the default election timeout.
-const revokeTimeout = 7 * time.Second
-
-// endedByPredecessor reports whether the lease of a grant or keep-alive, found missing at some time, replaced one with
-// the same ID that was due to expire shortly before it began, or while it lasted. The leader revokes an expired lease
-// by its ID alone and without having applied the whole log, so its request may end the new lease (etcdserver/server.go,
-// revokeExpiredLeases).
-func (l *leaseLog) endedByPredecessor(c *Call, missing time.Duration) bool {
-	steps := slices.Concat(l.steps, l.grants)
-	var grant *Call
-	for _, s := range steps {
-		if s.kind == stepGranted && s.call.Begin <= c.Begin && (grant == nil || s.call.Begin > grant.Begin) {
-			grant = s.call
-		}
-	}
-	return grant != nil && slices.ContainsFunc(steps, func(s leaseStep) bool {
-		timed := (s.kind == stepGranted || s.kind == stepRenewed) && s.expiry > s.call.Begin // not waived
-		return timed && s.call.Begin < grant.Begin && grant.Begin-revokeTimeout <= s.expiry && s.expiry <= missing
-	})
 }
 
 // waive ignores the TTL that one grant or keep-alive promised. It reports whether the call had promised one.
@@ -193,7 +174,9 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 	} else {
 		step.window = s.during(*c)
 	}
-	stale := (c.Op.KeepAlive != nil || c.Op.TimeToLive != nil) && s.handovers.Overlap(c.Begin, c.End)
+	stale := (c.Op.KeepAlive != nil || c.Op.TimeToLive != nil) &&
+		(c.Kind == history.OK || c.refused(history.NoLease, history.Gone)) &&
+		s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover)
 	switch ok := c.Kind == history.OK; {
 	case c.refused(history.NoLease, history.Gone):
 		if ids := leasesNeeded(c.attempted()); len(ids) == 1 && !stale {
@@ -285,10 +268,6 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 			"and no revoke explains it", id, seconds(state.expiry-step.last.at), what, state.cause.Op,
 			seconds(state.cause.Begin), seconds(state.expiry))
 		f.Variant = earlyExpiry
-		if s.handovers.Overlap(state.cause.Begin, step.last.at) {
-			f.Variant = earlyInHandover
-			f.Why += "; " + handover.EarlyExpiry + handover.EtcdIssue
-		}
 	default:
 		f.Why = fmt.Sprintf("%s, but lease %d still existed: keys remained attached to it, or later calls found it",
 			what, id)

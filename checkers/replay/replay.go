@@ -20,6 +20,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -104,6 +105,10 @@ type Replay struct {
 	// continues after it.
 	KeysOnly *Finding
 
+	// Excused counts the calls that were exempt from some rule, by the name of the excuse. ExcusedWatches does so for
+	// watches; [Replay.Watches] sets it.
+	Excused, ExcusedWatches map[string]int
+
 	crowded    bool // there were too many worlds to keep
 	conditions conditions
 	marks      markLimits
@@ -125,11 +130,17 @@ func Of(ctx context.Context, h *history.History) (*Replay, error) {
 	if err != nil {
 		return nil, err
 	}
-	return replay(ctx, calls, conditionsOf(h.Notes())), nil
+	run := conditionsOf(h.Notes())
+	run.excuses = excuse.For(h)
+	return replay(ctx, calls, run), nil
 }
 
 func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *Replay {
+	if run.excuses == nil {
+		run.excuses = excuse.ForNotes(&history.Notes{Faults: run.faults})
+	}
 	r := &Replay{Calls: calls, conditions: run}
+	defer func() { r.Excused = run.excuses.Take() }()
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
 	if r.Found = implausibleRevision(calls, run.shared); r.Found != nil {

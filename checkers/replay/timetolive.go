@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -28,7 +29,7 @@ func (s *past) checkTimesToLive() (found findings) {
 			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
 				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
-		if !asked.Keys || s.handovers.Overlap(c.Begin, c.End) {
+		if !asked.Keys || s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
 			continue
 		}
 		if why := wrongKeys(asked.ID, c.Result.Keys, s.statesDuring(c)); why != "" {

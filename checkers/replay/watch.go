@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -54,6 +55,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	slices.SortStableFunc(breaks, func(a, b *Finding) int {
 		return cmp.Compare(slices.Index(guarantees, a.Guarantee), slices.Index(guarantees, b.Guarantee))
 	})
+	r.ExcusedWatches = r.conditions.excuses.Take()
 	r.FirstBreak, r.Breaks = first, findings{}.with(breaks...)
 	r.Broken = slices.DeleteFunc(slices.Clone(guarantees), func(g Guarantee) bool { return first[g] == nil })
 	if len(r.Broken) == 0 {
@@ -306,10 +308,6 @@ func (w *watched) order(c Change) (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// unprepared is the number of revisions after a watch's creation in which previous values may be missing. The race
-// lasts microseconds, but longer on a busy machine.
-const unprepared = 100
-
 // event compares an event with the replayed change.
 func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	w.compared++
@@ -334,7 +332,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 			e.Create, want.Create)
 	case !w.call.Op.Watch.Prev && e.Prev == nil:
 		return nil, ""
-	case e.Prev == nil && want.Prev != nil && !w.previous && c.Revision <= w.call.Result.Watched.Created+unprepared:
+	case e.Prev == nil && want.Prev != nil && !w.previous &&
+		w.conditions.excuses.WatchStarting(w.call.Index, w.call.Result.Watched.Created, c.Revision):
 		// etcd starts a watch before it records that previous values were requested (v3rpc/watch.go, recvLoop).
 		return nil, ""
 	case e.Prev == nil && want.Prev != nil && c.Revision <= w.marks.by(cmp.Or(w.at, w.call.End)):
@@ -363,18 +362,17 @@ func (w *watched) silent() *Finding {
 	}
 	shown := w.shownBy(w.call.Node, c.Revision)
 	since, until := max(shown, w.call.Begin), w.call.End
-	for _, f := range w.conditions.faults {
-		// After a partition, TCP's exponential backoff can keep a connection quiet for as long as the partition lasted.
-		quiet := f.Healed
-		if quiet != history.Never {
-			quiet += f.Healed - f.Began
-		}
-		if quiet > w.call.Begin && !f.Took.Spares(w.call.Node) {
-			until = min(until, f.Began)
-		}
+	if since > until-silence {
+		return nil
 	}
-	unexplained := end.End != "" && until == w.call.End // the connection may have been dead long before
-	if unexplained || since > until-silence {
+	if quiet, ok := w.conditions.excuses.Find(excuse.QuietConnection, w.call.Node, w.call.Begin+1, until); ok {
+		until = quiet.From
+	}
+	if since > until-silence {
+		w.conditions.excuses.Count(excuse.QuietConnection, w.call.Index)
+		return nil
+	}
+	if end.End != "" && until == w.call.End { // the watch ended with an error, which tells its client to resume
 		return nil
 	}
 	f, _ := w.broke(Reliable, c, "did not receive the event \"%s\"; %s had shown it to others by %s, and the watch "+

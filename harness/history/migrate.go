@@ -2,8 +2,10 @@ package history
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // migrate fills in the properties of a fault that earlier versions of sunder did not record. This is the only place
@@ -18,6 +20,8 @@ func (f *Fault) migrate() {
 	}
 	family := f.F[:strings.IndexAny(f.F+":", ":@")]
 	switch family {
+	case "upgrade":
+		t.Upgraded = t.Version
 	case "pause":
 		t.Paused = t.Down
 	case "unplug":
@@ -38,4 +42,34 @@ func (f *Fault) migrate() {
 			t.Killed = slices.DeleteFunc(seen.Killed, func(n string) bool { return !slices.Contains(t.Down, n) })
 		}
 	}
+}
+
+// migrate fills in the properties of a run that earlier versions of sunder recorded only as options.
+func (t *Test) migrate() {
+	if t.OpTimeout == 0 {
+		t.OpTimeout, _ = time.ParseDuration(t.Options["op-timeout"]) // 0 if it was not recorded
+	}
+}
+
+var (
+	fastKeepAliveOff = regexp.MustCompile(`FastLeaseKeepAlive *= *[fF0]`)
+	changesVoters    = regexp.MustCompile(`-dev|-config|bootstrap|autopilot|leave`)
+)
+
+// inferred derives a trait from the target's name and settings, for a run that recorded no traits.
+func (t *Test) inferred(trait Trait) bool {
+	name, versions, _ := strings.Cut(t.Target, "@")
+	flags := t.Options["target-flag"]
+	switch trait {
+	case FastKeepAlive:
+		return name == "etcd" && (versions == "" || strings.Contains(versions, "v3.7.")) &&
+			!fastKeepAliveOff.MatchString(flags) &&
+			!slices.ContainsFunc(t.Settings, func(s Setting) bool { return fastKeepAliveOff.MatchString(s.Value) })
+	case ChangesVoters:
+		return name == "consul" &&
+			(t.Attached || t.Settings != nil || t.Options["server-config"] != "" || changesVoters.MatchString(flags))
+	case SessionTimers:
+		return name == "consul"
+	}
+	return false
 }

@@ -262,6 +262,7 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 	case err != nil:
 		return fmt.Errorf("the description of the run: %w", err)
 	}
+	t.migrate()
 	r.Test = &t // even an invalid description helps a report
 	switch {
 	case t.Version != formatVersion:

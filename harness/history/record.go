@@ -73,6 +73,8 @@ type Test struct {
 	FailFast bool `json:"fail_fast,omitempty"`
 	// RecoverWithin is how soon the cluster must serve once every fault is healed.
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
+	// OpTimeout is how long a client waits for an answer, unless its call has a timeout of its own; 0 if unknown.
+	OpTimeout time.Duration `json:"op_timeout_ns,omitempty"`
 	// Bug names the planted bug, if any, and Hunt is its reproduction command.
 	Bug  string `json:"bug,omitempty"`
 	Hunt string `json:"hunt,omitempty"`
@@ -90,6 +92,8 @@ type Test struct {
 	Timing *Timing `json:"timing,omitempty"`
 	// Settings are the servers' effective settings, if the user gave a configuration file.
 	Settings []Setting `json:"settings,omitempty"`
+	// Traits says which traits the servers have; read it with [Test.Has].
+	Traits map[Trait]bool `json:"traits,omitempty"`
 	// Warnings say what the target's vendor does not support about this run.
 	Warnings []string `json:"warnings,omitempty"`
 	// Hazards are the dangerous settings that the servers have.

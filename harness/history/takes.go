@@ -49,6 +49,8 @@ type Takes struct {
 	Frozen []string `json:"frozen,omitempty"`
 	// Version are nodes that run another version of the server.
 	Version []string `json:"version,omitempty"`
+	// Upgraded are those of them that keep it after the heal.
+	Upgraded []string `json:"upgraded,omitempty"`
 	// Past says that the store may have compacted all but the newest version of each key.
 	Past bool `json:"past,omitempty"`
 	// ReadOnly says that the whole cluster refuses writes.
@@ -68,6 +70,7 @@ func (t Takes) And(other Takes) Takes {
 		Erased:   slices.Concat(t.Erased, other.Erased),
 		Frozen:   slices.Concat(t.Frozen, other.Frozen),
 		Version:  slices.Concat(t.Version, other.Version),
+		Upgraded: slices.Concat(t.Upgraded, other.Upgraded),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
 		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly,
 	}

@@ -25,10 +25,12 @@ var upstreamBugs = []harness.UpstreamBug{
 	{
 		Ref: "consul/retried-expiry", About: "a server that leads again ends sessions that were renewed meanwhile",
 		Narrow: true, Planted: "consul-session-not-renewed",
-		Signatures: []string{
-			"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
-			"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry",
-		},
+		Signatures: []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"},
+	},
+	{
+		Ref: "consul/deposed-renewal", About: "a deposed leader renews a session, and its successor does not learn of that",
+		Narrow: true, Planted: "consul-session-not-renewed",
+		Signatures: []string{"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover"},
 	},
 	{
 		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed", Narrow: true,

@@ -27,15 +27,21 @@ type Summary struct {
 // Summary prints a line for each checker, the measurements, the explanation of a violation, and the findings. Print
 // the verdict next, so that known bugs stand beside it.
 func (p Printer) Summary(s Summary) {
-	width := len("monotonic") // so that most runs have the same layout
+	width, statusWidth := len("monotonic"), 8 // so that most runs have the same layout
 	for _, r := range s.Results {
-		width = max(width, len(r.Name()))
+		width, statusWidth = max(width, len(r.Name())), max(statusWidth, len(s.status(r)))
 	}
 	for _, r := range s.Results {
 		name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
-		status := fmt.Sprintf("%-9s", s.status(r))
+		status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
 		indent := len(name) + len(status)
-		p.item(name+p.colour(r.Verdict, status), indent, s.reason(r, p.column(indent)))
+		if !r.Unchecked {
+			status = p.colour(r.Verdict, status)
+		}
+		p.item(name+status, indent, s.reason(r, p.column(indent)))
+		if t := r.Tally; t != nil && (s.Verbose || len(t.Excused) > 0 || t.Undecided > 0) {
+			p.Item(strings.Repeat(" ", indent), t.String())
+		}
 	}
 	if rows := slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked()); len(rows) > 0 {
 		fmt.Fprintln(p)
@@ -80,7 +86,7 @@ func (s Summary) status(r checkers.Result) string {
 	case r.Checker == "progress" && r.Verdict == checkers.Unknown && failedFast:
 		return "skipped"
 	}
-	return r.Verdict.String()
+	return r.Status()
 }
 
 // reason returns the text of a result. Only a pass is shortened to fit one line of the given width.

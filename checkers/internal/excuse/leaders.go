@@ -1,0 +1,193 @@
+package excuse
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+const (
+	// margin widens a handover on both sides: claims and statuses are recorded a little after the fact, and a node acts
+	// on a new role a little after it reports it.
+	margin = 500 * time.Millisecond
+	// forwarding is how long after an election a node may still forward calls to the former leader.
+	forwarding = 2 * time.Second
+)
+
+// reign is the time for which one process believed that it led. Times that never came are [history.Never].
+type reign struct {
+	node       string
+	term, next uint64 // its own, and its successor's
+	// won and replaced are the times of its own election and of the next one. By deposed it had learned of that, or had
+	// ended, and by ended the latter.
+	won, replaced, deposed, ended time.Duration
+}
+
+// survived reports whether the leader's process may still have run when its successor was elected.
+func (r reign) survived() bool { return r.replaced < r.ended }
+
+// handover is the time from the successor's election until the leader has learned of it or has ended.
+func (r reign) handover() Window {
+	return Window{From: r.replaced - margin, To: after(max(r.replaced, r.deposed), margin)}
+}
+
+// leaders returns the reigns that the claims and statuses of a run show, in order.
+func (l *Ledger) leaders() []reign {
+	if l.reigns != nil {
+		return l.reigns
+	}
+	for _, claim := range l.notes.Claims {
+		if n := len(l.reigns); n > 0 {
+			last := &l.reigns[n-1]
+			if claim.What.Term <= last.term {
+				continue
+			}
+			last.next, last.replaced, last.deposed = claim.What.Term, claim.At, claim.At
+			if claim.Node != last.node {
+				last.deposed = min(last.ended, l.learned(last.node, last.next, last.won))
+			}
+		}
+		l.reigns = append(l.reigns, reign{
+			node: claim.Node, term: claim.What.Term, won: claim.At, replaced: history.Never, deposed: history.Never,
+			ended: l.ended(claim.Node, claim.At),
+		})
+	}
+	return l.reigns
+}
+
+// learned returns when a node was first seen in a term or a later one, from some time on.
+func (l *Ledger) learned(node string, term uint64, since time.Duration) time.Duration {
+	all := l.notes.Statuses
+	for _, s := range all[sort.Search(len(all), func(i int) bool { return all[i].At >= since }):] {
+		if s.Node == node && s.What.Term >= term {
+			return s.At
+		}
+	}
+	return history.Never
+}
+
+// handoverAt returns the part of a handover in which the calls at a node may reach the old leader.
+func (l *Ledger) handoverAt(r reign, node string) Window {
+	r.deposed = min(r.deposed, l.learned(node, r.next, r.won))
+	w := r.handover()
+	w.Node = node
+	return w
+}
+
+// LeaderAt returns the node that had won the highest term by some time, or "".
+func (l *Ledger) LeaderAt(at time.Duration) string {
+	all := l.leaders()
+	if n := sort.Search(len(all), func(i int) bool { return all[i].won > at }); n > 0 {
+		return all[n-1].node
+	}
+	return ""
+}
+
+func handovers(l *Ledger) (all []Window) {
+	reigns := l.leaders()
+	for i := 1; i < len(reigns); i++ {
+		old, next := reigns[i-1], reigns[i]
+		// Every node may reach the new leader before it is up to date. etcd reports a term once it has applied an entry
+		// of it, and therefore all earlier ones.
+		current := next.won
+		if at := l.learned(next.node, next.term, old.won); at != history.Never {
+			current = max(current, min(at, next.ended))
+		}
+		all = append(all, Window{From: next.won - margin, To: current + margin}, l.handoverAt(old, old.node))
+		for _, node := range l.notes.MembersAt(-1) {
+			all = append(all, l.handoverAt(old, node))
+		}
+	}
+	return all
+}
+
+func newLeaders(l *Ledger) (all []Window) {
+	for _, r := range l.leaders() {
+		all = append(all, Window{From: r.won, To: r.won})
+	}
+	return l.untilSuccess(all, func(c history.Call) bool { return c.F() == "grant" })
+}
+
+func elections(l *Ledger) (all []Window) {
+	nodes, statuses := l.notes.MembersAt(-1), l.notes.Statuses
+	if len(nodes) == 0 {
+		nodes = []string{AnyNode}
+	}
+	for _, c := range l.notes.Claims {
+		later := statuses[sort.Search(len(statuses), func(i int) bool { return statuses[i].At >= c.At }):]
+		for _, node := range nodes {
+			w := Window{Node: node, From: c.At, To: c.At + l.notes.Test.Real(forwarding)}
+			for i := 0; i < len(later) && later[i].At < w.To; i++ {
+				if s := later[i]; s.Node == node && s.What.Term >= c.What.Term && s.What.Leader == c.Node {
+					w.To = s.At
+				}
+			}
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+func nearElections(l *Ledger) (all []Window) {
+	for _, c := range l.notes.Claims {
+		all = append(all, Window{From: c.At - forwarding, To: c.At + forwarding})
+	}
+	return all
+}
+
+func launch(l *Ledger) []Window {
+	load, _ := l.notes.Phase(history.PhaseLoad)
+	return []Window{{From: -1, To: load.From - 1}}
+}
+
+func fastRenewals(l *Ledger) (all []Window) {
+	if !l.notes.Test.Has(history.FastKeepAlive) {
+		return nil
+	}
+	first := history.Never
+	for _, r := range l.leaders() {
+		all = append(all, Window{Node: r.node, From: r.won, To: max(r.replaced, r.deposed)})
+		first = min(first, r.won)
+	}
+	for _, s := range l.notes.Statuses { // a cluster that sunder attached to has no claims
+		if s.At < first && s.What.Role == "leader" {
+			all = append(all, Window{Node: s.Node, From: s.At - margin, To: first})
+		}
+	}
+	return all
+}
+
+func restartedLeaders(l *Ledger) (all []Window) {
+	commits := func(c history.Call) bool { return c.F() == "write" || c.F() == "put" }
+	for _, w := range l.untilSuccess(restarts(l), commits) {
+		if i := slices.IndexFunc(l.notes.Claims, func(c history.Said[history.Claim]) bool {
+			return c.Node == w.Node && w.overlaps(c.At, c.At)
+		}); i >= 0 {
+			all = append(all, Window{Node: w.Node, From: l.notes.Claims[i].At, To: w.To})
+		}
+	}
+	return all
+}
+
+func secondSnapshots(l *Ledger) (all []Window) {
+	ends := map[string]time.Duration{} // by node: the end of the process that received its last snapshot
+	for _, t := range l.notes.Told {
+		if t.What.What != history.ToldInstalledSnapshot {
+			continue
+		}
+		if t.At < ends[t.Node] {
+			all = append(all, Window{Node: t.Node, From: t.At, To: after(ends[t.Node], margin)})
+		}
+		ends[t.Node] = l.ended(t.Node, t.At)
+	}
+	return all
+}
+
+// HeartbeatRaced decides [RacingHeartbeat]. high is a node's first message in some term, and low is its later message
+// in a lower term. The node sent nothing in the lower term before entered, and that term's leader nothing before led.
+func HeartbeatRaced(high, low history.Message, entered, led time.Duration) bool {
+	return low.Started == high.Started && entered > cmp.Or(high.Asked, high.Sent) && led <= low.Sent
+}

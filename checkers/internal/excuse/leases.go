@@ -1,0 +1,169 @@
+package excuse
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+const (
+	// revokeTimeout is how long etcd's leader tries to revoke an expired lease, with the default election timeout.
+	revokeTimeout = 7 * time.Second
+	// sessionTimer is the number of TTLs without a renewal after which Consul's leader proposes to end a session.
+	sessionTimer = 2
+	// reportLag is the longest delay between a node's loss of leadership and the status that shows it.
+	reportLag = time.Second
+)
+
+// retries are the delays after which a Consul server retries the failed expiry of a session
+// (agent/consul/session_ttl.go, invalidateSession). It does not check whether the session was renewed meanwhile.
+var retries = []time.Duration{
+	10 * time.Second, 30 * time.Second, 70 * time.Second, 150 * time.Second, 310 * time.Second,
+}
+
+// Renewal is a grant or a keep-alive. Answered is [history.Never] if it is indeterminate.
+type Renewal struct {
+	Node           string
+	Sent, Answered time.Duration
+}
+
+// Expiry is a lease that ended before its TTL was over.
+type Expiry struct {
+	// Renewals are the lease's grants and its successful keep-alives. Promise is the one that was broken.
+	Renewals []Renewal
+	Promise  Renewal
+	// TTL is the shortest that the lease had, in real time.
+	TTL time.Duration
+	// The lease ended after Alive and before Gone.
+	Alive, Gone time.Duration
+}
+
+// Explain returns the rule of a known bug whose precondition holds for an early expiry, or nil.
+func (l *Ledger) Explain(e Expiry) *Rule {
+	sessions := l.notes.Test.Has(history.SessionTimers)
+	for _, r := range l.leaders() {
+		handover := r.handover()
+		switch {
+		case !r.survived() || handover.From > e.Gone:
+		case l.renewedByDeposed(r, e):
+			return DeposedRenewal
+		case l.due(r, e) > min(handover.To, e.Gone):
+		case sessions && l.retried(r, e):
+			return RetriedExpiry
+		case !sessions && l.revocations(r).overlaps(e.Alive, e.Gone):
+			return DeposedRevoke
+		}
+	}
+	if sessions && l.lapsedJustBefore(e) {
+		return LateRenewal
+	}
+	return nil
+}
+
+// reachedLeader reports whether a renewal was certainly answered by the leader of its time.
+func (l *Ledger) reachedLeader(r Renewal) bool {
+	return !l.Covers(Handover, r.Node, r.Sent, r.Answered)
+}
+
+// resumed returns the earliest time at which a leader that was paused when it was replaced can have run again.
+func (l *Ledger) resumed(r reign) time.Duration {
+	at := r.handover().From
+	for _, f := range l.notes.Faults {
+		if f.Confirmed && slices.Contains(f.Took.Paused, r.node) && f.InForce <= r.replaced && r.replaced <= f.Healing {
+			at = max(at, f.Healing)
+		}
+	}
+	return at
+}
+
+// renewedByDeposed reports whether a deposed leader may have made the promise, and its successor's timer has run out.
+func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
+	w := l.handoverAt(r, e.Promise.Node)
+	started := w.From
+	for _, renewal := range e.Renewals {
+		if renewal.Answered < e.Promise.Sent && l.reachedLeader(renewal) {
+			started = max(started, renewal.Sent)
+		}
+	}
+	w.From = l.resumed(r)
+	return w.From <= w.To && w.overlaps(e.Promise.Sent, e.Promise.Answered) && e.Gone >= started+e.TTL
+}
+
+// revocations returns the period in which the requests of a deposed leader can end leases.
+func (l *Ledger) revocations(r reign) Window {
+	sent := r.handover().To
+	return Window{From: l.resumed(r), To: min(after(sent, revokeTimeout), l.drained(r.node, sent))}
+}
+
+// drained returns a time by which the proposals that a node made up to some time were applied or lost. They go the way
+// of clients' writes, so that is soon after the node has acknowledged a later one.
+func (l *Ledger) drained(node string, proposed time.Duration) time.Duration {
+	writes := func(c history.Call) bool { return c.F() == "grant" || c.F() == "revoke" }
+	return after(l.untilSuccess([]Window{{Node: node, To: proposed}}, writes)[0].To, margin)
+}
+
+// due returns the earliest time at which a leader's own timer for a lease can have run out.
+//
+// The leader starts the timer when it is elected or when the lease is granted, whichever is later. It starts it again
+// at each renewal that it answers. A renewal that overlaps a handover may have been answered by another node.
+func (l *Ledger) due(r reign, e Expiry) time.Duration {
+	granted, renewed := history.Never, r.won-margin
+	for _, renewal := range e.Renewals {
+		granted = min(granted, renewal.Sent)
+		if renewal.Answered < r.replaced && l.reachedLeader(renewal) {
+			renewed = max(renewed, renewal.Sent)
+		}
+	}
+	return after(max(granted, renewed), e.TTL)
+}
+
+// retried reports whether the process of a deposed leader led again at a time at which the lease can have ended, and at
+// which it tried to end the leases that had been due.
+func (l *Ledger) retried(r reign, e Expiry) bool {
+	// The first attempt fails when the node stops leading, which may be long before it has a successor.
+	failed := Window{From: l.resumed(r), To: r.handover().To}
+	for _, s := range l.notes.Statuses {
+		if s.Node == r.node && s.At > r.won && s.What.Role != "leader" {
+			failed.From = min(failed.From, s.At-reportLag)
+			break
+		}
+	}
+	for _, delay := range append([]time.Duration{0}, retries...) {
+		delay = l.notes.Test.Real(delay)
+		// An attempt takes effect when it is committed, which a fault can delay.
+		attempt := Window{From: failed.From + delay, To: min(after(failed.To, delay), e.Gone)}
+		if attempt.From <= attempt.To && l.Uncovered(AnyFault, attempt.To, max(attempt.To, e.Alive)) <= margin &&
+			e.Alive <= l.drained(AnyNode, attempt.To) && slices.ContainsFunc(l.leaders(), func(again reign) bool {
+			return again.node == r.node && again.won > r.won && again.won < r.ended &&
+				attempt.overlaps(again.won-margin, again.replaced)
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+// lapsedJustBefore reports whether Consul's timer for a session may have fired within a TTL before the promise. Time
+// under faults does not count, because they can keep the proposal to end the session from being applied.
+func (l *Ledger) lapsedJustBefore(e Expiry) bool {
+	starts := slices.Clone(e.Renewals)
+	for _, r := range l.leaders() { // a new leader starts all timers again
+		if slices.ContainsFunc(e.Renewals, func(granted Renewal) bool { return granted.Sent < r.won }) {
+			starts = append(starts, Renewal{Sent: r.won - margin, Answered: r.won + margin})
+		}
+	}
+	return slices.ContainsFunc(starts, func(last Renewal) bool {
+		fired, latest := last.Sent+sessionTimer*e.TTL, after(last.Answered, sessionTimer*e.TTL)
+		return fired <= e.Promise.Answered && l.Uncovered(AnyFault, min(latest, e.Promise.Sent), e.Promise.Sent) <= e.TTL &&
+			!slices.ContainsFunc(e.Renewals, func(reset Renewal) bool {
+				return reset.Sent > last.Answered && reset.Answered < fired
+			}) && e.Alive <= l.drained(AnyNode, after(latest, margin))
+	})
+}
+
+// PredecessorDue decides [ReusedLeaseID]. A lease was due to expire at due. A grant of its ID was sent at granted. By
+// applied, the leader had applied that grant, or the new lease was found missing.
+func PredecessorDue(due, granted, applied time.Duration) bool {
+	return granted-revokeTimeout <= due && due <= applied
+}

@@ -1,0 +1,98 @@
+package excuse
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Thresholds for a starved run, one that got too little CPU time. On two processors, the default run leaves 20 % idle,
+// and other processes use 5 %. Beside two busy loops, nothing is idle, and others use 50 %.
+const (
+	starvedIdle   = 0.05
+	starvedOthers = 0.25
+	starvedLate   = 100 * time.Millisecond // 99th percentile of the scheduling delay
+	starvedMost   = 2 * time.Second        // maximum of the scheduling delay
+	// starvedWait is the share of the time that a node may wait for a processor and still count as running.
+	starvedWait = 0.5
+	// longStall and shortStall are all and half of the time that a store gets to notify a client.
+	longStall  = time.Second
+	shortStall = longStall / 2
+)
+
+// DefaultRecoverWithin is the recovery timeout of a run that records none.
+const DefaultRecoverWithin = 30 * time.Second
+
+// RecoverWithin returns the time within which a healed cluster must serve.
+func RecoverWithin(notes *history.Notes) time.Duration {
+	if notes.Test == nil {
+		return DefaultRecoverWithin
+	}
+	return cmp.Or(max(0, notes.Test.RecoverWithin), DefaultRecoverWithin)
+}
+
+func starved(l *Ledger) []Window {
+	const prefix = "the machine was starved: "
+	switch m := l.notes.Machine; {
+	case m == nil:
+	case m.Others > starvedOthers && m.Idle < starvedIdle:
+		return wholeRun(fmt.Sprintf(prefix+"others used %.0f %% of its processors, and %.0f %% was idle",
+			100*m.Others, 100*m.Idle))
+	case m.LateP99 > starvedLate:
+		return wholeRun(fmt.Sprintf(prefix+"in 1 %% of measurements, sunder itself ran %s late or later",
+			m.LateP99.Round(time.Millisecond)))
+	case m.LateMax > starvedMost:
+		return wholeRun(fmt.Sprintf(prefix+"sunder itself once ran %s late", m.LateMax.Round(time.Millisecond)))
+	}
+	return nil
+}
+
+// NodesRan reports whether a measured wait for a processor rules out [NoCPU].
+func NodesRan(wait *float64) bool { return wait != nil && *wait < starvedWait }
+
+func noCPU(l *Ledger) []Window {
+	if r, m := l.notes.Recovery, l.notes.Machine; r != nil && NodesRan(r.CPUWait) &&
+		m != nil && m.LateP99 <= starvedLate && m.LateMax <= RecoverWithin(l.notes)/2 {
+		return nil
+	}
+	return starved(l)
+}
+
+func (l *Ledger) stalled(least time.Duration) []Window {
+	if m := l.notes.Machine; m != nil && m.LateMax >= least {
+		return wholeRun(fmt.Sprintf("the machine once stalled for %.3f s", m.LateMax.Seconds()))
+	}
+	return nil
+}
+
+func stalledMachine(l *Ledger) []Window { return l.stalled(longStall) }
+
+func busyMachine(l *Ledger) []Window { return append(starved(l), l.stalled(shortStall)...) }
+
+func outsideFaults(l *Ledger) []Window {
+	switch n := l.notes; {
+	case n.Interference != nil:
+		return wholeRun(cmp.Or(n.Interference.Why, "the run lost control of its nodes"))
+	case n.Test != nil && n.Test.ExternalFaults:
+		return wholeRun("an external fault may still have been active")
+	}
+	return nil
+}
+
+// exhausted matches the C library's messages for errors that the machine causes, whatever the program does.
+var exhausted = regexp.MustCompile(
+	`(?i)address already in use|no space left on device|too many open files|cannot allocate memory|out of memory`)
+
+func exhaustedMachine(l *Ledger) (all []Window) {
+	for _, e := range l.notes.Exits {
+		for _, line := range e.What.Log {
+			if lack := exhausted.FindString(line); lack != "" {
+				all = append(all, Window{e.Node, e.At, e.At, "the machine may be the cause: " + lack})
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,185 @@
+package planting
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+var (
+	violations = flag.Int("violations", 400, "number of violations to plant")
+	seed       = flag.Uint64("seed", 1, "seed of their places")
+)
+
+// A site is the part of a recorded run that one checker has passed.
+type site struct {
+	file, checker string
+	notes         *history.Notes
+	events        []history.Event // without the calls of other workloads
+	ops           []history.Op    // with indices into events
+	excused       map[string]int
+}
+
+// A violation is a change of a site that certainly breaks the checker's property, unless an excuse applies.
+type violation struct {
+	// replaced events take the place of those with the same index.
+	replaced, added []history.Event
+	// exempt are the rules that exempt a whole period from the check, if they cover the node (or any) between from and to.
+	exempt   []*excuse.Rule
+	node     string
+	from, to time.Duration
+}
+
+// A planter tries one random place, and returns nil if that does not lend itself to its kind of violation.
+type planter func(*rand.Rand, *site) *violation
+
+func historyOf(t *testing.T, events []history.Event) *history.History {
+	h := &history.History{}
+	for i, e := range events {
+		e.Index = i
+		if err := h.Append(e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	require.NoError(t, h.Notes().Err())
+	return h
+}
+
+// check returns the checker's result for the site's workload.
+func (s *site) check(t *testing.T, h *history.History, workload string) checkers.Result {
+	results, err := checkers.Default().Run(t.Context(), h, []string{s.checker}, checkers.Options{})
+	require.NoError(t, err)
+	return results[slices.IndexFunc(results, func(r checkers.Result) bool { return r.Workload == "" || r.Workload == workload })]
+}
+
+// sitesOf also asserts that a real run is fully accounted for.
+func sitesOf(t *testing.T, path string) (sites []*site) {
+	h, _, err := history.ReadFile(path)
+	require.NoError(t, err)
+	test := h.Notes().Test
+	results, err := checkers.Default().Run(t.Context(), h, test.Checkers, checkers.Options{})
+	require.NoError(t, err)
+	for _, r := range results {
+		if test.Caveat != "" && r.Verdict == checkers.Invalid || r.Unchecked { // the target documents stale reads
+			continue
+		}
+		if !assert.Equal(t, checkers.Valid, r.Verdict, "%s: %s: %s", path, r.Checker, r.Why) ||
+			!assert.NotNil(t, r.Tally, "%s: %s", path, r.Checker) {
+			continue
+		}
+		for name := range r.Tally.Excused {
+			require.True(t, listed(name, r.Checker), "%s: the table does not give %s the excuse %s", path, r.Checker, name)
+		}
+		if planters[r.Checker] == nil {
+			continue
+		}
+		s := &site{file: strings.TrimSuffix(filepath.Base(path), ".jsonl.zst"), checker: r.Checker, excused: r.Tally.Excused}
+		for i := range h.Len() {
+			if e := h.Event(i); e.Process < 0 || r.Workload == "" || test.WorkloadOf(e.Process) == r.Workload {
+				e.Index = len(s.events)
+				s.events = append(s.events, e)
+			}
+		}
+		own := historyOf(t, s.events)
+		s.notes, s.ops = own.Notes(), slices.Collect(own.Ops())
+		sites = append(sites, s)
+	}
+	return sites
+}
+
+func listed(name, checker string) bool {
+	checker, _, _ = strings.Cut(checker, ":")
+	return slices.ContainsFunc(excuse.Table, func(r *excuse.Rule) bool {
+		return r.Name == name && r.Effect == excuse.Allowed && (r.Checkers == nil || slices.Contains(r.Checkers, checker))
+	})
+}
+
+// outcome returns the verdict on a violation or, if an excuse let it pass, the name of that.
+func (s *site) outcome(t *testing.T, v *violation) string {
+	events := slices.Concat(s.events, v.added)
+	for _, e := range v.replaced {
+		events[e.Index] = e
+	}
+	if v.added != nil {
+		slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.At, b.At) })
+	}
+	h := historyOf(t, events)
+	r := s.check(t, h, s.notes.Test.WorkloadOf(s.ops[0].Call.Process))
+	if r.Verdict != checkers.Valid {
+		return r.Verdict.String()
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Tally.Excused)) {
+		if r.Tally.Excused[name] > s.excused[name] && listed(name, s.checker) {
+			return name
+		}
+	}
+	for _, rule := range v.exempt {
+		if r.Tally.Excused[rule.Name] > 0 && slices.ContainsFunc(s.notes.Test.Nodes, func(node string) bool {
+			return excuse.For(h).Covers(rule, cmp.Or(v.node, node), v.from, v.to)
+		}) {
+			return rule.Name
+		}
+	}
+	return r.Verdict.String()
+}
+
+func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
+
+func TestPlantedViolations(t *testing.T) {
+	files, err := filepath.Glob("testdata/*.zst")
+	require.NoError(t, err)
+	sites := map[string][]*site{}
+	for _, file := range files {
+		for _, s := range sitesOf(t, file) {
+			sites[s.checker] = append(sites[s.checker], s)
+		}
+	}
+	for _, checker := range slices.Sorted(maps.Keys(planters)) {
+		t.Run(checker, func(t *testing.T) {
+			require.NotEmpty(t, sites[checker], "no recorded run has this checker")
+			r := rand.New(rand.NewPCG(*seed, 0))
+			kinds, n := slices.Sorted(maps.Keys(planters[checker])), (*violations-1)/len(planters)+1
+			invalid, others := 0, map[string]int{}
+			for i := range n {
+				kind := kinds[i%len(kinds)]
+				s, v := place(t, r, sites[checker], planters[checker][kind])
+				outcome := s.outcome(t, v)
+				assert.NotEqual(t, "valid", outcome, "%s in %s, at %v", kind, s.file, slices.Concat(v.replaced, v.added)[0].At)
+				if outcome == "invalid" {
+					invalid++
+				} else {
+					others[fmt.Sprintf("%s in %s: %s", kind, s.file, outcome)]++
+				}
+			}
+			t.Logf("%-14s %d of %d invalid (%.1f %%); others: %v", checker, invalid, n, 100*float64(invalid)/float64(n), others)
+			if n >= 400 { // smaller samples vary too much
+				assert.GreaterOrEqual(t, 100*invalid, 95*n, "narrow the excuses")
+			}
+		})
+	}
+}
+
+func place(t *testing.T, r *rand.Rand, sites []*site, plant planter) (*site, *violation) {
+	for range 100_000 {
+		s := pick(r, sites)
+		if v := plant(r, s); v != nil {
+			return s, v
+		}
+	}
+	t.Fatal("no recorded run has a place for this violation")
+	return nil, nil
+}

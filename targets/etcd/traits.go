@@ -1,0 +1,43 @@
+package etcd
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+var _ harness.TraitReporter = (*Target)(nil)
+
+// Traits implements [harness.TraitReporter].
+//
+// Of the feature gates of 3.6 and 3.7, only FastLeaseKeepAlive adds legal answers. LeaseCheckpoint and
+// LeaseCheckpointPersist keep an election from extending a lease, on which no checker relies. StopGRPCServiceOnDefrag,
+// PriorityRequest and the two corruption checks only change which calls end with an error.
+// TxnModeWriteWithSharedBuffer and SetMemberLocalAddr are invisible to clients.
+func (t *Target) Traits() map[history.Trait]bool {
+	hasGate := slices.ContainsFunc(append([]string{t.Version}, t.Others...), func(text string) bool {
+		v, err := parse(text)
+		return err == nil && v.minor >= 7
+	})
+	return map[history.Trait]bool{history.FastKeepAlive: hasGate && !t.turnsOff("FastLeaseKeepAlive")}
+}
+
+// turnsOff reports whether the user's settings turn off a feature gate.
+func (t *Target) turnsOff(gate string) (off bool) {
+	gates := t.setting("feature-gates")
+	if t.config == nil { // etcd ignores the environment beside a file
+		gates = cmp.Or(gates, os.Getenv("ETCD_FEATURE_GATES"))
+	}
+	for pair := range strings.SplitSeq(gates, ",") {
+		if name, value, _ := strings.Cut(pair, "="); strings.TrimSpace(name) == gate {
+			on, err := strconv.ParseBool(strings.TrimSpace(value))
+			off = err == nil && !on
+		}
+	}
+	return off
+}
