@@ -132,7 +132,7 @@ func TestSequentialAgainstAnOracle(t *testing.T) {
 	}
 	t.Logf("%d legal, %d illegal, %d of them missed", legal, illegal, missed)
 	require.Greater(t, min(legal, illegal), 1000)
-	require.Less(t, missed, illegal/50)
+	require.Zero(t, missed)
 }
 
 func TestEventual(t *testing.T) {
