@@ -10,8 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// The histories are from real runs, whose causes are known from the servers' logs. That of Redis is cut down to one
-// key, and lacks one short fault before the loss.
+// The histories are from real runs, whose causes are known from the servers' logs.
 func TestStoriesBeginAtTheCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		checker string
