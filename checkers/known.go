@@ -127,21 +127,22 @@ func KnownBugs(h *history.History, results []Result) (sentences []string) {
 			sentences = append(sentences, s)
 		}
 	}
+	t, _ := h.Test()
 	for _, r := range results {
 		for _, f := range r.Findings {
-			switch {
-			case f.Known == nil:
-			case f.Known.FixedIn != "":
-				add("this matches %s", f.Known, ": upgrade to "+f.Known.FixedIn+" or later")
-			default:
-				add("this matches %s", f.Known, "")
+			if f.Known == nil {
+				continue
+			}
+			for _, b := range append([]history.KnownBug{*f.Known}, t.KnownBugs...) { // several may share a signature
+				if b.Avoided == "" && slices.Contains(b.Signatures, f.Signature) {
+					add("this matches %s", b, ifSet(": upgrade to %s or later", b.FixedIn))
+				}
 			}
 		}
 		for _, f := range r.Tolerated {
 			add("tolerated %s", f.Known, "")
 		}
 	}
-	t, _ := h.Test()
 	for _, b := range t.KnownBugs {
 		if b.Avoided != "" {
 			add("avoided %s", b, "")

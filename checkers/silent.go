@@ -63,7 +63,9 @@ func onlyLeaderServes(h *history.History) bool {
 // silencesOf returns the silence of each node, and whether any node ever refused a call.
 func silencesOf(h *history.History) (byNode map[string]silence, refusals bool) {
 	notes, byNode := h.Notes(), map[string]silence{}
-	// Clients word their timeouts in many ways, so durations decide: an error is a response if it usually comes promptly.
+	// Clients word their timeouts in many ways, so durations decide: an error is a response if it comes promptly. While
+	// faults may delay it, it is enough that it usually does.
+	healing := lastHeal(notes)
 	promptness := map[string]int{}
 	for c := range h.Calls() {
 		switch {
@@ -85,7 +87,7 @@ func silencesOf(h *history.History) (byNode map[string]silence, refusals bool) {
 		}
 		switch end := h.Op(c.Index()).Return.At; {
 		case end == history.Never:
-		case promptness[c.Err()] > 0 || endedPromptly(h, c):
+		case c.Begin() < healing && promptness[c.Err()] > 0 || endedPromptly(h, c):
 			s, refusals = silence{heard: max(s.heard, end)}, true
 		case c.Begin() >= s.heard:
 			s.calls, s.first, s.last = s.calls+1, cmp.Or(s.first, c.Index()), c.Index()

@@ -175,6 +175,36 @@ func TestFinalReadsWhereOnlyTheLeaderServes(t *testing.T) {
 	}
 }
 
+// deadlocked is a target whose follower n2 stops refusing calls at some time, although it stays ready.
+type deadlocked struct {
+	redirecting
+	since time.Time
+}
+
+func (d deadlocked) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+	if n.Name() == "n2" && time.Now().After(d.since) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return d.redirecting.Dial(ctx, n)
+}
+
+func TestAFollowerThatHangs(t *testing.T) {
+	for after, want := range map[time.Duration]checkers.Verdict{29 * time.Second: checkers.Invalid, time.Hour: checkers.Valid} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := aTest(t, fake, "none")
+			test.Target = deadlocked{redirecting{fake, true, time.Now().Add(time.Hour)}, time.Now().Add(after)}
+			_, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Equal(t, want, results["recovery"].Verdict, results["recovery"].Why)
+			for _, f := range results["recovery"].Findings {
+				require.Equal(t, []string{"n2"}, f.Nodes)
+			}
+		})
+	}
+}
+
 // brokenStandby is a target in which only the leader serves, and n5 is never ready again after the launch.
 type brokenStandby struct {
 	*harnesstest.Fake

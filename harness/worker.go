@@ -232,10 +232,18 @@ func (w *worker) call(ctx context.Context, call Call) (answered bool) {
 func (w *worker) attempt(ctx context.Context, call Call) *Outcome {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout, w.env.test.OpTimeout))
 	defer cancel()
-	err := w.connect(ctx)
 	call.Process = w.process
 	e := history.Event{Process: w.process, Kind: history.Invoke, F: call.F, Node: w.node, Key: call.Key, Value: call.Value}
-	w.env.log.Append(e)
+	// A call's interval is tighter without the time to connect. After the last heal that time is recorded too, so that a
+	// node that completes no handshake is seen to hang, and not to refuse.
+	var err error
+	if w.env.healing.Load() {
+		w.env.log.Append(e)
+		err = w.connect(ctx)
+	} else {
+		err = w.connect(ctx)
+		w.env.log.Append(e)
+	}
 	var answer Answer
 	if err == nil {
 		answer, err = w.group.Invoke(ctx, w.client, call)

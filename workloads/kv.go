@@ -87,10 +87,13 @@ func (*storeMix) LeastRate() float64 { return 10 }
 // revisionBesideWrites is the trigger of transactions that both write and read at a given revision.
 const revisionBesideWrites = "revision-in-writing-txn"
 
+// keyModifiedTwice names transactions whose taken branch modifies a key twice. The workload never sends them.
+const keyModifiedTwice = "key-modified-twice"
+
 // Avoid implements [harness.Avoider].
 func (w *storeMix) Avoid(trigger string) bool {
 	w.avoiding = w.avoiding || trigger == revisionBesideWrites
-	return trigger == revisionBesideWrites
+	return trigger == revisionBesideWrites || trigger == keyModifiedTwice
 }
 
 func callOf(op mvcc.Op) harness.Call {

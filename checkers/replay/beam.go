@@ -3,6 +3,7 @@ package replay
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
@@ -17,6 +18,7 @@ import (
 type strategy struct {
 	quick   bool // stop undecided once the worlds become costly
 	width   int  // if positive, keep only this many
+	sparing bool // with width: prefer the worlds with the fewest hidden changes to those nearest to the next answers
 	guesses int  // with width: the number of indeterminate calls to try for a revision that nothing shows
 }
 
@@ -29,7 +31,10 @@ const (
 // The beams, the cheapest first. The narrow ones cost less than keeping all worlds.
 var (
 	narrowBeams = []strategy{{width: 1, guesses: 16}, {width: 1, guesses: 1024}}
-	wideBeams   = []strategy{{width: 16, guesses: 512}, {width: 256, guesses: 2048}}
+	wideBeams   = []strategy{
+		{width: 16, guesses: 512}, {width: 64, guesses: 512, sparing: true},
+		{width: 256, guesses: 2048}, {width: maxWorlds, guesses: 2048, sparing: true},
+	}
 )
 
 // replay tries the strategies until one decides.
@@ -89,12 +94,21 @@ func (p *plan) narrowed(at int64, worlds []*world) []*world {
 	if len(worlds) <= p.width {
 		return worlds
 	}
+	if p.sparing { // the first of several alike worlds ranks best
+		slices.SortStableFunc(worlds, func(a, b *world) int { return cmp.Compare(a.used.count(), b.used.count()) })
+	}
 	// Only the differences between worlds affect their rank, so the cost is relative to that of the first.
 	base, cost, alike := worlds[0].store, map[*world]float64{}, map[string]int{}
 	for _, w := range worlds {
 		var outline mvcc.KVs
+		if p.sparing {
+			cost[w] = float64(w.used.count())
+		}
 		for _, key := range w.store.DifferentKeys(base) {
-			cost[w] += p.distance(at, w.store, key) - p.distance(at, base, key)
+			further := p.distance(at, w.store, key) - p.distance(at, base, key)
+			if !p.sparing || math.Abs(further) > unreachable/2 {
+				cost[w] += further
+			}
 			kv, _ := w.store.Get(key)
 			if other, _ := base.Get(key); kv.Version != other.Version || kv.Value != other.Value {
 				outline = append(outline, mvcc.KV{Key: key, Value: kv.Value, Version: kv.Version})

@@ -15,7 +15,8 @@ type conditions struct {
 	excuses        *excuse.Ledger
 	autoCompaction autoCompaction
 	// shared says that other workloads make revisions too.
-	shared bool
+	shared     bool
+	othersMade map[int64]bool // some of those revisions
 	// otherLimits says that the store may not have the default limits on the size of requests.
 	otherLimits bool
 }

@@ -14,8 +14,30 @@ import (
 type foreign struct {
 	// passed reports, by revision, that a watch of all keys covered it and then received a later revision.
 	passed []bool
+	// spans has the revisions that each watch has received completely.
+	spans []watchedSpan
 	// wholes are the reads of all keys, sorted by the revision that they read.
 	wholes []*Call
+}
+
+type watchedSpan struct {
+	asked       *mvcc.Watch
+	from, until int64 // until is excluded
+}
+
+// foreignRevisions returns the revisions that other workloads saw as the versions of their keys.
+func foreignRevisions(h *history.History) map[int64]bool {
+	revisions := map[int64]bool{}
+	if !h.IsView() {
+		return revisions
+	}
+	test := h.Notes().Test
+	for i := range h.Len() {
+		if e := h.Event(i); e.Process >= 0 && e.Stamp.Version > 0 && test.WorkloadOf(e.Process) != test.Workload {
+			revisions[int64(e.Stamp.Version)] = true
+		}
+	}
+	return revisions
 }
 
 func newForeign(p *plan) *foreign {
@@ -23,16 +45,24 @@ func newForeign(p *plan) *foreign {
 	until := make(map[int64]int64) // by start revision: the last revision that such a watch received
 	for _, c := range p.calls {
 		asked, sent := c.Op.Watch, c.Result.Watched
-		if c.Kind != history.OK || asked == nil || sent == nil || asked.NoPut || asked.NoDelete ||
-			slices.ContainsFunc(p.keys, func(key string) bool { return !asked.Has(key) }) {
+		if c.Kind != history.OK || asked == nil || sent == nil {
 			continue
 		}
-		from := max(cmp.Or(asked.From, sent.Created+1), firstRevision)
+		span := watchedSpan{asked: asked, from: max(cmp.Or(asked.From, sent.Created+1), firstRevision)}
 		for _, b := range sent.Batches {
 			for _, e := range b.Events {
-				until[from] = max(until[from], e.Mod)
+				span.until = max(span.until, e.Mod)
 			}
 		}
+		if !asked.NoPut && !asked.NoDelete && len(p.keysIn(asked.Span)) == len(p.keys) {
+			until[span.from] = max(until[span.from], span.until)
+		}
+		for _, b := range sent.Batches {
+			if len(b.Events) == 0 { // a progress notification
+				span.until = max(span.until, b.Revision+1)
+			}
+		}
+		f.spans = append(f.spans, span)
 	}
 	var reach int64
 	for at := range int64(len(f.passed)) {
@@ -57,11 +87,13 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 		store: &store, used: w.used, deviations: w.deviations,
 		last: &made{Change{Revision: at, By: Call{Index: -1}}, w.last},
 	}}
-	if p.foreign.passed[at] {
+	// A beam needs only one world that fits all answers, so it may rely on every watch and on the other workloads.
+	beam := p.width > 0
+	if p.foreign.passed[at] || beam && p.othersMade[at] {
 		return next
 	}
 	return append(next, slices.DeleteFunc(p.guess(at, w, trusting), func(one *world) bool {
-		return p.foreign.refutes(one.last.Change)
+		return p.foreign.refutes(one.last.Change) || beam && p.foreign.unseen(one.last.Change)
 	})...)
 }
 
@@ -73,5 +105,13 @@ func (f *foreign) refutes(c Change) bool {
 	})
 	return i < len(f.wholes) && slices.ContainsFunc(f.wholes[i].Result.KVs, func(kv mvcc.KV) bool {
 		return kv.Mod < c.Revision && slices.ContainsFunc(c.Events, func(e mvcc.Event) bool { return e.Key == kv.Key })
+	})
+}
+
+// unseen reports whether some watch would have received an event of a change that none has received.
+func (f *foreign) unseen(c Change) bool {
+	return slices.ContainsFunc(f.spans, func(s watchedSpan) bool {
+		return s.from <= c.Revision && c.Revision < s.until &&
+			slices.ContainsFunc(c.Events, func(e mvcc.Event) bool { return wants(s.asked, e) })
 	})
 }

@@ -131,7 +131,7 @@ func Of(ctx context.Context, h *history.History) (*Replay, error) {
 		return nil, err
 	}
 	run := conditionsOf(h.Notes())
-	run.excuses = excuse.For(h)
+	run.excuses, run.othersMade = excuse.For(h), foreignRevisions(h)
 	return replay(ctx, calls, run), nil
 }
 

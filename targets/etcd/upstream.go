@@ -59,6 +59,28 @@ var upstreamBugs = []harness.UpstreamBug{
 		Signatures: []string{"watch/broken-watch/event-before-start", "watch/broken-watch/progress-before-start"},
 	},
 	{
+		Ref: "etcd#17780", About: "the revision decreases after a crash in a compaction",
+		Fixed:      []string{"v3.4.32", "v3.5.14"},
+		Signatures: []string{"kv/wrong-answer/revision-went-back", "kv/wrong-answer/revision-made-twice"},
+	},
+	{
+		Ref: "etcd#20615", About: "a lease can be renewed after its revocation",
+		Fixed:      []string{"v3.4.38", "v3.5.23", "v3.6.5"},
+		Signatures: []string{"kv/wrong-answer/wrong-lease-state", "lease/broken-lease/renewed-after-end"},
+	},
+	{
+		Ref: "etcd#20418", About: "reads can be stale after a pause, or during a change of leader",
+		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"linear/stale-read", "kv/stale-read"},
+	},
+	{
+		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.5.0",
+		Fixed: []string{"v3.5.6"}, Signatures: []string{"linear/stale-read"},
+	},
+	{
+		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
+		Trigger: "key-modified-twice", Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
+	},
+	{
 		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", Narrow: true,
 		Signatures: []string{"kv/wrong-answer/keys-only-without-lease"},
 	},
