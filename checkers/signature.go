@@ -42,7 +42,7 @@ var vocabularies = map[string]vocabulary{
 	"wire": {anomalies: []string{
 		DivergedLog, DoubleLeader, DoubleVote, ForgottenEntry, ForgottenTerm, MissingQuorum, OldTermCommit, StaleVote,
 		UnsyncedAck,
-	}, variants: []string{"election", "commit", "entry", "vote"}},
+	}, variants: []string{"election", "commit", "entry", "vote", "skipped-term"}},
 	"log":        {anomalies: []string{Panic}, open: true},
 	"recovery":   {anomalies: []string{NoRecovery, NoRestart}, open: true},
 	"upgrade":    {anomalies: []string{StuckUpgrade}},

@@ -174,6 +174,11 @@ func (v *storedVotes) notStanding(claim history.Said[history.Claim]) (at time.Du
 			at = s.At - answerWithin
 		}
 	}
+	for _, m := range v.notes.Messages {
+		if m.Node == claim.Node && m.What.Term < claim.What.Term && m.Index < claim.Index {
+			at = max(at, m.What.Asked) // it answered this in an earlier term
+		}
+	}
 	return at
 }
 

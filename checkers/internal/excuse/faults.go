@@ -188,8 +188,17 @@ func mixedVersions(l *Ledger) []Window {
 	}), "changed its version and back, which may leave data that it cannot read")
 }
 
+// powerFailures ends each window where the heal begins, because the heal reads a disk that has lost its data already.
 func powerFailures(l *Ledger) []Window {
-	return l.during(func(t history.Takes) []string { return slices.Concat(t.Unsynced, failedDisk(t)) })
+	all := failedDisks(l)
+	for _, f := range l.notes.Faults {
+		for _, node := range f.Took.Unsynced {
+			if !f.Nothing {
+				all = append(all, Window{Node: node, From: f.Began, To: f.Healing})
+			}
+		}
+	}
+	return all
 }
 
 func failedDisks(l *Ledger) []Window { return l.during(failedDisk) }

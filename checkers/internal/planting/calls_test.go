@@ -31,7 +31,7 @@ var planters = map[string]map[string]planter{
 	"leader":        {"second leader": secondClaim},
 	"leader:single": {"second leader": secondLeaderAtOnce},
 	"wire":          {"second leader": secondSender, "second vote": secondVote},
-	"stored":        {"lost vote": lostVotes},
+	"stored":        {"lost vote": lostVotes, "lost term": lowerStoredTerm},
 	"monotonic":     {"lost term": lowerTerm},
 	"state":         {"phantom": otherHash},
 	"log":           {"panic": loggedPanic},

@@ -73,6 +73,7 @@ func secondVote(r *rand.Rand, s *site) *violation {
 func lostVotes(r *rand.Rand, s *site) *violation {
 	claim := pick(r, s.notes.Claims)
 	v, read := &violation{exempt: []*excuse.Rule{excuse.ErasedVoter}, to: history.Never}, map[string]bool{claim.Node: true}
+	removed := false
 	for _, reading := range s.notes.Stored {
 		states := slices.Clone(reading.What.States)
 		if reading.Node == claim.Node || len(states) == 0 {
@@ -86,13 +87,31 @@ func lostVotes(r *rand.Rand, s *site) *violation {
 		}
 		for i := range states {
 			if states[i].Term == claim.What.Term {
+				removed = removed || states[i].Voted
 				states[i] = history.HardState{Term: claim.What.Term}
 			}
 		}
 		reading.What.States = states
 		v.replaced = append(v.replaced, with(s.events[reading.Index], reading.What))
 	}
+	if !removed {
+		return nil
+	}
 	return v
+}
+
+func lowerStoredTerm(r *rand.Rand, s *site) *violation {
+	i := r.IntN(len(s.notes.Stored))
+	reading := s.notes.Stored[i]
+	for _, before := range slices.Backward(s.notes.Stored[:i]) {
+		if states := before.What.States; before.Node == reading.Node && len(states) > 0 && len(reading.What.States) > 0 {
+			reading.What.States = []history.HardState{{Term: max(1, states[len(states)-1].Term) - 1}}
+			v := replacing(with(s.events[reading.Index], reading.What))
+			v.exempt, v.node, v.from, v.to = []*excuse.Rule{excuse.ErasedDisk, excuse.PowerFailure}, reading.Node, before.At, reading.At
+			return v
+		}
+	}
+	return nil
 }
 
 func lowerTerm(r *rand.Rand, s *site) *violation {
