@@ -23,6 +23,10 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 			return nil, fmt.Errorf("%s: %w", where(o), err)
 		}
 	}
+	if field := ignoredClock(ops); field != "" {
+		return nil, fmt.Errorf("%s: the field %.40q goes back, so the lines may be out of order: give times in the field "+
+			"time, as numbers from 0 or as RFC 3339 dates, or else remove it", name, field)
+	}
 	sorted, culprit, err := sortByTime(ops)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where(culprit), err)
@@ -36,9 +40,9 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 			name,
 		)
 	}
-	if others.selector != "" && !keyed && !transactions {
-		return nil, fmt.Errorf("%s: the field %q may say which register or set an operation uses: make it part of the "+
-			"field key if it does, or else remove it", name, others.selector)
+	if field := selectingField(ops, keyed); field != "" && !transactions {
+		return nil, fmt.Errorf("%s: the field %.40q may say which register or set an operation uses: make it part of the "+
+			"field key if it does, or else remove it", name, field)
 	}
 	names := named.names()
 	var last time.Duration

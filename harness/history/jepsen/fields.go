@@ -2,10 +2,12 @@ package jepsen
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,14 +15,38 @@ import (
 )
 
 // Tests add fields of their own to operations. Those that only describe a call are ignored. Those that may select the
-// object of a call are refused if their values differ. A remark names all others.
-var (
-	describing = []string{"index", "node", "exception", "debug", "latency", "final?"}
-	selecting  = []string{
-		"key", "k", "keys", "key-id", "key_id", "register", "reg", "object", "obj", "var", "variable", "path", "table",
-		"bucket", "namespace", "collection",
-	}
+// object of a call, or give its time, are refused if that would change the history. A remark names all others.
+var describing = []string{"index", "node", "exception", "debug", "latency", "final?"}
+
+// role is what the name of such a field suggests.
+type role uint8
+
+const (
+	noRole   role = iota
+	selector      // it names an object
+	label         // it names an object, a call or a client
+	clock
 )
+
+// roles match names in lower case, without a namespace or separators.
+var roles = [...]*regexp.Regexp{
+	selector: regexp.MustCompile(`^(k|keys?|reg|register|obj|object|var|variable|path|table|bucket|namespace|collection|` +
+		`item|row|account|doc|document|entity|resource)(id|name)?$`),
+	label: regexp.MustCompile(`^(id|name)$`),
+	clock: regexp.MustCompile(`^(t|ts|at|time|timestamp|walltime)([num]?s)?$`),
+}
+
+var separators = strings.NewReplacer("-", "", "_", "")
+
+func roleOf(name string) role {
+	name = separators.Replace(strings.ToLower(name[strings.LastIndex(name, "/")+1:]))
+	for r := selector; r <= clock; r++ {
+		if roles[r].MatchString(name) {
+			return r
+		}
+	}
+	return noRole
+}
 
 // maxNamed limits the fields that a remark names.
 const maxNamed = 8
@@ -31,34 +57,97 @@ type otherField struct {
 	value []byte
 }
 
-// otherFields summarizes such fields of all clients' operations.
-type otherFields struct {
-	first    map[string]string // by name: the first value
-	selector string            // a field that may select the object, and whose values differ
+// suspectField is such a field that has a role.
+type suspectField struct {
+	name, value string
+	role        role
 }
 
-func (all *otherFields) add(fields []otherField) {
+// otherFields summarizes such fields of all clients' operations.
+type otherFields struct {
+	named map[string]role
+}
+
+// add notes the fields of one operation, and returns those that have a role.
+func (all *otherFields) add(fields []otherField) (suspects []suspectField) {
 	for _, f := range fields {
 		if isNil(f.value) || slices.Contains(describing, f.name) {
 			continue
 		}
-		if all.first == nil {
-			all.first = map[string]string{}
+		if all.named == nil {
+			all.named = map[string]role{}
 		}
-		selects := slices.Contains(selecting, f.name)
-		switch first, seen := all.first[f.name]; {
-		case !seen && (selects || len(all.first) < maxNamed):
-			all.first[f.name] = string(f.value)
-		case selects && first != string(f.value):
-			all.selector = f.name
+		r, seen := all.named[f.name]
+		if !seen {
+			r = roleOf(f.name)
+			if len(all.named) < maxNamed {
+				all.named[f.name] = r
+			}
+		}
+		if r != noRole {
+			suspects = append(suspects, suspectField{f.name, string(f.value), r})
 		}
 	}
+	return suspects
+}
+
+// selectingField returns a field that tells apart operations which would be read as using one object, or "".
+func selectingField(ops []operation, keyed bool) string {
+	first := map[[2]string]string{} // by field and key
+	for _, o := range ops {
+		for _, f := range o.suspects {
+			key, _, pair := history.Pair(o.value)
+			if !keyed {
+				key = nil
+			}
+			if f.role != selector || keyed && !pair {
+				continue
+			}
+			use := [2]string{f.name, string(key)}
+			first[use] = cmp.Or(first[use], f.value)
+			if first[use] != f.value {
+				return f.name
+			}
+		}
+	}
+	if keyed || hasKeys(ops) {
+		return ""
+	}
+	return objectLabel(ops)
+}
+
+// objectLabel returns a label that names neither calls nor clients, or "". A process does not repeat the name of a call,
+// and does not change its own.
+func objectLabel(ops []operation) string {
+	type use struct {
+		process      int
+		field, value string
+	}
+	used, repeats, changes := map[use]bool{}, map[string]bool{}, map[string]bool{}
+	for _, o := range ops {
+		for _, f := range o.suspects {
+			if f.role != label || o.kind != history.Invoke {
+				continue
+			}
+			thisValue, anyValue := use{o.process, f.name, f.value}, use{o.process, f.name, ""}
+			if used[thisValue] {
+				repeats[f.name] = true
+			} else if used[anyValue] {
+				changes[f.name] = true
+			}
+			if repeats[f.name] && changes[f.name] {
+				return f.name
+			}
+			used[thisValue], used[anyValue] = true, true
+		}
+	}
+	return ""
 }
 
 // remark names the ignored fields, if there are any.
 func (all *otherFields) remark(h *history.History) {
 	var names []string
-	for _, name := range slices.Sorted(maps.Keys(all.first)) {
+	for _, name := range slices.Sorted(maps.Keys(all.named)) {
 		names = append(names, fmt.Sprintf("%.40q", name))
 	}
 	if names != nil {

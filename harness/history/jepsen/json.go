@@ -119,7 +119,7 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 	if !o.setTime(e.Time) {
 		others = append(others, otherField{"time", e.Time})
 	}
-	s.others.add(others)
+	o.suspects = s.others.add(others)
 	return o, true, nil
 }
 

@@ -31,6 +31,7 @@ type operation struct {
 	err        string
 	found      []byte // the value that a failed compare-and-set found; an extension of sunder
 	pos        int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
+	suspects   []suspectField
 }
 
 var kinds = map[string]history.Kind{
@@ -169,7 +170,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 	if o.process, client = s.processes.of(process); !client {
 		return o, false, nil
 	}
-	s.others.add(others)
+	o.suspects = s.others.add(others)
 	if len(kind) == 0 {
 		return o, false, errors.New("an operation has no :type")
 	}

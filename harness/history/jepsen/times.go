@@ -18,6 +18,7 @@ func (o *operation) setTime(value []byte) bool {
 	text := strings.Trim(string(value), `"`)
 	if at, err := strconv.ParseInt(text, 10, 64); err == nil {
 		o.time = at
+		return at >= -1 // Jepsen writes -1 for a missing time
 	} else if at, err := strconv.ParseFloat(text, 64); err == nil && at >= 0 && at < math.MaxInt64 {
 		whole, fraction := math.Modf(at)
 		o.time, o.billionths = int64(whole), int32(fraction*1e9)
@@ -47,9 +48,11 @@ func scaleFractions(ops []operation) {
 // to the history, so its times go back by microseconds.
 const maxNoise = int64(time.Millisecond)
 
-// noise returns the largest step back that leaves the order of the lines credible. Other tools may count in any unit,
-// so it is also no longer than the median call.
-func noise(ops []operation) int64 {
+// Other tools may count in any unit, so noise is also at most one noiseShare-th of the median call.
+const noiseShare = 10
+
+// medianCall returns the median length of the calls that have times.
+func medianCall(ops []operation) int64 {
 	var lengths []int64
 	began := map[int]int64{}
 	for _, o := range ops {
@@ -60,10 +63,43 @@ func noise(ops []operation) int64 {
 		}
 	}
 	if len(lengths) == 0 {
-		return maxNoise
+		return math.MaxInt64
 	}
 	slices.Sort(lengths)
-	return min(maxNoise, lengths[len(lengths)/2])
+	return lengths[len(lengths)/2]
+}
+
+// ignoredClock returns a field that all operations have instead of a readable :time, and that goes back; or "".
+func ignoredClock(ops []operation) string {
+	last, count, back := map[string]string{}, map[string]int{}, map[string]bool{}
+	for _, o := range ops {
+		if o.time >= 0 {
+			return ""
+		}
+		for _, f := range o.suspects {
+			if f.role != clock {
+				continue
+			}
+			value := strings.Trim(f.value, `"`)
+			back[f.name] = back[f.name] || earlier(value, last[f.name])
+			last[f.name] = value
+			count[f.name]++
+			if back[f.name] && count[f.name] == len(ops) {
+				return f.name
+			}
+		}
+	}
+	return ""
+}
+
+// earlier compares two times as numbers or, if they are equally long, as text.
+func earlier(a, b string) bool {
+	x, errA := strconv.ParseFloat(a, 64)
+	y, errB := strconv.ParseFloat(b, 64)
+	if errA == nil && errB == nil {
+		return x < y
+	}
+	return len(a) == len(b) && a < b
 }
 
 // sortByTime sorts the operations if their times go back by more than noise, as they do where the logs of clients
@@ -79,8 +115,9 @@ func sortByTime(ops []operation) (sorted bool, culprit *operation, err error) {
 	if back == 0 {
 		return false, nil, nil
 	}
-	tolerance := noise(ops)
-	if back <= tolerance {
+	median := medianCall(ops)
+	tolerance := min(maxNoise, median) // within one process, where the order of the lines is certain
+	if back <= min(maxNoise, median/noiseShare) {
 		return false, nil, nil
 	}
 	last := map[int]int64{} // by process
