@@ -225,6 +225,8 @@ func TestBoundaries(t *testing.T) {
 		MixedVersion:     {onlyItsNode(version), needs(version, upgrade)},
 		ExhaustedMachine: {needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory"))},
 		DeposedRevoke: {
+			explains(run(deposed, unplug).Explain(expiry(3*s, 12*s, 8*s, 11*s)), run(deposed, unplug).Explain(expiry(3*s, 12*s-1, 8*s, 11*s))),
+			explains(run(deposed, cut).Explain(expiry(2*s-1, 11*s, 8*s, 10*s)), run(deposed, cut).Explain(expiry(2*s, 11*s, 8*s, 10*s))),
 			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
 			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
 			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),

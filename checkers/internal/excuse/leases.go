@@ -51,7 +51,7 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 		case l.due(r, e) > min(handover.To, e.Gone):
 		case sessions && l.retried(r, e):
 			return RetriedExpiry
-		case !sessions && l.revocations(r).overlaps(e.Alive, e.Gone):
+		case !sessions && l.revocations(r).overlaps(e.Alive, e.Gone) && !l.isolated(r.node, l.due(r, e), e.Gone):
 			return DeposedRevoke
 		}
 	}
@@ -94,6 +94,20 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 func (l *Ledger) revocations(r reign) Window {
 	sent := r.handover().To
 	return Window{From: l.resumed(r), To: min(after(sent, revokeTimeout), l.drained(r.node, sent))}
+}
+
+// isolated reports whether one fault kept a node from sending to any other member for the whole of a period.
+func (l *Ledger) isolated(node string, from, to time.Duration) bool {
+	members := slices.Concat(l.notes.MembersAt(from), l.notes.MembersAt(to))
+	return slices.ContainsFunc(l.notes.Faults, func(f history.Fault) bool {
+		if !f.Confirmed || f.InForce > from || f.Healing <= to {
+			return false
+		}
+		reached := func(other string) bool {
+			return other != node && !slices.Contains(f.Took.Cut, history.Link{From: node, To: other})
+		}
+		return slices.Contains(f.Took.Unplugged, node) || len(members) > 0 && !slices.ContainsFunc(members, reached)
+	})
 }
 
 // drained returns a time by which the proposals that a node made up to some time were applied or lost. They go the way

@@ -377,8 +377,8 @@ var (
 			"of that",
 		Anomaly: "a lease ends early (variant in-handover)",
 		Node:    "any",
-		Period: "from when the old leader runs until 0.5 s after its next grant or revocation, and at most 7 s " +
-			"after the handover",
+		Period: "from when the old leader runs and can reach a member until 0.5 s after its next grant or " +
+			"revocation, and at most 7 s after the handover",
 		Why: "etcd's old leader asks the new one to revoke the lease.",
 	})
 	DeposedRenewal = rule(Rule{
