@@ -93,6 +93,7 @@ func TestFieldsOfOtherTools(t *testing.T) {
 		{call(0, write1, ":keyId 1", "") + call(0, read1, ":keyId 2", ""), child.Usage, `the field "keyId"`},
 		{call(0, write1, ":db/Key 1", "") + call(0, read1, ":db/Key 2", ""), child.Usage, `the field "db/Key"`},
 		{call(0, write1, ":id 1", "") + call(0, write2, ":id 2", "") + call(0, read1, ":id 1", ""), child.Usage, `the field "id"`},
+		{call(0, write1, ":id 1", "") + call(0, write2, ":id 1", "") + call(1, write1, ":id 2", "") + call(2, read1, ":id 1", ""), child.Usage, `the field "id"`},
 		{call(0, write1, ":id 1 :name :a", "") + call(0, read1, ":id 2 :name :a", "") + call(1, read1, ":id 1 :name :b", ""), child.Valid, `"id", "name"`},
 		{call(0, ":f :write :value [1 1]", ":table 1", "") + call(0, ":f :read :value [1 1]", ":table 2", ""), child.Usage, `the field "table"`},
 		{call(0, ":f :write :value [1 1]", ":k 1", "") + call(0, ":f :write :value [2 1]", ":k 2", "") + call(0, ":f :read :value [1 1]", ":k 1", ""), child.Valid, "2 keys"},

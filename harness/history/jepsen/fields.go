@@ -116,32 +116,49 @@ func selectingField(ops []operation, keyed bool) string {
 	return objectLabel(ops)
 }
 
-// objectLabel returns a label that names neither calls nor clients, or "". A process does not repeat the name of a call,
-// and does not change its own.
+// objectLabel returns a label that names neither calls nor clients, or "".
 func objectLabel(ops []operation) string {
-	type use struct {
-		process      int
-		field, value string
-	}
-	used, repeats, changes := map[use]bool{}, map[string]bool{}, map[string]bool{}
+	labels, crashed := map[string]*labelUses{}, map[int]bool{}
 	for _, o := range ops {
+		crashed[o.process] = o.kind == history.Info
 		for _, f := range o.suspects {
 			if f.role != label || o.kind != history.Invoke {
 				continue
 			}
-			thisValue, anyValue := use{o.process, f.name, f.value}, use{o.process, f.name, ""}
-			if used[thisValue] {
-				repeats[f.name] = true
-			} else if used[anyValue] {
-				changes[f.name] = true
+			l := labels[f.name]
+			if l == nil {
+				l = &labelUses{used: map[labelUse]bool{}, values: map[int]string{}, users: map[string]int{}}
+				labels[f.name] = l
 			}
-			if repeats[f.name] && changes[f.name] {
+			l.add(labelUse{o.process, f.value}, crashed)
+			if l.notCalls && l.notClients && len(l.users) > 1 {
 				return f.name
 			}
-			used[thisValue], used[anyValue] = true, true
 		}
 	}
 	return ""
+}
+
+type labelUse struct {
+	process int
+	value   string
+}
+
+// labelUses rules out meanings of one label. A process does not repeat the name of a call. It does not change the name
+// of its client, and passes it on only when it crashes.
+type labelUses struct {
+	used                 map[labelUse]bool
+	values               map[int]string // by process: the last value
+	users                map[string]int // by value: the last process
+	notCalls, notClients bool
+}
+
+func (l *labelUses) add(u labelUse, crashed map[int]bool) {
+	value, named := l.values[u.process]
+	user, taken := l.users[u.value]
+	l.notCalls = l.notCalls || l.used[u]
+	l.notClients = l.notClients || named && value != u.value || taken && user != u.process && !crashed[user]
+	l.used[u], l.values[u.process], l.users[u.value] = true, u.value, u.process
 }
 
 // remark names the ignored fields, if there are any.
