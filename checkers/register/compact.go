@@ -14,6 +14,7 @@ type config[M mask] struct {
 	p     uint32
 	state uint32 // ID of the register's content
 	used  uint32 // ID of the multiset of indeterminate operations that took effect
+	wrote uint32 // 1 plus the p at which the last write was linearized, if writes can be hidden; or 0
 }
 
 // compact searches for a linearization as porcupine does (Wing and Gong, 1993; Lowe, 2017), but its configurations hold
@@ -27,6 +28,7 @@ type config[M mask] struct {
 //   - A configuration is dropped if the same one was reached with fewer indeterminate operations.
 //   - Indeterminate operations are not used up if later reads need them ([demand]).
 //   - A value is not overwritten if it must still be observed and cannot be written again.
+//   - A write that nothing observes is placed only when it returns ([canHide]).
 //   - The operation that returns next must still be able to take effect.
 //
 // It supports at most maxOpen concurrent operations.
@@ -112,6 +114,7 @@ type frame[M mask] struct {
 	config[M]
 	op      int32 // the operation linearized last; -1 at the root
 	entered bool
+	hidden  bool // op goes just before the last write
 }
 
 // explorer is the state of a compact search.
@@ -243,15 +246,17 @@ func (s *explorer[M]) candidates(c *config[M]) []uint32 {
 	return s.kinds
 }
 
-// expand pushes the successors of c. The one whose operation returns first goes on top; ties go to the one that uses
-// the fewest indeterminate operations.
+// expand pushes the successors of c, the one with the best rank on top. Ties go to the operation that returns first,
+// and then to the fewest indeterminate operations.
 func (s *explorer[M]) expand(c *config[M]) {
 	from := len(s.stack)
 	now := s.states.list[c.state]
+	s.hide(c)
 	for _, kind := range s.candidates(c) {
 		slot := s.first[kind]
 		o := &s.ops[s.window.slots[slot]]
-		if s.waits(c, o) {
+		early := s.hides && o.Action == Write && s.window.slots[slot] != s.returns[c.p]
+		if s.waits(c, o) || early && !s.awaited(o.Value) {
 			continue
 		}
 		if after, ok := now.step(o); ok {
@@ -261,9 +266,38 @@ func (s *explorer[M]) expand(c *config[M]) {
 		}
 	}
 	slices.SortStableFunc(s.stack[from:], func(a, b frame[M]) int {
-		return cmp.Or(cmp.Compare(s.returnOf[b.op], s.returnOf[a.op]),
+		return cmp.Or(cmp.Compare(s.rank(c, &b), s.rank(c, &a)), cmp.Compare(s.returnOf[b.op], s.returnOf[a.op]),
 			cmp.Compare(len(s.uses.list[b.used]), len(s.uses.list[a.used])))
 	})
+}
+
+// rank says how soon to try a successor of c; 0 is first. A compare-and-set may not find its value again, so it is
+// taken while it can be. A write is always possible, so it is saved for an operation that needs its value.
+func (s *explorer[M]) rank(c *config[M], f *frame[M]) int {
+	o, due := &s.ops[f.op], f.op == s.returns[c.p]
+	want, observes := s.ops[s.returns[c.p]].observes()
+	helps := observes && o.Value == want
+	switch {
+	case !s.hides: // unobserved writes must be tried early too, so only the returns count
+		return 0
+	case f.used != c.used && due:
+		return 6
+	case f.used != c.used:
+		return 7
+	case o.Action != Write && due:
+		return 0
+	case o.Action != Write && helps:
+		return 1
+	case o.Action != Write:
+		return 2
+	case f.hidden:
+		return 3
+	case due:
+		return 4
+	case helps:
+		return 5
+	}
+	return 6
 }
 
 // push adds the configuration after an operation, unless the operation overwrites a value that is still needed.
@@ -273,6 +307,10 @@ func (s *explorer[M]) push(c *config[M], before, after held, used uint32, slot u
 	}
 	next := frame[M]{config: *c, op: s.window.slots[slot]}
 	set(&next.mask, slot)
+	if s.hides && (s.ops[next.op].Action == Write ||
+		len(s.chain) > 0 && s.pending[s.chain[len(s.chain)-1]].op.Action == Write) {
+		next.wrote = c.p + 1
+	}
 	next.state, next.used = s.states.id(after), used
 	s.stack = append(s.stack, next)
 }
@@ -373,16 +411,25 @@ func (s *explorer[M]) order() []uint32 {
 	place := func(op int32) { order = append(order, s.places[op]) }
 	s.window.begin(s.plan)
 	var c config[M]
+	lastWrite := 0 // its position in order
 	for i := range s.stack {
 		next := &s.stack[i]
 		if !next.entered && i < len(s.stack)-1 {
 			continue
 		}
-		if next.op >= 0 {
+		if next.hidden {
+			order = slices.Insert(order, lastWrite, s.places[next.op])
+		} else if next.op >= 0 {
 			now := s.states.list[c.state]
 			for _, t := range s.uses.added(c.used, next.used, now.value, s.pending) {
 				d := &s.pending[t]
+				if d.op.Action == Write {
+					lastWrite = len(order)
+				}
 				order = append(order, d.places[s.uses.count(c.used, t)])
+			}
+			if s.ops[next.op].Action == Write {
+				lastWrite = len(order)
 			}
 			place(next.op)
 		}

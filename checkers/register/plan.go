@@ -22,6 +22,7 @@ type plan struct {
 	previous map[uint32]int32 // by ID: the op of the same client that it touches and follows
 	pending  []pendingGroup
 	makers   [][]uint32 // by value: the groups in pending that install it
+	hides    bool       // see [canHide]
 	spoilers []uint32   // all groups, if a Differ may need one
 	lastNeed []uint32   // by group: the last return that may need it
 
@@ -43,7 +44,7 @@ type pendingOp struct {
 }
 
 func newPlan(ops []Op) *plan {
-	p := &plan{}
+	p := &plan{hides: canHide(ops)}
 	var pending []pendingOp
 	for i, o := range ops {
 		if _, installs := o.installs(); !o.indeterminate() {

@@ -31,7 +31,7 @@ func (s *configs[M]) growth() int64 {
 	return 0
 }
 
-// add reports whether c is new.
+// add reports whether c is new, or has a later last write than before, which can hide more.
 func (s *configs[M]) add(c config[M]) bool {
 	if s.full() {
 		old := s.table
@@ -44,8 +44,10 @@ func (s *configs[M]) add(c config[M]) bool {
 	}
 	c.p++
 	i := s.find(&c)
-	if s.table[i].p != 0 {
-		return false
+	if known := &s.table[i]; known.p != 0 {
+		better := c.wrote > known.wrote
+		known.wrote = max(known.wrote, c.wrote)
+		return better
 	}
 	s.table[i] = c
 	s.n++
@@ -54,13 +56,14 @@ func (s *configs[M]) add(c config[M]) bool {
 
 // find returns the slot of c, or the empty slot where it belongs.
 func (s *configs[M]) find(c *config[M]) int {
-	high, low := bits.Mul64(uint64(c.p)<<32^uint64(c.state)^0xd1b54a32d192ed03, uint64(c.used)<<17^0xa0761d6478bd642f)
+	high, low := bits.Mul64(uint64(c.p)<<32^uint64(c.state)^0xd1b54a32d192ed03,
+		uint64(c.used)<<17^0xa0761d6478bd642f)
 	for n := range len(c.mask) {
 		high, low = bits.Mul64(high^low^c.mask[n], 0x9e3779b97f4a7c15)
 	}
 	high, low = bits.Mul64(high^low, 0xe7037ed1a0b428db)
 	for i := int((high ^ low) & uint64(len(s.table)-1)); ; i = (i + 1) & (len(s.table) - 1) {
-		if s.table[i].p == 0 || s.table[i] == *c {
+		if t := &s.table[i]; t.p == 0 || t.p == c.p && t.mask == c.mask && t.state == c.state && t.used == c.used {
 			return i
 		}
 	}
@@ -74,21 +77,21 @@ type leastUses[M mask] struct {
 }
 
 type usedSet struct {
-	used uint32
-	next int32 // -1: none
+	used, wrote uint32
+	next        int32 // -1: none
 }
 
 const maxCompared = 64
 
 func (l *leastUses[M]) bytes() int64 {
 	var m M
-	return int64(len(l.first))*(int64(8*len(m))+40) + int64(cap(l.sets))*8
+	return int64(len(l.first))*(int64(8*len(m))+40) + int64(cap(l.sets))*12
 }
 
 // add records c, and returns false if a known configuration dominates it.
 func (l *leastUses[M]) add(c *config[M], u *uses) bool {
 	place := *c
-	place.used = 0
+	place.used, place.wrote = 0, 0
 	first, known := l.first[place]
 	if !known {
 		if l.first == nil {
@@ -97,12 +100,12 @@ func (l *leastUses[M]) add(c *config[M], u *uses) bool {
 		first = -1
 	}
 	for i, n := first, 0; i >= 0 && n < maxCompared; i, n = l.sets[i].next, n+1 {
-		if u.within(l.sets[i].used, c.used) {
+		if l.sets[i].wrote >= c.wrote && u.within(l.sets[i].used, c.used) {
 			return false
 		}
 	}
 	l.first[place] = int32(len(l.sets))
-	l.sets = append(l.sets, usedSet{c.used, first})
+	l.sets = append(l.sets, usedSet{c.used, c.wrote, first})
 	return true
 }
 
