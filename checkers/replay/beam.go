@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -22,20 +23,18 @@ type strategy struct {
 	guesses int  // with width: the number of indeterminate calls to try for a revision that nothing shows
 }
 
-// A quick replay may visit a fixed number of worlds, and some more for each revision.
+// A quick replay may keep a few worlds for ever, and visit a fixed number of others in any stretch.
 const (
-	quickWorlds            = 1 << 15
-	quickWorldsPerRevision = 4
+	quickWorlds            = 1 << 14
+	quickWorldsPerRevision = 2
 )
 
-// The beams, the cheapest first. The narrow ones cost less than keeping all worlds.
-var (
-	narrowBeams = []strategy{{width: 1, guesses: 16}, {width: 1, guesses: 1024}}
-	wideBeams   = []strategy{
-		{width: 16, guesses: 512}, {width: 64, guesses: 512, sparing: true},
-		{width: 256, guesses: 2048}, {width: maxWorlds, guesses: 2048, sparing: true},
-	}
-)
+// beams lists the beams, the cheapest first.
+var beams = []strategy{
+	{width: 1, guesses: 16}, {width: 1, guesses: 1024},
+	{width: 16, guesses: 512}, {width: 64, guesses: 512, sparing: true},
+	{width: 256, guesses: 2048}, {width: maxWorlds, guesses: 2048, sparing: true},
+}
 
 // replay tries the strategies until one decides.
 func replay(ctx context.Context, calls []Call, run conditions) *Replay {
@@ -43,24 +42,35 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 	if !r.crowded || findings(r.Findings).stopped() {
 		return r
 	}
-	for _, s := range narrowBeams {
-		if beam := replayWith(ctx, calls, run, s); beam.completes(r) {
-			return beam
-		}
+	half, cancel := halfOf(ctx) // a beam cannot prove a violation, so it must leave time for that
+	defer cancel()
+	beam := replayWith(half, calls, run, beams[0])
+	if beam.completes(r) {
+		return beam
 	}
 	if ctx.Err() != nil {
 		return r
 	}
 	r = replayWith(ctx, calls, run, strategy{})
-	for _, s := range slices.Concat(narrowBeams, wideBeams) { // r may now prove the findings of a narrow one
-		if !r.crowded || findings(r.Findings).stopped() || ctx.Err() != nil {
-			break
-		}
-		if beam := replayWith(ctx, calls, run, s); beam.completes(r) {
-			return beam
-		}
+	if !r.crowded || findings(r.Findings).stopped() || findings(r.Findings).of(wrongRead) != nil {
+		return r
 	}
-	return r
+	// r may now prove the findings of the first beam. Wider ones help where a wrong guess shows late, or only in leases.
+	for wider := beams[1:]; !beam.completes(r); wider = wider[1:] {
+		if len(wider) == 0 || ctx.Err() != nil {
+			return r
+		}
+		beam = replayWith(ctx, calls, run, wider[0])
+	}
+	return beam
+}
+
+// halfOf returns a context with half of the remaining time.
+func halfOf(ctx context.Context) (context.Context, context.CancelFunc) {
+	if end, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(end)/2)
+	}
+	return context.WithCancel(ctx)
 }
 
 // completes reports whether a beam explains the whole history, including the watches, except for the kinds of

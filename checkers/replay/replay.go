@@ -231,6 +231,11 @@ func implausibleRevision(calls []Call, shared bool) *Finding {
 }
 
 func callsOf(h *history.History) (calls []Call, err error) {
+	n := 0
+	for range h.Calls() {
+		n++
+	}
+	calls = slices.Grow(calls, n)
 	for c := range h.Calls() {
 		one := Call{
 			Index: c.Index(), Node: c.Node(), Begin: c.Begin(), End: c.End(), Kind: c.Kind(),
@@ -358,6 +363,7 @@ type world struct {
 
 // changes returns the world's changes, the oldest first.
 func (w *world) changes() (all []Change) {
+	all = slices.Grow(all, int(w.store.Revision-firstRevision))
 	for m := w.last; m != nil; m = m.before {
 		all = append(all, m.Change)
 	}
@@ -483,7 +489,10 @@ func agreed(worlds []*world) (used bitSet, same bool) {
 func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Finding) {
 	worlds = []*world{{store: &mvcc.Store{Revision: firstRevision}}}
 	r.Worlds = 1
-	visited := 0
+	if p.width > 0 {
+		return r.follow(ctx, p, worlds)
+	}
+	excess := 0
 	sure := worlds[0] // the last state on which all worlds agreed
 	for at := int64(firstRevision); at <= p.last; at++ {
 		var next []*world
@@ -502,14 +511,14 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 			p.noteAmbiguity(at, worlds)
 		}
 		worlds = p.merged(at, worlds)
-		visited += len(worlds)
-		if p.quick && (len(worlds) > maxWorlds || visited > quickWorlds+quickWorldsPerRevision*int(at)) {
+		excess = max(0, excess+len(worlds)-quickWorldsPerRevision)
+		if p.quick && (len(worlds) > maxWorlds || excess > quickWorlds) {
 			r.crowded = true
 			r.Undecided = fmt.Sprintf("there was no time to order the indeterminate changes from revision %d on", at)
 			found = p.checkKeys(ctx, sure, p.last)
 			break
 		}
-		if p.width == 0 && len(worlds) > maxWorlds {
+		if len(worlds) > maxWorlds {
 			r.crowded = true
 			var after *world
 			after, found = p.skip(ctx, at, sure)
@@ -527,9 +536,6 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 		r.Worlds = max(r.Worlds, len(worlds))
 		if worlds, found = p.checkReads(at, worlds); found != nil {
 			break
-		}
-		if p.width > 0 {
-			worlds = p.narrowed(at, worlds)
 		}
 		if p.mergedAt < at { // the reads may have resolved the ambiguity
 			p.noteAmbiguity(at, worlds)

@@ -24,8 +24,8 @@ func (s *Store) All() []KV { return s.span(Prefix("")) }
 // Leased returns the keys that are attached to any lease, sorted.
 func (s *Store) Leased() []KV { return s.kvs.appendLeased(nil) }
 
-// DifferentKeys returns the keys that are not the same in both stores, sorted. If the stores are copies of one, its
-// cost depends on the number of changes since then, and hardly on the number of keys.
+// DifferentKeys returns the keys that are not the same in both stores, sorted. Its cost depends on their number, and
+// hardly on the size of the stores.
 func (s *Store) DifferentKeys(other *Store) []string { return appendDifferent(nil, s.kvs, other.kvs) }
 
 func (s *Store) span(of Span) []KV { return s.kvs.appendSpan(nil, of) }

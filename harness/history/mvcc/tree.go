@@ -6,18 +6,29 @@ import "hash/maphash"
 // states of a large store. The nil tree is empty.
 //
 // It is a treap (Seidel and Aragon, 1996) whose priorities are hashes of the keys. Trees with the same keys therefore
-// have the same shape, and a comparison skips the subtrees that they share.
+// have the same shape, and a comparison skips the subtrees whose digests are equal. The seed is random, so
+// different subtrees have equal digests with a probability of 2^-64, whatever the input.
 type tree struct {
 	kv          *KV
 	left, right *tree
 	priority    uint64
-	leased      bool // some key of the tree has a lease
+	digest      uint64 // the sum of the hashes of all its KVs
+	leased      bool   // some key of the tree has a lease
 }
 
-var prioritySeed = maphash.MakeSeed()
+var seed = maphash.MakeSeed()
 
 func leaf(kv KV) *tree {
-	return &tree{kv: &kv, priority: maphash.String(prioritySeed, kv.Key), leased: kv.Lease != 0}
+	return &tree{
+		kv: &kv, priority: maphash.String(seed, kv.Key), digest: maphash.Comparable(seed, kv), leased: kv.Lease != 0,
+	}
+}
+
+func (t *tree) sum() uint64 {
+	if t == nil {
+		return 0
+	}
+	return t.digest
 }
 
 // over returns a tree with the root of t and the given subtrees.
@@ -26,7 +37,8 @@ func (t *tree) over(left, right *tree) *tree {
 		return t
 	}
 	leased := t.kv.Lease != 0 || left != nil && left.leased || right != nil && right.leased
-	return &tree{t.kv, left, right, t.priority, leased}
+	digest := t.digest - t.left.sum() - t.right.sum() + left.sum() + right.sum()
+	return &tree{t.kv, left, right, t.priority, digest, leased}
 }
 
 // with adds or replaces the key of a leaf.
@@ -113,7 +125,7 @@ func (t *tree) appendLeased(kvs []KV) []KV {
 
 // appendDifferent appends, in order, the keys that are not the same in both trees.
 func appendDifferent(keys []string, a, b *tree) []string {
-	if a == b {
+	if a == b || a.sum() == b.sum() {
 		return keys
 	}
 	if a == nil || b != nil && b.priority > a.priority {
