@@ -195,8 +195,11 @@ type values struct {
 	// 0, the ID of the initial value, which is never looked up.
 	table []register.Value
 	taken int
-	ids   map[string]register.Value // the IDs of the entries of texts
-	odd   string                    // describes a value that a register cannot hold
+	// Most reads return the number that was looked up last. Remembering it saves cache misses if there are many keys.
+	lastNumber uint64
+	lastID     register.Value
+	ids        map[string]register.Value // the IDs of the entries of texts
+	odd        string                    // describes a value that a register cannot hold
 }
 
 const extremeNumber = "has a number with an exponent above a million, which cannot be compared"
@@ -218,6 +221,13 @@ func (v *values) id(value history.Value) register.Value {
 			return v.idOfText(text)
 		}
 	}
+	if n != v.lastNumber || v.lastID == register.Absent {
+		v.lastNumber, v.lastID = n, v.idOfNumber(n)
+	}
+	return v.lastID
+}
+
+func (v *values) idOfNumber(n uint64) register.Value {
 	if n == v.known[0] {
 		return register.Absent
 	}

@@ -157,6 +157,9 @@ func openHistory(path string, from inputFormat, warnings io.Writer) (*history.Hi
 		return nil, err
 	}
 	defer f.Close()
+	if info, err := f.Stat(); err == nil {
+		prepareHeap(info.Size())
+	}
 	return readHistory(f, path, from, warnings)
 }
 
