@@ -304,3 +304,13 @@ func TestStretchesAreSound(t *testing.T) {
 	})
 	require.Greater(t, found.Load(), int64(100))
 }
+
+// The search of a crowded register visits a number of configurations in proportion to its operations.
+func TestFiftyClientsAreDecided(t *testing.T) {
+	for seed := range uint64(6) {
+		ops := load{ops: 20_000, clients: 50, values: 5, infoRate: float64(seed%2) / 100}.run(rand.New(rand.NewPCG(seed, 2)))
+		d := Decide(t.Context(), ops, Compact, Limits{Configs: 50 * len(ops)})
+		require.Equal(t, porcupine.Ok, d.Result, "seed %d: %s", seed, d.Why)
+		require.NoError(t, replay(ops, d.Order))
+	}
+}

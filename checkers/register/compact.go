@@ -90,6 +90,9 @@ func exploreWith[M mask](
 		if int(c.p) == len(plan.returns) {
 			return porcupine.Ok, s.order(), "", false
 		}
+		if s.restart(c.p) {
+			continue
+		}
 		if s.seen.full() || n%1024 == 1 {
 			s.spent()
 		}
@@ -102,7 +105,7 @@ func exploreWith[M mask](
 		if s.why != "" {
 			return porcupine.Unknown, nil, s.why, s.why == outOfMemory
 		}
-		if d.limits.Configs > 0 && s.seen.n > d.limits.Configs {
+		if d.limits.Configs > 0 && s.seen.n+s.restarts.forgotten > d.limits.Configs {
 			return porcupine.Unknown, nil, outOfConfigs, true
 		}
 	}
@@ -136,6 +139,8 @@ type explorer[M mask] struct {
 	onPath []bool   // by value: the chain passes through it
 	tried  int      // steps spent on building chains
 	why    string   // why the search was aborted
+
+	restarts restarts
 }
 
 func newExplorer[M mask](d decider, p *plan) *explorer[M] {
@@ -269,6 +274,7 @@ func (s *explorer[M]) expand(c *config[M]) {
 		return cmp.Or(cmp.Compare(s.rank(c, &b), s.rank(c, &a)), cmp.Compare(s.returnOf[b.op], s.returnOf[a.op]),
 			cmp.Compare(len(s.uses.list[b.used]), len(s.uses.list[a.used])))
 	})
+	s.vary(s.stack[from:])
 }
 
 // rank says how soon to try a successor of c; 0 is first. A compare-and-set may not find its value again, so it is
@@ -280,9 +286,11 @@ func (s *explorer[M]) rank(c *config[M], f *frame[M]) int {
 	switch {
 	case !s.hides: // unobserved writes must be tried early too, so only the returns count
 		return 0
+	case s.restarts.count%4 == 3 && f.used == c.used: // some restarts also go by the returns alone
+		return 0
 	case f.used != c.used && due:
 		return 6
-	case f.used != c.used:
+	case f.used != c.used || s.saves(c, f.op):
 		return 7
 	case o.Action != Write && due:
 		return 0
