@@ -28,6 +28,16 @@ type TraitReporter interface {
 	Traits() map[history.Trait]bool
 }
 
+// HazardReporter is a target that finds its dangerous settings itself, including defaults and combinations. For other
+// targets, the command line looks for those of [TargetEntry].Hazards.
+type HazardReporter interface{ Hazards() []history.Hazard }
+
+// VoterReporter is a [Reporter] whose servers may change the set of voters by themselves.
+type VoterReporter interface {
+	// Voters returns the nodes that voted according to the last status of a node, or nil if they are unknown.
+	Voters(node string) []string
+}
+
 // Warner is a target that can run as requested, although its vendor does not support that.
 type Warner interface{ Warnings() []string }
 

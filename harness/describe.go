@@ -29,6 +29,9 @@ func describe(t *Test, known []history.KnownBug, clients *clientEnv, record reco
 	if r, ok := t.Target.(TraitReporter); ok {
 		about.Traits = r.Traits()
 	}
+	if r, ok := t.Target.(HazardReporter); ok {
+		about.Hazards = r.Hazards()
+	}
 	if w, ok := t.Target.(Warner); ok {
 		about.Warnings = w.Warnings()
 	}

@@ -51,6 +51,8 @@ type NodeSpec struct {
 	Prepare [][]string
 	// Dir is the working directory. If it is empty, that is the controller's, or the image's in a container.
 	Dir string
+	// Unset has patterns, as for [path.Match], of the variables that the node must not inherit from its machine.
+	Unset []string
 	// NonRoot is for programs that refuse to run as root. If the node would have the user ID 0, it gets [NonRootID].
 	NonRoot bool
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,8 +34,9 @@ type observer struct {
 
 	mu      sync.Mutex
 	nodes   map[string]*observedNode
-	topTerm uint64 // the highest term that was claimed
-	topNode string // its latest claimant
+	topTerm uint64   // the highest term that was claimed
+	topNode string   // its latest claimant
+	voters  []string // as last recorded; nil while all nodes have always voted
 }
 
 // observedNode is what the observer remembers about a node.
@@ -123,6 +125,19 @@ func (o *observer) status(node string, s history.Status) {
 	})
 }
 
+// noteVoters records the voters that the leader of a term reports, if they have changed and it is the latest leader.
+func (o *observer) noteVoters(leader string, term uint64, voters, all []string) {
+	voters = without(all, without(all, voters...)...) // in the order of the nodes
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	unchanged := slices.Equal(voters, o.voters) || o.voters == nil && len(voters) == len(all)
+	if len(voters) == 0 || unchanged || term < o.topTerm {
+		return
+	}
+	o.voters = voters
+	o.record.observed(leader, history.FVoters, encode(history.Members{Nodes: voters}))
+}
+
 // hasOtherLeader reports whether another node has recently reported being leader. The caller holds mu.
 func (o *observer) hasOtherLeader(node string) bool {
 	for name, n := range o.nodes {
@@ -159,6 +174,9 @@ func (o *observer) poll(ctx context.Context, c *Cluster) {
 			return whileSilent
 		}
 		o.status(name, s)
+		if r, ok := o.target.(VoterReporter); ok && s.Role == "leader" {
+			o.noteVoters(name, s.Term, r.Voters(name), c.Nodes())
+		}
 		return pollInterval
 	}
 	var wait sync.WaitGroup

@@ -9,6 +9,10 @@ type Hazard struct {
 	Reason string `json:"reason"`
 	// NeedsPowerLoss says that the setting does no harm until a node loses the data that it has not synced.
 	NeedsPowerLoss bool `json:"needs_power_loss,omitempty"`
+	// NeedsRemoval says that the setting does no harm until the servers remove a voter.
+	NeedsRemoval bool `json:"needs_removal,omitempty"`
+	// OnlyOutages says that the setting can make a cluster unavailable, but cannot make its answers wrong.
+	OnlyOutages bool `json:"only_outages,omitempty"`
 }
 
 // String describes the hazard for a sentence.

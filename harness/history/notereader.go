@@ -128,7 +128,7 @@ func (r *noteReader) read(i int, rec *record) error {
 		}
 		return once(&r.Recovery, f, value, "served")
 	case FMembers:
-		return r.members(i, rec.at, value)
+		return r.members(&r.Memberships, i, rec.at, "", value)
 	case FTap:
 		return r.tap(i, rec.at, value)
 	case FFinding:
@@ -190,6 +190,8 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 			return fmt.Errorf("the hash of %s has no sum", quote(node))
 		}
 		r.Hashes = append(r.Hashes, Said[Hash]{i, rec.at, node, s})
+	case FVoters:
+		return r.members(&r.Voters, i, rec.at, node, value.Text())
 	case FStored:
 		return r.stored(i, rec, node)
 	case FLeadership:
@@ -294,7 +296,7 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 }
 
 // members reads a membership change.
-func (r *noteReader) members(i int, at time.Duration, value json.RawMessage) error {
+func (r *noteReader) members(into *[]Said[Members], i int, at time.Duration, by string, value json.RawMessage) error {
 	m, err := Strictly[Members](value, "nodes")
 	switch {
 	case err != nil:
@@ -310,7 +312,7 @@ func (r *noteReader) members(i int, at time.Duration, value json.RawMessage) err
 			return fmt.Errorf("the members: %s is named twice", quote(node))
 		}
 	}
-	r.Memberships = append(r.Memberships, Said[Members]{i, at, "", m})
+	*into = append(*into, Said[Members]{i, at, by, m})
 	return nil
 }
 

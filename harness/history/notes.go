@@ -32,6 +32,9 @@ type Notes struct {
 	Messages []Said[Message]
 	// Memberships are the membership changes; see [Notes.MembersAt].
 	Memberships []Said[Members]
+	// Voters are the voters from then on, as the leader reported them, in a cluster that may change them by itself.
+	// Initially, all nodes vote.
+	Voters []Said[Members]
 	// Machine, Recovery and Last are nil if the run did not record them. In a run with several workloads, only the
 	// views of [History.ByWorkload] have Last.
 	Machine  *Machine

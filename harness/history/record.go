@@ -23,6 +23,7 @@ const (
 	FAlarm    = "alarm"    // Observer: the event's node logged a serious error, an [Alarm]
 	FExit     = "exit"     // Observer: the event's node exited unexpectedly, an [Exit]
 	FMembers  = "members"  // Controller: the new [Members] of the cluster
+	FVoters   = "voters"   // Observer: the [Members] that vote from now on, according to the event's node
 	FFinding  = "finding"  // Controller: a [Finding] during the run
 	FHeal     = "heal"     // Nemesis: a fault is healed
 )

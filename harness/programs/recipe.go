@@ -160,6 +160,10 @@ func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress
 // Check returns an error if the version is not valid for the module.
 func (r Recipe) Check() error {
 	err := module.Check(r.Module, r.Version)
+	if _, major, _ := module.SplitPathVersion(r.Module); err != nil && major == "" && semver.IsValid(r.Version) {
+		return fmt.Errorf("%s has no version %q that the module proxy can serve, because its module path lacks /%s; "+
+			"name a binary with --program %[2]s=PATH", r.Name, r.Version, semver.Major(r.Version))
+	}
 	if err == nil && semver.Canonical(r.Version) != r.Version {
 		err = errors.New("it is not of the form v1.2.3")
 	}

@@ -32,13 +32,16 @@ func Entry() harness.FleetEntry {
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &options{}
 			flags.StringVar(&o.path, "hosts", "", "run the nodes on the hosts that this `file` lists")
-			flags.StringVar(&o.program, "program", "", "server binary to run, instead of the one that sunder builds")
+			flags.Var(&o.supplied, "program", programs.SuppliedUsage)
 			return o
 		},
 	}
 }
 
-type options struct{ path, program string }
+type options struct {
+	path     string
+	supplied programs.Supplied
+}
 
 // Implied returns the number of nodes, if a file is named.
 func (o *options) Implied(fixed bool, nodes int) (map[string]string, error) {
@@ -57,16 +60,17 @@ func (o *options) Implied(fixed bool, nodes int) (map[string]string, error) {
 
 // Check implements [harness.FleetOptions].
 func (o *options) Check(c harness.FleetConfig) error {
-	plain := !c.Target.Self && len(c.OtherVersions) == 0 && !strings.HasSuffix(c.Version, harness.BugsEdition)
+	plain := !c.Target.Self && !strings.HasSuffix(c.Version, harness.BugsEdition)
 	switch {
 	case o.path == "":
 		return errors.New("fleet ssh needs --hosts FILE")
 	case c.Target.Installed || !c.Target.Self && c.Target.Recipe == nil:
 		return errors.New("fleet ssh copies one binary to each host, and this target needs more")
-	case o.program != "" && !plain:
-		return errors.New("--program replaces one plain version of a server that sunder would build")
+	case len(o.supplied) > 0 && !plain:
+		return errors.New("--program replaces a server that sunder would build, without planted bugs")
 	}
-	return nil
+	_, err := o.supplied.ByVersion(c.Version, c.OtherVersions)
+	return err
 }
 
 // Available implements [harness.FleetOptions].
@@ -130,12 +134,13 @@ func (o *options) programs(
 	case !filepath.IsAbs(agent):
 		agent = filepath.Join(file.dir, agent)
 	}
+	supplied, _ := o.supplied.ByVersion(c.Version, c.OtherVersions) // Check has reported the error
 	paths = map[string]string{agentProgram: agent}
 	for _, version := range append([]string{c.Version}, c.OtherVersions...) {
 		switch {
 		case err != nil || c.Target.Self:
-		case o.program != "":
-			paths[version] = o.program
+		case supplied[version] != "":
+			paths[version] = supplied[version]
 		default:
 			paths[version], err = programs.Program(ctx, c.Target.Source(version), arch, false, c.Say)
 		}

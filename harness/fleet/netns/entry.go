@@ -30,8 +30,7 @@ func Entry() harness.FleetEntry {
 		Weight: 2,
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &options{}
-			flags.StringVar(&o.program, "program", "",
-				"server binary to run, instead of the one that sunder builds")
+			flags.Var(&o.programs, "program", programs.SuppliedUsage)
 			flags.BoolVar(&o.noTap, "no-tap", false,
 				"do not read the Raft messages between members; saves some CPU time")
 			return o
@@ -50,8 +49,8 @@ func Can() []harness.Capability {
 }
 
 type options struct {
-	program string
-	noTap   bool
+	programs programs.Supplied
+	noTap    bool
 }
 
 // Check implements [harness.FleetOptions].
@@ -59,20 +58,19 @@ func (o *options) Check(c harness.FleetConfig) error {
 	switch {
 	case runtime.GOOS != "linux":
 		return errors.New("network namespaces need Linux")
-	case o.program == "" && !c.Target.Self && !c.Target.Installed && c.Target.Recipe == nil:
+	case len(o.programs) <= len(c.OtherVersions) && !c.Target.Self && !c.Target.Installed && c.Target.Recipe == nil:
 		return errors.New("sunder cannot build this target; name its program with --program")
-	case o.program != "" && c.Target.Installed:
+	case len(o.programs) > 0 && c.Target.Installed:
 		return errors.New("--program is for targets that sunder builds; this one names its own program")
-	case o.program != "" && strings.HasSuffix(c.Version, "+"+harness.BugsEdition):
+	case len(o.programs) > 0 && strings.HasSuffix(c.Version, "+"+harness.BugsEdition):
 		return errors.New("--bug needs a server that sunder builds, and --program names another one")
-	case o.program != "" && len(c.OtherVersions) > 0:
-		return errors.New("--program names one program, but the run needs several versions")
 	case o.noTap && slices.Contains(c.Faults, harness.LinkTap):
 		return errors.New("--no-tap: a trigger waits for a Raft message, which only the tap can see")
 	case c.Nodes > maxNodes:
 		return fmt.Errorf("--nodes: the netns fleet supports at most %d nodes", maxNodes)
 	}
-	return nil
+	_, err := o.programs.ByVersion(c.Version, c.OtherVersions)
+	return err
 }
 
 // maxNodes is limited by the size of the subnet.
@@ -164,10 +162,14 @@ func wanted(c harness.FleetConfig, facts map[string]string) []harness.Capability
 func (o *options) find(
 	ctx context.Context, c harness.FleetConfig, version string, build bool,
 ) (program, from string, err error) {
-	if o.program != "" {
-		program, err = filepath.Abs(o.program)
+	supplied, err := o.programs.ByVersion(c.Version, c.OtherVersions)
+	if err != nil {
+		return "", "", err
+	}
+	if path := supplied[version]; path != "" {
+		program, err = filepath.Abs(path)
 		if info, statErr := os.Stat(program); err == nil && (statErr != nil || info.IsDir() || info.Mode()&0o111 == 0) {
-			err = fmt.Errorf("--program %s: it is not an executable file: %w", o.program, errors.Join(statErr, os.ErrInvalid))
+			err = fmt.Errorf("--program %s: it is not an executable file: %w", path, errors.Join(statErr, os.ErrInvalid))
 		}
 		return program, fromFlag, err
 	}

@@ -13,7 +13,10 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -111,11 +114,20 @@ func (p *Node) Start(ctx context.Context) error {
 func (p *Node) command(args []string) *exec.Cmd {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = p.spec.Dir
-	cmd.Env = append(append(cmd.Environ(), p.spec.Env...), p.mark)
+	cmd.Env = slices.Concat(slices.DeleteFunc(cmd.Environ(), p.unsets), p.spec.Env, []string{p.mark})
 	cmd.Stdout, cmd.Stderr = p.log, p.log
 	// A grandchild that holds the output open must not keep us waiting.
 	cmd.WaitDelay = time.Second
 	return cmd
+}
+
+// unsets reports whether the node must not inherit a variable, which has the form NAME=VALUE.
+func (p *Node) unsets(variable string) bool {
+	name, _, _ := strings.Cut(variable, "=")
+	return slices.ContainsFunc(p.spec.Unset, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // a malformed pattern matches nothing
+		return matches
+	})
 }
 
 func (p *Node) tree(cmd *exec.Cmd) tree { return tree{group: cmd.Process.Pid, mark: p.mark} }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -65,12 +66,22 @@ type File struct {
 	room    int
 	tail    []byte
 	midLine bool // the last line is unfinished
+	// flagError is the line in which the program refused a flag. Its usage text follows, and would fill the tail.
+	flagError string
 }
 
-// Last returns the last lines that are not blank. They keep their indentation, which matters in a stack trace.
+// flagError matches the errors of Go's flag package at the start of a program's output.
+var flagError = regexp.MustCompile(
+	`^(invalid (boolean )?value ".*" for (flag )?-|flag provided but not defined: |bad flag syntax: ).*`)
+
+// Last returns the last lines that are not blank. They keep their indentation, which matters in a stack trace. If the
+// program refused a flag at its first start, Last returns only that error.
 func (f *File) Last() (lines []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.flagError != "" {
+		return []string{foreign.Clip(f.flagError, MaxQuoted)}
+	}
 	for line := range strings.Lines(strings.ToValidUTF8(string(f.tail), "\ufffd")) {
 		if line = strings.TrimRight(line, " \t\r\n"); line != "" {
 			lines = append(lines, foreign.Clip(line, MaxQuoted))
@@ -83,6 +94,9 @@ func (f *File) Last() (lines []string) {
 func (f *File) Write(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if len(f.tail) == 0 {
+		f.flagError = string(flagError.Find(p))
+	}
 	f.tail = append(f.tail, p[max(0, len(p)-tailSize):]...)
 	f.tail = slices.Delete(f.tail, 0, max(0, len(f.tail)-tailSize))
 	if f.room <= 0 {
