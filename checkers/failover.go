@@ -1,7 +1,7 @@
 package checkers
 
 import (
-	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,88 +10,94 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Failover is what one kind of fault cost a cluster. All times count from the start of a fault's injection.
+// Failover is what one kind of fault cost a cluster.
 type Failover struct {
 	// Fault is a family of faults, such as "kill", or empty for all faults together. Faults counts the confirmed ones.
 	Fault  string `json:"fault,omitempty"`
 	Faults int    `json:"faults"`
-	// NewLeader is the time until another node led, for the faults that took the leader from a majority.
+	// NewLeader is the failover time: the distribution of the [FailoverSamples] other than handovers.
 	NewLeader Spread `json:"new_leader"`
-	// Unfinished counts such faults that were healed first. Their duration is a lower bound. NewLeader includes it if
-	// it exceeds the median of the others, because leaving it out would hide the slowest failovers.
+	// Unfinished counts those of them that are lower bounds. If the leader returned, a sample counts only if it exceeds
+	// the median of the elections: a short fault says nothing, but leaving out a long one would hide a slow failover.
 	Unfinished int `json:"unfinished,omitempty"`
+	// Handovers counts the leaders that named a successor as they shut down.
+	Handovers int `json:"handovers,omitempty"`
 	// Downtime is the longest time without a successful write, for each fault. It may extend beyond the fault.
 	Downtime Spread `json:"downtime"`
 }
 
 // Failovers returns the failover of all faults together, followed by that of each family. It is nil without faults.
-func Failovers(h *history.History) []Failover {
-	notes := h.Notes()
-	leaders, writes := leadersOf(notes), writesOf(h)
-	byFamily := map[string]*failoverSamples{}
+// External faults are not recorded, so their downtime is the longest of the whole load.
+func Failovers(h *history.History) (all []Failover) {
+	notes, writes := h.Notes(), writesOf(h)
+	if notes.Test == nil {
+		return nil
+	}
+	if notes.Test.ExternalFaults && len(notes.Faults) == 0 && writes != nil {
+		return []Failover{{Downtime: distributionOf([]interval{longestGap(writes, interval{0, history.Never})})}}
+	}
+	faults, downtimes := map[string]int{}, map[string][]interval{}
 	for _, f := range notes.Faults {
 		if !f.Confirmed {
 			continue
 		}
 		family, _, _ := strings.Cut(f.F, ":")
 		for _, name := range []string{"", family} {
-			if byFamily[name] == nil {
-				byFamily[name] = &failoverSamples{}
+			faults[name]++
+			if writes != nil {
+				downtimes[name] = append(downtimes[name], longestGap(writes, interval{f.Began, f.Healed}))
 			}
-			byFamily[name].add(f, notes.MembersAt(f.Began), leaders, writes)
 		}
 	}
-	var all []Failover
-	for _, name := range slices.Sorted(maps.Keys(byFamily)) {
-		all = append(all, byFamily[name].summary(name))
+	samples := FailoverSamples(h)
+	for _, name := range slices.Sorted(maps.Keys(faults)) {
+		elected, bounds, handovers := countedSamples(samples, name)
+		all = append(all, Failover{
+			Fault: name, Faults: faults[name], NewLeader: distributionOf(slices.Concat(elected, bounds)),
+			Unfinished: len(bounds), Handovers: handovers, Downtime: distributionOf(downtimes[name]),
+		})
 	}
 	return all
 }
 
-type failoverSamples struct {
-	faults                         int
-	finished, unfinished, downtime []interval
+// countedSamples returns the failover times of one family or of all, and the lower bounds that count.
+func countedSamples(samples []FailoverSample, family string) (elected, bounds []interval, handovers int) {
+	by := map[FailoverEnd][]interval{}
+	for _, s := range samples {
+		if family == "" || s.Fault == family {
+			by[s.Outcome] = append(by[s.Outcome], interval{s.From, s.From + s.Took})
+		}
+	}
+	median := distributionOf(by[Elected]).Median
+	slow := slices.DeleteFunc(by[Returned], func(i interval) bool { return i.to-i.from <= median })
+	return by[Elected], append(slow, by[Leaderless]...), len(by[HandedOver])
 }
 
-func (s *failoverSamples) add(f history.Fault, members []string, leaders []ledFrom, writes []time.Duration) {
-	s.faults++
-	if len(writes) > 0 {
-		s.downtime = append(s.downtime, longestGap(writes, interval{f.Began, f.Healed}))
+// distributionOf is like [spreadOf], with percentiles, and with the mean of the middle two as the median of an even
+// number of periods.
+func distributionOf(periods []interval) Spread {
+	s := spreadOf(periods) // sorts them
+	if s.N == 0 {
+		return s
 	}
-	next, _ := slices.BinarySearchFunc(leaders, f.Began, func(l ledFrom, t time.Duration) int {
-		return cmp.Compare(l.at, t)
-	})
-	lost := func(n string) bool {
-		return slices.Contains(f.Took.Down, n) || slices.Contains(f.Took.Version, n) || f.Took.CutOff(n, members)
+	percentile := func(p int) time.Duration { // by nearest rank
+		period := periods[(p*s.N+99)/100-1]
+		return period.to - period.from
 	}
-	if next == 0 || !lost(leaders[next-1].node) || len(slices.DeleteFunc(slices.Clone(members), lost)) <= len(members)/2 {
-		return
-	}
-	for _, l := range leaders[next:] {
-		if l.at >= f.Healing {
-			break
-		}
-		if !lost(l.node) {
-			s.finished = append(s.finished, interval{f.Began, l.at})
-			return
-		}
-	}
-	if f.Healing != history.Never && len(f.Took.Version) == 0 { // a restart ends before its heal
-		s.unfinished = append(s.unfinished, interval{f.Began, f.Healing})
-	}
+	s.Median, s.P90, s.P99 = percentile(50)+(s.Median-percentile(50))/2, percentile(90), percentile(99)
+	return s
 }
 
-func (s *failoverSamples) summary(family string) Failover {
-	median, counted := spreadOf(s.finished).Median, s.finished
-	for _, i := range s.unfinished {
-		if i.to-i.from > median {
-			counted = append(counted, i)
-		}
+// TimingCaveat says why the failover times of a run are not those of a deployment, or returns "".
+func TimingCaveat(t history.Test) string {
+	var with []string
+	if t.Speed > 1 {
+		with = append(with, fmt.Sprintf("clocks %d times as fast", t.Speed))
 	}
-	return Failover{
-		Fault: family, Faults: s.faults, NewLeader: spreadOf(counted), Unfinished: len(counted) - len(s.finished),
-		Downtime: spreadOf(s.downtime),
+	if t.Has(history.ShortTimeouts) || slices.Contains(t.Drawn, "target-flag") {
+		with = append(with, "sunder's own timeouts")
 	}
+	return ifSet("with %s", list(with))
 }
 
 // ledFrom says that a node began to lead.

@@ -88,7 +88,7 @@ func TestFailovers(t *testing.T) {
 		},
 		"the slowest failover is healed first": {
 			[]outage{killN1, pauseN2, killN3Slow},
-			[]row{{"", 3, 3, 1, 4000, 4600}, {"kill", 2, 2, 1, 4000, 4600}, {"pause", 1, 1, 0, 2000, 2500}},
+			[]row{{"", 3, 3, 0, 4500, 4600}, {"kill", 2, 2, 0, 4500, 4600}, {"pause", 1, 1, 0, 2000, 2500}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +105,8 @@ func TestFailovers(t *testing.T) {
 }
 
 func TestThresholds(t *testing.T) {
-	both, neverElected := []outage{killN1, pauseN2}, []outage{{"kill", `["n1"]`, "", 0, 4100}}
+	both, neverElected := []outage{killN1, pauseN2}, []outage{{"pause", `["n1"]`, "", 0, 4100}}
+	pauseN3 := outage{"pause", `["n3"]`, "", 0, 4100}
 	for _, c := range []struct {
 		threshold string
 		outages   []outage
@@ -121,11 +122,13 @@ func TestThresholds(t *testing.T) {
 		{"failover{partition}.max<9s", both, 0, Unknown, "--nemesis partition@leader"},
 		{"failover.max<9s", []outage{follower}, 0, Unknown, "no such fault led to a new leader"},
 		{"downtime.max<9s", nil, 0, Unknown, "was not measured"},
-		{"failover.max<3s", neverElected, 0, Invalid, "1 had no new leader before the heal"},
+		{"failover.max<3s", neverElected, 0, Invalid, "1 had no new leader"},
 		{"failover.max<9s", neverElected, 0, Unknown, "was not measured"},
-		{"failover.max<9s", []outage{killN1, pauseN2, killN3Slow}, 0, Unknown, "may be exceeded: at least 4s"},
-		{"failover.median<3s", []outage{killN1, pauseN2, killN3Slow}, 0, Valid, "holds: 2s"},
-		{"failover{kill}.median<9s", []outage{killN1, pauseN2, killN3Slow}, 0, Unknown, "last longer than 9s"},
+		{"failover.max<9s", []outage{killN1, pauseN2, pauseN3}, 0, Unknown, "may be exceeded: at least 4.001s"},
+		{"failover.p90<4.2s", []outage{killN1, pauseN2, killN3Slow}, 0, Invalid, "4.5s"},
+		{"failover.median<1.6s", both, 0, Valid, "1.5s"},
+		{"failover.median<3s", []outage{killN1, pauseN2, pauseN3}, 0, Valid, "holds: 2s"},
+		{"failover{pause}.median<9s", []outage{killN1, pauseN2, pauseN3}, 0, Unknown, "last longer than 9s"},
 		{"failover.max<3s", both, 4, Unknown, "--speed 1"},
 	} {
 		t.Run(c.threshold, func(t *testing.T) {
@@ -137,7 +140,73 @@ func TestThresholds(t *testing.T) {
 			require.Contains(t, results[0].Why, c.why)
 		})
 	}
-	for _, bad := range []string{"", "failover<3s", "failover.max>3s", "failover.p99<1s", "latency.max<1s", "failover.max<3", "downtime.max<0s"} {
+	for _, bad := range []string{"", "failover<3s", "failover.max>3s", "failover.p42<1s", "latency.max<1s", "failover.max<3", "downtime.max<0s"} {
 		require.Error(t, CheckThreshold(bad), bad)
+	}
+}
+
+func TestFailoverSamples(t *testing.T) {
+	n1, n2 := []string{"n1"}, []string{"n2"}
+	fault := func(from, inForce, to int, impact history.Takes) history.Fault {
+		return history.Fault{F: "f", Confirmed: true, Began: ms(from), InForce: ms(inForce), Healing: ms(to), Healed: ms(to), Took: impact}
+	}
+	kill, pause := history.Takes{Down: n1, Killed: n1}, history.Takes{Down: n1, Paused: n1}
+	stop := history.Takes{Down: n1, Killed: n1, Stopped: n1}
+	cut := func(other string) history.Takes {
+		return history.Takes{Cut: history.Link{From: "n1", To: other}.Both()}
+	}
+	for name, c := range map[string]struct {
+		faults  []history.Fault
+		writes  []int
+		elected int // n3, unless this is 0
+		want    string
+	}{
+		"after the heal":      {[]history.Fault{fault(1000, 1000, 2000, pause)}, nil, 5000, "elected 4s;"},
+		"never":               {[]history.Fault{fault(1000, 1000, 2000, kill)}, nil, 0, "leaderless 19s;"},
+		"a short pause":       {[]history.Fault{fault(1000, 1000, 1010, pause)}, []int{1100}, 5000, "returned 10ms;"},
+		"and then a kill":     {[]history.Fault{fault(1000, 1000, 1010, pause), fault(4000, 4000, 9000, kill)}, []int{1100}, 5000, "returned 10ms;elected 1s;"},
+		"killed while paused": {[]history.Fault{fault(1000, 1000, 3000, pause), fault(2000, 2000, 9000, kill)}, nil, 5000, "elected 4s;"},
+		"two cuts":            {[]history.Fault{fault(1000, 1000, 9000, cut("n2")), fault(3000, 3000, 9000, cut("n3"))}, nil, 5000, "elected 2s;"},
+		"no quorum at first":  {[]history.Fault{fault(500, 500, 5000, history.Takes{Down: n2}), fault(1000, 1000, 7000, kill)}, nil, 5200, "elected 200ms;"},
+		"a late handover":     {[]history.Fault{fault(1000, 8100, 9000, stop)}, []int{7800}, 8000, "handover 200ms;"},
+		"in an upgrade":       {[]history.Fault{fault(1000, 8500, 9000, history.Takes{Version: n1, Upgraded: n1})}, []int{7800}, 8000, "handover 200ms;"},
+		"a stop without one":  {[]history.Fault{fault(1000, 3000, 9000, stop)}, []int{2900}, 5000, "elected 2.1s;"},
+	} {
+		calls := []call{read("k", "null", 19_999, 20_000)}
+		for _, at := range c.writes {
+			calls = append(calls, wrote("k", at, at, at+1))
+		}
+		h := historyOf(t, calls...)
+		notes := h.Notes()
+		notes.Test, notes.Faults = &history.Test{Nodes: []string{"n1", "n2", "n3"}, Timing: &history.Timing{Election: ms(1000)}}, c.faults
+		notes.Claims = []history.Said[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}}
+		if c.elected > 0 {
+			notes.Claims = append(notes.Claims, history.Said[history.Claim]{At: ms(c.elected), Node: "n3", What: history.Claim{Term: 2}})
+		}
+		got := ""
+		for _, s := range FailoverSamples(h) {
+			got += fmt.Sprintf("%s %s;", s.Outcome, s.Took)
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}
+
+// In this run of etcd, the slowest election ends after its fault is healed.
+func TestTheSlowestFailoverCounts(t *testing.T) {
+	h, _, err := history.ReadFile("testdata/cases/slowest-failover.jsonl.zst")
+	require.NoError(t, err)
+	require.Equal(t, ms(7667), Failovers(h)[0].NewLeader.Most.Round(ms(1)))
+	results, err := Default().Run(t.Context(), h, nil, Options{Thresholds: []string{"failover.max<7s"}})
+	require.NoError(t, err)
+	require.Equal(t, Invalid, Worst(results), results[0].Why)
+}
+
+func TestTimingCaveat(t *testing.T) {
+	for want, test := range map[string]history.Test{
+		"":                           {Target: "etcd@v3.7.5"},
+		"with sunder's own timeouts": {Target: "consul@v1.21.0"},
+		"with clocks 2 times as fast and sunder's own timeouts": {Speed: 2, Drawn: []string{"target-flag"}},
+	} {
+		require.Equal(t, want, TimingCaveat(test))
 	}
 }

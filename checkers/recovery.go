@@ -31,8 +31,8 @@ type Availability struct {
 	Longest time.Duration `json:"longest_ns"`
 	From    time.Duration `json:"longest_from_ns"`
 	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
-	// first success of a call that began after it. NewLeader is the failover time: from a fault taking effect until a
-	// node claims a new term. It counts only claims before the heal.
+	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
+	// node claims a new term. It counts only claims before the heal; use [Failovers] for the failover time.
 	AfterFault Spread `json:"after_fault"`
 	AfterHeal  Spread `json:"after_heal"`
 	NewLeader  Spread `json:"new_leader"`
@@ -45,6 +45,9 @@ type Spread struct {
 	Most   time.Duration `json:"most_ns"`
 	// MostFrom is when the longest of the periods began.
 	MostFrom time.Duration `json:"most_from_ns,omitempty"`
+	// P90 and P99 are percentiles. Only a [Failover] has them.
+	P90 time.Duration `json:"p90_ns,omitempty"`
+	P99 time.Duration `json:"p99_ns,omitempty"`
 }
 
 func spreadOf(periods []interval) Spread {
@@ -53,7 +56,9 @@ func spreadOf(periods []interval) Spread {
 	}
 	slices.SortFunc(periods, func(a, b interval) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
 	median, longest := periods[len(periods)/2], periods[len(periods)-1]
-	return Spread{len(periods), median.to - median.from, longest.to - longest.from, longest.from}
+	return Spread{
+		N: len(periods), Median: median.to - median.from, Most: longest.to - longest.from, MostFrom: longest.from,
+	}
 }
 
 func (c recovery) Check(_ context.Context, h *history.History) Result {
@@ -297,8 +302,8 @@ func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
 	return won
 }
 
-// NewLeader returns the failover time of a fault: the time from when it took effect until a node outside taken won an
-// election. all lists the elections. It returns false if no such node won before the heal began.
+// NewLeader returns the time from when a fault took effect until a node outside taken won an election.
+// all lists the elections. It returns false if no such node won before the heal began.
 func NewLeader(all []history.Said[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
 	i, _ := slices.BinarySearchFunc(all, f.InForce,
 		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })

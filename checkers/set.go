@@ -9,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -131,8 +132,36 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 	if c.eventual {
 		holds = fmt.Sprintf("none was lost (%s allowed)", count(c.stale, "stale read"))
 	}
-	tally := tallied(c.reads, "read", nil)
+	excuses := excuse.For(h)
+	adds, unread := countUnread(h, excuses)
+	if !excuse.FewUnread(unread, adds) {
+		return tallied(c.reads+adds, "operation", nil).leaving(unread).unknownf(
+			"%d of %s came after the last read of their set, so their loss would not have been noticed: end with a read",
+			unread, count(adds, "acknowledged add"))
+	}
+	tally := tallied(c.reads+adds, "operation", excuses.Take())
 	return remarked(tally.passf("of %s, %d %s read, and %s", count(c.elements, "element"), c.seen, verb, holds), h)
+}
+
+// countUnread counts the acknowledged adds, and those that began when all reads of their set had ended.
+func countUnread(h *history.History, excuses *excuse.Ledger) (adds, unread int) {
+	lastRead := slices.Repeat([]time.Duration{-1}, h.KeyIDs())
+	for c := range h.Calls() {
+		if c.Kind() == history.OK && c.F() == "read" {
+			lastRead[c.KeyID()] = max(lastRead[c.KeyID()], c.End())
+		}
+	}
+	for c := range h.Calls() {
+		if c.Kind() != history.OK || c.F() != "add" {
+			continue
+		}
+		adds++
+		if c.Begin() > lastRead[c.KeyID()] {
+			unread++
+			excuses.Count(excuse.UnreadWrite, c.Index())
+		}
+	}
+	return adds, unread
 }
 
 func (c *setCheck) setOf(call history.Call) *setState {

@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -183,4 +184,15 @@ func TestAFastRenewalOfALeasedKey(t *testing.T) {
 		}
 		require.Equal(t, excused, check(t, "lease", h).Verdict != Invalid, "after a read at %s", reader)
 	}
+}
+
+func TestAddsThatNoReadFollows(t *testing.T) {
+	add := func(v int) call {
+		return call{f: "add", key: "s", ask: fmt.Sprint(v), start: 10 * v, end: 10*v + 1, kind: ok}
+	}
+	calls := []call{add(1), read("s", "[1]", 12, 13), add(2), add(3)}
+	r := check(t, "set", historyOf(t, calls[:3]...))
+	require.Equal(t, Valid, r.Verdict)
+	require.Equal(t, map[string]int{"unread-write": 1}, r.Tally.Excused)
+	require.Equal(t, Unknown, check(t, "set", historyOf(t, calls...)).Verdict)
 }

@@ -19,7 +19,8 @@ type threshold struct {
 	inclusive                       bool
 }
 
-var thresholdForm = regexp.MustCompile(`^(failover|downtime)(?:\{([a-z][a-z0-9_-]*)\})?\.(median|max) *(<=?) *(\S+)$`)
+var thresholdForm = regexp.MustCompile(
+	`^(failover|downtime)(?:\{([a-z][a-z0-9_-]*)\})?\.(median|p90|p99|max) *(<=?) *(\S+)$`)
 
 // CheckThreshold returns an error unless text is a threshold for [Options], such as "failover.max<3s" or
 // "downtime{kill}.median<=500ms".
@@ -31,8 +32,8 @@ func CheckThreshold(text string) error {
 func parseThreshold(text string) (t threshold, err error) {
 	m := thresholdForm.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil {
-		return t, fmt.Errorf("%q is not a threshold: write failover or downtime, optionally {FAULT}, then .median or .max, "+
-			"< or <=, and a duration, as in failover.max<3s or downtime{kill}.median<=500ms", text)
+		return t, fmt.Errorf("%q is not a threshold: write failover or downtime, optionally {FAULT}, then .median, .p90, "+
+			".p99 or .max, < or <=, and a duration, as in failover.max<3s or downtime{kill}.median<=500ms", text)
 	}
 	t = threshold{text: m[0], metric: m[1], family: m[2], statistic: m[3], inclusive: m[4] == "<="}
 	if t.limit, err = time.ParseDuration(m[5]); err != nil || t.limit <= 0 {
@@ -86,15 +87,17 @@ func (t threshold) check(h *history.History, failovers []Failover) Result {
 	if t.metric == "failover" {
 		spread, measured = f.NewLeader, f.NewLeader.N > f.Unfinished
 	}
-	value := spread.Median
-	if t.statistic == "max" {
-		value = spread.Most
-	}
+	value := t.of(spread)
 	said := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), count(spread.N, "fault"))
+	worst := value // if each unfinished failover had never ended
 	if t.metric == "failover" && f.Unfinished > 0 {
-		said += fmt.Sprintf(", of which %d had no new leader before the heal", f.Unfinished)
+		said += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
+		elected, _, _ := countedSamples(FailoverSamples(h), t.family)
+		worst = t.of(distributionOf(append(elected, slices.Repeat([]interval{{0, history.Never}}, f.Unfinished)...)))
 	}
-	switch exceeded := value > t.limit || value == t.limit && !t.inclusive; {
+	test, _ := h.Test()
+	said += ifSet(", %s", TimingCaveat(test))
+	switch exceeded := t.exceeds(value); {
 	case exceeded && Starved(h) != "":
 		return unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
 	case exceeded:
@@ -103,13 +106,21 @@ func (t threshold) check(h *history.History, failovers []Failover) Result {
 			Anomaly: Anomaly{Name: ExceededThreshold, Why: why}, Variant: t.metric,
 			From: spread.MostFrom, At: spread.MostFrom + spread.Most,
 		}}}
+	case t.metric == "failover" && spread.N == 0 && f.Handovers > 0:
+		return tallied(f.Handovers, "fault", nil).passf("%s holds: each leader handed over, so there was no failover", t.text)
 	case !measured:
-		return unknownf("%s was not measured: no %s; aim a fault at the leader that outlasts the election, as in "+
-			"--nemesis %s@leader=6s/3s", t.text, map[string]string{
+		return unknownf("%s was not measured: no %s; use sunder failover, or aim a fault at the leader that outlasts the "+
+			"election, as in --nemesis %s@leader=30s/5s", t.text, map[string]string{
 			"failover": "such fault led to a new leader", "downtime": "such fault was confirmed, or no write succeeded",
 		}[t.metric], cmp.Or(t.family, "kill"))
-	case t.metric == "failover" && f.Unfinished > 0 && (t.statistic == "max" || 2*f.Unfinished >= spread.N):
+	case t.exceeds(worst):
 		return unknownf("%s may be exceeded: at least %s; use faults that last longer than %s", t.text, said, t.limit)
 	}
 	return tallied(spread.N, "fault", nil).passf("%s holds: %s", t.text, said)
 }
+
+func (t threshold) of(s Spread) time.Duration {
+	return map[string]time.Duration{"median": s.Median, "p90": s.P90, "p99": s.P99, "max": s.Most}[t.statistic]
+}
+
+func (t threshold) exceeds(d time.Duration) bool { return d > t.limit || d == t.limit && !t.inclusive }

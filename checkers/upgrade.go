@@ -20,7 +20,7 @@ func (upgrade) Check(_ context.Context, h *history.History) Result {
 	case u == nil:
 		return unknownf("the run ended before the members' versions were read")
 	case len(u.Left) > 0:
-		return unknownf("%s never got %s: use a longer run (--time-limit), or fewer other faults",
+		return unknownf("%s never got %s: the upgrade was refused or kept waiting; look at its faults, or use fewer others",
 			quoted(strings.Join(u.Left, ", ")), quoted(u.To))
 	case u.Why == "":
 		return tallied(len(notes.MembersAt(h.End())), "member", nil).passf(

@@ -19,6 +19,7 @@ const (
 	// NodeImage means that nodes run in the target's container image.
 	NodeImage  Capability = "node.image"
 	NodeKill   Capability = "node.kill"
+	NodeStop   Capability = "node.stop" // see [Stopper]
 	NodePause  Capability = "node.pause"
 	NodeUnplug Capability = "node.unplug" // see [Unplugger]
 	NodeWipe   Capability = "node.wipe"   // see [Wiper]

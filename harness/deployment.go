@@ -38,6 +38,12 @@ type VoterReporter interface {
 	Voters(node string) []string
 }
 
+// StockTimed is a target whose timeouts sunder shortens, unless a run measures failover time.
+type StockTimed interface {
+	// UseStockTimeouts is called before the launch. It does not override timeouts that the user gave.
+	UseStockTimeouts()
+}
+
 // Warner is a target that can run as requested, although its vendor does not support that.
 type Warner interface{ Warnings() []string }
 

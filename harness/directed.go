@@ -90,7 +90,7 @@ func (d *directedDriver) view(seen eventCounts) View {
 	v.Can, v.Standing, v.Events, v.Timing = env.capabilities(), standing, seen, timingOf(t.Target)
 	v.Speed, v.Avoid, v.Adapt = t.Speed, env.avoid, Adapts(t.Target)
 	v.Elapsed = time.Since(env.ledger.began)
-	v.Left = t.faultTime() - v.Elapsed
+	v.Left = max(0, t.faultTime()-v.Elapsed)
 	if needs := t.workloadNeeds(); slices.Contains(needs, Lease) || slices.Contains(needs, Lock) {
 		// Leases and locks are safe only if clocks agree, so clock faults must be asked for explicitly.
 		v.Can = Missing(v.Can, []Capability{NodeClock})

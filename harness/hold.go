@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 )
 
 // Hold holds nodes in a state until the fault is healed. It fails if that changes none of the nodes, because they are
@@ -42,6 +43,35 @@ func (in *Injection) Hold(ctx context.Context, s State, nodes ...string) error {
 		return fmt.Errorf("nodes %v were already in the state %q", nodes, s.Name)
 	}
 	return fmt.Errorf("%v were all %w", nodes, ErrDownAlready)
+}
+
+// Stopper is a node that can shut down cleanly.
+type Stopper interface {
+	// Stop asks the node's process to end, and returns when it has, or when ctx ends.
+	Stop(ctx context.Context) error
+}
+
+// stopTimeout is how long a node may take to shut down before it is killed. etcd waits 7 s for open watches.
+const stopTimeout = 10 * time.Second
+
+// stopGracefully reports whether a node ended in time when it was asked to.
+func stopGracefully(ctx context.Context, n Node) bool {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	stopper, ok := n.(Stopper)
+	return ok && stopper.Stop(ctx) == nil
+}
+
+// Stop shuts nodes down gracefully until the fault is healed. It kills those that take too long, as a service manager
+// does.
+func (in *Injection) Stop(ctx context.Context, nodes ...string) error {
+	stop := func(ctx context.Context, n Node) error {
+		if !stopGracefully(ctx, n) {
+			in.Saw("killed_"+n.Name(), "it did not end in "+stopTimeout.String())
+		}
+		return n.Kill(ctx)
+	}
+	return in.Hold(ctx, State{Name: "stopped", Ends: true, Enter: stop, Leave: startNode}, nodes...)
 }
 
 // enterResult is the effect of a state on several nodes.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 )
@@ -25,6 +26,8 @@ type loadPhase struct {
 	pacer   *pacer // may be nil
 	// tolerant says that some known bug does not make the run invalid.
 	tolerant bool
+	// overtime is how long faults went on beyond their time.
+	overtime time.Duration
 }
 
 // startClients lets the clients call until ctx ends or stop is called. The function stop waits for their last calls.
@@ -51,8 +54,9 @@ func (p *loadPhase) startClients(ctx context.Context) (stop func()) {
 // every fault is healed, or the error says which is not.
 func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	t, env := p.test, &p.faults
-	ctx, cancel := context.WithTimeout(loading, t.faultTime())
+	ctx, cancel := context.WithCancel(loading)
 	defer cancel()
+	var series sync.WaitGroup
 	env.stopFaults, env.warmUp = cancel, p.warmUp
 	var wait sync.WaitGroup
 	var streams []*faultStream
@@ -65,14 +69,29 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		})
 	}
 	for i, l := range t.Lanes {
+		if l.Series != nil {
+			series.Add(1)
+		}
 		start(randomLanes+uint64(i), func(s *faultStream) {
-			if l.Direct != nil {
+			switch {
+			case l.Series != nil:
+				defer series.Done()
+				seriesDriver{stream: s, lane: l}.run(ctx)
+			case l.Direct != nil:
 				(&directedDriver{stream: s, lane: l, test: t}).run(ctx, whole)
-			} else {
+			default:
 				periodicDriver{stream: s, lane: l, index: i}.run(ctx, whole)
 			}
 		})
 	}
+	env.guard.spawn(&wait, "the time limit", func() {
+		defer cancel()
+		sleep(ctx, t.faultTime())
+		due := time.Now()
+		series.Wait()
+		p.awaitUpgrade(ctx)
+		p.overtime = time.Since(due)
+	})
 	for i, f := range t.scheduled() {
 		start(randomSchedule+uint64(i), func(s *faultStream) {
 			scheduledDriver{stream: s, fault: f, kinds: t.Deeds, failedFast: p.status.failedFast}.run(ctx, whole)
@@ -88,6 +107,24 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		errs = append(errs, s.faults.healErrs)
 	}
 	return errors.Join(errs...)
+}
+
+// awaitUpgrade waits until the streams have upgraded every member. It gives up if a step takes far longer than their
+// timing explains, for example because the cluster refuses it.
+func (p *loadPhase) awaitUpgrade(ctx context.Context) {
+	const turns = 10 // a stream may choose other faults in between
+	var patience time.Duration
+	for _, l := range p.test.Lanes {
+		if slices.Contains(l.Needs(), RollVersions) {
+			patience = max(patience, turns*(l.Hold+l.Rest)+recoveryWait+healTimeout)
+		}
+	}
+	left := func() int { return len(p.faults.cluster.nodes.ofLaunchedVersion()) }
+	for before, since := left(), time.Now(); before > 0 && time.Since(since) < patience && sleep(ctx, retryInterval); {
+		if now := left(); now < before {
+			before, since = now, time.Now()
+		}
+	}
 }
 
 // restartInterval is how often nodes that have exited are restarted under load.
@@ -141,7 +178,7 @@ func (p *loadPhase) warmUp(ctx context.Context) {
 func (p *loadPhase) coolDown(ctx, loading context.Context) {
 	began, before, seen := time.Now(), p.clients.ok.Load(), p.faults.events.snapshot()
 	succeeded := func() float64 { return float64(p.clients.ok.Load() - before) }
-	if !sleep(loading, time.Until(p.clients.began.Add(p.test.TimeLimit))) && ctx.Err() != nil {
+	if !sleep(loading, time.Until(p.clients.began.Add(p.test.TimeLimit+p.overtime))) && ctx.Err() != nil {
 		return
 	}
 	recovering, cancel := context.WithTimeout(ctx, p.status.patience())

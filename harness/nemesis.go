@@ -47,6 +47,9 @@ type Lane struct {
 	Deeds Deeds
 	// Direct, if set, creates a director for each run. It replaces Nemesis, Hold, Rest and When.
 	Direct func() Director
+	// Series, if set, chooses one fault after the other in place of Nemesis, Hold, Rest and When. Each must remove the
+	// leader, and lasts until another node leads. The run goes on beyond its time limit until all are done.
+	Series []Nemesis
 	// Aiming are the capabilities that the target needs for the stream's target selectors, such as [Leader].
 	Aiming []Capability
 }

@@ -3,8 +3,10 @@ package harness
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -146,6 +148,16 @@ func (o *observer) hasOtherLeader(node string) bool {
 		}
 	}
 	return false
+}
+
+// allVote returns an error if the server has taken the vote from some of the members.
+func (o *observer) allVote(members []string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if missing := without(members, o.voters...); o.voters != nil && len(missing) > 0 {
+		return fmt.Errorf("the voters lack %s", strings.Join(missing, ", "))
+	}
+	return nil
 }
 
 // silent notes that a node does not answer.

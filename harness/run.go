@@ -238,7 +238,7 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 	phase := loadPhase{test: r.test, status: r.status, clients: r.clients, faults: faultEnv{
 		cluster: r.cluster, ledger: &r.ledger, record: r.record, events: r.events, observer: r.observer,
 		comparer: r.comparer, guard: r.guard, endLoad: endLoad, avoid: avoidedTriggers(r.known), rush: &r.clients.rush,
-		upgrading: r.test.Upgrades(), attached: r.test.About.Attached,
+		upgrading: r.test.Upgrades(), slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(NodeStop),
 	}}
 	phase.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
 	processes := r.cluster.nodes.processes()

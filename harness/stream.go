@@ -44,7 +44,7 @@ type faultEnv struct {
 	stopFaults, endLoad context.CancelFunc
 	rush                *rush
 	upgrading           bool // see [Test.Upgrades]
-	attached            bool // faults are the user's commands
+	slow                bool // faults are the user's commands, or stop nodes gracefully
 	// warmUp waits until the cluster is ready for its first fault.
 	warmUp func(context.Context)
 }
@@ -86,7 +86,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds Deeds) A
 	}, nil)
 	if err == nil {
 		timeout := injectTimeout
-		if s.env.attached || s.env.upgrading { // a command or a clean shutdown can be slow, and others wait for it
+		if s.env.slow { // a command or a clean shutdown can be slow, and others wait for it
 			timeout = healTimeout
 		}
 		injecting, cancel := context.WithTimeout(ctx, timeout)

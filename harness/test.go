@@ -45,6 +45,7 @@ type Test struct {
 	// 0, the checkers choose.
 	MinRate float64
 	// TimeLimit is how long clients call. Faults end a little earlier, so that the healed cluster has load too.
+	// A rolling upgrade, or a fault stream with a series, extends it until it is complete.
 	TimeLimit time.Duration
 	// OpTimeout is how long a client waits for an answer.
 	OpTimeout time.Duration

@@ -19,15 +19,6 @@ type Upgradable interface {
 	ClusterRuns(ctx context.Context, n Node, version string) error
 }
 
-// Stopper is a node that can shut down cleanly.
-type Stopper interface {
-	// Stop asks the node's process to end, and returns when it has, or when ctx ends.
-	Stop(ctx context.Context) error
-}
-
-// stopTimeout is how long a node may take to shut down before it is killed. etcd waits 7 s for open watches.
-const stopTimeout = 10 * time.Second
-
 // Upgrade restarts a member with another version for the rest of the run, as one step of a rolling upgrade or
 // downgrade. It returns once the member runs that version.
 func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
@@ -46,11 +37,9 @@ func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
 		return fmt.Errorf("the cluster is not ready for %s: %w", version, err)
 	}
 	err = c.nodes.each([]string{node}, func(s *supervisor) error {
-		if stopper, ok := s.node.(Stopper); ok && s.state.get().up() {
-			stopping, cancel := context.WithTimeout(ctx, stopTimeout)
-			defer cancel()
+		if s.state.get().up() {
 			s.state.expectExit(true)
-			in.Saw("stopped_cleanly", stopper.Stop(stopping) == nil)
+			in.Saw("stopped_cleanly", stopGracefully(ctx, s.node))
 		}
 		return c.reconfig.setVersion(ctx, s, version)
 	})

@@ -73,7 +73,7 @@ func (t *Test) Validate() error {
 			"trigger %s: the cluster has no node %q", when, when.What)
 	}
 	for _, l := range t.Lanes {
-		if l.Direct == nil {
+		if l.Direct == nil && l.Series == nil {
 			require(l.Nemesis != nil, "nemesis %q is missing", l.Name)
 			require(l.Hold > 0, "nemesis %s: the hold time must be positive, got %v", l.Name, l.Hold)
 			require(l.Rest >= 0, "nemesis %s: the rest time must not be negative, got %v", l.Name, l.Rest)

@@ -83,6 +83,7 @@ func Default() Families {
 		"freeze":          freeze,
 		"large-entry":     largeEntry,
 		"kill":            kill,
+		"restart":         restart,
 		"pause":           pause,
 		"power":           power,
 		"lost-names":      lostNames,
@@ -136,7 +137,7 @@ func Lists() map[string]string {
 // Parse parses a value of --nemesis into fault streams:
 //
 //	spec    = "none" | stream { "+" stream }
-//	stream  = "swarm" | "watch" | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
+//	stream  = "swarm" | "watch" | "failover" [ ":" rounds ] | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
 // Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as
@@ -147,6 +148,14 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane
 	for text := range strings.SplitSeq(spec, "+") {
 		name, rhythm, own := strings.Cut(text, "=")
 		if name == "" || name == noneWord {
+			continue
+		}
+		if _, taken := all[failoverSpec]; !taken && strings.HasPrefix(name+":", failoverSpec+":") {
+			lane, err := all.failoverLane(text)
+			if err != nil {
+				return nil, fmt.Errorf("nemesis %q: %w", spec, err)
+			}
+			lanes = append(lanes, lane)
 			continue
 		}
 		direct, err := all.director(name)
@@ -187,8 +196,9 @@ const (
 // Directors returns the names and descriptions of the schedulers, which choose their own faults and timing.
 func Directors() map[string]string {
 	return map[string]string{
-		swarmSpec: "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
-		watchSpec: "alternates between swarm and scenarios that time faults to elections and writes; the default",
+		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
+		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
+		watchSpec:    "alternates between swarm and scenarios that time faults to elections and writes; the default",
 	}
 }
 
@@ -273,7 +283,7 @@ func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
 	role, inRole, byRole := strings.Cut(sel, ".")
 	family, ok := all[name]
 	switch {
-	case name == swarmSpec || name == watchSpec:
+	case name == swarmSpec || name == watchSpec || name == failoverSpec && !ok:
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -23,6 +24,20 @@ var killed = harness.State{
 	Enter: func(ctx context.Context, n harness.Node) error { return n.Kill(ctx) },
 	Leave: func(ctx context.Context, n harness.Node) error { return n.Start(ctx) },
 }
+
+var restart = nodeFamily("restart", Family{
+	About:    "stop nodes gracefully with SIGTERM and restart them",
+	Aims:     anyNodes,
+	Explicit: true,
+	Deeds: harness.Deeds{"stop": nodeAction(harness.DeedKind{
+		About: "ask processes to end, and kill them after 10 s",
+		Needs: []harness.Capability{harness.NodeKill, harness.NodeStop},
+	}, func(nodes []string, _ noSettings) (history.Takes, error) {
+		return history.Takes{Down: nodes, Stopped: nodes}, nil
+	}, func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+		return in.Stop(ctx, nodes...)
+	})},
+}, nil)
 
 var pause = newFamily(Family{
 	About:  "freeze nodes and resume them",

@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -19,6 +21,11 @@ type Figure struct {
 	// directories. Runs is their number. Noise is 0 if there are fewer than three.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
+	// Caveat qualifies the values. Incomparable says that they were not measured alike, or that one is missing.
+	Caveat       string `json:"caveat,omitempty"`
+	Incomparable bool   `json:"incomparable,omitempty"`
+	// Superseded marks a figure that is kept only for programs that read it.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // leastNoise is the number of runs needed to estimate the noise.
@@ -26,6 +33,9 @@ const leastNoise = 3
 
 // Beyond reports whether the two runs differ by more than two standard deviations.
 func (f Figure) Beyond() bool { return f.Runs >= leastNoise && math.Abs(f.B-f.A) > 2*f.Noise }
+
+// supersededFigure leaves out the slowest failovers.
+const supersededFigure = "a new leader after a fault"
 
 // figures are the measurements that [Compare] compares.
 var figures = []struct {
@@ -37,7 +47,7 @@ var figures = []struct {
 	{"operations per second", "/s", func(s Summary) float64 { return s.Rate }},
 	{"99th percentile of latency", "s", func(s Summary) float64 { return s.P99.Seconds() }},
 	{"faults", "", func(s Summary) float64 { return float64(s.Faults) }},
-	{"a new leader after a fault", "s", func(s Summary) float64 { return s.NewLeader.Seconds() }},
+	{supersededFigure, "s", func(s Summary) float64 { return s.NewLeader.Seconds() }},
 	{"a success after a fault", "s", func(s Summary) float64 { return s.Availability.AfterFault.Median.Seconds() }},
 	{"a success after a heal", "s", func(s Summary) float64 { return s.Availability.AfterHeal.Median.Seconds() }},
 	{"longest time without a success", "s", func(s Summary) float64 { return s.Availability.Longest.Seconds() }},
@@ -78,9 +88,35 @@ func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 		if len(others) >= leastNoise {
 			figure.Noise = deviation(others, f.of)
 		}
+		figure.Superseded = f.name == supersededFigure
 		all = append(all, figure)
 	}
-	return x, y, all, nil
+	return x, y, append(all,
+		compareFailover("failover, median", x, y, others, func(s Summary) float64 { return s.Failover().Median.Seconds() }),
+		compareFailover("failover, max", x, y, others, func(s Summary) float64 { return s.Failover().Most.Seconds() }),
+	), nil
+}
+
+// compareFailover compares a statistic of the failover time. Only runs with the same clocks and timeouts are alike.
+func compareFailover(name string, x, y Summary, others map[string]Summary, of func(Summary) float64) Figure {
+	f := Figure{Name: name, Unit: "s", A: of(x), B: of(y), Caveat: x.TimingCaveat}
+	measured := func(s Summary) string {
+		if s.Failover().N == 0 {
+			return "not measured"
+		}
+		return cmp.Or(s.TimingCaveat, "with real timing")
+	}
+	if x.Failover().N == 0 || measured(x) != measured(y) {
+		f.Incomparable, f.Caveat = true, "A "+measured(x)+", B "+measured(y)
+		return f
+	}
+	alike := maps.Clone(others)
+	maps.DeleteFunc(alike, func(_ string, s Summary) bool { return measured(s) != measured(x) })
+	f.Runs = len(alike)
+	if f.Runs >= leastNoise {
+		f.Noise = deviation(alike, of)
+	}
+	return f
 }
 
 func deviation(runs map[string]Summary, of func(Summary) float64) float64 {

@@ -59,17 +59,29 @@ type Summary struct {
 	// Rate is the number of successful operations per second of load.
 	Rate float64       `json:"rate"`
 	P99  time.Duration `json:"p99_ns"`
-	// NewLeader is the median failover time: from a fault to the first claim of a new term, for faults during which a new
-	// leader was elected.
+	// NewLeader is the median time from a fault to the first claim of a new term, for faults during which a new
+	// leader was elected. Use [Summary.Failover] for the failover time.
 	NewLeader time.Duration `json:"new_leader_ns"`
 	Check     time.Duration `json:"check_ns"`
 	// Failovers has the failover time and the downtime of all faults together, and of each kind.
 	Failovers []checkers.Failover `json:"failovers,omitempty"`
+	// FailoverSamples has each loss of a leader. TimingCaveat says why the times are not those of a deployment, if so.
+	FailoverSamples []checkers.FailoverSample `json:"failover_samples,omitempty"`
+	TimingCaveat    string                    `json:"timing_caveat,omitempty"`
 	// Unchecked lists what the verdict does not cover.
 	Unchecked []string `json:"unchecked,omitempty"`
 	// Availability measures outages. Starved says why the machine was too busy for the run, if it was.
 	Availability checkers.Availability `json:"availability"`
 	Starved      string                `json:"starved,omitempty"`
+}
+
+// Failover returns the failover time over all faults. It is zero if no election was measured, or if the summary is from
+// a release that recorded no samples, and that therefore left out the slowest.
+func (s Summary) Failover() checkers.Spread {
+	if len(s.FailoverSamples) == 0 || len(s.Failovers) == 0 || s.Failovers[0].NewLeader.N == s.Failovers[0].Unfinished {
+		return checkers.Spread{}
+	}
+	return s.Failovers[0].NewLeader
 }
 
 // Finding is a violation, and the time at which its evidence was complete.
@@ -200,6 +212,7 @@ func (r Run) Summarize() Summary {
 		}
 	}
 	s.Failovers = checkers.Failovers(r.History)
+	s.FailoverSamples, s.TimingCaveat = checkers.FailoverSamples(r.History), checkers.TimingCaveat(t)
 	s.NewLeader = s.Availability.NewLeader.Median
 	for _, result := range r.Results {
 		s.Check += result.Took

@@ -125,7 +125,8 @@ type app struct {
 func (a app) commandGroups() []commandGroup {
 	return []commandGroup{
 		{"Run tests", []*cobra.Command{
-			newRunCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a), withoutDefaults(newInitCommand()),
+			newRunCommand(a), newFailoverCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a),
+			withoutDefaults(newInitCommand()),
 		}},
 		{"Inject faults interactively", []*cobra.Command{
 			newUpCommand(a), withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),

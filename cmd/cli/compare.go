@@ -55,6 +55,14 @@ func printComparison(w io.Writer, x, y reports.Summary, figures []reports.Figure
 		if f.Beyond() && f.A != f.B {
 			varies += "  ! more than the usual variation"
 		}
+		switch {
+		case f.Superseded:
+			continue
+		case f.Incomparable:
+			change, varies = "", "not comparable: "+console.EscapeLine(f.Caveat)
+		case f.Caveat != "":
+			varies += "; " + console.EscapeLine(f.Caveat)
+		}
 		fmt.Fprintf(w, "%-30s %12s %12s %9s  %s\n", f.Name, f.Text(f.A), f.Text(f.B), change, varies)
 	}
 	for i, s := range []reports.Summary{x, y} {

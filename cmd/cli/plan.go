@@ -92,6 +92,9 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (_ *plan, err error) {
 	if err := apply(random, err); err != nil {
 		return nil, err
 	}
+	if s.Profile == spec.ProfileFailover {
+		random = nil // its settings are constant
+	}
 	if target.Target, err = f.newTarget(target); err != nil {
 		return nil, err
 	}

@@ -135,7 +135,7 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 				"randomizes `--nodes`, `--clients`, `--op-timeout` and, for some targets, `--workload` and `--target-flag`.\n" +
 				"It also uses `--load tides`, `--roam` and `--canaries`.")
 			m.flags(run, func(f *pflag.Flag) bool { return owners[f.Name] == nil })
-		case "up":
+		case "up", "failover":
 			m.text("It also takes the other flags of `sunder run`.")
 			m.flags(cmd.Flags(), func(f *pflag.Flag) bool {
 				return run.Lookup(f.Name) == nil || run.Lookup(f.Name).DefValue != f.DefValue

@@ -173,7 +173,7 @@ func TestSuiteBudget(t *testing.T) {
 	require.Equal(t, len(s.Outcomes), s.Count(reports.NotRun))
 
 	for want, args := range map[string][]string{
-		"the built-in suites are bugs, deep, gallery, nightly, smoke, track-record": {"suite", "dayly"}, "--shard must be i/n": {"suite", "smoke", "--shard", "3/2"},
+		"the built-in suites are bugs, deep, gallery, nightly, pairwise, smoke, track-record": {"suite", "dayly"}, "--shard must be i/n": {"suite", "smoke", "--shard", "3/2"},
 		"no test matches": {"suite", "smoke", "--only", "mysql"}, "--jobs must be at least 1": {"suite", "smoke", "--jobs", "0"},
 		"mine.yaml:2:13: sunder run has no flag --bugg": {"suite", writeFile(t, "mine.yaml", "flags:\n  bugg:     x\nruns: [{seed: 1}]")},
 		"unknown target \"mysql\"":                      {"suite", writeFile(t, "mine.yaml", "runs: [{target: mysql}]")},

@@ -33,6 +33,17 @@ const detachedEnv = "SUNDER_UP_DETACHED"
 // upLog is the log of background processes, in the output directory.
 const upLog = "up.log"
 
+// setDefaults changes the defaults of some flags of a command.
+func setDefaults(cmd *cobra.Command, defaults map[string]string) {
+	for name, value := range defaults {
+		flag := cmd.Flags().Lookup(name)
+		if err := flag.Value.Set(value); err != nil {
+			panic(err) // a bug in the table
+		}
+		flag.DefValue = value
+	}
+}
+
 func newUpCommand(a app) *cobra.Command {
 	detach := false
 	f := &runFlags{app: a, spec: spec.Spec{Manual: true}}
@@ -45,13 +56,7 @@ calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 	cmd.Example = `  sunder up --target etcd --nodes 3
   sunder up -d; sunder do isolate leader for 3s; sunder down
   printf 'kill leader for 2s\nwait 5s\n' | sunder up --target ./mydb.yaml`
-	for name, value := range upDefaults {
-		flag := cmd.Flags().Lookup(name)
-		if err := flag.Value.Set(value); err != nil {
-			panic(err) // a bug in the table
-		}
-		flag.DefValue = value
-	}
+	setDefaults(cmd, upDefaults)
 	cmd.Flags().BoolVarP(&detach, "detach", "d", false, "keep the cluster running in the background")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if detach {

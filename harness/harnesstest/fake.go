@@ -389,7 +389,7 @@ func (*Fake) DirectCalls() bool { return true }
 func (f *Fake) Can() []harness.Capability {
 	return []harness.Capability{
 		harness.KV, harness.CAS, harness.Await, harness.Leader,
-		harness.NodeKill, harness.NodePause, harness.NodeUnplug,
+		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug,
 		harness.LinkCut, harness.LinkLoss, harness.LinkDelay, harness.LinkRate,
 		harness.LinkReorder, harness.LinkDuplicate, harness.LinkCorrupt, harness.ClientCut,
 		harness.LinkHold, harness.LinkHoldConnection,

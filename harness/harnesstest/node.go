@@ -61,6 +61,9 @@ func (n *node) Kill(context.Context) error {
 	return nil
 }
 
+// Stop implements [harness.Stopper].
+func (n *node) Stop(ctx context.Context) error { return n.Kill(ctx) }
+
 // Start implements [harness.Node].
 func (n *node) Start(context.Context) error {
 	n.fake.mu.Lock()

@@ -68,6 +68,9 @@ func (t *Test) inferred(trait Trait) bool {
 	case ChangesVoters:
 		return name == "consul" &&
 			(t.Attached || t.Settings != nil || t.Options["server-config"] != "" || changesVoters.MatchString(flags))
+	case ShortTimeouts:
+		return name == "redis" || name == "zookeeper" ||
+			name == "consul" && !t.Attached && t.Settings == nil && !strings.Contains(flags, "raft_multiplier")
 	case SessionTimers:
 		return name == "consul"
 	}

@@ -29,6 +29,8 @@ type Takes struct {
 	Paused    []string `json:"paused,omitempty"`
 	Unplugged []string `json:"unplugged,omitempty"`
 	Unsynced  []string `json:"unsynced,omitempty"`
+	// Stopped are killed nodes that were first asked to shut down.
+	Stopped []string `json:"stopped,omitempty"`
 	// Cut links drop everything, Lossy links drop some packets, and Slow links delay them.
 	Cut   []Link `json:"cut,omitempty"`
 	Lossy []Link `json:"lossy,omitempty"`
@@ -71,6 +73,7 @@ func (t Takes) And(other Takes) Takes {
 		Frozen:   slices.Concat(t.Frozen, other.Frozen),
 		Version:  slices.Concat(t.Version, other.Version),
 		Upgraded: slices.Concat(t.Upgraded, other.Upgraded),
+		Stopped:  slices.Concat(t.Stopped, other.Stopped),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
 		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly,
 	}

@@ -1,7 +1,7 @@
 package history
 
-// Trait is a behaviour that a server has only in some versions or with some settings, and that decides which of its
-// answers are legal.
+// Trait is a behaviour that a server has only in some versions or with some settings, and that decides how its
+// answers are judged.
 type Trait string
 
 // The traits.
@@ -10,6 +10,8 @@ const (
 	FastKeepAlive Trait = "fast-keepalive"
 	// ChangesVoters means that the server may add or remove voters by itself.
 	ChangesVoters Trait = "changes-voters"
+	// ShortTimeouts means that sunder has shortened the timeouts that decide the failover time.
+	ShortTimeouts Trait = "short-timeouts"
 	// SessionTimers means that leases are Consul's sessions, which end at twice their TTL.
 	SessionTimers Trait = "session-timers"
 )

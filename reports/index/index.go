@@ -227,19 +227,25 @@ func (row *indexRow) measure() {
 		}
 		row.Coverage = row.Coverage.And(r.Coverage)
 	}
+	latest := row.Squares[last]
 	row.UnknownShare = 100 * unknown / len(row.Squares)
 	for _, t := range []struct {
 		name string
-		of   func(reports.Found) float64
+		of   func(reports.Found) float64 // NaN for a run that cannot be compared with the latest
 		text func(float64) string
 	}{
 		{"p99", func(r reports.Found) float64 { return r.P99.Seconds() }, milliseconds},
 		{"ok/s", func(r reports.Found) float64 { return r.Rate }, func(v float64) string { return fmt.Sprintf("%.0f", v) }},
-		{"failover", func(r reports.Found) float64 { return r.NewLeader.Seconds() }, func(v float64) string {
-			if n := row.Squares[last].Availability.NewLeader.N; n > 0 {
-				return fmt.Sprintf("%s (of %d)", milliseconds(v), n)
+		{"failover", func(r reports.Found) float64 {
+			if r.Failover().N == 0 || r.TimingCaveat != latest.TimingCaveat {
+				return math.NaN()
 			}
-			return milliseconds(v)
+			return r.Failover().Median.Seconds()
+		}, func(v float64) string {
+			if math.IsNaN(v) {
+				return milliseconds(0)
+			}
+			return strings.TrimSpace(fmt.Sprintf("%s (of %d) %s", milliseconds(v), latest.Failover().N, latest.TimingCaveat))
 		}},
 		{"check", func(r reports.Found) float64 { return r.Check.Seconds() }, milliseconds},
 	} {
@@ -247,7 +253,8 @@ func (row *indexRow) measure() {
 		for _, r := range row.Squares {
 			values = append(values, t.of(r))
 		}
-		row.Trends = append(row.Trends, trend{t.name, t.text(values[last]), polyline(values, 90, 18)})
+		text := t.text(values[last])
+		row.Trends = append(row.Trends, trend{t.name, text, polyline(slices.DeleteFunc(values, math.IsNaN), 90, 18)})
 	}
 }
 

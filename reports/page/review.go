@@ -185,46 +185,24 @@ func (v observed) hit(f history.Fault) []string {
 	return slices.DeleteFunc(slices.Clone(members), func(n string) bool { return !f.Took.CutOff(n, members) })
 }
 
-// detection measures the failover time after faults that hit the leader.
+// detection reports the failover time.
 func (v observed) detection() (answer, bool) {
-	var took []time.Duration
-	var slowest history.Fault
-	lost, all := 0, checkers.Elections(v.h.Notes())
-	for _, f := range v.faults {
-		taken := v.hit(f)
-		members := v.notes.MembersAt(f.Began)
-		if left := len(members) - len(taken); left <= len(members)/2 {
-			continue // no election can succeed
-		}
-		if !slices.ContainsFunc(taken, func(n string) bool { return v.leads(n, f.Began) }) {
-			continue
-		}
-		lost++
-		if t, ok := checkers.NewLeader(all, f, taken); ok {
-			if len(took) == 0 || t > slices.Max(took) {
-				slowest = f
-			}
-			took = append(took, t)
-		}
-	}
-	if lost == 0 {
+	all := checkers.Failovers(v.h)
+	if len(all) == 0 || all[0].NewLeader.N == 0 {
 		return answer{}, false
 	}
-	a := answer{Question: "How long does a failover take?"}
-	if len(took) == 0 {
-		a.Look, a.Answer = true, fmt.Sprintf("%s hit the leader, and no new leader was elected before the heal.",
-			view.Count(lost, "fault"))
+	a, took := answer{Question: "How long does a failover take?"}, all[0].NewLeader
+	if took.N == all[0].Unfinished {
+		a.Look, a.Answer = true, view.Count(took.N, "fault")+" hit the leader, and no new leader was elected."
 		return a, true
 	}
-	a.Answer = fmt.Sprintf(
-		"%s hit the leader. In %d of them a new leader was elected before the heal, after %s (median), %s at most%s.",
-		view.Count(lost, "fault"),
-		len(took),
-		milli(median(took)),
-		milli(slices.Max(took)),
-		v.timeouts(slices.Max(took)),
-	)
-	a.From, a.To = slowest.Began-time.Second/2, slowest.InForce+slices.Max(took)+time.Second/2
+	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s", view.Count(took.N, "failover"), milli(took.Median),
+		milli(took.Most), v.timeouts(took.Most))
+	if caveat := checkers.TimingCaveat(v.test); caveat != "" {
+		a.Answer += ", " + caveat
+	}
+	a.Answer += "."
+	a.From, a.To = took.MostFrom-time.Second/2, took.MostFrom+took.Most+time.Second/2
 	return a, true
 }
 

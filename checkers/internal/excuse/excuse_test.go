@@ -173,6 +173,7 @@ func TestBoundaries(t *testing.T) {
 		Launch:  {ends(3*s-1, loads)},
 		Outage:  {begins(10*s, pause), ends(10*s, pause), onlyItsNode(pause), needs(pause, cut)},
 		Handover: {
+			ends(15*s+margin, won("n1", 1, 0), won("n2", 2, 10*s)), ends(17*s+margin, won("n1", 1, 0), won("n2", 2, 10*s), cut),
 			ends(11*s+margin, won("n2", 1, 0), won("n3", 2, 10*s), follows("n1", 2, 11*s)), ends(16*s+margin, deposed, follows("n2", 2, 16*s)),
 			begins(10*s-margin, deposed), ends(learned, deposed), ends(10*s+margin, deposed, exited(9*s)),
 			ends(10*s+margin, deposed, faultAt(9*s, 13*s, killed)), ends(10*s+margin, won("n1", 1, 0), won("n1", 2, 10*s)),
@@ -200,6 +201,7 @@ func TestBoundaries(t *testing.T) {
 			decides(FewIdleFaults(3, 1, 1), FewIdleFaults(2, 1, 1)), decides(FewIdleFaults(10, 5, 0), FewIdleFaults(9, 5, 0)),
 			decides(FewIdleFaults(18, 2, 2), FewIdleFaults(17, 2, 2)),
 		},
+		UnreadWrite:   {decides(FewUnread(5, 10), FewUnread(6, 10))},
 		RareOperation: {decides(IsRare(1, 101, true), IsRare(1, 100, true)), decides(IsRare(1, 2, false), IsRare(1, 2, true))},
 		KnownBug: {
 			decides(Tolerates(upstream, false), Tolerates(&history.KnownBug{Ref: "db#1"}, false)),

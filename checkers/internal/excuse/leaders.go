@@ -49,6 +49,15 @@ func (l *Ledger) leaders() []reign {
 			if claim.Node != last.node {
 				last.deposed = min(last.ended, l.learned(last.node, last.next, last.won))
 			}
+			if last.deposed == history.Never && outsideFaults(l) == nil {
+				// No status shows that the node stayed behind, so only a fault can have kept it from catching up.
+				last.deposed = claim.At + catchUp
+				for _, w := range merged(recentFaults(l)) {
+					if w.overlaps(claim.At, last.deposed) {
+						last.deposed = max(last.deposed, w.To)
+					}
+				}
+			}
 		}
 		l.reigns = append(l.reigns, reign{
 			node: claim.Node, term: claim.What.Term, won: claim.At, replaced: history.Never, deposed: history.Never,

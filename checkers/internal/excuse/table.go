@@ -271,6 +271,15 @@ var (
 		Period:   "the whole run",
 		Why:      "Its few calls may all have met an outage.",
 	})
+	UnreadWrite = rule(Rule{
+		Name:     "unread-write",
+		Checkers: []string{"set"},
+		Event:    "an acknowledged add comes after the last read of its set",
+		Anomaly:  "its element may be lost",
+		Node:     "any",
+		Period:   "at most half of the adds",
+		Why:      "Clients add until a set is retired, and the final reads are a sample.",
+	})
 	KnownBug = rule(Rule{
 		Name:    "known-bug",
 		Event:   "a finding has the signature of a tolerated bug, or is accepted",

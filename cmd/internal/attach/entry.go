@@ -76,7 +76,7 @@ func (o *Options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 		return errors.New("--fleet attach needs --attach FILE; there is no default cluster")
 	case !ok:
 		return fmt.Errorf("--attach: %s cannot be attached to; use --target etcd or --target consul", target.Name)
-	case s.Profile != spec.ProfileFixed:
+	case s.Profile != spec.ProfileFixed && s.Profile != spec.ProfileFailover:
 		return errors.New("--attach: nothing is randomized for a running cluster; remove --profile")
 	case strings.Contains(s.Target, "@"):
 		return errors.New("--attach: the cluster has its own version; remove it from --target")

@@ -10,54 +10,94 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// failover reports the time to a new leader and the time without writes, with the size of each sample. It lists the
-// kinds of faults one by one if the user has named them all, or asks for details.
+// failover reports the failover time and the time without writes, with the size of each sample. It lists the kinds of
+// faults one by one if the user has chosen them, or asks for details.
 func (s Summary) failover() []Row {
-	all := checkers.Failovers(s.History)
+	all, notes := checkers.Failovers(s.History), s.History.Notes()
 	if len(all) == 0 {
 		return nil
 	}
-	about, _ := s.History.Test()
-	switch unnamed := func(f checkers.Failover) bool { return !strings.Contains(about.Nemesis, f.Fault) }; {
-	case !slices.ContainsFunc(all, unnamed):
-		all = all[1:]
-	case !s.Verbose:
+	detailed := s.Verbose || !slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Randomized })
+	switch {
+	case !detailed:
 		all = all[:1]
+	case len(all) == 2:
+		all = all[1:] // the total would repeat it
 	}
+	caveat := checkers.TimingCaveat(*notes.Test)
+	if caveat != "" {
+		caveat = ", " + caveat
+	}
+	samples := checkers.FailoverSamples(s.History)
 	var failover, downtime []Row
 	for _, f := range all {
 		kind := ""
 		if f.Fault != "" {
 			kind = OneLine(f.Fault) + ": "
 		}
-		if t := f.NewLeader; t.N > f.Unfinished {
-			text := fmt.Sprintf("%s%s (%d of %s removed the leader", kind, spread(t), t.N, Count(f.Faults, "fault"))
-			if f.Unfinished > 0 {
-				text += fmt.Sprintf("; %d healed before an election", f.Unfinished)
-			}
-			failover = append(failover, Row{"failover", text + ")"})
+		if f.NewLeader.N > f.Unfinished {
+			failover = append(failover, Row{"failover", kind + s.failoverTimes(f, samples) + caveat})
+		} else if f.Handovers > 0 {
+			failover = append(failover, Row{"failover", kind + "none; " + Count(f.Handovers, "graceful handover")})
 		}
-		if t := f.Downtime; t.N > 0 {
-			downtime = append(downtime, Row{"downtime", fmt.Sprintf("%s%s (%s)", kind, spread(t), Count(t.N, "fault"))})
+		if t := f.Downtime; f.Faults == 0 {
+			downtime = append(downtime, Row{"downtime", fmt.Sprintf("max %s (external faults)", rounded(t.Most))})
+		} else if t.N > 0 {
+			downtime = append(downtime, Row{"downtime", kind + spread(t) + " (" + Count(t.N, "fault") + ")" + caveat})
 		}
 	}
 	if failover == nil {
-		failover = []Row{{"failover", "not measured: " + whyNoFailover(s.History.Notes())}}
+		failover = []Row{{"failover", "not measured: " + whyNoFailover(notes)}}
 	}
 	return append(failover, downtime...)
+}
+
+// fewSamples is the size below which the 90th percentile is the maximum.
+const fewSamples = 10
+
+// failoverTimes returns the statistics of one kind of fault, and each of its times if they are few.
+func (s Summary) failoverTimes(f checkers.Failover, samples []checkers.FailoverSample) string {
+	text := fmt.Sprintf("%s (%s in %s", spread(f.NewLeader), Count(f.NewLeader.N, "failover"), Count(f.Faults, "fault"))
+	var times []string
+	for _, sample := range samples {
+		if sample.Fault == f.Fault && sample.Outcome == checkers.Elected {
+			times = append(times, rounded(sample.Took).String())
+		}
+	}
+	if len(times) > 1 && (len(times) < fewSamples || s.Verbose) {
+		text += ": " + strings.Join(times, ", ")
+	}
+	if f.Unfinished > 0 {
+		text += fmt.Sprintf("; %d unfinished", f.Unfinished)
+	}
+	if f.Handovers > 0 {
+		text += "; " + Count(f.Handovers, "graceful handover")
+	}
+	return text + ")"
 }
 
 // whyNoFailover says why a run has no failover time. A target may elect leaders that sunder cannot see.
 func whyNoFailover(notes *history.Notes) string {
 	switch {
+	case notes.Test.ExternalFaults:
+		return "the times of external faults are not known"
 	case len(notes.Claims) == 0:
 		return "sunder cannot see this target's elections, because no member reported one"
 	case len(checkers.Elections(notes)) > 0:
-		return "leaders changed, but not during a fault that removed the leader; try longer faults at the leader"
+		return "leaders changed, but not because a fault removed the leader; use sunder failover"
 	}
-	return "no fault led to a new leader"
+	return "no fault led to a new leader; use sunder failover"
 }
 
 func spread(s checkers.Spread) string {
-	return fmt.Sprintf("median %s, max %s", s.Median.Round(time.Millisecond), s.Most.Round(time.Millisecond))
+	text := "median " + rounded(s.Median).String()
+	if s.N >= fewSamples {
+		text += ", p90 " + rounded(s.P90).String()
+	}
+	if s.N >= 10*fewSamples {
+		text += ", p99 " + rounded(s.P99).String()
+	}
+	return text + ", max " + rounded(s.Most).String()
 }
+
+func rounded(d time.Duration) time.Duration { return d.Round(time.Millisecond) }

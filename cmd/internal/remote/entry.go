@@ -21,6 +21,7 @@ import (
 // capabilities are those of the fleet.
 var capabilities = []harness.Capability{
 	harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodePause, harness.NodeWipe, harness.NodeRelaunch,
+	harness.NodeStop,
 	harness.LinkCut,
 }
 

@@ -42,7 +42,10 @@ func (s *Spec) setLanes(test *harness.Test) error {
 	}
 	test.Lanes = append(test.Lanes, lanes...)
 	for _, l := range lanes {
-		if l.Direct != nil && len(lanes) == 1 && (s.Given["hold"] || s.Given["rest"]) {
+		if stock, ok := test.Target.(harness.StockTimed); ok && l.Series != nil {
+			stock.UseStockTimeouts()
+		}
+		if (l.Direct != nil || l.Series != nil) && len(lanes) == 1 && (s.Given["hold"] || s.Given["rest"]) {
 			return fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
 				"remove them, or use another --nemesis, such as mix", l.Name)
 		}

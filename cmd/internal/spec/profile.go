@@ -24,11 +24,21 @@ type Profile struct {
 // ProfileFixed is the profile that randomizes nothing.
 const ProfileFixed = "fixed"
 
+// ProfileFailover is the profile of sunder failover. It randomizes nothing either.
+const ProfileFailover = "failover"
+
 // Profiles are all profiles, by name.
 var Profiles = map[string]Profile{
 	ProfileFixed: {
 		"constant settings: five nodes, ten clients, 2000 calls per second, one fault at a time",
 		func(*rand.Rand, harness.TargetEntry) Settings { return Settings{"nemesis": "mix"} },
+	},
+	ProfileFailover: {
+		"the settings of sunder failover: three nodes, a light load, and faults that remove the leader",
+		func(*rand.Rand, harness.TargetEntry) Settings {
+			// Most of the time goes to elections, so the required rate is low.
+			return Settings{"nemesis": "failover", "nodes": "3", "rate": "200", "min-rate": "1", "time-limit": "16s"}
+		},
 	},
 	"swarm": {
 		"settings randomized from the seed: nodes, timeouts, load, faults, and the workloads of some targets",

@@ -117,6 +117,10 @@ func (s *Spec) Implied(target harness.TargetEntry) (Settings, error) {
 				return nil, err
 			}
 			maps.DeleteFunc(settings, func(name, _ string) bool { return s.Given[name] || name == "nemesis" && s.pins(name) })
+			if s.Profile == ProfileFailover { // it names its faults
+				delete(settings, "profile")
+				delete(settings, "nemesis")
+			}
 			maps.Copy(implied, settings)
 		}
 	}

@@ -90,7 +90,7 @@ func Can() []harness.Capability {
 	can := slices.DeleteFunc(packets.Can(), func(c harness.Capability) bool { return c == harness.LinkDuplicate })
 	return append(can, // duplicating packets needs a raw socket, and pods lack CAP_NET_RAW
 		harness.NodeAddress, harness.NodeProgram, harness.NodeImage,
-		harness.NodeKill, harness.NodePause, harness.NodeUnplug)
+		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug)
 }
 
 // Can implements [harness.Fleet]. After Plan, it leaves out what the pods' kernel lacks. With forwarded ports a node

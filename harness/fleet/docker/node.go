@@ -164,13 +164,19 @@ func (n *dockerNode) running() bool {
 }
 
 // Kill implements [harness.Node] by SIGKILL; a paused container dies of it too.
-func (n *dockerNode) Kill(ctx context.Context) error {
+func (n *dockerNode) Kill(ctx context.Context) error { return n.end(ctx, "SIGKILL") }
+
+// Stop implements [harness.Stopper].
+func (n *dockerNode) Stop(ctx context.Context) error { return n.end(ctx, "SIGTERM") }
+
+// end sends a signal, and waits for the container to exit.
+func (n *dockerNode) end(ctx context.Context, signal string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.running() {
 		return nil
 	}
-	err := n.fleet.engine.client.ContainerKill(ctx, n.id, "SIGKILL")
+	err := n.fleet.engine.client.ContainerKill(ctx, n.id, signal)
 	if err != nil && !cerrdefs.IsConflict(err) && !cerrdefs.IsNotFound(err) {
 		return fmt.Errorf("kill: %w", err)
 	}

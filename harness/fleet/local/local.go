@@ -52,7 +52,7 @@ func New(dir string, latency time.Duration) *Fleet {
 // Can returns the capabilities of the fleet.
 func Can() []harness.Capability {
 	return []harness.Capability{
-		harness.NodeKill, harness.NodePause, harness.NodeWipe, harness.NodeRot, harness.NodeRelaunch,
+		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeWipe, harness.NodeRot, harness.NodeRelaunch,
 		harness.LinkCut, harness.LinkDelay, harness.LinkRate,
 	}
 }

@@ -42,7 +42,7 @@ func Entry() harness.FleetEntry {
 // Can returns the capabilities of the fleet, if the kernel has all features.
 func Can() []harness.Capability {
 	return append(packets.Can(),
-		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodePause, harness.NodeUnplug,
+		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug,
 		harness.NodeWipe, harness.NodeRot, harness.NodeDisk, harness.NodeFileNames, harness.NodeClock,
 		harness.NodeFailpoint, harness.NodeRelaunch, harness.ClientCut, harness.LinkTap,
 	)
