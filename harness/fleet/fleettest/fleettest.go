@@ -150,13 +150,26 @@ func kill(ctx context.Context, u *underTest) error {
 	if !u.can(harness.NodeKill) {
 		return nil
 	}
+	if err := endAndRestart(ctx, u, harness.Node.Kill); err != nil || !u.can(harness.NodeStop) {
+		return err
+	}
+	return endAndRestart(ctx, u, func(n harness.Node, ctx context.Context) error {
+		stopper, ok := n.(harness.Stopper)
+		if !ok {
+			return fmt.Errorf("the fleet claims %s, but its nodes are no harness.Stopper", harness.NodeStop)
+		}
+		return stopper.Stop(ctx)
+	})
+}
+
+func endAndRestart(ctx context.Context, u *underTest, end func(harness.Node, context.Context) error) error {
 	n := u.cluster.Node("n2")
 	var before []string
 	for _, port := range u.target.Ports() {
 		before = append(before, n.Addr(port))
 	}
 	exited := n.Exited()
-	if err := n.Kill(ctx); err != nil {
+	if err := end(n, ctx); err != nil {
 		return err
 	}
 	select {
