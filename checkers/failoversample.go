@@ -49,7 +49,11 @@ const (
 // FailoverSamples returns every loss of a leader, in order. All figures of failover time are statistics of these.
 func FailoverSamples(h *history.History) (samples []FailoverSample) {
 	m := failoverMeter{notes: h.Notes(), absences: absencesOf(h.Notes()), commits: commitsOf(h)}
-	leaders := leadersOf(m.notes)
+	leaders := slices.DeleteFunc(leadersOf(m.notes), func(l ledFrom) bool { // a claim without a majority ends no failover
+		return slices.ContainsFunc(m.absences, func(a absence) bool {
+			return a.inForce < l.at && l.at < a.fault.Healing && a.impact.CutOff(l.node, m.notes.MembersAt(l.at))
+		})
+	})
 	for i, leader := range leaders {
 		next := ledFrom{at: h.End()}
 		if i+1 < len(leaders) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -98,7 +99,7 @@ func (t threshold) check(h *history.History, failovers []Failover) Result {
 	test, _ := h.Test()
 	said += ifSet(", %s", TimingCaveat(test))
 	switch exceeded := t.exceeds(value); {
-	case exceeded && Starved(h) != "":
+	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
 	case exceeded:
 		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)

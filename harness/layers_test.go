@@ -24,7 +24,7 @@ var layers = strings.Fields(strings.Join([]string{
 	// Observation.
 	"recorder events tap observer compare finalstate stored rotation",
 	// Fault streams, and the test that lists them.
-	"ledger rush stream periodic scheduled hands handsnode test promise speed upgrade validate upstream directed",
+	"ledger rush stream periodic series scheduled hands handsnode test promise speed upgrade validate upstream directed",
 	// Clients and the run.
 	"clientgroup pace worker canary final restore describe status load run deprecated",
 }, " "))

@@ -6,9 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -50,4 +52,29 @@ func TestCompare(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 	require.Equal(t, "1.23s", reports.Figure{Unit: "s"}.Text(1.2345))
 	require.Equal(t, "12.3ms", reports.Figure{Unit: "s"}.Text(0.01234))
+}
+
+// A failover time is compared only with one that was measured with the same clocks and timeouts.
+func TestCompareFailovers(t *testing.T) {
+	dir := t.TempDir()
+	leave := func(name, caveat string, samples int) string {
+		at := filepath.Join(dir, name)
+		require.NoError(t, os.Mkdir(at, 0o755))
+		text, err := json.Marshal(map[string]any{"schema": 1, "summary": reports.Summary{
+			Target: "etcd", TimingCaveat: caveat, FailoverSamples: make([]checkers.FailoverSample, samples),
+			Failovers: []checkers.Failover{{NewLeader: checkers.Spread{N: 1, Most: time.Second}}},
+		}})
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(at, reports.ResultsFile), text, 0o600))
+		return at
+	}
+	stock := leave("stock", "", 1)
+	for other, runs := range map[string]int{leave("same", "", 1): 2, leave("fast", "with fast clocks", 1): 0, leave("old", "", 0): 0} {
+		_, _, all, err := reports.Compare(stock, other)
+		require.NoError(t, err)
+		longest := all[len(all)-1]
+		require.InDelta(t, 1, longest.A, 1e-9)
+		require.Equal(t, runs, longest.Runs, other)
+		require.Equal(t, runs == 0, longest.Incomparable, other)
+	}
 }

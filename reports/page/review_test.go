@@ -45,7 +45,7 @@ func TestReview(t *testing.T) {
 	all := strings.Join(text, "\n")
 	require.Contains(t, all, "3 of 4 nodes; 1 may fail. The number is even: 3 nodes would tolerate as many failures.")
 	require.Contains(t, all, "Heartbeats are sent every 4ms. The election timeout is 10ms, or 2.5 heartbeats. The median write took 10ms, which fits 1 times")
-	require.Contains(t, all, "10ms at most (1.0 election timeouts).")
+	require.Contains(t, all, "20ms at most (2.0 election timeouts).", "from the start of the fault")
 	require.Contains(t, all, "1 election under load")
 	require.Contains(t, all, "; all during faults.")
 	require.Contains(t, all, "1 fault hit the leader. In 1 of them a new leader was elected before the heal, after 10ms")
@@ -103,7 +103,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 		b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 2, Source: "log"})
 		served(b)
 	})
-	require.Contains(t, a[askDetection].Answer, "1 fault hit the leader, and no new leader was elected before the heal.")
+	require.Contains(t, a[askDetection].Answer, "1 fault hit the leader, and no new leader was elected.")
 
 	a = reviewed(t, 2, func(b *reportstest.Builder) { // no election without a quorum
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.OK, "")

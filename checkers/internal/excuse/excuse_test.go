@@ -212,6 +212,7 @@ func TestBoundaries(t *testing.T) {
 			decides(ExitFollows(alarm, exit("n1", 0)), ExitFollows(alarm, exit("n2", 0))),
 		},
 		Starved: {
+			decides(DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s), DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s+1)),
 			needs(busy, machine(history.Machine{Others: 0.25})), needs(busy, machine(history.Machine{Others: 0.26, Idle: 0.05})),
 			needs(machine(history.Machine{LateP99: s/10 + 1}), machine(history.Machine{LateP99: s / 10})),
 			needs(machine(history.Machine{LateMax: 2*s + 1}), machine(history.Machine{LateMax: 2 * s})),

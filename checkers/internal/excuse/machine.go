@@ -50,6 +50,12 @@ func starved(l *Ledger) []Window {
 	return nil
 }
 
+// DelaysElection reports whether [Starved] explains that an election took some time longer. An election is two round
+// trips, and each of the four messages may wait for a processor as long as any timer of the run did.
+func DelaysElection(notes *history.Notes, excess time.Duration) bool {
+	return notes.Machine != nil && excess <= 4*notes.Machine.LateMax
+}
+
 // NodesRan reports whether a measured wait for a processor rules out [NoCPU].
 func NodesRan(wait *float64) bool { return wait != nil && *wait < starvedWait }
 

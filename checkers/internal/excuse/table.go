@@ -306,10 +306,11 @@ var (
 		Checkers: []string{"recovery", "threshold"},
 		Event: "other processes use over 25 % of the CPU with under 5 % idle, or sunder's timers are 100 ms late in " +
 			"1 % of cases or 2 s late once",
-		Anomaly: "a recovery or a failover is slow",
-		Node:    "any",
-		Period:  "the whole run",
-		Why:     "The machine may be the cause.",
+		Anomaly: "a recovery is slow, a downtime is too long, or a failover is too long by up to four times the " +
+			"longest delay of a timer",
+		Node:   "any",
+		Period: "the whole run",
+		Why:    "The machine may be the cause.",
 	})
 	NoCPU = rule(Rule{
 		Name: "no-cpu", Effect: Undecided, windows: noCPU,

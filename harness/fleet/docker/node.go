@@ -164,13 +164,13 @@ func (n *dockerNode) running() bool {
 }
 
 // Kill implements [harness.Node] by SIGKILL; a paused container dies of it too.
-func (n *dockerNode) Kill(ctx context.Context) error { return n.end(ctx, "SIGKILL") }
+func (n *dockerNode) Kill(ctx context.Context) error { return n.terminate(ctx, "SIGKILL") }
 
 // Stop implements [harness.Stopper].
-func (n *dockerNode) Stop(ctx context.Context) error { return n.end(ctx, "SIGTERM") }
+func (n *dockerNode) Stop(ctx context.Context) error { return n.terminate(ctx, "SIGTERM") }
 
-// end sends a signal, and waits for the container to exit.
-func (n *dockerNode) end(ctx context.Context, signal string) error {
+// terminate sends a signal, and waits for the container to exit.
+func (n *dockerNode) terminate(ctx context.Context, signal string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.running() {
