@@ -44,7 +44,7 @@ func TestArrows(t *testing.T) {
 		"harness/clock":           {},
 		"harness/yamlfile":        {"harness/internal/limits"},
 		"harness/failpoint":       {},
-		"targets/etcd":            {"harness", "harness/history", "harness/history/mvcc", "harness/programs", "harness/yamlfile", "targets/internal/deploy", "targets/internal/speed", "targets/internal/tenure"},
+		"targets/etcd":            {"harness", "harness/history", "harness/history/mvcc", "harness/programs", "targets/etcd/internal/forms", "targets/internal/deploy", "targets/internal/speed", "targets/internal/tenure"},
 		"targets/nats":            {"harness", "harness/history", "harness/programs"},
 		"targets/consul":          {"harness", "harness/history", "harness/history/kvtree", "harness/history/mvcc", "harness/programs", "harness/yamlfile", "targets/internal/deploy", "targets/internal/speed", "targets/internal/tenure"},
 		"targets/described": {
@@ -53,6 +53,7 @@ func TestArrows(t *testing.T) {
 		},
 		"targets/described/internal/services": {"harness"},
 		"targets/described/maelstrom":         {"harness", "targets/internal/kvserver", "targets/kvhttp", "targets/internal/builtin", "targets/described/internal/services"},
+		"targets/etcd/internal/forms":         {"harness/yamlfile", "targets/internal/deploy"},
 		"targets/internal/kvserver":           {"targets/kvhttp"},
 		"targets/internal/builtin":            {"harness", "targets/kvhttp"},
 		"targets/internal/durable":            {},

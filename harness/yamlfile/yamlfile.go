@@ -37,6 +37,18 @@ func Read(path string) ([]byte, error) {
 	return text, err
 }
 
+// ReadText returns a small text file in any format as UTF-8 with Unix line ends.
+func ReadText(path string) (string, error) {
+	text, err := Read(path)
+	if err != nil {
+		return "", err
+	}
+	if text, err = normalize(text); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return string(text), nil
+}
+
 // A Document is a parsed file.
 type Document struct {
 	name    string

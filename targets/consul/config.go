@@ -3,6 +3,9 @@ package consul
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,35 +14,109 @@ import (
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
-// readConfig reads a configuration file in HCL or JSON. Consul itself refuses unknown settings.
-func readConfig(path string) (deploy.Tree, error) {
-	text, err := yamlfile.Read(path) // any text that users edit
-	if err != nil {
-		return nil, err
+// readConfig reads files in HCL or JSON, and directories of them, and merges them in order. Consul itself refuses
+// unknown settings.
+func readConfig(paths ...string) (deploy.Tree, error) {
+	given := deploy.Tree{}
+	var problems []error
+	for _, path := range paths {
+		files, err := configFiles(path)
+		problems = append(problems, err)
+		for _, file := range files {
+			text, err := yamlfile.Read(file) // any text that users edit
+			problems = append(problems, err)
+			one, err := parseConfig(strings.TrimPrefix(string(text), "\ufeff"))
+			if err != nil {
+				problems = append(problems, fmt.Errorf("%s: %w", file, err))
+			}
+			overlay(given, one, false)
+		}
 	}
-	given, err := parseConfig(strings.TrimPrefix(string(text), "\ufeff"))
-	if err == nil {
-		err = checkConfig(given)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return given, nil
+	return given, deploy.Join(problems)
 }
 
-func checkConfig(given deploy.Tree) error {
-	https := servesHTTPS(given)
-	switch {
-	case given.Text("server") == "false":
-		return errors.New("server: this is the file of a client agent; use that of a server")
-	case https && firstOf(given, "tls.https.cert_file", "tls.defaults.cert_file", "cert_file") == "":
-		return errors.New("ports.https: it needs cert_file")
-	case !https && given.Get("tls.https") != nil:
-		return errors.New("tls.https: Consul would ignore it and serve plain HTTP, because ports.https is not set")
-	case given.Get("acl") != nil && given.Text("acl.enabled") != "true" && given.Text("acl.enabled") != "false":
-		return errors.New("acl: Consul would ignore it, because acl.enabled is not set")
+// configFiles returns the files that Consul reads for a path: in a directory, *.hcl and *.json, sorted by name.
+func configFiles(path string) (files []string, err error) {
+	if !isDir(path) {
+		return []string{path}, nil
 	}
-	return nil
+	entries, err := os.ReadDir(path)
+	for _, e := range entries {
+		file := filepath.Join(path, e.Name())
+		if ext := filepath.Ext(file); (ext == ".hcl" || ext == ".json") && !isDir(file) {
+			files = append(files, file)
+		}
+	}
+	if err == nil && files == nil {
+		err = fmt.Errorf("%s has no file that ends in .hcl or .json", path)
+	}
+	return files, err
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// overlay merges settings into a section as Consul does: sections are merged, lists are appended, and other values are
+// replaced. It also gives each setting one spelling, because Consul ignores the case of keys, and takes a list of
+// objects for a section. The settings that really are lists of objects are all dropped later.
+func overlay(into, from deploy.Tree, keepCase bool) {
+	var add func(key string, value any)
+	add = func(key string, value any) {
+		switch value := value.(type) {
+		case nil:
+		case map[string]any:
+			overlay(into.Section(key), value, key == "node_meta" || key == "response_headers")
+		case []map[string]any:
+			for _, section := range value {
+				add(key, section)
+			}
+		case []any:
+			for _, element := range value {
+				switch element.(type) {
+				case map[string]any, []map[string]any, []any:
+					add(key, element)
+				default:
+					list, _ := into[key].([]any)
+					into[key] = append(list, element)
+				}
+			}
+		default:
+			into[key] = value
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(from)) {
+		if keepCase {
+			add(key, from[key])
+		} else {
+			add(deploy.Fold(key), from[key])
+		}
+	}
+}
+
+// checkConfig returns all reasons why servers would not run as the merged files say.
+func checkConfig(given deploy.Tree, auth bool) error {
+	var problems []error
+	refuse := func(wrong bool, why string) {
+		if wrong {
+			problems = append(problems, errors.New(why))
+		}
+	}
+	https, acls := servesHTTPS(given), given.Text("acl.enabled")
+	refuse(len(given) == 0, "found no settings; for Consul's defaults, write a file with only server = true")
+	refuse(given.Text("server") == "false", "server: this is the file of a client agent; use that of a server")
+	refuse(https && firstOf(given, "tls.https.cert_file", "tls.defaults.cert_file", "cert_file") == "",
+		"ports.https: it needs cert_file")
+	refuse(!https && given.Get("tls.https") != nil,
+		"tls.https: Consul would ignore it and serve plain HTTP, because ports.https is not set")
+	refuse(given.Get("acl") != nil && acls != "true" && acls != "false",
+		"acl: Consul would ignore it, because acl.enabled is not set")
+	refuse(auth && acls != "true", "--auth: the configuration does not enable ACLs")
+	for _, path := range given.Paths() {
+		refuse(given.Get(path) == nil && !dropped.Has(path), path+": a key has a dot; write a block")
+	}
+	return deploy.Join(problems)
 }
 
 func firstOf(t deploy.Tree, paths ...string) string {
@@ -56,15 +133,6 @@ func servesHTTPS(t deploy.Tree) bool {
 	return port > 0
 }
 
-// dropped are the settings, and beginnings of settings, that servers do not get. They name addresses, files, programs
-// or secrets outside the run, or the flags of a server replace them.
-var dropped = strings.Fields(`acl.tokens acl.enable_token_replication acl_agent acl_datacenter acl_master_token
-	acl_replication_token acl_token enable_acl_replication addresses advertise_addr auto_config bind_addr bootstrap
-	check. checks client_addr cloud config_entries connect.ca_ connect.enable_mesh_gateway_wan_federation data_dir
-	enable_syslog encrypt. license_path log_file log_json log_level log_rotate node_id node_name pid_file ports
-	primary_datacenter primary_gateways recursors reporting retry_join serf_lan serf_wan service. services snapshot_agent
-	start_join tagged_addresses telemetry ui_config.metrics ui_dir unix_sockets watches`)
-
 // withOwnFiles returns a user's settings with the certificates of the run, and without those that are dropped. It
 // leaves no section empty, because Consul refuses some empty ones, such as a service.
 func withOwnFiles(given deploy.Tree, dataDir string) deploy.Tree {
@@ -75,7 +143,7 @@ func withOwnFiles(given deploy.Tree, dataDir string) deploy.Tree {
 	for _, path := range given.Paths() {
 		section, key := path[:strings.LastIndex(path, ".")+1], path[strings.LastIndex(path, ".")+1:]
 		switch {
-		case slices.ContainsFunc(dropped, func(d string) bool { return strings.HasPrefix(path+".", d) }):
+		case dropped.Has(path):
 		case files[key] != "":
 			used.Add(section+strings.Replace(key, "ca_path", "ca_file", 1), dataDir+"/"+files[key])
 		default:

@@ -15,8 +15,8 @@ import (
 )
 
 func deployedWith(t *testing.T, o deploy.Options, config string) (*Target, error) {
-	o.File = filepath.Join(t.TempDir(), "server.hcl")
-	require.NoError(t, os.WriteFile(o.File, []byte(config), 0o600))
+	o.Files = []string{filepath.Join(t.TempDir(), "server.hcl")}
+	require.NoError(t, os.WriteFile(o.Files[0], []byte(config), 0o600))
 	target := &Target{}
 	return target, target.deploy(o)
 }
@@ -70,7 +70,7 @@ func TestIgnoredSettingsAreErrors(t *testing.T) {
 
 func TestUnsupportedUpgradesAreWarnedOf(t *testing.T) {
 	for other, want := range map[string]string{
-		"v1.18.0": "", "v1.21.0": "go through a release in between", "v1.20.1": "", "v1.17.3": "no rolling downgrade",
+		"v2.0.3": "go through a release in between", "v1.18.0": "", "v1.21.0": "go through a release in between", "v1.20.1": "", "v1.17.3": "no rolling downgrade",
 	} {
 		target := &Target{version: "v1.18.2", Others: []string{other}}
 		require.Equal(t, want == "", len(target.Warnings()) == 0, other)

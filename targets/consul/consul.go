@@ -44,6 +44,9 @@ const oldest = "v1.16.0"
 // firstPreVote is the first series that may have hashicorp/raft 1.7, which added pre-votes.
 const firstPreVote = "v1.20.0"
 
+// firstWithOwnAWSAuth is the first version that is built with the consul-awsauth of its own go.mod.
+const firstWithOwnAWSAuth = "v1.22.0"
+
 // Entry returns the catalogue entry of Consul.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
@@ -53,6 +56,7 @@ func Entry() harness.TargetEntry {
 		Recipe:    Recipe,
 		Workloads: []string{"register,tree,wait,append,lease,lock", "register,tree,wait,append,lease,election"},
 		Bugs:      Bugs(),
+		Hazards:   hazards,
 		Speed:     func(map[string]string) int { return defaultSpeed },
 		Shell:     func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
@@ -60,7 +64,11 @@ func Entry() harness.TargetEntry {
 				"consistency of reads: consistent, default or stale (default consistent)")
 			deployed := deploy.Declare(flags)
 			return func(c harness.TargetConfig) (harness.Target, error) {
-				t, err := New(c.Version, Consistency(*consistency), c.Arguments("-"))
+				args := c.Arguments("-")
+				if _, isClient, _ := deploy.Inherited(); isClient { // it may not see the files; deploy reports the error
+					args = withoutFiles(args)
+				}
+				t, err := New(c.Version, Consistency(*consistency), args)
 				if err != nil {
 					return nil, err
 				}
@@ -84,8 +92,13 @@ func Recipe(version string) programs.Recipe {
 	r := programs.Recipe{
 		Name: "consul", Version: version, Module: consulModule, Package: consulModule, Path: program, Clock: true,
 		Points: []string{raftModule},
-		// Consul requires a version of this module that resolves only through a replace directive in its own go.mod.
-		Replace: map[string]string{"github.com/hashicorp/consul-awsauth": "v0.0.0-20220713182709-05ac1c5c2706"},
+	}
+	if semver.Compare(version, firstWithOwnAWSAuth) < 0 {
+		// These releases compile with this commit. Later ones need the one that they require, for version 2 of AWS's SDK.
+		r.Replace = map[string]string{"github.com/hashicorp/consul-awsauth": "v0.0.0-20220713182709-05ac1c5c2706"}
+	}
+	if version == "v1.22.7" { // it uses the api module of its own tree, which is ahead of the version that it requires
+		r.Replace = map[string]string{consulModule + "/api": "v1.34.2"}
 	}
 	if semver.Compare(version, "v1.16.3") > 0 {
 		r.Licence = "Business Source License 1.1: fine for testing; do not redistribute the image (1.16.3 and earlier are " +
@@ -119,6 +132,7 @@ type Target struct {
 
 	deployment
 	users   sync.Map // the [aclUser]s that exist, by number
+	peers   sync.Map // the latest Raft configuration in each server's status, by node name
 	version string
 	env     []string // the servers' environment
 	speed   speed.Factor
@@ -148,7 +162,12 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 	default:
 		return nil, fmt.Errorf("consul has no consistency %q; choose from %s, %s, %s", c, Consistent, Default, Stale)
 	}
+	fromFlags, err := readFlags(flags)
+	if err != nil {
+		return nil, err
+	}
 	return &Target{
+		deployment:  deployment{fromFlags: fromFlags},
 		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(harness.Access{}),
 		names:   map[string]string{},
 		removed: map[string]string{}, gossipers: map[string]string{}, version: version,
@@ -189,7 +208,7 @@ func (t *Target) Caveat() string {
 // (replication.go:397). The timing is unknown if Flags may have changed it.
 func (t *Target) Timing() history.Timing {
 	for _, flag := range t.Flags {
-		if strings.Contains(flag, "raft") || strings.HasPrefix(strings.TrimLeft(flag, "-"), "config") {
+		if strings.Contains(deploy.Fold(flag), "raft") || strings.HasPrefix(strings.TrimLeft(flag, "-"), "config") {
 			return history.Timing{}
 		}
 	}
@@ -397,6 +416,7 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 			return history.Status{}, fmt.Errorf("raft's stats: %w", err)
 		}
 	}
+	t.peers.Store(n.Name(), s.Stats.Raft.Configuration)
 	status.Leader = t.name(net.JoinHostPort(s.Member.Addr, s.Member.Tags.Port), n.Name(), s.Stats.Consul.LeaderAddr)
 	return status, nil
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
@@ -237,6 +238,8 @@ func TestNewRefuses(t *testing.T) {
 
 // Timing is unknown if a flag may have changed it.
 func TestTiming(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("x.hcl", []byte("server = true"), 0o600))
 	for flag, known := range map[string]bool{"-log-level=trace": true, "-hcl=performance { raft_multiplier = 5 }": false, "-config-file=x.hcl": false} {
 		target, err := New(DefaultVersion, "", []string{flag})
 		require.NoError(t, err)

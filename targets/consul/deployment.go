@@ -27,6 +27,7 @@ type deployment struct {
 	// given is the user's file, or what --tls and --auth stand for. It is nil without all three.
 	given       deploy.Tree
 	ownFile     bool
+	fromFlags   flagSettings
 	authority   *deploy.Authority // nil without TLS
 	gossipKey   string            // replaces the user's
 	credentials deploy.Credentials
@@ -55,8 +56,12 @@ func (t *Target) secure(o deploy.Options) (err error) {
 	if !o.TLS && slices.ContainsFunc(t.Flags, func(flag string) bool { return strings.Contains(flag, "https") }) {
 		return errors.New("--target-flag: clients would ignore HTTPS and use plain HTTP; use --tls or --server-config")
 	}
-	if t.ownFile = o.File != ""; t.ownFile {
-		if t.given, err = readConfig(o.File); err != nil {
+	t.ownFile = len(o.Files) > 0
+	if t.ownFile {
+		if t.given, err = readConfig(o.Files...); err == nil {
+			err = checkConfig(t.given, o.Auth)
+		}
+		if err != nil {
 			return fmt.Errorf("--server-config: %w", err)
 		}
 	}
@@ -67,8 +72,6 @@ func (t *Target) secure(o deploy.Options) (err error) {
 			})
 	}
 	switch enabled := t.given.Text("acl.enabled") == "true"; {
-	case o.Auth && t.ownFile && !enabled:
-		return errors.New("--auth: the configuration file does not enable ACLs")
 	case o.Auth && !enabled:
 		t.given = t.given.With("acl", map[string]any{"enabled": true, "default_policy": "deny"})
 		fallthrough
@@ -79,6 +82,12 @@ func (t *Target) secure(o deploy.Options) (err error) {
 		name := "server." + cmp.Or(t.given.Text("datacenter"), "dc1") + "." +
 			strings.TrimSuffix(cmp.Or(t.given.Text("domain"), "consul"), ".")
 		t.authority = deploy.NewAuthority(name, name, cmp.Or(t.given.Text("server_name"), name))
+		used := t.effective()
+		for _, path := range used.Paths() {
+			if strings.HasSuffix(path, "tls_cipher_suites") {
+				t.authority.CipherSuites = append(t.authority.CipherSuites, used.Text(path))
+			}
+		}
 	}
 	if servesHTTPS(t.given) {
 		t.credentials.Files = t.authority.Files("")
@@ -127,16 +136,33 @@ func (t *Target) config(dataDir string) deploy.Tree {
 
 // deployed completes the specification of a server at a host.
 func (t *Target) deployed(spec harness.NodeSpec, host string) harness.NodeSpec {
-	if t.given != nil {
-		text, _ := json.MarshalIndent(t.config(spec.DataDir), "", "  ") // HCL has only what JSON has
+	spec.Unset = notInherited
+	if t.given != nil || len(t.fromFlags.files) > 0 {
+		used := deploy.Tree{}
+		overlay(used, t.config(spec.DataDir), false)
+		overlay(used, t.fromFlags.files, false)
+		text, _ := json.MarshalIndent(used, "", "  ") // HCL has only what JSON has
 		spec.Files = map[string]string{configFile: string(text)}
 		spec.Command = append(spec.Command, "-config-file="+spec.DataDir+"/"+configFile)
 	}
 	if t.authority != nil {
 		maps.Copy(spec.Files, t.authority.Files(host))
 	}
-	spec.Command = append(spec.Command, t.Flags...)
+	spec.Command = append(spec.Command, t.passedFlags()...)
 	return spec
+}
+
+// effective returns the settings of a server from all sources, in Consul's order, without its placement.
+func (t *Target) effective() deploy.Tree {
+	var own deploy.Tree
+	if !t.ownFile {
+		own, _ = parseConfig(settings) // a constant
+	}
+	used := deploy.Tree{}
+	for _, source := range []deploy.Tree{t.config("DATA"), t.fromFlags.files, own, t.fromFlags.hcl} {
+		overlay(used, source, false)
+	}
+	return used
 }
 
 // Settings implements [harness.Configured].

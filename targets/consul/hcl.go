@@ -1,11 +1,14 @@
 package consul
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/hashicorp/hcl"
 	"github.com/hashicorp/hcl/hcl/ast"
+	"github.com/hashicorp/hcl/hcl/parser"
 	"github.com/hashicorp/hcl/hcl/scanner"
 	"github.com/hashicorp/hcl/hcl/token"
 	jsonscanner "github.com/hashicorp/hcl/json/scanner"
@@ -20,29 +23,48 @@ const (
 	maxConfigDepth = 100
 )
 
-// parseConfig reads HCL or JSON with the same parser as Consul.
+// parseConfig reads HCL or JSON with the same parsers as Consul.
 func parseConfig(text string) (given deploy.Tree, err error) {
 	defer func() {
-		if p := recover(); p != nil { // it panics on some malformed numbers and escapes
-			err = fmt.Errorf("malformed file: %v", p)
+		if recover() != nil { // it panics on some malformed numbers and escapes
+			err = errMalformed
 		}
 	}()
 	if len(text) > maxConfigBytes {
 		return nil, fmt.Errorf("the text is larger than the limit of %d MiB", maxConfigBytes>>20)
 	}
-	tooDeep := tooDeepHCL
-	if strings.HasPrefix(strings.TrimSpace(text), "{") { // as the parser decides
+	tooDeep, isJSON := tooDeepHCL, strings.HasPrefix(strings.TrimSpace(text), "{")
+	if isJSON {
 		tooDeep = tooDeepJSON
 	}
 	if line := tooDeep([]byte(strings.ReplaceAll(text, "\r\n", "\n"))); line > 0 {
 		return nil, fmt.Errorf("line %d: values are nested more than %d deep", line, maxConfigDepth)
 	}
+	if isJSON {
+		return parseJSON(text)
+	}
 	file, err := hcl.Parse(text)
+	if at, ok := errors.AsType[*parser.PosError](err); ok {
+		return nil, fmt.Errorf("line %d, column %d: %w", at.Pos.Line, at.Pos.Column, errMalformed)
+	}
 	if err != nil {
-		return nil, err
+		return nil, errMalformed
 	}
 	given = deploy.Tree{}
 	return given, merge(given, file.Node.(*ast.ObjectList))
+}
+
+// errMalformed replaces the parsers' errors, which quote text that may be secret.
+var errMalformed = errors.New("malformed HCL or JSON; check the quotes, commas and brackets")
+
+func parseJSON(text string) (given deploy.Tree, err error) {
+	if at, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok {
+		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(text[:max(0, at.Offset-1)], "\n"), errMalformed)
+	}
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	err = d.Decode(&given)
+	return given, err
 }
 
 // tooDeepHCL returns the first line that is nested too deeply, or 0. Each label of a block is a level.
@@ -109,9 +131,12 @@ func merge(into deploy.Tree, block *ast.ObjectList) error {
 			}
 			continue
 		}
-		value := section[key] // a second list extends the first
+		var value any
+		if list, ok := section[key].([]any); ok { // a second list extends the first
+			value = list
+		}
 		if err := hcl.DecodeObject(&value, item.Val); err != nil {
-			return err
+			return fmt.Errorf("line %d: the value is malformed, or its key already has another type", item.Pos().Line)
 		}
 		section[key] = value
 	}

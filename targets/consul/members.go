@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 
 	"github.com/sunder-dev/sunder/harness"
 )
@@ -85,4 +86,25 @@ func (t *Target) peer(ctx context.Context, asked harness.Node, m harness.Member)
 		}
 	}
 	return nil, nil
+}
+
+// votingPeer matches the address of a voter in the text of a Raft configuration.
+var votingPeer = regexp.MustCompile(`\{Suffrage:Voter ID:\S+ Address:([^\s}]+)\}`)
+
+// Voters implements [harness.VoterReporter]. It returns nil if the settings let only sunder change the voters.
+func (t *Target) Voters(node string) (voters []string) {
+	configuration, ok := t.peers.Load(node)
+	if !ok || t.RaftWire().AllVote {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range votingPeer.FindAllStringSubmatch(configuration.(string), -1) {
+		name, known := t.names[m[1]]
+		if !known {
+			return nil
+		}
+		voters = append(voters, name)
+	}
+	return voters
 }

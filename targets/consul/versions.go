@@ -25,12 +25,18 @@ func (*Target) ClusterRuns(context.Context, harness.Node, string) error { return
 // longestJump is how many major releases, such as 1.19 to 1.20, Consul's upgrade instructions allow in one step.
 const longestJump = 2
 
+// seriesOfV1 is the number of major releases before 2.0, which followed 1.22.
+const seriesOfV1 = 23
+
+// release returns the position of a version's series among Consul's major releases.
+func release(version string) int {
+	var major, minor int
+	_, _ = fmt.Sscanf(version, "v%d.%d", &major, &minor) // checkVersion has validated it
+	return (major-1)*seriesOfV1 + minor
+}
+
 // Warnings implements [harness.Warner].
 func (t *Target) Warnings() (warnings []string) {
-	release := func(version string) (n int) {
-		_, _ = fmt.Sscanf(semver.MajorMinor(version), "v1.%d", &n) // 0 for a version that is not 1.x
-		return n
-	}
 	for _, other := range t.Others {
 		switch {
 		case semver.Compare(semver.MajorMinor(other), semver.MajorMinor(t.version)) < 0:

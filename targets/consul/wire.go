@@ -14,6 +14,7 @@ const rpcRaft = "\x01"
 func (t *Target) RaftWire() harness.RaftWire {
 	w := harness.RaftWire{Protocol: harness.HashicorpRaft, Prefix: rpcRaft, AllVote: !t.ownFile}
 	for _, flag := range t.Flags {
+		flag = strings.ToLower(flag)
 		if strings.Contains(flag, "leave") { // a server that is stopped may give up its vote
 			w.AllVote = false
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/yamlfile"
+	"github.com/sunder-dev/sunder/targets/etcd/internal/forms"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
@@ -26,57 +26,101 @@ const (
 	jwtKeyFile = "jwt.pem"
 )
 
-// A config is a user's configuration file.
+// A config is a user's configuration, in the form of etcd's YAML file.
 type config struct {
 	given  deploy.Tree
 	auth   bool
 	jwtKey string // replaces the user's, if tokens are signed
+	// ignored names the parts of the files that are not in given.
+	ignored, warnings []string
 }
 
-// readConfig reads a configuration file, and refuses settings that one of the versions would ignore.
-func readConfig(path string, versions []string, auth bool) (*config, error) {
-	c := &config{auth: auth}
-	doc, err := yamlfile.Load(path, &c.given)
-	if err != nil {
-		return nil, err
+// readConfig reads configuration files, and refuses the settings that one of the versions would ignore or reject.
+func readConfig(paths, versions []string, auth bool) (*config, error) {
+	read, problems := forms.Read(paths)
+	c := &config{given: deploy.Tree{}, auth: auth, ignored: read.Ignored, warnings: read.Warnings}
+	sources := map[string]forms.Setting{} // by path, and by section
+	for _, s := range read.Settings {
+		if s.IsFlag {
+			s.Name = keyOf(s.Name)
+		}
+		section, _, _ := strings.Cut(s.Name, ".")
+		sources[s.Name], sources[section] = s, s
+		if err := c.add(s, versions); err != nil {
+			problems = append(problems, s.Wrap(err))
+		}
 	}
-	if setting, err := c.check(versions); err != nil {
-		return nil, doc.Wrap(setting, err)
+	for _, pair := range [][2]string{{clientSecurity, "listen-client-urls"}, {peerSecurity, "listen-peer-urls"}} {
+		if path, err := c.checkTLS(pair[0], pair[1]); err != nil {
+			problems = append(problems, sources[path].Wrap(err))
+		}
+	}
+	if sources["auto-compaction-retention"].IsFlag && c.given["auto-compaction-mode"] == nil {
+		c.given["auto-compaction-mode"] = "periodic" // the default of the flag, but not of the key in all versions
 	}
 	if strings.HasPrefix(c.given.Text("auth-token"), "jwt") {
 		c.jwtKey = deploy.NewKey()
 	}
-	return c, nil
+	return c, deploy.Join(problems)
 }
 
-func (c *config) check(versions []string) (setting string, err error) {
-	for _, path := range c.given.Paths() {
-		if c.given.Text(path) == "" || dropped(path) {
-			continue
-		}
-		for _, name := range versions {
-			if v, _ := parse(name); !v.reads(path) { // New has validated it
-				return path, fmt.Errorf("etcd %s has no such setting, and would ignore it", name)
-			}
-		}
-		if !c.auth && slices.Contains(authSettings, path) {
-			return path, errNeedsAuth
-		}
+// add checks a setting whose name is a path, and stores it with the type that etcd expects.
+func (c *config) add(s forms.Setting, versions []string) (err error) {
+	path, value := s.Name, s.Value
+	switch {
+	case value == nil || value == "":
+		return nil
+	case path == "proxy" && value != "off":
+		return errAlone
+	case dropped.Has(path):
+		c.given.Add(path, value)
+		return nil
+	case s.IsFlag:
+		value, err = fromFlag(path, fmt.Sprint(value))
+	default:
+		value, err = fromYAML(path, value)
 	}
-	for section, urls := range map[string]string{clientSecurity: "listen-client-urls", peerSecurity: "listen-peer-urls"} {
-		switch secure := strings.Contains(c.given.Text(urls), "https://"); {
-		case c.secures(section) && !secure:
-			return section, fmt.Errorf("etcd would ignore it and serve plain HTTP, because %s has no https URL", urls)
-		case secure && !c.secures(section):
-			return urls, fmt.Errorf("an https URL needs cert-file or auto-tls in %s", section)
-		case !secure && c.given.Text(section+".client-cert-auth") == "true":
-			return section + ".client-cert-auth", errors.New("etcd would ignore it, because it has no certificate")
-		}
+	lacks := slices.IndexFunc(versions, func(name string) bool {
+		v, _ := parse(name) // New has validated it
+		return !v.reads(path)
+	})
+	switch {
+	case lacks >= 0 && (s.Referenced || leftovers.Has(path)):
+		c.ignored = append(c.ignored, path)
+		return nil
+	case lacks >= 0:
+		return fmt.Errorf("etcd %s has no such setting", versions[lacks])
+	case err != nil:
+		return err
+	case !c.auth && slices.Contains(authSettings, path):
+		return errNeedsAuth
 	}
-	for path, harmless := range map[string]string{"force-new-cluster": "false", "proxy": "off"} {
-		if cmp.Or(c.given.Text(path), harmless) != harmless {
-			return path, errors.New("a member with this setting does not join the others")
-		}
+	if _, err := json.Marshal(value); err != nil {
+		return errors.New("the value is not a finite number")
+	}
+	c.given.Add(path, value)
+	if path == "force-new-cluster" && c.given.Text(path) == "true" {
+		return errAlone
+	}
+	return nil
+}
+
+// leftovers are in the sample files of old versions, and concern nothing that sunder tests.
+var leftovers = deploy.Filter{"enable-v2", "debug", "log-package-levels"}
+
+var errAlone = errors.New("a member with this setting does not join the others")
+
+// checkTLS returns an error if a section about TLS does not fit its URLs.
+func (c *config) checkTLS(section, urls string) (path string, err error) {
+	switch secure := strings.Contains(c.given.Text(urls), "https://"); {
+	case c.secures(section) && !secure:
+		return section, fmt.Errorf("etcd would ignore it and serve plain HTTP, because %s has no https URL", urls)
+	case secure && !c.secures(section):
+		return urls, fmt.Errorf("an https URL needs cert-file or auto-tls in %s", section)
+	case !secure && c.given.Text(section+".client-cert-auth") == "true":
+		return section + ".client-cert-auth", errors.New("etcd would ignore it, because it has no certificate")
+	case secure && section == clientSecurity && c.given.Text(section+".cert-file") == "":
+		return section + ".auto-tls", errors.New("clients cannot verify the certificates of auto-tls; name a cert-file")
 	}
 	return "", nil
 }
@@ -84,15 +128,6 @@ func (c *config) check(versions []string) (setting string, err error) {
 // secures reports whether a section turns TLS on.
 func (c *config) secures(section string) bool {
 	return c.given.Text(section+".cert-file") != "" || c.given.Text(section+".auto-tls") == "true"
-}
-
-// dropped reports whether members do not get a setting, because it names other hosts or files outside the run.
-func dropped(path string) bool {
-	return strings.HasPrefix(path, "discovery") || strings.Contains(path, "distributed-tracing") ||
-		slices.Contains([]string{
-			"listen-metrics-urls", "listen-client-http-urls", "wal-dir", "enable-log-rotation", "log-rotation-config-json",
-			"log-output", "log-format",
-		}, path)
 }
 
 // names returns the values of a setting of both sections about TLS, which may be a text or a list.
@@ -115,7 +150,7 @@ func (c *config) forMember(own [][2]string, dataDir string) deploy.Tree {
 	for _, path := range c.given.Paths() {
 		key := path[strings.LastIndex(path, ".")+1:]
 		switch file, ok := certificateFiles[key]; {
-		case dropped(path):
+		case dropped.Has(path), outside.Has(path):
 		case !ok:
 			used.Add(path, c.given.Get(path))
 		case c.given.Text(path) != "":
@@ -165,22 +200,28 @@ func (t *Target) Settings() []history.Setting {
 	if t.config == nil {
 		return nil
 	}
-	const dataDir = "DATA"
-	own := t.placed(harness.Placement{Node: "n1", DataDir: dataDir, Members: []harness.Member{{Name: "n1"}}})
-	return deploy.Compare(t.config.given, t.config.forMember(own, dataDir), func(path string) bool {
+	own := t.placed(anyPlacement)
+	settings := deploy.Compare(t.config.given, t.config.forMember(own, anyPlacement.DataDir), func(path string) bool {
 		return slices.ContainsFunc(own, func(pair [2]string) bool { return pair[0] == path })
 	})
+	for _, name := range t.config.ignored {
+		settings = append(settings, history.Setting{Name: name, Source: history.Removed})
+	}
+	return settings
 }
 
-// setting returns the value that the user gave a setting, in a flag or in the configuration file, or "".
-func (t *Target) setting(name string) (value string) {
+// anyPlacement serves to find the settings that all members share.
+var anyPlacement = harness.Placement{Node: "n1", DataDir: "DATA", Members: []harness.Member{{Name: "n1"}}}
+
+// setting returns the value that the user gave a setting, in a file, a flag or the environment, or "".
+func (t *Target) setting(name string) string {
 	if t.config != nil {
 		return t.config.given.Text(name)
 	}
-	for _, flag := range t.Flags {
-		if given, ok := strings.CutPrefix(flag, "--"+name+"="); ok {
-			value = given
+	for _, f := range slices.Backward(deploy.ParseFlags(t.Flags)) {
+		if f.Name == name {
+			return f.Value
 		}
 	}
-	return value
+	return t.inherited(name)
 }

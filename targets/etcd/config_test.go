@@ -18,8 +18,8 @@ import (
 // deployedWith returns a target with options and, unless it is empty, a configuration file.
 func deployedWith(t *testing.T, o deploy.Options, config string, flags ...string) (*Target, error) {
 	if config != "" {
-		o.File = filepath.Join(t.TempDir(), "etcd.yaml")
-		require.NoError(t, os.WriteFile(o.File, []byte(config), 0o600))
+		o.Files = []string{filepath.Join(t.TempDir(), "etcd.yaml")}
+		require.NoError(t, os.WriteFile(o.Files[0], []byte(config), 0o600))
 	}
 	target, err := New("v3.7.5", false, nil)
 	require.NoError(t, err)

@@ -45,28 +45,27 @@ func (t *Target) deploy(o deploy.Options) (err error) {
 		return err
 	}
 	t.access, err = t.credentials.Access(rootUser)
-	if t.config != nil && t.access.TLS != nil && t.config.given.Text(clientSecurity+".cert-file") == "" {
-		return errors.New("--server-config: clients cannot verify the certificates of auto-tls; name a cert-file")
-	}
 	return err
 }
 
 // secure reads the configuration, and makes the certificates and the password.
 func (t *Target) secure(o deploy.Options) (err error) {
-	if err := errors.Join(o.Check(), t.checkFlags(o)); err != nil {
+	if err := errors.Join(o.Check(), checkPlacement(t.Flags), t.checkFlags(o)); err != nil {
 		return err
 	}
 	t.clientTLS, t.peerTLS = o.TLS, o.TLS
 	commonNames, hostNames := []string(nil), []string(nil)
-	if o.File != "" {
-		if t.config, err = readConfig(o.File, append([]string{t.Version}, t.Others...), o.Auth); err != nil {
+	if len(o.Files) > 0 {
+		if t.config, err = readConfig(o.Files, append([]string{t.Version}, t.Others...), o.Auth); err != nil {
 			return fmt.Errorf("--server-config: %w", err)
 		}
 		t.clientTLS, t.peerTLS = t.config.secures(clientSecurity), t.config.secures(peerSecurity)
 		commonNames, hostNames = t.config.names("allowed-cn"), t.config.names("allowed-hostname")
 	}
 	if t.clientTLS || t.peerTLS {
+		suites := t.setting("cipher-suites")
 		t.authority = deploy.NewAuthority(append(commonNames, "sunder")[0], hostNames...)
+		t.authority.CipherSuites = []string{suites}
 	}
 	if t.clientTLS {
 		t.credentials.Files = t.authority.Files("")
@@ -79,15 +78,14 @@ func (t *Target) secure(o deploy.Options) (err error) {
 
 // checkFlags refuses the target flags that members would ignore.
 func (t *Target) checkFlags(o deploy.Options) error {
-	for _, flag := range t.Flags {
-		name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), "=")
+	var problems []error
+	for _, flag := range deploy.ParseFlags(t.Flags) {
+		name := flag.Name
 		_, certificate := certificateFiles[strings.TrimPrefix(name, "peer-")]
 		var err error
 		switch {
-		case o.File != "":
+		case len(o.Files) > 0:
 			err = errors.New("etcd ignores flags beside a configuration file; add the setting to that")
-		case name == "config-file":
-			err = errors.New("etcd would ignore the addresses of the run; use --server-config")
 		case certificate:
 			err = errors.New("your certificates do not fit the addresses of the run; use --tls, which makes its own")
 		case !o.TLS && slices.Contains(tlsSettings, strings.TrimPrefix(name, "peer-")):
@@ -96,10 +94,10 @@ func (t *Target) checkFlags(o deploy.Options) error {
 			err = errNeedsAuth
 		}
 		if err != nil {
-			return fmt.Errorf("--target-flag %s: %w", name, err)
+			problems = append(problems, fmt.Errorf("--target-flag %s: %w", name, err))
 		}
 	}
-	return nil
+	return deploy.Join(problems)
 }
 
 // ClientEnv returns the environment in which a client process can call the members.
@@ -130,6 +128,7 @@ func (t *Target) deployed(spec harness.NodeSpec, p harness.Placement) harness.No
 	} else {
 		spec.Command = slices.Concat(spec.Command, t.flags(p), t.securityFlags(p.DataDir), t.Flags)
 	}
+	spec.Unset = notInherited(spec.Command).Variables(envPrefix)
 	if len(files) > 0 {
 		spec.Files = files
 	}

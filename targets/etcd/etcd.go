@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -116,7 +115,7 @@ type Target struct {
 	Serializable bool
 	// Others are the versions with which members may be restarted.
 	Others []string
-	// Flags are passed to etcd after those derived from the placement, and override them.
+	// Flags are passed to etcd after sunder's own, and override them. [New] refuses addresses and paths.
 	Flags []string
 
 	deployment
@@ -135,6 +134,9 @@ func New(version string, serializable bool, flags []string) (*Target, error) {
 	if _, err := parse(version); err != nil {
 		return nil, err
 	}
+	if err := checkPlacement(flags); err != nil {
+		return nil, err
+	}
 	return &Target{
 		Version: version, Serializable: serializable, Flags: flags,
 		members: map[uint64]string{}, conns: map[string]*grpc.ClientConn{},
@@ -148,10 +150,8 @@ func (t *Target) Caveat() string {
 		all = append(all, "etcd documents that serializable reads may be stale")
 	}
 	// Members inherit the environment, which a history does not record otherwise.
-	for _, name := range []string{"ETCD_AUTO_COMPACTION_RETENTION", "ETCD_CONFIG_FILE"} {
-		if os.Getenv(name) != "" {
-			all = append(all, name+" is set, so etcd may compact itself")
-		}
+	if t.inherited("auto-compaction-retention") != "" {
+		all = append(all, "ETCD_AUTO_COMPACTION_RETENTION is set, so etcd may compact itself")
 	}
 	return strings.Join(all, "; ")
 }

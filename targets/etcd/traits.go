@@ -1,8 +1,6 @@
 package etcd
 
 import (
-	"cmp"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,11 +27,7 @@ func (t *Target) Traits() map[history.Trait]bool {
 
 // turnsOff reports whether the user's settings turn off a feature gate.
 func (t *Target) turnsOff(gate string) (off bool) {
-	gates := t.setting("feature-gates")
-	if t.config == nil { // etcd ignores the environment beside a file
-		gates = cmp.Or(gates, os.Getenv("ETCD_FEATURE_GATES"))
-	}
-	for pair := range strings.SplitSeq(gates, ",") {
+	for pair := range strings.SplitSeq(t.setting("feature-gates"), ",") {
 		if name, value, _ := strings.Cut(pair, "="); strings.TrimSpace(name) == gate {
 			on, err := strconv.ParseBool(strings.TrimSpace(value))
 			off = err == nil && !on

@@ -93,6 +93,7 @@ var leastPatch = map[int]int{5: 32, 6: 11}
 
 // Warnings implements [harness.Warner].
 func (t *Target) Warnings() (warnings []string) {
+	warnings = t.settingWarnings()
 	own, _ := parse(t.Version) // setOthers has validated all
 	for _, other := range t.Others {
 		if v, _ := parse(other); v.minor > own.minor && own.patch < leastPatch[own.minor] {

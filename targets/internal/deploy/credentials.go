@@ -1,9 +1,11 @@
 package deploy
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -13,6 +15,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,6 +34,9 @@ const (
 
 // An Authority issues the certificates of one run. They differ only in their IP address.
 type Authority struct {
+	// CipherSuites has the lists of suites that the servers allow. If one needs RSA, certificates get such keys.
+	CipherSuites []string
+
 	commonName string
 	names      []string
 	key        *ecdsa.PrivateKey
@@ -62,6 +68,16 @@ func certificate(commonName string) *x509.Certificate {
 
 func newKey() *ecdsa.PrivateKey { return must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
+// leafKey returns a key that fits the cipher suites. ECDSA keys are much faster to make.
+func (a *Authority) leafKey() crypto.Signer {
+	for _, list := range a.CipherSuites {
+		if strings.Contains(list, "_RSA_") && !strings.Contains(list, "_ECDSA_") {
+			return must(rsa.GenerateKey(rand.Reader, 2048))
+		}
+	}
+	return newKey()
+}
+
 // must is for operations on keys and templates that this package has made itself.
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -83,7 +99,7 @@ func (a *Authority) Files(host string) map[string]string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.issued[host] == nil {
-		key, template := newKey(), certificate(a.commonName)
+		key, template := a.leafKey(), certificate(a.commonName)
 		template.DNSNames = a.names
 		template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 		if ip := net.ParseIP(host); ip != nil {
@@ -92,7 +108,7 @@ func (a *Authority) Files(host string) map[string]string {
 		a.issued[host] = map[string]string{
 			CAFile:   encode("CERTIFICATE", a.self.Raw),
 			CertFile: encode("CERTIFICATE", must(x509.CreateCertificate(rand.Reader, template, a.self, key.Public(), a.key))),
-			KeyFile:  encode("EC PRIVATE KEY", must(x509.MarshalECPrivateKey(key))),
+			KeyFile:  encode("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(key))),
 		}
 	}
 	return a.issued[host]

@@ -7,24 +7,36 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/programs"
 )
 
 // Options say how a cluster is deployed.
 type Options struct {
-	File      string
+	Files     paths
 	TLS, Auth bool
+}
+
+// paths is a flag that may be repeated.
+type paths []string
+
+func (p *paths) String() string { return strings.Join(*p, ",") }
+
+func (p *paths) Set(text string) error {
+	*p = append(*p, programs.SplitPaths(text)...)
+	return nil
 }
 
 // Declare declares the options as flags.
 func Declare(flags *flag.FlagSet) *Options {
 	o := &Options{}
-	flags.StringVar(&o.File, "server-config", "",
-		"your own configuration `file` of the servers; sunder replaces addresses, paths, secrets and logging")
+	flags.Var(&o.Files, "server-config", "your own configuration `file` of the servers, or Consul's directory; "+
+		"may be repeated; sunder replaces addresses, paths, secrets and logging")
 	flags.BoolVar(&o.TLS, "tls", false, "use mutual TLS for clients and peers, with certificates made for the run")
 	flags.BoolVar(&o.Auth, "auth", false,
 		"turn on etcd's authentication or Consul's ACLs; the default workloads then include access")
@@ -33,7 +45,7 @@ func Declare(flags *flag.FlagSet) *Options {
 
 // Check returns an error if the options contradict each other.
 func (o Options) Check() error {
-	if o.TLS && o.File != "" {
+	if o.TLS && len(o.Files) > 0 {
 		return errors.New("--server-config decides whether TLS is used; remove --tls")
 	}
 	return nil
@@ -116,6 +128,9 @@ func (t Tree) Paths() (paths []string) {
 // maxValue limits the text of a reported setting.
 const maxValue = 200
 
+// secretName matches the paths of secrets that are misplaced, or that only a newer server knows.
+var secretName = regexp.MustCompile(`(?i)secret|password|private_key|(^|[._])(tokens?|encrypt$)(\.|$)`)
+
 // Compare lists the settings of a user's file, and what became of them in the file that a server gets. It leaves out
 // the values of the hidden paths, which are secret or differ between members, and the values that were not kept.
 func Compare(given, used Tree, hidden func(path string) bool) (settings []history.Setting) {
@@ -127,6 +142,8 @@ func Compare(given, used Tree, hidden func(path string) bool) (settings []histor
 		case value == "":
 			s.Source = history.Removed
 		case hidden(path):
+		case value == given.Text(path) && secretName.MatchString(path):
+			s.Source = history.FromFile
 		case value == given.Text(path):
 			s.Source = history.FromFile
 			fallthrough

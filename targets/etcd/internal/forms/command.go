@@ -1,0 +1,95 @@
+package forms
+
+import (
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/sunder-dev/sunder/targets/internal/deploy"
+)
+
+var (
+	// wordList matches a reference that systemd and shells replace with any number of words.
+	wordList = regexp.MustCompile(`^\$\w+$`)
+	// shellOption is the one that precedes a script, such as -c or -ec.
+	shellOption = regexp.MustCompile(`^-[elux]*c[elux]*$`)
+	flagName    = regexp.MustCompile(`^[a-z0-9_-]{1,80}$`)
+)
+
+func (r *reader) split(place, text string) []string {
+	words, err := shellquote.Split(strings.ReplaceAll(text, "\\\n", " "))
+	if err != nil {
+		r.problem("%s: a quote or an escape is not closed", place)
+	}
+	return words
+}
+
+func (r *reader) setCommand(file string, args []string) {
+	if len(r.args) > 0 && len(args) > 0 {
+		r.problem("%s: %s already has a command; give the files of one member", file, r.commandFile)
+	}
+	r.commandFile, r.args = file, args
+}
+
+// flags returns the flags that the command gives to etcd, which may run through a shell or a container engine.
+func (r *reader) flags() []Setting {
+	words, splits := r.args, !r.isPod
+	if len(words) == 0 {
+		return nil
+	}
+	if len(words) > 2 && shellOption.MatchString(words[len(words)-2]) {
+		words, splits = r.script(words[len(words)-1]), true
+	}
+	var args []string
+	for _, word := range words {
+		switch value := r.expand(word); {
+		case !splits || !wordList.MatchString(word):
+			args = append(args, value)
+		case value != word:
+			args = append(args, r.split(r.commandFile, value)...)
+		default:
+			r.Ignored = append(r.Ignored, word)
+		}
+	}
+	for i, arg := range args {
+		isValue := i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=")
+		if path.Base(arg) == "etcd" && !isValue && !strings.ContainsAny(arg, "=:") {
+			return r.parseFlags(r.commandFile, args[i+1:])
+		}
+	}
+	r.problem("%s: the command does not run a program named etcd", r.commandFile)
+	return nil
+}
+
+// etcdCall matches a command of a shell script that runs etcd, up to any redirection, pipe or comment.
+var etcdCall = regexp.MustCompile(
+	`(?m)(?:^|[;&])[ \t]*((?:(?:exec|\w+=\S*)[ \t]+)*(?:\S*/)?etcd(?:[ \t].*?)?)(?:;|[ \t]+(?:\d?>|[|&#])|$)`)
+
+// script returns the words of the one command in a shell script that runs etcd.
+func (r *reader) script(text string) []string {
+	text = strings.ReplaceAll(commentLine.ReplaceAllString(text, ""), "\\\n", " ")
+	calls := etcdCall.FindAllStringSubmatch(text, -1)
+	if len(calls) == 0 {
+		return nil
+	}
+	if len(calls) > 1 {
+		r.problem("%s: the script starts etcd in %d places; keep one", r.commandFile, len(calls))
+	}
+	if strings.TrimSpace(text) != strings.TrimSpace(calls[0][1]) || strings.Contains(text, "ETCD_") {
+		r.warn("%s: only etcd's flags are read from the script, which is not run", r.commandFile)
+	}
+	return r.split(r.commandFile, calls[0][1])
+}
+
+func (r *reader) parseFlags(place string, args []string) (settings []Setting) {
+	for i, f := range deploy.ParseFlags(args) {
+		if !flagName.MatchString(f.Name) {
+			r.problem("%s: argument %d of etcd is not a flag", place, i+1)
+			continue
+		}
+		settings = append(settings, flag(f.Name, f.Value, place, "--"+f.Name))
+	}
+	return settings
+}
