@@ -156,6 +156,9 @@ func (r Run) Summarize() Summary {
 	if s.Story = story.Of(r.History, r.Results); s.Story != nil {
 		s.Why = s.Story.Headline
 	}
+	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
+		s.Why = suspects + " " + s.Why
+	}
 	// A busy machine does not excuse a violation.
 	starved := checkers.Starved(r.History)
 	if starved != "" && s.Verdict != checkers.Invalid && !strings.Contains(s.Why, starved) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -40,6 +41,7 @@ func overview(h *history.History, faults []history.Fault, l leaders, seen time.D
 	if y = leaderLanes(&d, a, y, l); y > top {
 		snapshots(&d, a, top, l.nodes, h.Notes().Told)
 	}
+	y = removalLanes(&d, a, y, impact.Removals(h.Notes()))
 	buckets := fill(h, a)
 	load := h.End()
 	if final, ok := h.Notes().Phase(history.PhaseFinal); ok {
@@ -58,6 +60,25 @@ func overview(h *history.History, faults []history.Fault, l leaders, seen time.D
 	}
 	d.H = y + 24
 	return d, figuresOf(buckets)
+}
+
+// removalLanes draws a row for each node whose vote the servers took away.
+func removalLanes(d *drawing, a axis, y float64, removals []impact.Removal) float64 {
+	if len(removals) == 0 {
+		return y
+	}
+	heading(d, y, "Voters that the cluster removed")
+	lanes := map[string]float64{}
+	for _, r := range removals[:min(len(removals), maxBars)] {
+		if _, ok := lanes[r.Node]; !ok {
+			lanes[r.Node] = y + laneHeight*float64(len(lanes))
+			d.text(gutter-8, lanes[r.Node]+13, "name", "end", view.Clip(r.Node, 15))
+		}
+		to := min(r.To, a.to)
+		d.box(a.x(r.From), lanes[r.Node]+2, a.x(to)-a.x(r.From), laneHeight-4, "fault",
+			fmt.Sprintf("%s had no vote from %s to %s", r.Node, view.At(r.From), view.At(to)))
+	}
+	return y + laneHeight*float64(len(lanes)) + panelGap
 }
 
 // mostSnapshots limits the snapshot marks, since more would merge.

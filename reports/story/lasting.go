@@ -1,10 +1,8 @@
 package story
 
 import (
-	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
@@ -41,20 +39,4 @@ func mayLast(f history.Fault, nodes []string, won []history.Said[history.Claim])
 	return changesState || !elsewhere || slices.ContainsFunc(won, func(c history.Said[history.Claim]) bool {
 		return c.At >= f.Began && c.At-before <= f.Healed
 	})
-}
-
-// addHazards names the dangerous settings of the servers in the headline, if a fault had exposed them.
-func (s *Story) addHazards(notes *history.Notes) {
-	if notes.Test == nil {
-		return
-	}
-	const mostOfAReason = 200
-	lostPower := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= s.At && len(f.Took.Unsynced) > 0
-	})
-	for _, h := range notes.Test.Hazards {
-		if lostPower || !h.NeedsPowerLoss {
-			s.Headline += fmt.Sprintf(" The servers ran with %s.", foreign.Printable(h.String(), mostOfAReason))
-		}
-	}
 }

@@ -50,6 +50,10 @@ func (p Printer) Summary(s Summary) {
 		}
 	}
 	p.timelines(s)
+	if suspects := story.Suspects(s.History, s.Results); suspects != "" {
+		fmt.Fprintln(p)
+		p.Linef("%s", suspects)
+	}
 	if s.Story != nil {
 		fmt.Fprintln(p)
 		p.Linef("%s", s.Story.Headline)

@@ -1,0 +1,74 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
+)
+
+// Suspects returns sentences about the dangerous settings that may explain an unknown verdict, and about the voters
+// that the servers removed. It returns "" if there are none, or the verdict is another.
+func Suspects(h *history.History, results []checkers.Result) string {
+	if checkers.Worst(results) != checkers.Unknown {
+		return ""
+	}
+	sentences := hazardSentences(h.Notes(), h.End(), true)
+	for _, f := range removalFacts(h.Notes(), 0, h.End()) {
+		sentences = append(sentences, f.Text)
+	}
+	return strings.Join(sentences, " ")
+}
+
+// addHazards begins the headline with the dangerous settings that can cause the violation, and adds the removals of
+// voters.
+func (s *Story) addHazards(notes *history.Notes) {
+	from, outage := s.From, s.Class == NoRecovery
+	if outage {
+		from = 0
+	}
+	s.Headline = strings.Join(append(hazardSentences(notes, s.At, outage), s.Headline), " ")
+	s.Facts = append(s.Facts, removalFacts(notes, from, s.At)...)
+}
+
+// hazardSentences names the dangerous settings that had been exposed by some time.
+func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sentences []string) {
+	if notes.Test == nil {
+		return nil
+	}
+	const mostOfAReason = 300
+	lostPower := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return f.Began <= at && len(f.Took.Unsynced) > 0
+	})
+	removed := len(removalFacts(notes, 0, at)) > 0
+	for _, h := range notes.Test.Hazards {
+		if (lostPower || !h.NeedsPowerLoss) && (removed || !h.NeedsRemoval) && (outage || !h.OnlyOutages) {
+			sentences = append(sentences, "The servers ran with "+foreign.Printable(h.String(), mostOfAReason)+".")
+		}
+	}
+	return sentences
+}
+
+// removalFacts returns the last few removals of voters that overlap a period.
+func removalFacts(notes *history.Notes, from, to time.Duration) (facts []Fact) {
+	const mostRemovals, mostOfAName = 3, 40
+	for _, r := range impact.Removals(notes) {
+		if r.From > to || r.To < from {
+			continue
+		}
+		node, end := foreign.Printable(r.Node, mostOfAName), "it did not get its vote back"
+		if r.To != history.Never {
+			end = "it got its vote back at " + seconds(r.To)
+		}
+		facts = append(facts, Fact{
+			At: r.From, Index: r.Index, Label: "removed " + node,
+			Text: fmt.Sprintf("The cluster removed %s from its voters at %s; %s.", node, seconds(r.From), end),
+		})
+	}
+	return facts[max(0, len(facts)-mostRemovals):]
+}

@@ -1,0 +1,30 @@
+package story
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestAHazardComesFirstOnlyIfItCanBeTheCause(t *testing.T) {
+	notes := &history.Notes{
+		Test: &history.Test{Nodes: []string{"n1", "n2", "n3"}, Hazards: []history.Hazard{
+			{Setting: "cleanup", Value: "true", Reason: "voters go", NeedsRemoval: true, OnlyOutages: true},
+		}},
+		Voters: []history.Said[history.Members]{
+			{At: 2 * time.Second, What: history.Members{Nodes: []string{"n1", "n3"}}},
+			{At: 4 * time.Second, What: history.Members{Nodes: []string{"n1", "n2", "n3"}}},
+		},
+	}
+	told := func(class Class, at time.Duration) string {
+		s := &Story{Class: class, Headline: "Found.", From: at, At: at}
+		s.addHazards(notes)
+		return s.Headline + s.Chain()
+	}
+	require.Regexp(t, `^The servers ran with cleanup=true: voters go. Found.*removed n2 .* at 2.*back at 4`, told(NoRecovery, 5*time.Second))
+	require.Equal(t, "Found.", told(NoRecovery, time.Second))
+	require.Equal(t, "Found.", told(StaleRead, 5*time.Second))
+}
