@@ -193,6 +193,7 @@ proved nothing), 254 usage error, 255 harness error, 130 interrupted.`,
 	}
 	for _, cmd := range root.Commands() {
 		a.complete(cmd)
+		a.refuseSecondFiles(cmd.Flags())
 	}
 	return root
 }

@@ -34,3 +34,13 @@ func TestConsulIsRestored(t *testing.T) {
 	stdout, _ := live(t, child.Valid, slowFailovers.run(t, "--target consul --restore --workload wait,register", "isolate n1")...)
 	require.Regexp(t, `restore +valid +3 members restored`, stdout)
 }
+
+func TestTheEnvironmentCannotMoveEtcd(t *testing.T) {
+	needNamespaces(t, "etcd")
+	decoy := t.TempDir()
+	t.Setenv("ETCD_WAL_DIR", decoy+"/wal")
+	t.Setenv("ETCD_CONFIG_FILE", writeFile(t, "etcd.yaml", "data-dir: "+decoy))
+	_, stderr := live(t, child.Valid, slowElections.run(t, "--target etcd --workload register", "kill one")...)
+	require.Contains(t, unwrapped(stderr), "ETCD_CONFIG_FILE, ETCD_WAL_DIR")
+	requireEmptyDir(t, decoy)
+}

@@ -90,7 +90,7 @@ func TestEveryRunFlagIsInAHelpGroup(t *testing.T) {
 	a := app{Catalogue: Default()}
 	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
 	newUpCommand(a).Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && owners[f.Name] == nil {
+		if !f.Hidden && (owners[f.Name] == nil || slices.Contains(grouped, f.Name)) {
 			declared = append(declared, f.Name)
 		}
 	})

@@ -124,6 +124,9 @@ func (f *runFlags) plan(flags *pflag.FlagSet) (_ *plan, err error) {
 		test.About.Settings = c.Settings()
 	}
 	test.About.Hazards = f.hazardsOf(test.About)
+	if r, ok := test.Target.(harness.HazardReporter); ok {
+		test.About.Hazards = r.Hazards()
+	}
 	p := &plan{test: test, fleets: where.Fleets, why: where.Why, config: where.Config, profile: s.Profile, drawn: random}
 	return p, f.check.appliesToTest(test)
 }

@@ -59,13 +59,13 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		return usage(cmd, err)
 	}
 	defer func() { _ = closeTarget(p.test.Target) }() // idle connections
+	if f.dryRun {
+		return f.describePlan(cmd.OutOrStdout(), p)
+	}
 	if err := p.settle(cmd.Context(), f.options, settleTimeout); err != nil {
 		return err
 	}
 	test, fleet := p.test, f.options.fleets[p.test.About.Fleet]
-	if o, ok := fleet.(*attach.Options); ok && o.DryRun {
-		return o.Describe(cmd.OutOrStdout(), test)
-	}
 	config := p.config
 	config.Say = cmd.ErrOrStderr()
 	enclosed, isEnclosed := fleet.(harness.Enclosed)
@@ -131,6 +131,16 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	return f.conclude(cmd, say, outcome, err)
 }
 
+// describePlan prints what a run would do. It does not ask whether the fleet works, because that starts processes.
+func (f *runFlags) describePlan(w io.Writer, p *plan) error {
+	if o, ok := f.options.fleets[p.test.About.Fleet].(*attach.Options); ok {
+		return o.Describe(w, p.test)
+	}
+	p.introduce(console.New(w), true)
+	_, err := fmt.Fprintln(w, "This was a dry run: nothing was built or started.")
+	return err
+}
+
 // introduce prints the target, fleet, duration and seed of the test.
 func (p *plan) introduce(out console.Printer, verbose bool) {
 	t := p.test
@@ -163,6 +173,8 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 		out.Linef("Randomized from the seed: %s", p.drawnWords())
 	case serverFlags:
 		out.Linef("Other settings, server flags included, are randomized; --verbose lists them.")
+	case t.About.Settings != nil:
+		out.Linef("The load is randomized, but no server setting is; --verbose has the details.")
 	default:
 		out.Linef("Other settings are randomized; --verbose lists them.")
 	}

@@ -18,6 +18,7 @@ type runFlags struct {
 	check          checkFlags
 	out, lesson    string
 	quiet, verbose bool
+	dryRun         bool
 	format         outputFormat
 }
 
@@ -77,6 +78,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
 			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+	flags.BoolVar(&f.dryRun, "dry-run", false,
+		"print the effective settings, or with --attach the commands, and build, start and contact nothing")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
 	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report (used by demos)")

@@ -17,10 +17,11 @@ import (
 // flagGroup is a section of the help of run and up.
 type flagGroup struct{ title, flags string }
 
-// runFlagGroups lists all flags of run and up, except for the options of catalogue entries. The help describes the
+// runFlagGroups lists all flags of run and up, and the main options of catalogue entries. The help describes the
 // first group, and only names the flags of the others unless --verbose is given.
 var runFlagGroups = []flagGroup{
 	{"Common flags", "detach target workload nemesis time-limit nodes seed fleet target-flag bug fail-fast out verbose"},
+	{"Deployment", "server-config tls auth program hosts attach dry-run"},
 	{"Load", "clients load rate roam canaries op-timeout"},
 	{"Faults", "hold rest schedule"},
 	{"Cluster", "profile restore speed sites sites-apart launch-timeout recover-timeout"},

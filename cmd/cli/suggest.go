@@ -36,7 +36,11 @@ func wrongFlag(cmd *cobra.Command, err error) error {
 				names = append(names, "--"+f.Name)
 			}
 		})
-		err = fmt.Errorf("%w%s", err, suggest.DidYouMean("--"+unknown.GetSpecifiedName(), names))
+		typed := "--" + unknown.GetSpecifiedName()
+		if strings.Contains(typed, "conf") && slices.Contains(names, "--server-config") { // as in --config-file
+			typed = "--server-config"
+		}
+		err = fmt.Errorf("%w%s", err, suggest.DidYouMean(typed, names))
 	}
 	return usage(cmd, err)
 }

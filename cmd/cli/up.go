@@ -59,7 +59,7 @@ calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 	setDefaults(cmd, upDefaults)
 	cmd.Flags().BoolVarP(&detach, "detach", "d", false, "keep the cluster running in the background")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if detach {
+		if detach && !f.dryRun {
 			return f.detach(cmd)
 		}
 		return f.run(cmd)

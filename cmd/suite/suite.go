@@ -222,7 +222,7 @@ func (e entry) cells(
 		}
 	}
 	for _, target := range or(e.Target, "raft") {
-		for _, fleet := range or(e.Fleet, "auto") {
+		for _, fleet := range or(e.Fleet, impliedFleet(flags)) {
 			for _, workload := range or(e.Workload, "register") {
 				for _, nemesis := range or(e.Nemesis, "mix") {
 					for _, text := range or(e.Seed, "1") {
@@ -249,4 +249,15 @@ func Shard(cells []Cell, i, n int) []Cell {
 		}
 	}
 	return part
+}
+
+// impliedFleet returns the fleet of an entry that names none.
+func impliedFleet(flags map[string]string) string {
+	switch {
+	case flags["attach"] != "":
+		return "attach"
+	case flags["hosts"] != "":
+		return "ssh"
+	}
+	return "auto"
 }

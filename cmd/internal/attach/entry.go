@@ -32,7 +32,6 @@ func Entry() harness.FleetEntry {
 		New: func(flags *flag.FlagSet) harness.FleetOptions {
 			o := &Options{}
 			flags.StringVar(&o.path, Name, "", "test the running cluster that this `file` describes")
-			flags.BoolVar(&o.DryRun, "dry-run", false, "with --attach: print what the run may do, and contact nothing")
 			return o
 		},
 	}
@@ -40,8 +39,6 @@ func Entry() harness.FleetEntry {
 
 // Options are the fleet's options.
 type Options struct {
-	DryRun bool
-
 	path   string
 	file   *File
 	target string  // its name

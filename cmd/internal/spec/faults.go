@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -38,7 +39,7 @@ func (s *Spec) setFaults(test *harness.Test, target Target) error {
 func (s *Spec) setLanes(test *harness.Test) error {
 	lanes, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
 	if err != nil {
-		return fmt.Errorf("%w%s", err, s.suggestFamily())
+		return cmp.Or(s.mistypedFamily(), err)
 	}
 	test.Lanes = append(test.Lanes, lanes...)
 	for _, l := range lanes {
@@ -85,15 +86,16 @@ func NemesisNames(families nemesis.Families) []string {
 		slices.Sorted(maps.Keys(nemesis.Lists())), []string{"none"})
 }
 
-// suggestFamily suggests a correction for the first unknown family in the nemesis expression, if there is one.
-func (s *Spec) suggestFamily() string {
+// mistypedFamily returns an error with a correction, if a family in the nemesis expression is close to a known one.
+func (s *Spec) mistypedFamily() error {
 	known := NemesisNames(s.Parts.Nemeses)
 	for part := range strings.FieldsFuncSeq(s.Nemesis, func(r rune) bool { return r == ',' || r == '+' }) {
-		if family := part[:strings.IndexAny(part+":", ":@=")]; !slices.Contains(known, family) {
-			return suggest.DidYouMean(family, known)
+		family := part[:strings.IndexAny(part+":", ":@=")]
+		if !slices.Contains(known, family) && suggest.DidYouMean(family, known) != "" {
+			return fmt.Errorf("--nemesis: %w", suggest.Unknown("nemesis", family, known))
 		}
 	}
-	return ""
+	return nil
 }
 
 // mayNeed returns the capabilities that the test's faults need, including faults that are only chosen during the run.

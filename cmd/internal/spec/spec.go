@@ -116,7 +116,9 @@ func (s *Spec) Implied(target harness.TargetEntry) (Settings, error) {
 			if err != nil {
 				return nil, err
 			}
-			maps.DeleteFunc(settings, func(name, _ string) bool { return s.Given[name] || name == "nemesis" && s.pins(name) })
+			maps.DeleteFunc(settings, func(name, _ string) bool {
+				return s.Given[name] && (name != "fleet" || s.Fleet != FleetAuto) || name == "nemesis" && s.pins(name)
+			})
 			if s.Profile == ProfileFailover { // it names its faults
 				delete(settings, "profile")
 				delete(settings, "nemesis")
