@@ -71,6 +71,8 @@ func TestOtherSpellingsOfConfigurations(t *testing.T) {
 		{"consul", `{"Retry_Join": ["127.0.9.1"], "node_meta": {"Rack": "a\/b"}}`, "node_meta.Rack=a/b.*Left out: retry_join"},
 		{"consul", `{"Connect": [{"CA_Config": [{"address": "127.0.9.1"}]}]}`, "Left out: connect.ca_config.address"},
 		{"consul", `tokens { agent = "dummy" }`, "From your file: tokens.agent Set"},
+		{"etcd", "ETCD_NAME=a\rETCD_MAX_WALS=7\r", "max-wals=7"},
+		{"consul", `{"raft_trailing_logs": 30000000.0}`, "raft_trailing_logs=30000000 "},
 		{"consul", `http_config = [{ allow_write_http_from = ["127.0.0.1/32"] }]`, "Left out: http_config.allow_write"},
 	} {
 		out := requireExit(t, child.Valid, "run", "--dry-run", "--target", c.target, "--server-config", writeFile(t, "file", c.text))

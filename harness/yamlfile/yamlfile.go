@@ -46,7 +46,7 @@ func ReadText(path string) (string, error) {
 	if text, err = normalize(text); err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
-	return string(text), nil
+	return strings.ReplaceAll(string(text), "\r", "\n"), nil
 }
 
 // A Document is a parsed file.

@@ -66,6 +66,11 @@ func overlay(into, from deploy.Tree, keepCase bool) {
 	add = func(key string, value any) {
 		switch value := value.(type) {
 		case nil:
+		case float64:
+			into[key] = value
+			if whole := int64(value); float64(whole) == value { // so that its text has no exponent
+				into[key] = whole
+			}
 		case map[string]any:
 			overlay(into.Section(key), value, key == "node_meta" || key == "response_headers")
 		case []map[string]any:

@@ -58,13 +58,14 @@ func parseConfig(text string) (given deploy.Tree, err error) {
 var errMalformed = errors.New("malformed HCL or JSON; check the quotes, commas and brackets")
 
 func parseJSON(text string) (given deploy.Tree, err error) {
-	if at, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok {
+	err = json.Unmarshal([]byte(text), &given)
+	if at, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(text[:max(0, at.Offset-1)], "\n"), errMalformed)
 	}
-	d := json.NewDecoder(strings.NewReader(text))
-	d.UseNumber()
-	err = d.Decode(&given)
-	return given, err
+	if err != nil {
+		return nil, errMalformed
+	}
+	return given, nil
 }
 
 // tooDeepHCL returns the first line that is nested too deeply, or 0. Each label of a block is a level.
