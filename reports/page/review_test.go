@@ -48,7 +48,7 @@ func TestReview(t *testing.T) {
 	require.Contains(t, all, "20ms at most (2.0 election timeouts).", "from the start of the fault")
 	require.Contains(t, all, "1 election under load")
 	require.Contains(t, all, "; all during faults.")
-	require.Contains(t, all, "1 fault hit the leader. In 1 of them a new leader was elected before the heal, after 10ms")
+	require.Contains(t, all, "1 failover took 20ms (median)")
 	require.Contains(t, all, "Nodes were cut off from a majority 1 time; 1 call to them succeeded in that time: 1 read.")
 	require.Contains(t, all, "After 1 heal the first call succeeded within 20ms")
 	require.Contains(t, all, "2 writes acknowledged. 1 read at the end, from 1 of 4 nodes. All reads are consistent with the writes.")
