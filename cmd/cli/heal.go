@@ -16,7 +16,8 @@ import (
 )
 
 func newHealCommand(a app) *cobra.Command {
-	return &cobra.Command{
+	var trustCheck bool
+	cmd := &cobra.Command{
 		Use:   "heal FILE|RUN",
 		Short: "Undo what an interrupted run has left in a running cluster",
 		Long: `Undo the faults and delete the keys that a run with --attach has left, because
@@ -33,7 +34,7 @@ directory. Use the machine and the user of that run, which have its journal.`,
 			if err != nil {
 				return usage(cmd, err)
 			}
-			done, err := attach.Heal(cmd.Context(), file, func(name string) (harness.Target, error) {
+			done, err := attach.Heal(cmd.Context(), file, trustCheck, func(name string) (harness.Target, error) {
 				_, versions, entry, err := a.findTarget(name)
 				if err != nil {
 					return nil, err
@@ -49,6 +50,8 @@ directory. Use the machine and the user of that run, which have its journal.`,
 			return err
 		},
 	}
+	cmd.Flags().BoolVar(&trustCheck, "trust-check", false, "accept a failed undo if its check finds no fault")
+	return cmd
 }
 
 // attachFileOf returns the file that a run directory was attached with, or path itself if that is no directory.

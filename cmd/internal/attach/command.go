@@ -89,12 +89,16 @@ func (s shell) await(ctx context.Context, check []string, want bool) error {
 	})
 }
 
-// undo runs the undo of a journal entry, and waits until its check confirms that. An undo that fails is no error if the
-// fault is gone, because it may have run before.
+// undo runs the undo of a journal entry, and waits until its check confirms that. The check does not outweigh an undo
+// that failed: sudo, docker and kubectl exit with 1 on their own failures, which break both commands together.
 func (s shell) undo(ctx context.Context, e entry) error {
 	failed := s.run(ctx, e.Undo)
 	if err := s.await(ctx, e.Check, false); err != nil {
 		return fmt.Errorf("undo %s at %s: %w", e.Fault, e.Node, errors.Join(failed, err))
+	}
+	if failed != nil && !e.MayBeGone {
+		return fmt.Errorf("undo %s at %s: %w; check finds no fault, but may be failing too "+
+			"(if the fault is gone, use 'sunder heal --trust-check')", e.Fault, e.Node, failed)
 	}
 	return nil
 }

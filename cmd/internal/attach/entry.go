@@ -92,6 +92,9 @@ func (o *Options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 	if !about.ExternalFaults && slices.Contains(strings.Split(strings.ReplaceAll(s.Nemesis, "+", ","), ","), external) {
 		return errors.New("--nemesis: external cannot be combined with other faults")
 	}
+	if name := o.file.lacks(s.Nemesis); name != "" {
+		return fmt.Errorf("--nemesis: %s has no commands for %s; add faults.%[2]s with do, undo and check", o.path, name)
+	}
 	lanes, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Build reports the error
 	if s.Schedule == "" && slices.ContainsFunc(lanes, func(l harness.Lane) bool { return l.Direct != nil }) {
 		return fmt.Errorf("--nemesis: a running cluster gets only the faults that you name; choose from %s",
@@ -116,6 +119,9 @@ func (o *Options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 	f, err := newFleet(o.tenant)
 	if err != nil {
 		return nil, nil, err
+	}
+	if c.Say != nil {
+		f.say = c.Say
 	}
 	facts, err := f.open(ctx, o.target, c.Dir)
 	if err != nil {
@@ -171,8 +177,10 @@ func (o *Options) Describe(w io.Writer, t *harness.Test) error {
 }
 
 // Heal finishes the journal that a run on a file's cluster has left, and returns what it did. The function open creates
-// the target of that run.
-func Heal(ctx context.Context, path string, open func(target string) (harness.Target, error)) (_ []string, err error) {
+// the target of that run. With trustCheck, an undo may fail if its check finds no fault.
+func Heal(
+	ctx context.Context, path string, trustCheck bool, open func(target string) (harness.Target, error),
+) (_ []string, err error) {
 	file, err := Read(path)
 	if err != nil {
 		return nil, err
@@ -196,5 +204,8 @@ func Heal(ctx context.Context, path string, open func(target string) (harness.Ta
 		return nil, err
 	}
 	f.journal, f.tenant.shell.dir = j, j.Dir
-	return f.finish(ctx)
+	for _, n := range f.nodes {
+		n.id = j.Members[n.name]
+	}
+	return f.finish(ctx, trustCheck)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -40,6 +41,22 @@ func (f *File) families() nemesis.Families {
 		}}
 	}
 	return all
+}
+
+// lacks returns a built-in fault that a nemesis names and that the file has no commands for, or "".
+func (f *File) lacks(spec string) string {
+	builtin := nemesis.Default()
+	for name := range strings.SplitSeq(strings.ReplaceAll(spec, "+", ","), ",") {
+		if end := strings.IndexAny(name, ":@="); end >= 0 {
+			name = name[:end]
+		}
+		_, known := builtin[name]
+		_, has := f.Faults[name]
+		if known && !has && !slices.Contains(reserved, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // A chooser chooses the nodes of a fault as kill does.

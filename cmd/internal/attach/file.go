@@ -81,7 +81,7 @@ const (
 
 // Read reads and validates a file. It reads no secret, and contacts nothing.
 func Read(path string) (*File, error) {
-	f := &File{}
+	f := &File{MaxBytes: defaultMaxBytes}
 	doc, err := yamlfile.Load(path, f)
 	if err != nil {
 		return nil, err
@@ -96,14 +96,14 @@ func Read(path string) (*File, error) {
 }
 
 func (f *File) checkCluster() (field string, err error) {
-	f.Prefix, f.MaxBytes = cmp.Or(f.Prefix, defaultPrefix), cmp.Or(f.MaxBytes, defaultMaxBytes)
+	f.Prefix = cmp.Or(f.Prefix, defaultPrefix)
 	switch {
 	case f.Cluster == "":
 		return "cluster", errors.New("the ID of the cluster is required; with a wrong one, a run shows the actual one")
 	case !strings.HasSuffix(f.Prefix, "/"):
 		return "prefix", errors.New("it must end with a slash")
-	case f.MaxBytes < 0:
-		return "max_bytes", errors.New("it must be positive")
+	case f.MaxBytes <= 0:
+		return "max_bytes", errors.New("it must be a positive number of bytes; without the field, it is 16 MiB")
 	case f.SecretEnv != "" && f.SecretFile != "":
 		return "secret_file", errors.New("use either this or secret_env")
 	case f.User != "" && f.SecretEnv+f.SecretFile == "":
@@ -171,14 +171,15 @@ func (f *File) dir() string { return filepath.Dir(f.path) }
 
 // command fills in the templates of a command for a node.
 func (f *File) command(texts []string, node string) (args []string, err error) {
-	for _, text := range texts {
+	for i, text := range texts {
 		var arg strings.Builder
 		t, err := template.New("").Option("missingkey=error").Parse(text)
 		if err == nil {
 			err = t.Execute(&arg, map[string]string{"Node": node, "Host": f.Nodes[node].Host})
 		}
-		if err != nil {
-			return nil, fmt.Errorf("%w; commands can use {{.Node}} and {{.Host}}", err)
+		if err != nil { // its message quotes the argument, which may have a secret
+			return nil, fmt.Errorf(`word %d is not a valid template; commands can use {{.Node}} and {{.Host}}, `+
+				`and {{"{{"}} for two braces`, i+1)
 		}
 		args = append(args, arg.String())
 	}

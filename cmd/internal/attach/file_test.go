@@ -31,6 +31,8 @@ func TestBadFiles(t *testing.T) {
 		"cluster: c1\nnodes: {n1: {client: 'https://a.example:1'}}":      "https and the field tls go together",
 		threeNodes + "exclusiv: true":                                    "exclusiv",
 		threeNodes + "prefix: app":                                       "cluster.yaml:6:",
+		threeNodes + "max_bytes: 0":                                      "positive number of bytes",
+		threeNodes + "max_bytes: 16MiB":                                  "number",
 		threeNodes + "user: root":                                        "needs secret_env",
 		threeNodes + "logs: ['{{.Port}}']":                               "commands can use",
 		threeNodes + "faults: {kill: {do: [a], undo: [b]}}":              "do, undo and check are required",
@@ -49,5 +51,31 @@ func TestCommandsAreFilledIn(t *testing.T) {
 		args, err := f.command([]string{"{{.Node}}@{{.Host}}"}, node)
 		require.NoError(t, err)
 		require.Equal(t, []string{want}, args)
+	}
+}
+
+func TestTextStaysAsTyped(t *testing.T) {
+	f, err := read(t, "cluster: 0123\nnodes: {n1: {client: 'http://a.example:1', host: 010}}\n"+
+		`logs: [true, 1.10, 0x1f, 1e3, no, null, ~, "{{.Host}}", '{{"{{"}}.State}}']`)
+	require.NoError(t, err)
+	require.Equal(t, "0123", f.Cluster)
+	args, err := f.command(f.Logs, "n1")
+	require.NoError(t, err)
+	require.Equal(t, []string{"true", "1.10", "0x1f", "1e3", "no", "null", "~", "010", "{{.State}}"}, args)
+}
+
+func TestErrorsQuoteNoValue(t *testing.T) {
+	for _, text := range []string{"logs: [hunter2", "logs: hunter2", "logs: ['{{hunter2}}']", "max_bytes: hunter2", "user: hunter2\nuser: b"} {
+		_, err := read(t, threeNodes+text)
+		require.Error(t, err, text)
+		require.NotContains(t, err.Error(), "hunter2")
+	}
+}
+
+func TestAFaultWithoutCommandsIsNamed(t *testing.T) {
+	f, err := read(t, threeNodes+pauses)
+	require.NoError(t, err)
+	for spec, want := range map[string]string{"pause@leader,compact": "", "none": "", "pause+partition:isolate": "partition", "kill=1s/1s": "kill"} {
+		require.Equal(t, want, f.lacks(spec), spec)
 	}
 }

@@ -12,7 +12,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 const (
@@ -26,12 +28,19 @@ const (
 	undoTimeout = 30 * time.Second
 )
 
+// ErrUnfinished marks the error of a run that has left faults or keys in the cluster.
+var ErrUnfinished = errors.New("the run has not undone its changes")
+
+// errVoters means that the file's nodes no longer say which faults leave a quorum.
+var errVoters = errors.New("the voters have changed")
+
 // A fleet is a running cluster. It launches nothing.
 type fleet struct {
 	file    *File
 	tenant  *tenant
 	nodes   []*node
-	dataDir string // the nodes keep nothing there
+	dataDir string    // the nodes keep nothing there
+	say     io.Writer // for warnings
 
 	ctx        context.Context // ends the renewals and the commands for logs
 	cancel     context.CancelFunc
@@ -39,8 +48,9 @@ type fleet struct {
 	lost       chan struct{}
 	lostTo     string // the run that took the reservation over; set before lost is closed
 
-	mu      sync.Mutex
-	journal *journal // nil until the cluster may be changed, and after Close
+	mu        sync.Mutex
+	journal   *journal // nil until the cluster may be changed, and after Close
+	unrenewed error    // why the last renewal of the reservation failed
 }
 
 func newFleet(t *tenant) (*fleet, error) {
@@ -50,7 +60,7 @@ func newFleet(t *tenant) (*fleet, error) {
 	}
 	t.system.SetAccess(access)
 	t.shell = shell{dir: t.file.dir(), secret: access.Secret}
-	f := &fleet{file: t.file, tenant: t, lost: make(chan struct{})}
+	f := &fleet{file: t.file, tenant: t, say: io.Discard, lost: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	for _, name := range t.file.names() {
 		f.nodes = append(f.nodes, &node{fleet: f, name: name, exited: make(chan struct{})})
@@ -67,8 +77,12 @@ func (f *fleet) open(ctx context.Context, target, dir string) (facts map[string]
 	j.Target, j.Owner, j.Dir = target, strings.ToLower(rand.Text()), f.file.dir()
 	j.Prefix = f.file.Prefix + j.Owner + "/"
 	if unfinished {
-		err = fmt.Errorf("an earlier run has not undone its changes; run: sunder heal %s", f.file.path)
+		err = fmt.Errorf("an earlier run has not undone its changes; run: sunder heal %s", child.Quote(f.file.path))
 	} else if facts, err = f.examine(ctx, j.Prefix); err == nil {
+		j.Members = map[string]string{}
+		for _, n := range f.nodes {
+			j.Members[n.name] = n.id
+		}
 		err = j.save()
 	}
 	if err != nil {
@@ -82,7 +96,7 @@ func (f *fleet) open(ctx context.Context, target, dir string) (facts map[string]
 	case holder != j.Owner:
 		return nil, fmt.Errorf("another run is using the cluster: it holds the key %s", f.file.Prefix+lockKey)
 	}
-	f.background.Go(func() { f.renew(j.Owner) })
+	f.background.Go(func() { f.keepReserved(j.Owner) })
 	return facts, nil
 }
 
@@ -123,11 +137,28 @@ func (f *fleet) identify(ctx context.Context, n *node) (harness.Identity, error)
 	switch {
 	case err != nil:
 		return id, fmt.Errorf("%s at %s: %w", n.name, n.Addr(""), f.tenant.redacted(err))
+	case n.id != "" && id.Member == n.id && id.Voters != len(f.nodes):
+		// Consul's cluster ID changes with its voters. The run must still renew its lock and delete its keys.
 	case id.Cluster != f.file.Cluster:
 		return id, fmt.Errorf("%s at %s belongs to the cluster %.80q, but the file names %q", n.name, n.Addr(""), id.Cluster,
 			f.file.Cluster)
 	}
 	return id, nil
+}
+
+// votes fails unless a node serves, and reports the voters with which the run began. Knowing a leader is not enough:
+// Consul's autopilot removes a dead server, which returns without a vote.
+func (f *fleet) votes(ctx context.Context, n *node) error {
+	id, err := f.tenant.system.Identify(ctx, n)
+	switch {
+	case err != nil:
+		return f.tenant.redacted(err)
+	case id.Voters != len(f.nodes):
+		return fmt.Errorf("%w: %s reports %d, but the file lists %d nodes", errVoters, n.name, id.Voters, len(f.nodes))
+	case id.Cluster != f.file.Cluster || id.Member != n.id:
+		return fmt.Errorf("%w: %s is now the member %.40q of the cluster %.80q", errVoters, n.name, id.Member, id.Cluster)
+	}
+	return f.tenant.Ready(ctx, n)
 }
 
 // atAny makes a call at one member of the cluster after the other, until it succeeds.
@@ -155,20 +186,45 @@ func (f *fleet) reserve(ctx context.Context, owner string) (holder string, err e
 	return holder, err
 }
 
-// renew keeps the reservation. If it expires during a long outage and another run takes it, this run must end.
-func (f *fleet) renew(owner string) {
-	for {
+// keepReserved renews the reservation. If it expires during a long outage and another run takes it, this run must end.
+func (f *fleet) keepReserved(owner string) {
+	for wait := renewInterval; ; {
 		select {
 		case <-f.ctx.Done():
 			return
-		case <-time.After(renewInterval):
+		case <-time.After(wait):
 		}
-		if holder, err := f.reserve(f.ctx, owner); err == nil && holder != owner && holder != "" {
+		switch holder, err := f.renew(f.ctx, owner); {
+		case err != nil:
+			wait = time.Second
+		case holder == owner:
+			wait = renewInterval
+		default:
 			f.lostTo = holder
 			close(f.lost)
 			return
 		}
 	}
+}
+
+// renew renews the reservation once. A failure does not end the run, because outages are what it tests. It prints a
+// warning, and no fault begins until a renewal succeeds.
+func (f *fleet) renew(ctx context.Context, owner string) (holder string, err error) {
+	holder, err = f.reserve(ctx, owner)
+	if err == nil && holder == "" {
+		err = errors.New("it has expired")
+	}
+	if err != nil {
+		err = fmt.Errorf("the lock %s was not renewed: %w", f.file.Prefix+lockKey, err)
+	}
+	f.mu.Lock()
+	first := f.unrenewed == nil
+	f.unrenewed = err
+	f.mu.Unlock()
+	if err != nil && first && f.ctx.Err() == nil {
+		fmt.Fprintf(f.say, "warning: %s; no fault begins until it is\n", foreign.Printable(err.Error(), 400))
+	}
+	return holder, err
 }
 
 // Lost implements [harness.Remote].
@@ -185,7 +241,8 @@ func (f *fleet) Inspect(ctx context.Context) error {
 	for _, n := range f.nodes {
 		asking, cancel := context.WithTimeout(ctx, time.Second)
 		id, err := f.tenant.system.Identify(asking, n)
-		if cancel(); err == nil && id.Member != n.id {
+		cancel()
+		if err == nil && id.Member != n.id {
 			return fmt.Errorf("the address of %s now leads to the member %.40q instead of %.40q", n.name, id.Member, n.id)
 		}
 	}
@@ -243,8 +300,8 @@ func (f *fleet) Close() (err error) {
 		n.end()
 	}
 	if f.journal != nil {
-		if _, err = f.finish(context.Background()); err != nil {
-			err = fmt.Errorf("%w\nTo try again, run: sunder heal %s", err, f.file.path)
+		if _, err = f.finish(context.Background(), false); err != nil {
+			err = fmt.Errorf("%w: %w\nTo try again, run: sunder heal %s", ErrUnfinished, err, child.Quote(f.file.path))
 		}
 		err = errors.Join(err, f.journal.close())
 		f.journal = nil
@@ -253,12 +310,14 @@ func (f *fleet) Close() (err error) {
 }
 
 // finish undoes the journal's faults, deletes the run's keys, and then removes the journal. It returns what it did.
-func (f *fleet) finish(ctx context.Context) (done []string, err error) {
+func (f *fleet) finish(ctx context.Context, trustCheck bool) (done []string, err error) {
 	j, sys := f.journal, f.tenant.system
 	for _, e := range slices.Backward(slices.Clone(j.Open)) {
+		e.MayBeGone = e.MayBeGone || trustCheck
 		undoing, cancel := context.WithTimeout(ctx, undoTimeout)
 		failed := f.undo(undoing, e)
-		if cancel(); failed == nil {
+		cancel()
+		if failed == nil {
 			done = append(done, fmt.Sprintf("undid %s at %s", e.Fault, e.Node))
 		}
 		err = errors.Join(err, failed)
@@ -286,5 +345,17 @@ func (f *fleet) undo(ctx context.Context, e entry) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.journal.Open = slices.DeleteFunc(f.journal.Open, e.same)
+	return f.journal.save()
+}
+
+// mayBeGone records that the undo of a fault may find nothing to undo.
+func (f *fleet) mayBeGone(e entry) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	i := slices.IndexFunc(f.journal.Open, e.same)
+	if i < 0 {
+		return nil
+	}
+	f.journal.Open[i].MayBeGone = true
 	return f.journal.save()
 }

@@ -198,10 +198,88 @@ func TestHeal(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(f.file.path, []byte(threeNodes), 0o600))
 	for _, want := range [][]string{{"undid pause at n2", "deleted the keys below " + prefix}, nil} {
-		done, err := Heal(t.Context(), f.file.path, func(string) (harness.Target, error) { return m, nil })
+		done, err := Heal(t.Context(), f.file.path, false, func(string) (harness.Target, error) { return m, nil })
 		require.NoError(t, err)
 		require.Equal(t, want, done)
 	}
 	require.NoFileExists(t, filepath.Join(f.file.dir(), "n2"))
 	require.Equal(t, map[string]string{"sunder/other": "foreign"}, m.keys)
+}
+
+// ended returns a context with which the fleet asks the mock only once.
+func ended(t *testing.T) context.Context {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	return ctx
+}
+
+func (m *mock) report(cluster string, voters int) {
+	for name := range m.ids {
+		m.ids[name] = harness.Identity{Cluster: cluster, Member: name, Voters: voters}
+	}
+}
+
+func TestNoFaultBeginsWithOtherVoters(t *testing.T) {
+	m, f := opened(t, pauses)
+	m.report("replaced", 3)
+	require.ErrorIs(t, f.admit(ended(t), entry{Fault: pause, Node: "n2"}), errVoters)
+	m.report("shrunk", 2)
+	require.ErrorIs(t, f.nodes[1].Pause(t.Context()), errVoters)
+	require.NoFileExists(t, filepath.Join(f.file.dir(), "n2"))
+
+	_, err := f.renew(t.Context(), f.journal.Owner)
+	require.NoError(t, err)
+	require.NoError(t, f.Close())
+	require.Equal(t, map[string]string{"sunder/other": "foreign"}, m.keys)
+}
+
+func TestNoFaultBeginsWithoutTheLock(t *testing.T) {
+	m, f := opened(t, pauses)
+	var said strings.Builder
+	f.say = &said
+	m.report("other", 3)
+	_, failed := f.renew(ended(t), f.journal.Owner)
+	require.Error(t, failed)
+	require.Contains(t, said.String(), "warning: the lock sunder/lock was not renewed")
+	m.report("c1", 3)
+	require.ErrorIs(t, f.nodes[0].Pause(t.Context()), failed)
+	_, err := f.renew(t.Context(), f.journal.Owner)
+	require.NoError(t, err)
+	require.NoError(t, f.nodes[0].Pause(t.Context()))
+}
+
+// The tool behind undo and check begins to fail with status 1, as sudo -n does.
+func TestAFailedUndoStaysInTheJournal(t *testing.T) {
+	for _, trustCheck := range []bool{false, true} {
+		m, f := opened(t, `faults: {pause: {do: [touch, n1], undo: [sh, -c, "test ! -e broken && rm n1"],
+  check: [sh, -c, "test ! -e broken && test -e n1"]}}`)
+		open := func(string) (harness.Target, error) { return m, nil }
+		journal, broken, fault := f.journal.path, filepath.Join(f.file.dir(), "broken"), filepath.Join(f.file.dir(), "n1")
+		require.NoError(t, f.nodes[0].Pause(t.Context()))
+		require.NoError(t, os.WriteFile(broken, nil, 0o600))
+		require.Error(t, f.nodes[0].Resume(t.Context()))
+		err := f.Close()
+		require.ErrorIs(t, err, ErrUnfinished)
+		require.ErrorContains(t, err, "sunder heal "+f.file.path)
+		_, err = Heal(t.Context(), f.file.path, false, open)
+		require.Error(t, err)
+		require.FileExists(t, journal)
+
+		require.NoError(t, os.Remove(broken))
+		if trustCheck { // the user has ended the fault, so rm fails
+			require.NoError(t, os.Remove(fault))
+		}
+		m.report("shrunk", 2)
+		_, err = Heal(t.Context(), f.file.path, trustCheck, open)
+		require.NoError(t, err)
+		require.NoFileExists(t, fault)
+		require.NoFileExists(t, journal)
+	}
+}
+
+func TestAnUndoMayFailAfterItsDo(t *testing.T) {
+	_, f := opened(t, `faults: {pause: {do: [false], undo: [false], check: [false]}}`)
+	require.Error(t, f.nodes[0].Pause(t.Context()))
+	require.NoError(t, f.nodes[0].Resume(t.Context()))
+	require.Empty(t, f.active())
 }

@@ -19,6 +19,8 @@ type journal struct {
 	Owner  string  `json:"owner"`  // of the cluster's reservation
 	Dir    string  `json:"dir"`    // in which commands run
 	Open   []entry `json:"open"`
+	// Members has the member ID of each node. Older journals lack it.
+	Members map[string]string `json:"members,omitempty"`
 
 	path string
 	lock *os.File
@@ -30,6 +32,8 @@ type entry struct {
 	Node  string   `json:"node"`
 	Undo  []string `json:"undo"`
 	Check []string `json:"check"`
+	// MayBeGone says that the undo has a reason to fail: do failed, or the paused process was killed.
+	MayBeGone bool `json:"may_be_gone,omitempty"`
 }
 
 // openJournal locks a cluster's journal, and reports whether an earlier run has left it unfinished.

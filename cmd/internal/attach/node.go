@@ -44,11 +44,11 @@ func (n *node) end() {
 }
 
 func (n *node) Kill(ctx context.Context) error {
-	err := n.inject(ctx, kill)
-	if err == nil {
-		n.end()
+	if err := n.inject(ctx, kill); err != nil {
+		return err
 	}
-	return err
+	n.end()
+	return n.fleet.mayBeGone(entry{Fault: pause, Node: n.name})
 }
 
 func (n *node) Start(ctx context.Context) error {
@@ -101,26 +101,37 @@ func (n *node) inject(ctx context.Context, name string) error {
 		return fmt.Errorf("%w: %w", err, harness.ErrDidNothing)
 	}
 	if err := shell.run(ctx, do); err != nil {
+		if ctx.Err() == nil { // a command that was cut short may well have acted
+			err = errors.Join(err, f.mayBeGone(e))
+		}
 		return err
 	}
 	return shell.await(ctx, e.Check, true)
 }
 
-// admit writes a fault to the journal, unless a majority would then be faulty. That includes members that do not answer
-// for reasons of their own.
+// admit writes a fault to the journal, unless the voters have changed or a majority of them would then be faulty. That
+// includes members that do not answer for reasons of their own.
 func (f *fleet) admit(ctx context.Context, e entry) error {
 	faulty := map[string]bool{e.Node: true}
 	for _, n := range f.nodes {
-		if n.name != e.Node && !slices.ContainsFunc(f.active(), func(e entry) bool { return e.Node == n.name }) {
-			asking, cancel := context.WithTimeout(ctx, callTimeout)
-			if retry(asking, func(ctx context.Context) error { return f.tenant.Ready(ctx, n) }) != nil { // it may be restarting
-				faulty[n.name] = true
-			}
-			cancel()
+		if n.name == e.Node || slices.ContainsFunc(f.active(), func(e entry) bool { return e.Node == n.name }) {
+			continue
+		}
+		asking, cancel := context.WithTimeout(ctx, callTimeout)
+		err := retry(asking, func(ctx context.Context) error { return f.votes(ctx, n) }) // it may be restarting
+		cancel()
+		if errors.Is(err, errVoters) {
+			return err
+		}
+		if err != nil {
+			faulty[n.name] = true
 		}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.unrenewed != nil {
+		return f.unrenewed
+	}
 	for _, open := range f.journal.Open {
 		faulty[open.Node] = true
 	}
@@ -132,14 +143,15 @@ func (f *fleet) admit(ctx context.Context, e entry) error {
 	return f.journal.save()
 }
 
-// heal undoes a fault. After the last one, it waits until the node serves: if that fails, the run injects no more.
+// heal undoes a fault. After the last one, it waits until the node serves and votes: if that fails, the run ends.
 func (n *node) heal(ctx context.Context, name string) error {
 	f := n.fleet
-	e, _ := n.commands(name)
-	if !slices.ContainsFunc(f.active(), e.same) {
+	active := f.active()
+	i := slices.IndexFunc(active, entry{Fault: name, Node: n.name}.same)
+	if i < 0 {
 		return nil
 	}
-	if err := f.undo(ctx, e); err != nil {
+	if err := f.undo(ctx, active[i]); err != nil {
 		return err
 	}
 	err := retry(ctx, func(ctx context.Context) error {
@@ -148,7 +160,7 @@ func (n *node) heal(ctx context.Context, name string) error {
 		}
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		return f.tenant.Ready(ctx, n)
+		return f.votes(ctx, n)
 	})
 	if err != nil {
 		return fmt.Errorf("it has not recovered from %s: %w", name, err)
