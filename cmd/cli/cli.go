@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -20,34 +19,18 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/attach"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 )
 
 // Main runs the command line with a catalogue, and exits. A first interrupt ends a run gracefully, and a second at
-// once.
+// once. A hang-up or a closed output also ends it gracefully.
 func Main(c Catalogue) {
 	netns.Arrive()
-	ctx, cancel := context.WithCancel(context.Background())
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	go func() {
-		<-signals
-		cancel()
-		<-signals
-		fmt.Fprint(os.Stderr, "\n", leftBehind)
-		os.Exit(child.Interrupted)
-	}()
-	os.Exit(Execute(ctx, c, os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(Execute(untilSignal(), c, os.Args[1:], os.Stdout, os.Stderr))
 }
-
-// leftBehind is printed when a second signal ends the program.
-const leftBehind = `sunder: stopped at once, without healing, checking or cleaning up.
-  - If the run had containers, networks or volumes, 'sunder clean' removes them.
-  - 'sunder report DIR' checks the history that was recorded so far.
-  - Nodes on the local and netns fleets exit by themselves.
-`
 
 // Execute runs one command with a catalogue, and returns its exit code.
 func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.Writer) (code int) {
@@ -76,6 +59,11 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		printError(stderr, err)
 		fmt.Fprintf(stderr, "See '%s --help'.\n", usage.command)
 		return child.Usage
+	case errors.Is(err, attach.ErrUnfinished): // an interrupt must not hide it
+		printError(stderr, err)
+		return child.Error
+	case errors.Is(err, syscall.EPIPE) && isClosed(stdout): // as in 'sunder export | head'
+		return child.Interrupted
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintln(stderr, "sunder: interrupted")
 		return child.Interrupted

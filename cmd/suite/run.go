@@ -100,7 +100,7 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 		o.Status, o.Why = reports.Failed, "a violation was expected, and none was found"
 	case end.Code == child.Interrupted && ctx.Err() != nil:
 		o.Status, o.Why = reports.NotRun, "the suite was interrupted"
-	case limited.Err() != nil:
+	case limited.Err() != nil && end.Code != child.Error: // the error of a failed clean-up says what is left to do
 		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not finish in %s, and was stopped", r.AtMost(c))
 	case end.Summary == nil:
 		o.Status, o.Why = reports.Broken, fmt.Sprintf("exit code %d and no verdict: %s", end.Code, end.Stderr)
