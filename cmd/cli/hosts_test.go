@@ -66,8 +66,8 @@ func shell(t testing.TB, format string, args ...any) string {
 // labHosts are the network namespaces of [newLab], and their names for ssh.
 var labHosts = []string{"h1", "h2", "h3"}
 
-// newLab creates three hosts on a bridge, each with an sshd, a home directory, and a firewall rule of its own. It returns
-// a file for --hosts. The test must be [isolated].
+// newLab creates three hosts on a bridge, each with an sshd and a firewall rule of its own. They share a home directory,
+// and print half a line at login. It returns a file for --hosts. The test must be [isolated].
 func newLab(t testing.TB) (hostsFile string) {
 	const sshd = "/usr/sbin/sshd"
 	needTools(t, sshd, "ssh", "ssh-keygen", "nft")
@@ -83,7 +83,7 @@ func newLab(t testing.TB) (hostsFile string) {
 	aliases, hosts := "", ""
 	for i, h := range labHosts {
 		addr := fmt.Sprintf("192.0.2.%d", i+1)
-		shell(t, `mkdir %[3]s/%[1]s; ip netns add %[1]s; ip link add %[1]s type veth peer name eth0 netns %[1]s
+		shell(t, `mkdir -p %[3]s/home; ip netns add %[1]s; ip link add %[1]s type veth peer name eth0 netns %[1]s
 			ip link set %[1]s master lab up; ip -n %[1]s addr add %[2]s/24 dev eth0
 			ip -n %[1]s link set eth0 up; ip -n %[1]s link set lo up
 			ip netns exec %[1]s nft 'add table ip own; add chain ip own input { type filter hook input priority 0; };
@@ -94,8 +94,8 @@ func newLab(t testing.TB) (hostsFile string) {
 			StrictModes no
 			PidFile none
 			PermitUserRC no
-			SetEnv HOME=%[2]s/%[3]s
-			ForceCommand cd && eval "$SSH_ORIGINAL_COMMAND"`+"\n", addr, dir, h)
+			SetEnv HOME=%[2]s/home
+			ForceCommand printf welcome && cd && eval "$SSH_ORIGINAL_COMMAND"`+"\n", addr, dir)
 		server := exec.CommandContext(t.Context(), "ip", "netns", "exec", h, sshd, "-D", "-f", config)
 		require.NoError(t, server.Start())
 		t.Cleanup(func() { _ = server.Wait() }) // it was killed

@@ -48,7 +48,7 @@ func loseControl(t *testing.T, hosts, victim string, signal syscall.Signal, r *r
 	began := time.Now()
 
 	require.Eventually(t, func() bool {
-		data, _ := filepath.Glob(filepath.Join(filepath.Dir(hosts), "h?", ".cache", "sunder", "remote", "data-*"))
+		data, _ := filepath.Glob(filepath.Join(filepath.Dir(hosts), "home", ".cache", "sunder", "remote", "data-*"))
 		return len(data) == 0 && len(processes(t, `^\S+ (raftd|agent) `)) == 0 && firewalls(t) == before
 	}, 20*time.Second, 100*time.Millisecond, "no node, agent, data or rule of the run is left")
 	t.Logf("%s, %s: the hosts were clean after %s", victim, signal, time.Since(began).Round(100*time.Millisecond))

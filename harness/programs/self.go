@@ -24,7 +24,7 @@ func Self(ctx context.Context, arch, dir string, progress io.Writer) (program, d
 	}
 	if info, ok := debug.ReadBuildInfo(); !ok || info.Path != command || !runsInScratch(program, arch) {
 		if program, err = buildSelf(ctx, arch, dir, progress); err != nil {
-			return "", "", fmt.Errorf("nodes in containers need a static sunder, and this one is not: %w", err)
+			return "", "", fmt.Errorf("nodes in containers or on other hosts need a static sunder, and this one is not: %w", err)
 		}
 	}
 	f, err := os.Open(program)

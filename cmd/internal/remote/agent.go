@@ -19,7 +19,7 @@ import (
 var AgentArguments = []string{"agent", "stdio"}
 
 // greeting is the agent's first line. Its number changes with the methods of [Agent].
-const greeting = "sunder agent 1\n"
+const greeting = "sunder agent 2\n"
 
 // Each of these times exceeds the one before, so that the first safeguard that works is also the tidiest.
 const (
@@ -37,7 +37,8 @@ type Role struct {
 	Peers    []netip.Addr // a firewall touches no other address
 }
 
-func (r Role) dataDir() string { return fmt.Sprintf("data-%d", r.Port) }
+// dataDir includes the address, because hosts may share a home directory.
+func (r Role) dataDir() string { return fmt.Sprintf("data-%d-%s", r.Port, r.Address) }
 
 // cleanUp removes what an agent of this role leaves on its host.
 func (r Role) cleanUp() error {

@@ -5,14 +5,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
@@ -88,63 +83,22 @@ func (o *options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 	if err != nil {
 		return nil, nil, err
 	}
-	local, err := o.programs(ctx, c, file, arch)
-	if err != nil {
+	if err := f.installAgent(ctx, arch, c.Say); err != nil {
 		return nil, nil, err
 	}
-	for version, path := range local {
-		if f.programs[version], err = remoteName(path); err != nil {
-			return nil, nil, err
-		}
+	if err := o.installServers(ctx, c, f, arch); err != nil {
+		return nil, nil, err
 	}
 	facts := map[string]string{}
-	var all errgroup.Group
 	for _, n := range f.nodes {
 		facts["host_"+n.name] = n.Host + " " + n.Address.String()
-		all.Go(func() error {
-			for version, path := range local {
-				if err := n.install(ctx, path, f.programs[version]); err != nil {
-					return err
-				}
-			}
-			return n.connect(ctx)
-		})
 	}
-	if err := all.Wait(); err != nil {
+	if err := f.each(func(n *node) error { return n.connect(ctx) }); err != nil {
 		return nil, nil, errors.Join(err, f.Close())
 	}
-	if f.program = f.programs[c.Version]; c.Target.Self {
+	f.program = f.programs[c.Version]
+	if c.Target.Self {
 		f.program = f.programs[agentProgram]
 	}
 	return f, facts, nil
-}
-
-// agentProgram is the key of sunder itself among the programs, whose other keys are versions.
-const agentProgram = "sunder"
-
-// programs returns the paths of the programs that hosts of an architecture need. It builds the missing ones.
-func (o *options) programs(
-	ctx context.Context, c harness.FleetConfig, file *hostsFile, arch string,
-) (paths map[string]string, err error) {
-	agent := file.Agent
-	switch {
-	case agent == "" && (runtime.GOOS != "linux" || runtime.GOARCH != arch):
-		return nil, fmt.Errorf("this sunder cannot run on the hosts; name a build for linux/%s in the field agent", arch)
-	case agent == "":
-		agent, err = os.Executable()
-	case !filepath.IsAbs(agent):
-		agent = filepath.Join(file.dir, agent)
-	}
-	supplied, _ := o.supplied.ByVersion(c.Version, c.OtherVersions) // Check has reported the error
-	paths = map[string]string{agentProgram: agent}
-	for _, version := range append([]string{c.Version}, c.OtherVersions...) {
-		switch {
-		case err != nil || c.Target.Self:
-		case supplied[version] != "":
-			paths[version] = supplied[version]
-		default:
-			paths[version], err = programs.Program(ctx, c.Target.Source(version), arch, false, c.Say)
-		}
-	}
-	return paths, err
 }

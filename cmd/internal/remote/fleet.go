@@ -95,7 +95,8 @@ func (f *fleet) Can() []harness.Capability {
 func (f *fleet) ProgramOf(version string) string { return f.programs[version] }
 
 func (f *fleet) Plan(_ context.Context, nodes, names []string) error {
-	if f.ports = names; len(nodes) != len(f.nodes) || len(names) >= ports {
+	f.ports = names
+	if len(nodes) != len(f.nodes) || len(names) >= ports {
 		return fmt.Errorf("the fleet has %d hosts with %d ports, but %d nodes need %d", len(f.nodes), ports-1, len(nodes),
 			len(names))
 	}
@@ -103,7 +104,7 @@ func (f *fleet) Plan(_ context.Context, nodes, names []string) error {
 }
 
 func (f *fleet) Placement(name string) harness.Placement {
-	p := harness.Placement{Node: name, DataDir: Role{Port: f.file.Port}.dataDir(), Program: f.program}
+	p := harness.Placement{Node: name, DataDir: f.node(name).role().dataDir(), Program: f.program}
 	for _, n := range f.nodes {
 		m := harness.Member{Name: n.name, Addr: map[string]string{}}
 		for _, port := range f.ports {

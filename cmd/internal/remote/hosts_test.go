@@ -24,3 +24,19 @@ func TestBadHostsFiles(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+func TestHostsStayAsTypedAndUnquoted(t *testing.T) {
+	read := func(text string) (*hostsFile, error) {
+		path := filepath.Join(t.TempDir(), "hosts.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		return readHosts(path)
+	}
+	f, err := read("ssh: [ssh, -p, 022, no]\ndir: 1.10\nhosts: [{host: 010}]")
+	require.NoError(t, err)
+	require.Equal(t, []string{"ssh", "-p", "022", "no", "1.10", "010"}, append(f.SSH, f.Dir, f.Hosts[0].Host))
+	for _, text := range []string{"ssh: [sshpass, -p, hunter2", "ssh: sshpass -p hunter2", "ssh: [hunter2]\nport: x"} {
+		_, err := read(text)
+		require.Error(t, err, text)
+		require.NotContains(t, err.Error(), "hunter2")
+	}
+}

@@ -26,7 +26,7 @@ type node struct {
 
 // connect starts the node's agents.
 func (n *node) connect(ctx context.Context) (err error) {
-	role := Role{Address: n.Address, Port: n.fleet.file.Port}
+	role := n.role()
 	if n.agent, err = n.dial(ctx, role); err != nil || !n.fleet.cuts {
 		return err
 	}
@@ -39,6 +39,9 @@ func (n *node) connect(ctx context.Context) (err error) {
 	n.firewall, err = n.dial(ctx, role)
 	return err
 }
+
+// role returns the role of the agent that runs the node.
+func (n *node) role() Role { return Role{Address: n.Address, Port: n.fleet.file.Port} }
 
 func (n *node) Name() string { return n.name }
 

@@ -36,7 +36,8 @@ type session struct {
 // session returns a command that runs a script in the run's directory of the node's host.
 func (n *node) session(ctx context.Context, script string) *session {
 	file := n.fleet.file
-	script = fmt.Sprintf("umask 077 && mkdir -p %[1]s && cd %[1]s && %s", child.Quote(file.Dir), script)
+	// The echo ends a line that a start-up file may have begun.
+	script = fmt.Sprintf("echo && umask 077 && mkdir -p %[1]s && cd %[1]s && %s", child.Quote(file.Dir), script)
 	args := slices.Concat(file.SSH[1:], []string{
 		"-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", n.Host, "exec sh -c " + child.Quote(script),
 	})
@@ -142,8 +143,9 @@ func remoteName(local string) (string, error) {
 }
 
 // install copies a program to a node's host, unless it is there. A copy that was cut short never gets the final name.
+// Its temporary name has the address, because hosts that share a directory may use the same process ID.
 func (n *node) install(ctx context.Context, local, remote string) error {
-	said, err := n.run(ctx, "if test -x "+child.Quote(remote)+"; then echo there; fi", nil)
+	said, err := n.run(ctx, "if test -x "+child.Quote(remote)+"; then echo there; else echo missing; fi", nil)
 	if err != nil || said == "there" {
 		return err
 	}
@@ -154,9 +156,9 @@ func (n *node) install(ctx context.Context, local, remote string) error {
 	defer file.Close()
 	info, err := file.Stat()
 	if err == nil {
-		_, err = n.run(ctx, fmt.Sprintf(`mkdir -p %s && f=%s.$$ && trap 'rm -f "$f"' EXIT && cat >"$f" && `+
-			`test "$(wc -c <"$f")" -eq %d && chmod 700 "$f" && mv "$f" %[2]s`,
-			child.Quote(path.Dir(remote)), child.Quote(remote), info.Size()), file)
+		_, err = n.run(ctx, fmt.Sprintf(`mkdir -p %s && f=%s.%[4]s.$$ && trap 'rm -f "$f"' EXIT && cat >"$f" && `+
+			`test "$(wc -c <"$f")" -eq %[3]d && chmod 700 "$f" && mv "$f" %[2]s`,
+			child.Quote(path.Dir(remote)), child.Quote(remote), info.Size(), n.Address), file)
 	}
 	return err
 }
