@@ -68,7 +68,7 @@ runs:
           name=$NAME-$n
         done
         echo "name=$name" >>"$GITHUB_OUTPUT"
-        read -ra flags <<<"$FLAGS"
+        read -ra flags <<<"${FLAGS//$'\n'/ }"
         "$(go env GOPATH)/bin/sunder" suite "$SUITE" -o "$name" "${flags[@]}"
     - name: Derive a cache key from the built servers
       id: built
