@@ -137,7 +137,8 @@ func (d deployment) test(t *testing.T, target string) {
 	}
 
 	t.Run("a run with faults", func(t *testing.T) {
-		args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags+" --workload register,append", "kill leader", "pause leader")
+		// The kill comes last, because the guard refuses faults until a restarted Consul has caught up.
+		args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags+" --workload register,append", "pause leader", "kill leader")
 		stdout, stderr := live(t, child.Valid, args...)
 		require.Regexp(t, `leader +valid +\d terms? had a leader`, stdout)
 		require.Contains(t, stdout, "only sunder's own keys")
