@@ -278,7 +278,7 @@ type op2 struct{ f, value string }
 func TestStats(t *testing.T) {
 	r := check(t, "stats", historyOf(t, wrote("k", 1, 0, 4), read("k", "1", 5, 6), failed(swapped("k", 1, 2, 7, 8)), inDoubt(wrote("k", 3, 9, 10))))
 	require.Equal(t, Unknown, r.Verdict)
-	require.Equal(t, "cas never succeeded (cas 0 ok, 1 fail, 0 info; read 1 ok, 0 fail, 0 info; write 1 ok, 0 fail, 1 info): most calls of cas failed with \"no\"; if the requests are right, more clients, a longer run or another mix may help", r.Why)
+	require.Equal(t, "cas never succeeded: most calls of cas failed with \"no\"; if the requests are right, more clients, a longer run or another mix may help", r.Why)
 	var counts map[string]Counts
 	require.NoError(t, json.Unmarshal(r.Attach[0].Data, &counts))
 	require.Equal(t, ms(4), counts["write"].P50)
@@ -293,7 +293,7 @@ func TestStats(t *testing.T) {
 	require.Equal(t, Valid, check(t, "stats", good.history(t)).Verdict)
 	calm := aRun()
 	calm.duringReads = 0
-	require.Contains(t, check(t, "stats", calm.history(t)).Why, "read never succeeded while there were faults (read ")
+	require.Contains(t, check(t, "stats", calm.history(t)).Why, "read never succeeded while there were faults: more clients, shorter faults or a longer run may help")
 }
 
 // A rare operation (one call in a hundred) need not succeed under faults.

@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -92,7 +93,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 		return notes.Test != nil && len(notes.Test.Workloads) > 1 && !slices.Contains(notes.Test.Workloads[0].Operations, f)
 	}
 	var never, seldom, calm, untested, words []string
-	answers := ""
+	answer := "" // the commonest error of one operation that never succeeded
 	for _, f := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[f]
 		if t := took[f]; len(t) > 0 {
@@ -110,7 +111,7 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 			seldom = append(seldom, quoted(f))
 		} else {
 			never = append(never, quoted(f))
-			answers += commonest(f, errs[f])
+			answer = cmp.Or(answer, commonest(f, errs[f]))
 		}
 		answered := fmt.Sprintf("%d ok", c.OK)
 		if c.Mismatch > 0 {
@@ -134,14 +135,23 @@ func (stats) Check(_ context.Context, h *history.History) Result {
 	case len(counts) == 0:
 		r.Verdict, r.Why = Unknown, "there are no operations"
 	case len(never) > 0:
-		r.Verdict, r.Why = Unknown, fmt.Sprintf("%s never succeeded (%s): %sif the requests are right, more clients, "+
-			"a longer run or another mix may help", strings.Join(never, ", "), r.Why, answers)
+		r.Verdict, r.Why = Unknown, fmt.Sprintf("%s never succeeded: %sif the requests are right, more clients, "+
+			"a longer run or another mix may help", firstFew(never), answer)
 	case len(calm) > 0:
 		r.Verdict, r.Why = Unknown, fmt.Sprintf(
-			"%s never succeeded while there were faults (%s): more clients, shorter faults or a longer run may help",
-			strings.Join(calm, ", "), r.Why)
+			"%s never succeeded while there were faults: more clients, shorter faults or a longer run may help",
+			firstFew(calm))
 	}
 	return r
+}
+
+// firstFew lists operations in a reason of one line. The attached counts have them all.
+func firstFew(names []string) string {
+	const most = 4
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 // commonest describes the most frequent error of an operation, or returns "" if none was recorded.

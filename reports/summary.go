@@ -174,8 +174,9 @@ func (r Run) Summarize() Summary {
 			}
 		}
 	}
-	if s.KnownBugs = checkers.KnownBugs(r.History, r.Results); len(s.KnownBugs) > 0 {
-		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(s.KnownBugs, "; ") + "."
+	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
+	if matched := r.matchedBugs(); len(matched) > 0 {
+		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(matched, "; ") + "."
 	}
 	if r.Trouble != "" {
 		s.Why = "The run ended early: " + r.Trouble
@@ -186,7 +187,8 @@ func (r Run) Summarize() Summary {
 	for op := range r.History.Calls() {
 		switch op.Kind() {
 		case history.OK:
-			if s.OK++; !notes.Lasts(op.F()) {
+			s.OK++
+			if !notes.Lasts(op.F()) {
 				took = append(took, op.End()-op.Begin())
 			}
 			if notes.ByCanary(op) {
@@ -207,13 +209,7 @@ func (r Run) Summarize() Summary {
 	}
 	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
 	s.Starved, s.Missed = checkers.Starved(r.History), checkers.Missed(r.Results)
-	for _, result := range r.Results {
-		for _, a := range result.Attach {
-			if a.Kind == checkers.KindAvailability {
-				s.Availability, _ = checkers.Decode[checkers.Availability](a.Data) // zero if malformed
-			}
-		}
-	}
+	s.Availability = r.availability()
 	s.Failovers = checkers.Failovers(r.History)
 	s.FailoverSamples, s.TimingCaveat = checkers.FailoverSamples(r.History), checkers.TimingCaveat(t)
 	s.NewLeader = s.Availability.NewLeader.Median
@@ -224,6 +220,18 @@ func (r Run) Summarize() Summary {
 		}
 	}
 	return s
+}
+
+// availability returns what the checker recovery has measured. It is zero if that is missing or malformed.
+func (r Run) availability() (measured checkers.Availability) {
+	for _, result := range r.Results {
+		for _, a := range result.Attach {
+			if a.Kind == checkers.KindAvailability {
+				measured, _ = checkers.Decode[checkers.Availability](a.Data)
+			}
+		}
+	}
+	return measured
 }
 
 // Sentence returns the reason for the worst result.

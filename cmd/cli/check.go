@@ -212,6 +212,9 @@ func (a app) recheck(
 		if t.Hazards == nil { // the release that recorded it may not have known them
 			t.Hazards = a.hazardsOf(*t)
 		}
+		if o.ConsistencyModel != "" {
+			t.ConsistencyModel = string(o.ConsistencyModel)
+		}
 		if t.Promise != "" && o.ConsistencyModel != "" {
 			t.Promise = string(o.ConsistencyModel)
 		}

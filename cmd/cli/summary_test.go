@@ -15,11 +15,15 @@ func TestSummaryOfAValidRun(t *testing.T) {
 	t.Setenv("COLUMNS", "80")
 	dir := recorded(t, "raft-valid")
 	summary := requireExit(t, child.Valid, "check", dir)
-	requireFits(t, summary, 15, 80)
-	checkers, rest, _ := strings.Cut(summary, "\n\n")
+	requireFits(t, summary, 25, 80)
+	parts := strings.Split(summary, "\n\n")
+	require.Len(t, parts, 4)
+	brief, rest, checkers := parts[0], parts[1]+"\n\n"+parts[3], parts[2]
+	require.Regexp(t, `^faults 5 in a cluster of \d: .* writes reads found no acknowledged write lost \(checked by linear\) `+
+		`outage longest 371ms without a successful write.* settings the target's test settings`, unwrapped(brief))
 	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){8}$`, checkers+"\n", "one aligned line per checker")
 	// The history has 681 ok and 35 fail, of which 11 are mismatches.
-	require.Contains(t, checkers, "692 calls completed, 24 failed, 1 indeterminate")
+	require.Contains(t, checkers, "692 calls completed, 24 without effect, 1 indeterminate")
 	require.Contains(t, rest, "failover  median 255ms, max 255ms (2 of 5 faults removed the leader)\n")
 	require.Regexp(t, `downtime  median \d+ms, max 371ms \(5 faults\)`, rest)
 	require.Contains(t, rest, "coverage  9 of 30 goals reached\n\nVALID  raft/register/mix seed 1")

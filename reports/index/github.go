@@ -58,6 +58,9 @@ func Markdown(s reports.Suite) string {
 	}
 	fmt.Fprintf(&b, "\n| | run | took | |\n| --- | --- | --- | --- |\n")
 	for _, o := range s.Outcomes {
+		if o.Status == reports.Passed && reports.Expectation(o.Expect).AllowsViolation() {
+			o.Why = fmt.Sprintf("As expected (%s): %s", o.Expect, o.Why)
+		}
 		line := fmt.Sprintf(
 			"| %s %s | %s | %s | %s |\n",
 			marks[o.Status],

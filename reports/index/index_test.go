@@ -67,6 +67,9 @@ func TestMarkdown(t *testing.T) {
 	require.Equal(t, 0, strings.Count(text, "```")%2)
 	require.Less(t, strings.Index(text, "raft bug=x"), strings.Index(text, "etcd"), "failures first")
 
+	require.Contains(t, Markdown(reports.Suite{Outcomes: []reports.Outcome{{Status: reports.Passed, Expect: "invalid", Why: "Stale read"}}}),
+		"As expected (invalid): Stale read")
+
 	big := aSuite()
 	for i := range 5000 {
 		o := big.Outcomes[1+i%3]

@@ -76,6 +76,17 @@ func TestReportsInABrowser(t *testing.T) {
 	}
 }
 
+func TestAStoryOpensOnItsViolationOnAPhone(t *testing.T) {
+	url := pageOf(t, reportstest.AViolation(t, "k", "2", "n2"), "linear")
+	p := reportstest.Open(t, url)
+	require.NoError(t, chromedp.Do(p.Context, chromedp.EmulateViewport(400, 800), chromedp.Navigate("about:blank"), chromedp.Navigate(url)))
+	require.Positive(t, reportstest.Eval[float64](t, p, `document.querySelector('#story .wide').scrollLeft`))
+	for _, selector := range []string{"text.name", "rect.number.culprit"} {
+		require.True(t, reportstest.Eval[bool](t, p,
+			`(r => r.left >= 0 && r.right <= 400)(document.querySelector('#story `+selector+`').getBoundingClientRect())`), selector)
+	}
+}
+
 // The timeline can be zoomed with keys, by dragging, and through the URL fragment.
 func TestZoomInABrowser(t *testing.T) {
 	url := pageOf(t, reportstest.AViolation(t, "k", "2", "n2"))

@@ -43,6 +43,7 @@ type Page struct {
 	Known                    bool // whether the history has a description of its run
 	Results                  []checkers.Result
 	Summary                  reports.Summary
+	Brief, KnownBugs         []reports.Line
 	Shown                    map[string]bool // checkers that have evidence on the page
 	AllFaults, Unconfirmed   int             // numbers of faults
 	Story                    []told          // the sentences of the explanation
@@ -124,7 +125,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p := Page{
 		Verdict: checkers.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
 		Summary: s, Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
-		leaders: leadersOf(r.History), faults: faults,
+		leaders: leadersOf(r.History), faults: faults, Brief: r.Brief(), KnownBugs: r.KnownBugs(),
 	}
 	if err := notes.Err(); err != nil {
 		p.NotesError = err.Error()

@@ -76,6 +76,6 @@ func TestProgress(t *testing.T) {
 	d.Update(p)
 	d.Update(p)
 	d.End()
-	require.Equal(t, "   0.0 s  load     100 completed  2 failed  1 indeterminate  leader n2 term 3  no fault\n"+
+	require.Equal(t, "   0.0 s  load     100 completed  2 without effect  1 indeterminate  leader n2 term 3  no fault\n"+
 		`Checker linear found a violation: stale\nread`+"\n", out.String())
 }

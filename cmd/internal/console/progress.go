@@ -40,7 +40,7 @@ func (d *Progress) Update(p harness.Progress) {
 		leader += fmt.Sprintf(" term %d", p.Term)
 	}
 	// A compare-and-set that found another value got a correct answer, so it counts as completed.
-	text := fmt.Sprintf("%6.1f s  %-7s  %d completed  %d failed  %d indeterminate  leader %s  %s",
+	text := fmt.Sprintf("%6.1f s  %-7s  %d completed  %d without effect  %d indeterminate  leader %s  %s",
 		p.Elapsed.Seconds(), p.Phase, p.OK+p.Mismatch, p.Fail-p.Mismatch, p.Info, leader,
 		cmp.Or(strings.Join(p.Faults, ", "), "no fault"))
 	if f := p.Finding; f != nil && !d.announced {

@@ -24,31 +24,34 @@ type Summary struct {
 	Verbose bool
 }
 
-// Summary prints a line for each checker, the measurements, the explanation of a violation, and the findings. Print
-// the verdict next, so that known bugs stand beside it.
+func (s Summary) run() reports.Run { return reports.Run{History: s.History, Results: s.Results} }
+
+// Summary prints the brief of a valid run, the thresholds and measurements, a line for each checker, the explanation of
+// a violation, and the findings. Print the verdict next, so that known bugs and its reason stand beside it.
 func (p Printer) Summary(s Summary) {
 	width, statusWidth := len("monotonic"), 8 // so that most runs have the same layout
 	for _, r := range s.Results {
 		width, statusWidth = max(width, len(r.Name())), max(statusWidth, len(s.status(r)))
 	}
-	for _, r := range s.Results {
-		name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
-		status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
-		indent := len(name) + len(status)
-		if !r.Unchecked {
-			status = p.colour(r.Verdict, status)
-		}
-		p.item(name+status, indent, s.reason(r, p.column(indent)))
-		if t := r.Tally; t != nil && (s.Verbose || len(t.Excused) > 0 || t.Undecided > 0) {
-			p.Item(strings.Repeat(" ", indent), t.String())
-		}
-	}
-	if rows := slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked()); len(rows) > 0 {
-		fmt.Fprintln(p)
+	paragraph := func(rows []Row) {
 		for _, r := range rows {
 			p.Item(fmt.Sprintf("%-*s ", width, r.Name), r.Text)
 		}
+		if len(rows) > 0 {
+			fmt.Fprintln(p)
+		}
 	}
+	results := func(thresholds bool) {
+		for _, r := range s.Results {
+			if (r.Checker == "threshold") == thresholds {
+				p.result(s, r, width, statusWidth)
+			}
+		}
+	}
+	paragraph(s.brief())
+	results(true)
+	paragraph(slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked()))
+	results(false)
 	p.timelines(s)
 	if suspects := story.Suspects(s.History, s.Results); suspects != "" {
 		fmt.Fprintln(p)
@@ -63,6 +66,38 @@ func (p Printer) Summary(s Summary) {
 	}
 	fmt.Fprintln(p)
 	p.findings(s)
+	if checkers.Worst(s.Results) == checkers.Unknown {
+		p.Item("why unknown: ", s.run().Sentence())
+	}
+}
+
+func (s Summary) brief() (rows []Row) {
+	for _, line := range s.run().Brief() {
+		rows = append(rows, Row{line.Label, line.Text})
+	}
+	return rows
+}
+
+// result prints the line of a checker. Its excused shares are never shortened: they get a second line if need be.
+func (p Printer) result(s Summary, r checkers.Result, width, statusWidth int) {
+	name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
+	status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
+	indent := len(name) + len(status)
+	if !r.Unchecked {
+		status = p.colour(r.Verdict, status)
+	}
+	room := p.column(indent)
+	switch t := r.Tally; {
+	case t == nil || !s.Verbose && len(t.Excused) == 0 && t.Undecided == 0:
+		p.item(name+status, indent, s.reason(r, room))
+	case s.Verbose || r.Verdict != checkers.Valid:
+		p.item(name+status, indent, s.reason(r, room))
+		p.Item(strings.Repeat(" ", indent), t.String())
+	case room == 0 || r.Checker == "stats": // it names the operations that were not tested
+		p.item(name+status, indent, s.reason(r, room)+"; "+t.String())
+	default:
+		p.item(name+status, indent, t.String())
+	}
 }
 
 // Verdict prints the verdict, and the test that it is about.
@@ -98,7 +133,7 @@ func (s Summary) reason(r checkers.Result, width int) string {
 	switch {
 	case s.Verbose:
 		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
-	case r.Verdict != checkers.Valid:
+	case r.Verdict != checkers.Valid || r.Checker == "threshold":
 		return r.Why
 	}
 	if counts := attached[map[string]checkers.Counts](checkers.KindCounts, r); len(counts) > 0 {
@@ -119,7 +154,8 @@ func totals(counts map[string]checkers.Counts) string {
 			untested = append(untested, name)
 		}
 	}
-	text := fmt.Sprintf("%s completed, %d failed, %d indeterminate", Count(completed, "call"), failed, indeterminate)
+	text := fmt.Sprintf("%s completed, %d without effect, %d indeterminate",
+		Count(completed, "call"), failed, indeterminate)
 	if len(untested) > 0 {
 		text += "; not tested: " + strings.Join(untested, ", ")
 	}
@@ -201,9 +237,9 @@ func (s Summary) tellsAbout(t checkers.Timeline) bool {
 // findings lists the distinct findings by signature, and the known bugs that affect the verdict.
 func (p Printer) findings(s Summary) {
 	var rows []Row
-	list := func(label string, findings []checkers.Finding) {
-		for _, f := range findings {
-			row := Row{label, f.Signature}
+	for _, r := range s.Results {
+		for _, f := range r.Findings {
+			row := Row{"finding: ", f.Signature}
 			if f.Repeats > 0 {
 				row.Text += fmt.Sprintf(" (%d times)", f.Repeats+1)
 			}
@@ -212,12 +248,8 @@ func (p Printer) findings(s Summary) {
 			}
 		}
 	}
-	for _, r := range s.Results {
-		list("finding: ", r.Findings)
-		list("tolerated finding: ", r.Tolerated)
-	}
-	for _, sentence := range checkers.KnownBugs(s.History, s.Results) {
-		rows = append(rows, Row{"known bug: ", sentence})
+	for _, bug := range s.run().KnownBugs() {
+		rows = append(rows, Row{"known bug: ", strings.TrimSuffix(bug.Label+": "+bug.Text, ": ")})
 	}
 	for _, r := range rows {
 		p.Item(r.Name, r.Text)

@@ -219,10 +219,24 @@
   }
 
   // A wide picture opens where it matters.
+  const centre = (wide, mark) => {
+    if (wide && mark) wide.scrollLeft += mark.getBoundingClientRect().left - wide.getBoundingClientRect().left - wide.clientWidth / 2;
+  };
   for (const near of $('details.near')) near.addEventListener('toggle', () => {
-    const culprit = near.querySelector('.culprit'), wide = near.querySelector('.wide');
-    if (near.open && culprit && wide) wide.scrollLeft += culprit.getBoundingClientRect().left - wide.getBoundingClientRect().left - wide.clientWidth / 2;
+    if (near.open) centre(near.querySelector('.wide'), near.querySelector('.culprit'));
   });
+
+  // The story's picture keeps the names of its nodes in view while it scrolls.
+  for (const wide of $('#story .wide')) {
+    const scene = wide.querySelector('svg'), lanes = $('.ground', scene).map(lane => lane.getBBox()), last = lanes.at(-1);
+    const names = make('g', { class: 'pinned' });
+    names.append(make('rect', { x: -1, width: last.x, height: last.y + last.height }), ...$('text.name', scene));
+    scene.append(names);
+    const pin = () => names.setAttribute('transform', `translate(${wide.scrollLeft * scene.viewBox.baseVal.width / scene.clientWidth})`);
+    wide.addEventListener('scroll', pin);
+    centre(wide, scene.querySelector('rect.number.culprit:not(.legend)') ?? $('rect.number', scene).at(-1));
+    pin();
+  }
 
   // Buttons that copy what stands beside them.
   for (const pre of $('pre')) if (!pre.closest('#steps')) {

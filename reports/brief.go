@@ -1,0 +1,168 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// A Line is a labelled statement for people. Its wording may change between releases.
+type Line struct{ Label, Text string }
+
+// Brief returns the four lines with which the page and the terminal begin: what was broken, whether acknowledged writes
+// survived, the longest outage, and whose settings were used. It is nil unless sunder recorded the run and it is valid.
+func (r Run) Brief() []Line {
+	t, recorded := r.History.Test()
+	if !recorded || checkers.Worst(r.Results) != checkers.Valid {
+		return nil
+	}
+	return []Line{
+		{"faults", briefFaults(t, r.History.Notes().Faults)}, {"writes", r.briefWrites(t)},
+		{"outage", r.briefOutage(t)}, {"settings", briefSettings(t)},
+	}
+}
+
+// maxFamilies is how many families of faults the brief names.
+const maxFamilies = 5
+
+func briefFaults(t history.Test, faults []history.Fault) string {
+	var families []string
+	total, counts := 0, map[string]int{}
+	for _, f := range faults {
+		if !f.Confirmed {
+			continue
+		}
+		family, _, _ := strings.Cut(f.F, ":")
+		if counts[family] == 0 {
+			families = append(families, family)
+		}
+		counts[family]++
+		total++
+	}
+	switch {
+	case total == 0 && t.ExternalFaults:
+		return "left to another tool; sunder did not confirm any"
+	case total == 0:
+		return "none, so the run says nothing about failures"
+	}
+	slices.SortStableFunc(families, func(a, b string) int { return counts[b] - counts[a] })
+	var words []string
+	others := total
+	for _, family := range families[:min(len(families), maxFamilies)] {
+		words = append(words, fmt.Sprintf("%d %s", counts[family], family))
+		others -= counts[family]
+	}
+	if others > 0 {
+		words = append(words, fmt.Sprintf("%d more", others))
+	}
+	return fmt.Sprintf("%d in a cluster of %d: %s", total, len(t.Nodes), strings.Join(words, ", "))
+}
+
+// findsLostWrites reports whether a checker rejects a final read that misses an acknowledged write. Models without real
+// time do not: they can order that read first.
+func findsLostWrites(checker string, t history.Test) bool {
+	switch name, _, _ := strings.Cut(checker, ":"); name {
+	case "linear", "kv", "tree", "set", "eventual":
+		return true
+	case "cycles":
+		return t.ConsistencyModel == "" || t.ConsistencyModel == "strict-serializable"
+	}
+	return false
+}
+
+func (r Run) briefWrites(t history.Test) string {
+	var by []string
+	var readBack, exceptions bool
+	for _, result := range r.Results {
+		readBack = readBack || result.Checker == "progress" && !result.Unchecked // it requires the final reads
+		if result.Unchecked || !findsLostWrites(result.Checker, t) {
+			continue
+		}
+		for _, f := range result.Tolerated {
+			// The wrong answers that a target lists are narrow, and are named as exceptions. Any other can be a loss.
+			if f.Anomaly.Name != checkers.WrongAnswer || f.Known == nil || f.Known.Ref == "" {
+				return "may have been lost: the finding " + f.Signature + " was tolerated"
+			}
+		}
+		exceptions = exceptions || len(result.Tolerated) > 0 || result.Tally != nil && len(result.Tally.Excused) > 0
+		if !slices.Contains(by, result.Checker) {
+			by = append(by, result.Checker)
+		}
+	}
+	switch {
+	case by == nil:
+		return "not checked: no checker of this run rules out lost writes"
+	case !r.wrote():
+		return "none was acknowledged"
+	case !readBack:
+		return "not checked: no checker confirmed the final reads"
+	}
+	text := "reads found no acknowledged write lost (checked by " + strings.Join(by, ", ")
+	if exceptions {
+		text += "; except as excused below"
+	}
+	return text + ")"
+}
+
+func (r Run) wrote() bool {
+	notes := r.History.Notes()
+	for c := range r.History.Calls() {
+		if c.Kind() == history.OK && !notes.ReadOnly(c.F()) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r Run) briefOutage(t history.Test) string {
+	var all checkers.Failover
+	if failovers := checkers.Failovers(r.History); len(failovers) > 0 {
+		all = failovers[0]
+	}
+	ms := func(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
+	var text string
+	switch silence := r.availability().Longest; {
+	case silence > all.Downtime.Most: // downtime is measured only around faults
+		text = fmt.Sprintf("longest %s without a successful call", ms(silence))
+	case all.Downtime.N > 0:
+		text = fmt.Sprintf("longest %s without a successful write", ms(all.Downtime.Most))
+	default:
+		return "not measured"
+	}
+	if all.NewLeader.N > all.Unfinished {
+		text += fmt.Sprintf("; failover median %s, max %s", ms(all.NewLeader.Median), ms(all.NewLeader.Most))
+		if all.Unfinished > 0 {
+			text += " or more"
+		}
+	}
+	if caveat := checkers.TimingCaveat(t); caveat != "" {
+		text += " (" + caveat + ")"
+	}
+	return text
+}
+
+func briefSettings(t history.Test) string {
+	var text string
+	switch file := t.Options["server-config"]; {
+	case t.Attached:
+		text = "those of the running cluster"
+	case file != "" || slices.ContainsFunc(t.Settings, func(s history.Setting) bool { return s.Source == history.FromFile }):
+		text = "yours, from " + cmp.Or(file, "a file") + ", adapted to the test cluster"
+	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.Options["target"])):
+		text = "those of the target file " + filepath.Base(t.Options["target"])
+	default:
+		text = "the target's test settings, not a configuration file of yours"
+	}
+	if slices.Contains(t.Drawn, "target-flag") {
+		text += "; randomized flags"
+	} else if t.Options["target-flag"] != "" {
+		text += "; changed by --target-flag"
+	}
+	return text
+}

@@ -1,0 +1,42 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers"
+)
+
+// KnownBugs returns one line for each known bug that the run found, tolerated or avoided. The label describes the bug,
+// and the text lists the findings that were tolerated because of it.
+func (r Run) KnownBugs() (lines []Line) {
+	findings := map[string][]string{}
+	for _, result := range r.Results {
+		for _, f := range result.Tolerated {
+			bug := checkers.KnownBugs(r.History, []checkers.Result{{Tolerated: []checkers.Finding{f}}})[0]
+			text := f.Signature
+			if f.Repeats > 0 {
+				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
+			}
+			if !slices.Contains(findings[bug], text) {
+				findings[bug] = append(findings[bug], text)
+			}
+		}
+	}
+	for _, bug := range checkers.KnownBugs(r.History, r.Results) {
+		lines = append(lines, Line{bug, strings.Join(findings[bug], ", ")})
+	}
+	return lines
+}
+
+// matchedBugs describes the known bugs that explain the run's violations. Only these belong in its headline.
+func (r Run) matchedBugs() []string {
+	var counted checkers.Result
+	for _, result := range r.Results {
+		counted.Findings = append(counted.Findings, result.Findings...)
+	}
+	avoided := checkers.KnownBugs(r.History, nil)
+	return slices.DeleteFunc(checkers.KnownBugs(r.History, []checkers.Result{counted}),
+		func(bug string) bool { return slices.Contains(avoided, bug) })
+}
