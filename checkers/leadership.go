@@ -17,8 +17,8 @@ func judgeLeaderships(h *history.History, recovered Result) Result {
 		var why, variant string
 		switch {
 		case !l.Led: // no protocol promises that a transfer succeeds
-			return unknownf("the healed cluster was not tested with %s as its leader, which it did not become in %s: %s",
-				leader, seconds(l.Took), quoted(l.Why))
+			return unknownf("the healed cluster was not tested with %s as its leader, which it did not become in %s: %s; "+
+				"look at the node logs", leader, seconds(l.Took), quoted(l.Why))
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
 		case len(l.Behind) > 0:

@@ -15,7 +15,7 @@ func TestSummaryOfAValidRun(t *testing.T) {
 	t.Setenv("COLUMNS", "80")
 	dir := recorded(t, "raft-valid")
 	summary := requireExit(t, child.Valid, "check", dir)
-	requireFits(t, summary, 25, 80)
+	requireFits(t, summary, 21, 80)
 	parts := strings.Split(summary, "\n\n")
 	require.Len(t, parts, 4)
 	brief, rest, checkers := parts[0], parts[1]+"\n\n"+parts[3], parts[2]
