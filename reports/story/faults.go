@@ -18,6 +18,9 @@ func FaultSentence(f history.Fault) string {
 		}
 		return fmt.Sprintf("%s at %s and started again by %s.", ended, seconds(f.Since()), seconds(f.Healed))
 	}
+	if len(f.Took.Upgraded) > 0 {
+		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.", nodes(f.Took.Upgraded), seconds(f.Began))
+	}
 	until := " until the end"
 	if f.Healed != history.Never {
 		until = " to " + seconds(impact.Until(f))
@@ -32,6 +35,8 @@ func ending(f history.Fault) string {
 	switch {
 	case len(killed) == 0:
 		return ""
+	case len(took.Stopped) > 0:
+		return nodes(killed) + " stopped gracefully"
 	case len(took.Erased) > 0:
 		return fmt.Sprintf("%s killed and lost synced data (%s)", nodes(killed), quoted(f.F))
 	case len(took.Unsynced) > 0 && diskFailed(f):

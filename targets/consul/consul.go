@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -213,11 +214,22 @@ func (t *Target) Timing() history.Timing {
 		}
 	}
 	election := time.Second
-	if t.ownFile {
+	if t.ownFile || t.stockTimeouts {
 		multiplier, _ := strconv.Atoi(t.given.Text("performance.raft_multiplier")) // Consul reports anything else
 		election *= time.Duration(cmp.Or(multiplier, defaultMultiplier))
 	}
 	return history.Timing{Heartbeat: t.speed.Real(election / 5), Election: t.speed.Real(election)}
+}
+
+var _ harness.StockTimed = (*Target)(nil)
+
+// UseStockTimeouts implements [harness.StockTimed].
+func (t *Target) UseStockTimeouts() { t.stockTimeouts = true }
+
+// shortensTimeouts reports whether sunder makes the servers elect as fast as Consul allows.
+func (t *Target) shortensTimeouts() bool {
+	return !t.ownFile && !t.stockTimeouts &&
+		!slices.ContainsFunc(t.Flags, func(flag string) bool { return strings.Contains(strings.ToLower(flag), "multiplier") })
 }
 
 // defaultMultiplier is Consul's own default of raft_multiplier.
@@ -232,11 +244,10 @@ func (t *Target) SetSpeed(times int) { t.speed = speed.Factor(times) }
 // Ports implements [harness.Target].
 func (t *Target) Ports() []string { return []string{portRPC, portGossip, portHTTP} }
 
-// settings make a cluster survive several servers being down at once, take snapshots during a short run, verify its
-// logs, and elect as fast as Consul allows. Autopilot's cleanup of dead servers is off, because rolling kills could
+// settings make a cluster survive several servers being down at once, take snapshots during a short run, and verify its
+// logs. Autopilot's cleanup of dead servers is off, because rolling kills could
 // otherwise lose the quorum permanently (consul issue 8118).
 const settings = `
-performance { raft_multiplier = 1 }
 autopilot {
   cleanup_dead_servers = false
   server_stabilization_time = "1s"
@@ -272,6 +283,9 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 	}
 	if !t.ownFile {
 		command = append(command, "-hcl="+settings)
+	}
+	if t.shortensTimeouts() {
+		command = append(command, "-hcl=performance { raft_multiplier = 1 }")
 	}
 	if !p.Joins {
 		command = append(command, "-bootstrap-expect="+strconv.Itoa(len(p.Members)))

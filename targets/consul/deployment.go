@@ -25,13 +25,14 @@ const configFile = "consul.json"
 // deployment says how servers are secured and configured. The zero value has no TLS, ACLs or file.
 type deployment struct {
 	// given is the user's file, or what --tls and --auth stand for. It is nil without all three.
-	given       deploy.Tree
-	ownFile     bool
-	fromFlags   flagSettings
-	authority   *deploy.Authority // nil without TLS
-	gossipKey   string            // replaces the user's
-	credentials deploy.Credentials
-	access      harness.Access
+	given         deploy.Tree
+	ownFile       bool
+	stockTimeouts bool
+	fromFlags     flagSettings
+	authority     *deploy.Authority // nil without TLS
+	gossipKey     string            // replaces the user's
+	credentials   deploy.Credentials
+	access        harness.Access
 }
 
 // deploy applies the options.

@@ -32,5 +32,8 @@ var _ harness.TraitReporter = (*Target)(nil)
 
 // Traits implements [harness.TraitReporter].
 func (t *Target) Traits() map[history.Trait]bool {
-	return map[history.Trait]bool{history.SessionTimers: true, history.ChangesVoters: !t.RaftWire().AllVote}
+	return map[history.Trait]bool{
+		history.SessionTimers: true, history.ChangesVoters: !t.RaftWire().AllVote,
+		history.ShortTimeouts: t.shortensTimeouts(),
+	}
 }

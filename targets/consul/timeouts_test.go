@@ -1,0 +1,25 @@
+package consul
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestStockTimeouts(t *testing.T) {
+	for stock, election := range map[bool]time.Duration{false: time.Second, true: 5 * time.Second} {
+		target := &Target{}
+		if stock {
+			target.UseStockTimeouts()
+		}
+		command := strings.Join(target.Spec(harness.Placement{Node: "n1"}).Command, " ")
+		require.Equal(t, !stock, strings.Contains(command, "raft_multiplier"))
+		require.Equal(t, !stock, target.Traits()[history.ShortTimeouts])
+		require.Equal(t, election, target.Timing().Election)
+	}
+}
