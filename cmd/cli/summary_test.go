@@ -24,13 +24,13 @@ func TestSummaryOfAValidRun(t *testing.T) {
 	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){8}$`, checkers+"\n", "one aligned line per checker")
 	// The history has 681 ok and 35 fail, of which 11 are mismatches.
 	require.Contains(t, checkers, "692 calls completed, 24 without effect, 1 indeterminate")
-	require.Contains(t, rest, "failover  median 255ms, max 255ms (2 of 5 faults removed the leader)\n")
+	require.Contains(t, rest, "failover  median 237ms, max 255ms (2 failovers in 5 faults)\n")
 	require.Regexp(t, `downtime  median \d+ms, max 371ms \(5 faults\)`, rest)
 	require.Contains(t, rest, "coverage  9 of 30 goals reached\n\nVALID  raft/register/mix seed 1")
 
 	verbose := requireExit(t, child.Valid, "check", dir, "--verbose")
 	require.NotContains(t, verbose, "…")
-	require.Contains(t, verbose, "failover  kill: median 220ms, max 220ms (1 of 2 faults removed the leader)\n")
+	require.Contains(t, verbose, "failover  kill: median 220ms, max 220ms (1 failover in 2 faults)\n")
 	require.Contains(t, unwrapped(verbose), "cas 135 ok, 11 mismatch, 2 fail, 0 info")
 	require.Contains(t, unwrapped(verbose), "missed: ")
 	require.Regexp(t, `\(\d+\.\d\d s\)`, verbose)
