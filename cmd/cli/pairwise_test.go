@@ -70,7 +70,7 @@ func (c combination) args() []string {
 		target = examplePrefix + "store"
 	}
 	if c["upgrade"] != "" {
-		target += map[string]string{"etcd": "@v3.6.16,v3.7.5", "consul": "@v1.20.6,v1.21.0", "nats": "@v2.12.1,v2.12.2"}[target]
+		target += map[string]string{"etcd": "@v3.6.16,v3.7.5", "consul": "@v1.20.6,v1.22.7", "nats": "@v2.12.1,v2.12.2"}[target]
 	}
 	flags := map[string]string{
 		"config": "--server-config=" + files + config, "tls": "--tls", "speed": "--speed=2", "upgrade": "--nemesis=upgrade",

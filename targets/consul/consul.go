@@ -37,7 +37,7 @@ const (
 const program = "/bin/consul"
 
 // DefaultVersion is the version tested unless another is named.
-const DefaultVersion = "v1.21.0"
+const DefaultVersion = "v1.22.7"
 
 // oldest is the first version that can be tested.
 const oldest = "v1.16.0"
@@ -51,15 +51,16 @@ const firstWithOwnAWSAuth = "v1.22.0"
 // Entry returns the catalogue entry of Consul.
 func Entry() harness.TargetEntry {
 	return harness.TargetEntry{
-		About:     "Consul's key-value store; consul@v1.16.3 picks a version",
-		Version:   DefaultVersion,
-		Image:     func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
-		Recipe:    Recipe,
-		Workloads: []string{"register,tree,wait,append,lease,lock", "register,tree,wait,append,lease,election"},
-		Bugs:      Bugs(),
-		Hazards:   hazards,
-		Speed:     func(map[string]string) int { return defaultSpeed },
-		Shell:     func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
+		About:       "Consul's key-value store; consul@v1.16.3 picks a version",
+		Version:     DefaultVersion,
+		Image:       func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
+		Recipe:      Recipe,
+		Workloads:   []string{"register,tree,wait,append,lease,lock", "register,tree,wait,append,lease,election"},
+		Bugs:        Bugs(),
+		BugsVersion: "v1.21.0",
+		Hazards:     hazards,
+		Speed:       func(map[string]string) int { return defaultSpeed },
+		Shell:       func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
 		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
 			consistency := flags.String("consistency", "",
 				"consistency of reads: consistent, default or stale (default consistent)")

@@ -54,7 +54,7 @@ func (t *Target) Warnings() (warnings []string) {
 func (t *Target) Advice(c harness.Capability) string {
 	switch c {
 	case harness.RollVersions:
-		return "name two versions, as in --target consul@v1.20.6,v1.21.0"
+		return "name two versions, as in --target consul@v1.21.0,v1.22.7"
 	case harness.RaftMessages:
 		return "its servers use TLS"
 	case harness.AccessControl:

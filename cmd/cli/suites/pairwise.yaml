@@ -120,7 +120,7 @@ runs:
       speed: 2
       restore: true
       accept: example:accept.yaml
-  - target: consul@v1.20.6,v1.21.0
+  - target: consul@v1.20.6,v1.22.7
     fleet: netns
     workload: tree,register
     nemesis: upgrade=1s/3s+partition:isolate=4s/8s
