@@ -63,7 +63,7 @@ func (c cycles) Check(ctx context.Context, h *history.History) Result {
 	switch {
 	case !read:
 		return unknownf("no transaction read another transaction's append or write, so the order of %s "+
-			"is unknown", count(len(txns.All), "transaction"))
+			"is unknown: let clients share more keys, or use a longer run", count(len(txns.All), "transaction"))
 	case model == serial.StrictSerializable && done > 1:
 		return remarked(tally.passf("%d transactions are strictly serializable", done), h)
 	}

@@ -27,7 +27,8 @@ func (logs) Check(_ context.Context, h *history.History) Result {
 	}
 	// The history has only the alarms of a log. The rest of each member's log is one more item.
 	tally := tallied(max(1, len(notes.MembersAt(-1)))+len(notes.Alarms), "log section", excuses.Take())
-	if len(notes.Alarms) == 0 && (notes.Test == nil || notes.Test.Attached) {
+	// An attached cluster gets the checker leader exactly if its logs can be read.
+	if t := notes.Test; len(notes.Alarms) == 0 && (t == nil || t.Attached && !slices.Contains(t.Checkers, "leader")) {
 		return uncheckedf("the members' logs were not read")
 	}
 	if len(bad) == 0 {

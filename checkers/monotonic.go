@@ -38,7 +38,7 @@ func (monotonic) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if compared == 0 {
-		return Result{Verdict: Unknown, Why: "no node reported its term twice"}
+		return Result{Verdict: Unknown, Why: "no node reported its term twice: use faults that cause elections"}
 	}
 	return tallied(compared, "answer", excuses.Take()).passf("no term decreased in %s", count(compared, "answer"))
 }

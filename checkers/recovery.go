@@ -65,7 +65,7 @@ func (c recovery) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
 	if !ok {
-		return Result{Verdict: Unknown, Why: "the cluster never served, so there was nothing to recover"}
+		return unknownf("the cluster never served, so there was nothing to recover: look at the node logs")
 	}
 	served, firsts := successes(h, span.From)
 	end := h.End()
@@ -75,7 +75,7 @@ func (c recovery) Check(_ context.Context, h *history.History) Result {
 	a := availability(notes, served, firsts, interval{span.From, end})
 	r := c.judgeRecovery(h, firsts, end)
 	if r.Verdict == Invalid && len(served) == 0 {
-		r = Result{Verdict: Unknown, Why: "no call ever succeeded, so there was no service to recover"}
+		r = unknownf("no call ever succeeded, so there was no service to recover: look at the node logs")
 	}
 	if doubt := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); r.Verdict == Invalid && doubt != "" {
 		r = unknownf("%s, but %s", r.Why, quoted(doubt))
@@ -160,7 +160,7 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 				"and all members up (--recover-timeout is %s)", seconds(final.From-whole),
 			seconds(whole), bound)
 	case !served && notes.Recovery == nil:
-		return unknownf("the run ended before recovery was tested")
+		return unknownf("the run ended before recovery was tested: let it finish")
 	case !served && gaveUp-whole < bound:
 		return unknownf("the run ended %s after the last heal, before the recovery timeout", seconds(gaveUp-whole))
 	case !served:

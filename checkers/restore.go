@@ -30,7 +30,7 @@ func (restore) check(b *budget.Budget, h *history.History) Result {
 	note := h.Notes().Restore
 	switch {
 	case note == nil:
-		return unknownf("the run ended before the cluster was restored")
+		return unknownf("the run ended before the cluster was restored: let it finish")
 	case note.Err != "":
 		return unknownf("%s", printable(note.Err))
 	}

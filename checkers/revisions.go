@@ -69,7 +69,7 @@ func replayed(r *replay.Replay) Result {
 		}
 	}
 	if read == 0 {
-		return Result{Verdict: Unknown, Why: "no key was ever read, so no change was observed"}
+		return Result{Verdict: Unknown, Why: "no key was ever read, so no change was observed: use a longer run"}
 	}
 	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
 		"%s matches the state at its revision",

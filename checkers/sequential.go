@@ -66,7 +66,8 @@ func (s sequential) check(ctx context.Context, b *budget.Budget, h *history.Hist
 			"client's calls at one node", count(len(proof), "operation")), proof...)
 	}
 	if readBack == 0 {
-		return unknownf("no value that was written was ever read back, so %s proved nothing", count(ops, "operation"))
+		return unknownf("no value that was written was ever read back, so %s proved nothing: use a longer run",
+			count(ops, "operation"))
 	}
 	return tally.passf("%s have an order that is legal and keeps the order of each session", count(ops, "operation"))
 }

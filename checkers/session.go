@@ -84,7 +84,7 @@ func (session) check(b *budget.Budget, h *history.History) Result {
 		}
 	}
 	if compared == 0 {
-		return Result{Verdict: Unknown, Why: "no answer has a revision, so their age is unknown"}
+		return Result{Verdict: Unknown, Why: "no answer has a revision, so their age is unknown: use another checker"}
 	}
 	// For each revision, find the first response that showed it or a later one.
 	for _, seen := range seen {

@@ -122,7 +122,7 @@ func (s set) Check(ctx context.Context, h *history.History) Result {
 	case found != nil:
 		return remarked(caveated(h, c.explain(found)), h)
 	case c.seen == 0:
-		return Result{Verdict: Unknown, Why: "nothing that was added was ever read"}
+		return Result{Verdict: Unknown, Why: "nothing that was added was ever read: use a longer run"}
 	}
 	verb := "were"
 	if c.seen == 1 {

@@ -98,7 +98,8 @@ func (state) check(b *budget.Budget, h *history.History) Result {
 		return diverged(h, seen, differ)
 	}
 	if len(agree) == 0 {
-		return unknownf("after the last heal, no two nodes were seen at the same log index, so no states were compared")
+		return unknownf("after the last heal, no two nodes were seen at the same log index, so no states were compared: " +
+			"raise --recover-timeout")
 	}
 	for _, node := range notes.MembersAt(h.End()) {
 		if !agree[node] {

@@ -16,9 +16,9 @@ func (upgrade) Check(_ context.Context, h *history.History) Result {
 	notes := h.Notes()
 	switch u := notes.Upgrade; {
 	case u == nil && notes.Recovery != nil && !notes.Recovery.Served:
-		return unknownf("the members' versions were not read, because the cluster did not recover")
+		return unknownf("the members' versions were not read, because the cluster did not recover: see recovery")
 	case u == nil:
-		return unknownf("the run ended before the members' versions were read")
+		return unknownf("the run ended before the members' versions were read: let it finish")
 	case len(u.Left) > 0:
 		return unknownf("%s never got %s: the upgrade was refused or kept waiting; look at its faults, or use fewer others",
 			quoted(strings.Join(u.Left, ", ")), quoted(u.To))

@@ -17,7 +17,9 @@ func (s Summary) failover() []Row {
 	if len(all) == 0 {
 		return nil
 	}
-	detailed := s.Verbose || !slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Randomized })
+	samples := checkers.FailoverSamples(s.History)
+	unnamed := func(f checkers.Failover) bool { return !strings.Contains(notes.Test.Nemesis, f.Fault) }
+	detailed := s.Verbose || !slices.ContainsFunc(all, unnamed) || strings.HasPrefix(notes.Test.Nemesis, "failover")
 	switch {
 	case !detailed:
 		all = all[:1]
@@ -28,7 +30,6 @@ func (s Summary) failover() []Row {
 	if caveat != "" {
 		caveat = ", " + caveat
 	}
-	samples := checkers.FailoverSamples(s.History)
 	var failover, downtime []Row
 	for _, f := range all {
 		kind := ""
