@@ -137,7 +137,8 @@ func Lists() map[string]string {
 // Parse parses a value of --nemesis into fault streams:
 //
 //	spec    = "none" | stream { "+" stream }
-//	stream  = "swarm" | "watch" | "failover" [ ":" rounds ] | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
+//	stream  = "swarm" | "watch" | "failover" [ ":" rounds ]
+//	        | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
 // Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as

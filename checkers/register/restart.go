@@ -33,7 +33,10 @@ func (s *explorer[M]) restart(p uint32) bool {
 		return false
 	}
 	r.stuck, r.count, r.forgotten = 0, r.count+1, r.forgotten+s.seen.n
-	r.saveFor, r.saved = r.furthest, r.random.Uint64()&r.random.Uint64()&r.random.Uint64()
+	r.saveFor, r.saved = r.furthest, r.random.Uint64()
+	for range 2 { // each bit remains with a probability of one in eight
+		r.saved &= r.random.Uint64()
+	}
 	back := uint32(s.plan.slots) << (r.random.Uint64() % 3)
 	top := len(s.stack) - 1
 	for top > 0 && (!s.stack[top].entered || s.stack[top].p+back > r.furthest) {
