@@ -71,6 +71,11 @@ func TestOtherSpellingsOfConfigurations(t *testing.T) {
 		{"consul", `{"Retry_Join": ["127.0.9.1"], "node_meta": {"Rack": "a\/b"}}`, "node_meta.Rack=a/b.*Left out: retry_join"},
 		{"consul", `{"Connect": [{"CA_Config": [{"address": "127.0.9.1"}]}]}`, "Left out: connect.ca_config.address"},
 		{"consul", `tokens { agent = "dummy" }`, "From your file: tokens.agent Set"},
+		{"etcd", "[Service]\nExecStart=env ETCD_UNSAFE_NO_FSYNC=true etcd --name a", "Warning: unsafe-no-fsync"},
+		{"etcd", "[Service]\nExecStart=docker run -e ETCD_MAX_WALS=7 --env-file a image etcd", "max-wals=7.*--env-file"},
+		{"etcd", "[Service]\nExecStart=docker run --env=ETCD_WAL_DIR=decoy image sh -c etcd", "Left out: wal-dir"},
+		{"etcd", "[Service]\nExecStart=etcd --quota-backend-bytes -1", "quota-backend-bytes=-1"},
+		{"consul", `http_config { response_headers { Authorization = "dummy" } }`, "headers.Authorization Set"},
 		{"etcd", "ETCD_NAME=a\rETCD_MAX_WALS=7\r", "max-wals=7"},
 		{"consul", `{"raft_trailing_logs": 30000000.0}`, "raft_trailing_logs=30000000 "},
 		{"consul", `http_config = [{ allow_write_http_from = ["127.0.0.1/32"] }]`, "Left out: http_config.allow_write"},
@@ -119,6 +124,8 @@ func TestTargetFlagsCannotMoveNodes(t *testing.T) {
 	}
 	requireEmptyDir(t, decoy)
 	requireExit(t, child.Valid, "run", "--dry-run", "--target=etcd", "--target-flag=log-level=debug,log-outputs=stderr")
+	requireExit(t, child.Valid, "run", "--dry-run", "--target=etcd",
+		`--target-flag="log-outputs=stderr,stdout",discovery-fallback=exit,wal-dir=`)
 	requireExit(t, child.Valid, "run", "--dry-run", "--target=consul",
 		"--target-flag=log-level=debug,hcl=raft_trailing_logs=9,config-file=testdata/config/consul-b.hcl")
 }

@@ -229,7 +229,7 @@ func (t *Target) UseStockTimeouts() { t.stockTimeouts = true }
 
 // shortensTimeouts reports whether sunder makes the servers elect as fast as Consul allows.
 func (t *Target) shortensTimeouts() bool {
-	return !t.ownFile && !t.stockTimeouts &&
+	return !t.ownFile && !t.stockTimeouts && t.fromFlags.files.Get("performance.raft_multiplier") == nil &&
 		!slices.ContainsFunc(t.Flags, func(flag string) bool { return strings.Contains(strings.ToLower(flag), "multiplier") })
 }
 

@@ -23,3 +23,11 @@ func TestStockTimeouts(t *testing.T) {
 		require.Equal(t, election, target.Timing().Election)
 	}
 }
+
+func TestAMultiplierInAFileOfTheFlagsIsKept(t *testing.T) {
+	target := &Target{Flags: []string{"-config-file=mine.hcl"}}
+	target.fromFlags.files = target.fromFlags.files.With("performance.raft_multiplier", 8)
+	require.NotContains(t, strings.Join(target.Spec(harness.Placement{Node: "n1"}).Command, " "), "raft_multiplier")
+	require.False(t, target.Traits()[history.ShortTimeouts])
+	require.Zero(t, target.Timing(), "flags make it unknown")
+}

@@ -3,6 +3,7 @@ package etcd
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,12 +22,16 @@ var (
 		raft-read-timeout raft-write-timeout`))
 )
 
+// ownOutputs matches a list of log outputs that sunder captures.
+var ownOutputs = regexp.MustCompile(`^((stderr|stdout|default)(,|$))+$`)
+
 // checkPlacement refuses the flags that could move a member out of its run.
 func checkPlacement(flags []string) error {
 	var problems []error
 	for _, f := range deploy.ParseFlags(flags) {
 		switch {
-		case strings.HasPrefix(f.Name, "log-output") && (f.Value == "stderr" || f.Value == "stdout" || f.Value == "default"):
+		case strings.HasPrefix(f.Name, "log-output") && ownOutputs.MatchString(f.Value):
+		case f.Name == "discovery-fallback", f.Value == "" && elsewhere.Has(f.Name): // they name no place
 		case strings.HasSuffix(f.Name, "enable-distributed-tracing") && f.Value == "false":
 		case f.Name == "config-file":
 			problems = append(problems,

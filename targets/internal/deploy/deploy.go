@@ -129,7 +129,8 @@ func (t Tree) Paths() (paths []string) {
 const maxValue = 200
 
 // secretName matches the paths of secrets that are misplaced, or that only a newer server knows.
-var secretName = regexp.MustCompile(`(?i)secret|password|private_key|(^|[._])(tokens?|encrypt$)(\.|$)`)
+var secretName = regexp.MustCompile(
+	`(?i)secret|password|private_key|headers\..*(auth|cookie|key|token)|(^|[._])(tokens?|encrypt$)(\.|$)`)
 
 // Compare lists the settings of a user's file, and what became of them in the file that a server gets. It leaves out
 // the values of the hidden paths, which are secret or differ between members, and the values that were not kept.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -48,7 +49,8 @@ func ParseFlags(args []string) (flags []Flag) {
 	open := false // the last flag may still get a value
 	for _, arg := range args {
 		name, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		isFlag := strings.HasPrefix(arg, "-")
+		_, notNumber := strconv.ParseInt(arg, 10, 64)
+		isFlag := strings.HasPrefix(arg, "-") && (notNumber != nil || !open)
 		switch {
 		case isFlag && hasValue:
 			flags = append(flags, Flag{Fold(name), value})

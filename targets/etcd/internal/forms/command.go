@@ -40,6 +40,7 @@ func (r *reader) flags() []Setting {
 		return nil
 	}
 	if len(words) > 2 && shellOption.MatchString(words[len(words)-2]) {
+		r.wrapperVariables(words[:len(words)-2])
 		words, splits = r.script(words[len(words)-1]), true
 	}
 	var args []string
@@ -56,11 +57,26 @@ func (r *reader) flags() []Setting {
 	for i, arg := range args {
 		isValue := i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=")
 		if path.Base(arg) == "etcd" && !isValue && !strings.ContainsAny(arg, "=:") {
+			r.wrapperVariables(args[:i])
 			return r.parseFlags(r.commandFile, args[i+1:])
 		}
 	}
 	r.problem("%s: the command does not run a program named etcd", r.commandFile)
 	return nil
+}
+
+// wrapperVariable matches a variable of etcd among the arguments of env, a shell or a container engine.
+var wrapperVariable = regexp.MustCompile(`(?s)^(?:-e=?|--env=)?(ETCD_\w+)=(.*)`)
+
+// wrapperVariables reads the variables that a command sets before it names etcd.
+func (r *reader) wrapperVariables(args []string) {
+	for _, arg := range args {
+		if m := wrapperVariable.FindStringSubmatch(arg); m != nil {
+			r.variables[m[1]] = variable{r.expand(m[2]), r.commandFile}
+		} else if strings.HasPrefix(arg, "--env-file") {
+			r.warn("%s: the command's --env-file is read only if you add it with --server-config", r.commandFile)
+		}
+	}
 }
 
 // etcdCall matches a command of a shell script that runs etcd, up to any redirection, pipe or comment.
@@ -78,7 +94,7 @@ func (r *reader) script(text string) []string {
 		r.problem("%s: the script starts etcd in %d places; keep one", r.commandFile, len(calls))
 	}
 	if strings.TrimSpace(text) != strings.TrimSpace(calls[0][1]) || strings.Contains(text, "ETCD_") {
-		r.warn("%s: only etcd's flags are read from the script, which is not run", r.commandFile)
+		r.warn("%s: only etcd's command is read from the script, which is not run", r.commandFile)
 	}
 	return r.split(r.commandFile, calls[0][1])
 }
