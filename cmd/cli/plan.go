@@ -35,12 +35,7 @@ type plan struct {
 
 // try validates the arguments of a run without running it.
 func (a app) try(args []string) error {
-	f := runFlags{app: a}
-	cmd := a.newRun(&f)
-	if err := cmd.ParseFlags(args); err != nil {
-		return err
-	}
-	p, err := f.plan(cmd.Flags())
+	p, err := a.planOf(args)
 	if errors.Is(err, errExampleNotInstalled) {
 		return nil // like a built-in target that is not installed, it fails when it runs
 	}
@@ -48,6 +43,16 @@ func (a app) try(args []string) error {
 		return err
 	}
 	return closeTarget(p.test.Target)
+}
+
+// planOf plans the run with these arguments. The caller closes its target.
+func (a app) planOf(args []string) (*plan, error) {
+	f := runFlags{app: a}
+	cmd := a.newRun(&f)
+	if err := cmd.ParseFlags(args); err != nil {
+		return nil, err
+	}
+	return f.plan(cmd.Flags())
 }
 
 func closeTarget(t harness.Target) error {

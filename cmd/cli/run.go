@@ -145,7 +145,7 @@ func (f *runFlags) describePlan(w io.Writer, p *plan) error {
 func (p *plan) introduce(out console.Printer, verbose bool) {
 	t := p.test
 	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
-		t.About.Target, console.Count(t.Nodes, "node"), t.About.Fleet, t.TimeLimit, t.Seed)
+		t.About.Target, console.Count(t.Nodes, "node"), t.About.Fleet, spec.Duration(t), t.Seed)
 	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
 		strings.ReplaceAll(t.About.Workload, ",", ", "), console.Count(t.Clients, "client"), t.About.Nemesis)
 	if t.About.Bug != "" {

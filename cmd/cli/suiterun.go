@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -65,6 +66,10 @@ func (a app) atMost(c suite.Cell) time.Duration {
 	sum := slack
 	for _, flag := range []string{"time-limit", "launch-timeout", "recover-timeout", "check-timeout"} {
 		sum += min(max(a.duration(c, flag), 0), most)
+	}
+	if p, err := a.planOf(c.Args()); err == nil { // otherwise the run fails at once
+		sum += min(max(p.test.TimeLimit-a.duration(c, "time-limit"), spec.Overtime(p.test), 0), most)
+		_ = closeTarget(p.test.Target) // idle connections
 	}
 	return sum
 }

@@ -139,7 +139,7 @@ func (o *Options) Describe(w io.Writer, t *harness.Test) error {
 		fmt.Fprintf(&text, "  %s  %s\n", name, f.Nodes[name].Client)
 	}
 	fmt.Fprintf(&text, "It would hold the key %s, write at most %d bytes below %sRUN/ for %s, and then delete both.\n",
-		f.Prefix+lockKey, f.MaxBytes, f.Prefix, t.TimeLimit)
+		f.Prefix+lockKey, f.MaxBytes, f.Prefix, spec.Duration(t))
 	show := func(title string, texts []string) {
 		fmt.Fprintf(&text, "%s:\n", title)
 		for _, name := range f.names() {

@@ -43,6 +43,9 @@ func (s *Spec) setLanes(test *harness.Test) error {
 	}
 	test.Lanes = append(test.Lanes, lanes...)
 	for _, l := range lanes {
+		if l.Series != nil && s.Nodes == 1 {
+			return errors.New("a failover needs another node that can lead; use --nodes 3")
+		}
 		if stock, ok := test.Target.(harness.StockTimed); ok && l.Series != nil {
 			stock.UseStockTimeouts()
 		}
@@ -65,6 +68,7 @@ func (s *Spec) setSchedule(test *harness.Test) (err error) {
 		return fmt.Errorf("--schedule: %w", err)
 	}
 	test.About.Nemesis = "schedule"
+	fitReplay(test)
 	return nil
 }
 

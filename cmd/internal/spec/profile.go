@@ -134,8 +134,8 @@ func (s *Spec) pins(name string) bool {
 	switch name {
 	case "nemesis":
 		return s.Schedule != "" || s.Manual
-	case "nodes": // a schedule names nodes
-		return s.Schedule != ""
+	case "nodes": // a schedule names nodes, so their number must not be random
+		return s.Schedule != "" && s.Profile != ProfileFailover
 	case "load":
 		return s.Given["rate"]
 	case "target-flag": // a short timeout may not tolerate the latency, and would not be the user's

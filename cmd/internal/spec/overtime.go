@@ -1,0 +1,50 @@
+package spec
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness"
+)
+
+// Overtime returns a generous estimate of how long a test may outlast its time limit, because a series of failovers
+// and an upgrade run to their end. It is zero for other tests.
+func Overtime(t *harness.Test) (most time.Duration) {
+	const step, turns = 5 * time.Minute, 10 // the harness gives up on a step sooner
+	for _, l := range t.Lanes {
+		most += time.Duration(len(l.Series)) * step
+		if slices.Contains(l.Needs(), harness.RollVersions) {
+			most += time.Duration(t.Nodes) * (step + turns*(l.Hold+l.Rest))
+		}
+	}
+	return most
+}
+
+// Duration says for how long a test runs.
+func Duration(t *harness.Test) string {
+	if Overtime(t) > 0 {
+		return "at least " + t.TimeLimit.String()
+	}
+	return t.TimeLimit.String()
+}
+
+// failoverStream is the name of the fault stream of --nemesis failover.
+const failoverStream = "failover"
+
+// fitReplay gives the replay of failovers or of an upgrade what their nemesis gave the original run: the servers' stock
+// timeouts for the former, and time beyond the limit for both.
+func fitReplay(t *harness.Test) {
+	const coolDown = 2 * time.Second
+	var outlasts bool
+	var end time.Duration
+	for _, f := range t.Schedule.Faults {
+		if stock, ok := t.Target.(harness.StockTimed); ok && f.Lane == failoverStream {
+			stock.UseStockTimeouts()
+		}
+		outlasts = outlasts || f.Lane == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
+		end = max(end, time.Duration(f.At+f.For))
+	}
+	if outlasts && t.TimeLimit > 0 {
+		t.TimeLimit = max(t.TimeLimit, (end + coolDown + time.Second).Truncate(time.Second))
+	}
+}
