@@ -75,10 +75,11 @@ func runSlowCluster(t *testing.T, adapts bool, perCall, limit time.Duration, spe
 	return o
 }
 
+// The cluster is slow enough that a load which is not fitted overwhelms it in any interleaving.
 func TestTheLoadIsFittedToASlowCluster(t *testing.T) {
 	for _, adapts := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			o := runSlowCluster(t, adapts, 100*time.Millisecond, 30*time.Second, "swarm")
+			o := runSlowCluster(t, adapts, 120*time.Millisecond, 30*time.Second, "swarm")
 			require.Equal(t, adapts, o.Verdict == checkers.Valid, o.Summary.Why)
 			require.Equal(t, adapts, o.History.Notes().Capacity != nil)
 		})

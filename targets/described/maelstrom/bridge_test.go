@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -99,15 +100,23 @@ func runProgram(mode string) {
 	}
 }
 
+var portsUsed atomic.Int32
+
 // cluster runs three bridges until the test ends.
 func cluster(t *testing.T, mode string) (clients map[string]string, said *log, wait func() error) {
 	program, err := os.Executable()
 	require.NoError(t, err)
+	// Any socket on the machine could take an ephemeral port before the bridge binds it. These ports are below that
+	// range, and below that of the local fleet.
 	free := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer l.Close()
-		return l.Addr().String()
+		for range 5000 {
+			if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 10_000+(os.Getpid()*50+int(portsUsed.Add(1)))%5000)); err == nil {
+				l.Close()
+				return l.Addr().String()
+			}
+		}
+		t.Fatal("no port is free")
+		return ""
 	}
 	peers, clients, said := map[string]string{}, map[string]string{}, &log{}
 	for _, name := range []string{"n1", "n2", "n3"} {
