@@ -37,7 +37,7 @@ func Failovers(h *history.History) (all []Failover) {
 		return []Failover{{Downtime: distributionOf([]interval{longestGap(writes, interval{0, history.Never})})}}
 	}
 	faults, downtimes := map[string]int{}, map[string][]interval{}
-	for _, f := range notes.Faults {
+	for i, f := range notes.Faults {
 		if !f.Confirmed {
 			continue
 		}
@@ -45,7 +45,7 @@ func Failovers(h *history.History) (all []Failover) {
 		for _, name := range []string{"", family} {
 			faults[name]++
 			if writes != nil {
-				downtimes[name] = append(downtimes[name], longestGap(writes, interval{f.Began, f.Healed}))
+				downtimes[name] = append(downtimes[name], downtimeOf(f, notes.Faults[i+1:], writes))
 			}
 		}
 	}
@@ -58,6 +58,18 @@ func Failovers(h *history.History) (all []Failover) {
 		})
 	}
 	return all
+}
+
+// downtimeOf returns the longest time without a write that overlaps a fault, or that lies between its heal and the next
+// fault: a node that returns can depose the leader.
+func downtimeOf(f history.Fault, later []history.Fault, writes []time.Duration) interval {
+	until := max(f.Healed, writes[len(writes)-2]-1) // after the last write, the load is only winding down
+	if len(later) > 0 {
+		// The gap that contains the start of the next fault belongs to that.
+		next, _ := slices.BinarySearch(writes, later[0].Began)
+		until = max(f.Healed, writes[max(0, next-1)]-1)
+	}
+	return longestGap(writes, interval{f.Began, until})
 }
 
 // countedSamples returns the failover times of one family or of all, and the lower bounds that count.

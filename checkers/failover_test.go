@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -209,4 +210,10 @@ func TestTimingCaveat(t *testing.T) {
 	} {
 		require.Equal(t, want, TimingCaveat(test))
 	}
+}
+
+func TestDowntimeAfterAHeal(t *testing.T) {
+	fault, writes := history.Fault{Began: 10, Healed: 20}, []time.Duration{0, 9, 12, 16, 21, 30, 31, 90, 91, 200}
+	require.Equal(t, interval{21, 30}, downtimeOf(fault, []history.Fault{{Began: 32}}, writes))
+	require.Equal(t, interval{31, 90}, downtimeOf(fault, nil, writes))
 }

@@ -107,7 +107,19 @@ func setOracle(all []setOp) Verdict {
 			seen, ambiguous = seen || copies > 0, ambiguous || copies > 1
 		}
 	}
-	if ambiguous || !seen {
+	surplus := 0 // of the acknowledged adds that no read follows over the others
+	for _, add := range all {
+		switch {
+		case add.element == 0 || add.kind != history.OK:
+		case slices.ContainsFunc(all, func(r setOp) bool {
+			return r.element == 0 && r.kind == history.OK && r.key == add.key && r.end >= add.start
+		}):
+			surplus--
+		default:
+			surplus++
+		}
+	}
+	if ambiguous || !seen || surplus > 0 {
 		return Unknown
 	}
 	return Valid

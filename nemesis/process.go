@@ -29,7 +29,7 @@ var restart = nodeFamily("restart", Family{
 	About:    "stop nodes gracefully with SIGTERM and restart them",
 	Aims:     anyNodes,
 	Explicit: true,
-	Deeds: harness.Deeds{"stop": nodeAction(harness.DeedKind{
+	Deeds: harness.Deeds{"stop-gracefully": nodeAction(harness.DeedKind{
 		About: "ask processes to end, and kill them after 10 s",
 		Needs: []harness.Capability{harness.NodeKill, harness.NodeStop},
 	}, func(nodes []string, _ noSettings) (history.Takes, error) {

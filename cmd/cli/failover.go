@@ -12,7 +12,7 @@ func newFailoverCommand(a app) *cobra.Command {
 	cmd.Use, cmd.Short = "failover", "Measure how long a cluster takes to replace its leader"
 	cmd.Long = `Kill, pause, isolate and gracefully restart the leader, three times each. Each
 fault lasts until there is a new leader, and the run until all are done. etcd
-and Consul keep their stock timeouts, unless you give your own.`
+and Consul keep their stock timeouts, unless you give your own, or other faults.`
 	cmd.Example = `  sunder failover --target etcd
   sunder failover --target consul --server-config /etc/consul.d
   sunder failover --target etcd --threshold 'failover.max<3s'

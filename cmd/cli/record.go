@@ -21,7 +21,7 @@ func (f *runFlags) command(flags *pflag.FlagSet) string {
 
 // commandLine appends the flags that are set and affect the test, except the skipped ones, and the seed.
 func (f *runFlags) commandLine(command string, flags *pflag.FlagSet, skip ...string) string {
-	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson")
+	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson", "dry-run")
 	words := []string{command}
 	flags.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(skip, flag.Name) {

@@ -29,6 +29,7 @@ var (
 		"duplicate": {Kind: "duplicate", Links: links, With: json.RawMessage(`{"share":0.2}`)},
 		"corrupt":   {Kind: "corrupt", Links: links, With: json.RawMessage(`{"share":0.2}`)},
 
+		"stop-gracefully": {Kind: "stop-gracefully", Nodes: []string{"n2"}},
 		"hold":            {Kind: "hold", Links: links},
 		"hold-connection": {Kind: "hold-connection", Links: links, With: json.RawMessage(`{"rank":2}`)},
 

@@ -23,7 +23,7 @@ var (
 )
 
 // ownOutputs matches a list of log outputs that sunder captures.
-var ownOutputs = regexp.MustCompile(`^((stderr|stdout|default)(,|$))+$`)
+var ownOutputs = regexp.MustCompile(`^(((/dev/)?std(err|out)|default)(,|$))+$`)
 
 // checkPlacement refuses the flags that could move a member out of its run.
 func checkPlacement(flags []string) error {

@@ -131,6 +131,7 @@ func (n *wrongNode) SetClock(s clock.Setting) (seen func() bool, err error) {
 	return n.Node.(harness.Clocked).SetClock(s)
 }
 
+func (n *wrongNode) Stop(ctx context.Context) error   { return n.Kill(ctx) }
 func (n *wrongNode) Unplug(ctx context.Context) error { return n.Node.(harness.Unplugger).Unplug(ctx) }
 func (n *wrongNode) Plug(ctx context.Context) error   { return n.Node.(harness.Unplugger).Plug(ctx) }
 
