@@ -205,8 +205,16 @@ func disagree(worlds []*world) {
 	}) {
 		return
 	}
+	agreed := slices.Clone(worlds[0].last.Events)
+	for _, w := range worlds[1:] {
+		agreed = slices.DeleteFunc(agreed, func(a mvcc.Event) bool {
+			return !slices.ContainsFunc(w.last.Events, func(b mvcc.Event) bool {
+				return a.Key == b.Key && a.Deleted == b.Deleted && a.Value == b.Value
+			})
+		})
+	}
 	for _, w := range worlds {
-		w.last.Unsure = true
+		w.last.Unsure, w.last.agreed = true, agreed
 	}
 }
 

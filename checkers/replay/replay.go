@@ -70,6 +70,8 @@ type Change struct {
 	By Call
 	// Unsure reports that the change has another possible explanation.
 	Unsure bool
+	// agreed are the events of an unsure change whose key, type and value are the same in every explanation.
+	agreed mvcc.Events
 }
 
 // Replay is the result of replaying a history.

@@ -132,13 +132,17 @@ func (w *watched) check() (*Finding, Guarantee) {
 	return nil, ""
 }
 
-// change returns the change of a revision, if it is certain.
-func (r *Replay) change(at int64) (Change, bool) {
+// change returns the change of a revision, with only those of its events that certainly happened.
+func (r *Replay) change(at int64) Change {
 	i := at - firstRevision - 1
-	if i < 0 || i >= int64(len(r.Changes)) || r.Changes[i].Unsure {
-		return Change{}, false
+	if i < 0 || i >= int64(len(r.Changes)) {
+		return Change{Unsure: true}
 	}
-	return r.Changes[i], true
+	c := r.Changes[i]
+	if c.Unsure {
+		c.Events = c.agreed
+	}
+	return c
 }
 
 func wants(asked *mvcc.Watch, e mvcc.Event) bool {
@@ -152,10 +156,7 @@ func wants(asked *mvcc.Watch, e mvcc.Event) bool {
 // missed returns the first event in the revisions [w.next, before) that the watch should have received.
 func (w *watched) missed(before int64) (mvcc.Event, Change, bool) {
 	for at := w.next; at < before && at <= int64(len(w.Changes))+firstRevision; at++ {
-		c, known := w.change(at)
-		if !known {
-			continue
-		}
+		c := w.change(at)
 		for _, e := range c.Events {
 			if wants(w.call.Op.Watch, e) {
 				return e, c, true
@@ -251,15 +252,14 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 			return w.broke(Filter, Change{}, "received the event \"%s\", which it had not requested", e)
 		}
 	}
-	if c, known := w.change(at); known {
-		for _, e := range events {
-			if f, g := w.event(c, e); f != nil {
-				return f, g
-			}
-		}
-		if f, g := w.order(c); f != nil {
+	c := w.change(at)
+	for _, e := range events {
+		if f, g := w.event(c, e); f != nil {
 			return f, g
 		}
+	}
+	if f, g := w.order(c); f != nil {
+		return f, g
 	}
 	if fragment {
 		return nil, ""
@@ -273,7 +273,7 @@ func (w *watched) finish() (*Finding, Guarantee) {
 		return nil, ""
 	}
 	w.open = false
-	c, _ := w.change(w.last)
+	c := w.change(w.last)
 	for _, e := range c.Events {
 		if wants(w.call.Op.Watch, e) && !w.seen[e.Key] {
 			return w.as(w.partial()).broke(Atomic, c, "received only a part of revision %d, and missed "+
@@ -286,7 +286,7 @@ func (w *watched) finish() (*Finding, Guarantee) {
 // order checks that the events of a transaction came in the order of its operations. etcd does not promise that of
 // nested transactions.
 func (w *watched) order(c Change) (*Finding, Guarantee) {
-	if c.By.Op.Txn == nil {
+	if c.Unsure || c.By.Op.Txn == nil {
 		return nil, ""
 	}
 	ops := branch(c.By.Op.Txn, c.By.Result)
@@ -310,9 +310,12 @@ func (w *watched) order(c Change) (*Finding, Guarantee) {
 
 // event compares an event with the replayed change.
 func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
+	i := slices.IndexFunc(c.Events, func(one mvcc.Event) bool { return one.Key == e.Key })
+	if i < 0 && c.Unsure {
+		return nil, ""
+	}
 	w.compared++
 	w.previous = w.previous || e.Prev != nil
-	i := slices.IndexFunc(c.Events, func(one mvcc.Event) bool { return one.Key == e.Key })
 	if i < 0 {
 		return w.broke(Reliable, c, "received the event \"%s\", but that revision did not change the key", e)
 	}
@@ -322,8 +325,10 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 	case c.By.Begin > w.call.End:
 		return w.broke(Reliable, c, "received the event \"%s\" before any client had requested that change", e)
 	case e.Deleted != want.Deleted || e.Value != want.Value && want.Value != mvcc.UnknownValue ||
-		e.Version != want.Version && e.Create == want.Create || e.Lease != want.Lease:
+		!c.Unsure && (e.Version != want.Version && e.Create == want.Create || e.Lease != want.Lease):
 		return w.broke(Reliable, c, "received the event \"%s\" instead of \"%s\"", e, want)
+	case c.Unsure: // the rest depends on the key's previous state
+		return nil, ""
 	case !e.Deleted && (e.Create == e.Mod) != (want.Create == want.Mod):
 		return w.broke(IsCreate, c, "received the event \"%s\" with create revision %d instead of %d", e,
 			e.Create, want.Create)

@@ -310,3 +310,29 @@ func TestCorrectWatchesWithIndeterminateWrites(t *testing.T) {
 	}
 	require.Greater(t, events, 10_000)
 }
+
+// Revision 2 is one of two indeterminate puts, so the previous value of revision 3 is unknown. Its event is not.
+func TestEventAfterAnAmbiguousChange(t *testing.T) {
+	var calls []Call
+	for _, value := range []string{"a", "b"} {
+		c := put("k", value, 0, 0)
+		c.Kind = history.Info
+		calls = append(calls, c)
+	}
+	calls = append(calls, put("k", "c", 3, 10*time.Second), put("k", "d", 4, 20*time.Second))
+	before, asked := replayOf(t, calls), &mvcc.Watch{Span: mvcc.Span{Key: "k"}, From: 3}
+	require.True(t, before.Changes[1].Unsure)
+	for want, change := range map[Guarantee]func(*mvcc.Watched){
+		"":        func(*mvcc.Watched) {},
+		Resumable: func(sent *mvcc.Watched) { sent.Batches = sent.Batches[1:] },
+		Reliable:  func(sent *mvcc.Watched) { sent.Batches[0].Events[0].Value = "phantom" },
+	} {
+		sent := sentRightly(before, asked, 4, 4)
+		change(sent)
+		_, broken, _ := replayOf(t, append(slices.Clone(calls), Call{
+			Node: "n1", Begin: 30 * time.Second, End: 31 * time.Second, Kind: history.OK,
+			Op: mvcc.Op{Watch: asked}, Result: mvcc.Result{Watched: sent},
+		})).Watches()
+		require.Equal(t, want, broken)
+	}
+}

@@ -30,7 +30,7 @@ func (w *watched) as(variant string) *watched {
 func (w *watched) gap(from, before int64) string {
 	var lost mvcc.Events
 	for at := from; at < min(before, int64(len(w.Changes))+firstRevision+1); at++ {
-		c, _ := w.change(at)
+		c := w.change(at)
 		for _, e := range c.Events {
 			if wants(w.call.Op.Watch, e) && (at != w.last || !w.seen[e.Key]) {
 				lost = append(lost, e)
