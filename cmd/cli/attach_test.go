@@ -56,6 +56,7 @@ var deployments = map[string]deployment{
 	"consul": {
 		start: `agent -server -node $n -data-dir $n -bind $ip -client $ip -bootstrap-expect 3 -retry-join 127.0.0.1 \
 			-retry-join 127.0.0.2 -retry-interval 1s -hcl 'disable_update_check = true performance { raft_multiplier = 1 }
+			autopilot { cleanup_dead_servers = false }
 			acl { enabled = true default_policy = "deny" tokens { initial_management = "'$SECRET'" agent = "'$SECRET'" } }'`,
 		setUp: `for i in 1 2 3; do curl -sf http://127.0.0.$i:8500/v1/status/leader | grep 8300; done
 			curl -sf http://127.0.0.1:8500/v1/status/peers | jq -e 'length == 3'
@@ -138,6 +139,7 @@ func (d deployment) test(t *testing.T, target string) {
 
 	t.Run("a run with faults", func(t *testing.T) {
 		// The kill comes last, because the guard refuses faults until a restarted Consul has caught up.
+		// It would also refuse them if autopilot took the paused server's vote, so the deployment turns that off.
 		args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags+" --workload register,append", "pause leader", "kill leader")
 		stdout, stderr := live(t, child.Valid, args...)
 		require.Regexp(t, `leader +valid +\d terms? had a leader`, stdout)
