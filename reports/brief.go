@@ -149,10 +149,11 @@ func (r Run) briefOutage(t history.Test) string {
 
 func briefSettings(t history.Test) string {
 	var text string
+	fromFile := slices.ContainsFunc(t.Settings, func(s history.Setting) bool { return s.Source == history.FromFile })
 	switch file := t.Options["server-config"]; {
 	case t.Attached:
 		text = "those of the running cluster"
-	case file != "" || slices.ContainsFunc(t.Settings, func(s history.Setting) bool { return s.Source == history.FromFile }):
+	case file != "" || fromFile:
 		text = "yours, from " + cmp.Or(file, "a file") + ", adapted to the test cluster"
 	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.Options["target"])):
 		text = "those of the target file " + filepath.Base(t.Options["target"])
