@@ -111,6 +111,9 @@ func (r *rotation) lead(ctx context.Context, name string) error {
 		return nil
 	case leader == "":
 		return errors.Join(errors.New("no member leads"), silent)
+	case !r.votes(name, leader):
+		// A transfer would fail and cause an election, after which Consul's autopilot starts its wait for promotion anew.
+		return fmt.Errorf("it is not a voter according to the leader %s", leader)
 	case time.Since(r.moved) > rotationRequest:
 		ctx, cancel := context.WithTimeout(ctx, rotationRequest)
 		defer cancel()
@@ -122,6 +125,16 @@ func (r *rotation) lead(ctx context.Context, name string) error {
 		r.moved = time.Now()
 	}
 	return fmt.Errorf("%s leads", leader)
+}
+
+// votes reports whether a leader counts a member among the voters, or does not say who votes.
+func (r *rotation) votes(name, leader string) bool {
+	reporter, ok := r.nodes.target.(VoterReporter)
+	if !ok {
+		return true
+	}
+	voters := reporter.Voters(leader)
+	return voters == nil || slices.Contains(voters, name)
 }
 
 // write writes through a member while it leads, and returns an index that it has applied since.

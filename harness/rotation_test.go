@@ -3,6 +3,7 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -90,6 +91,43 @@ func TestEachMemberLeadsInTurn(t *testing.T) {
 					require.Equal(t, "recovery/no-recovery/"+tt.signature, r.Findings[0].Signature)
 				}
 			})
+		})
+	}
+}
+
+// promoting is a fake whose node n3 gets its vote only at a certain time.
+type promoting struct {
+	movable
+	t  *testing.T
+	at time.Time
+}
+
+func (p promoting) Voters(string) []string {
+	if time.Now().Before(p.at) {
+		return []string{"n1", "n2", "n4", "n5"}
+	}
+	return []string{"n1", "n2", "n3", "n4", "n5"}
+}
+
+func (p promoting) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+	if !slices.Contains(p.Voters(leader.Name()), to.Name) {
+		p.t.Errorf("%s was asked to lead without a vote", to.Name)
+	}
+	return p.movable.MoveLeaderTo(ctx, leader, to)
+}
+
+func TestRotationWaitsForAMemberToVote(t *testing.T) {
+	for wait, why := range map[time.Duration]string{
+		14 * time.Second: "5 members led in turn", time.Hour: "it is not a voter",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := aTest(t, fake, "none")
+			test.Target = promoting{movable{Fake: fake, moved: make(chan struct{})}, t, time.Now().Add(wait)}
+			test.TimeLimit = 5 * time.Second
+			h, _, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Contains(t, judge(t, h)["recovery"].Why, why)
 		})
 	}
 }
