@@ -43,6 +43,7 @@ runs:
     nemesis: kill@one,partition:isolate=6s/4s
     flags:
       sync: always
+      recover-timeout: 3m # a deposed leader may take over a minute to catch up
       time-limit: 24s
       accept: example:accept.yaml
   - target: nats
@@ -50,6 +51,7 @@ runs:
     nemesis: kill@one,partition:isolate=6s/4s
     flags:
       sync: always
+      recover-timeout: 3m # a deposed leader may take over a minute to catch up
       time-limit: 24s
       threshold: downtime.max<30s
   - target: example:store
