@@ -30,7 +30,8 @@ images: ## programs and images of etcd, Consul, NATS and sunder itself; builds o
 	$(GO) run ./cmd/sunder images build etcd consul nats raft
 
 servers: images ## also the builds of etcd that test-all needs
-	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16 etcd@v3.6.16+bugs
+	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs
+	$(GO) run ./cmd/sunder images build etcd@v3.6.16
 
 suite-image: ## the image for docs/kubernetes.md, on Linux; IMAGE, BASE and SERVERS change it
 	rm -rf bin/image
@@ -72,7 +73,9 @@ mutations: ## each checker of a safety property against its oracle, over 100,000
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
 	$(GO) test ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m
-	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -set.histories 100000 -lease.mutations 100000 -timeout 60m
+	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -timeout 60m
+	GOGC=1000 $(GO) test ./checkers/consistency -run Mutations -mutations 100000 -set.histories 100000 -timeout 60m
+	GOGC=1000 $(GO) test ./checkers/coordination -run Mutations -mutations 100000 -lease.mutations 100000 -timeout 60m
 
 fuzz: ## each fuzz test for ten minutes; FUZZTIME=10s for another time, SHARD=2/4 for one shard
 	.ci/fuzz $(or $(FUZZTIME),10m) $(SHARD)
@@ -100,7 +103,7 @@ release: ## archives and checksums, in dist/
 	.ci/release
 
 bench: ## benchmarks of the performance-critical packages
-	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers ./reports/page
+	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers/consistency ./checkers/coordination ./reports/page
 
 bench-process: ## sunder check end to end, against references; BASELINE=path to the earlier sunder skips building it
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench \
@@ -108,7 +111,7 @@ bench-process: ## sunder check end to end, against references; BASELINE=path to 
 
 bench-check: bench-process ## bench-process, the linearizability engines against porcupine, and the history codec
 	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
-	$(GO) test -run '^$$' -bench Leader ./checkers
+	$(GO) test -run '^$$' -bench Leader ./checkers/coordination
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
 gallery: ## reruns the commands of docs/gallery.md and retakes its pictures

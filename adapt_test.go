@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -29,7 +31,7 @@ type slowCluster struct {
 
 func (s *slowCluster) Adapts() bool { return s.adapts }
 
-func (s *slowCluster) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (s *slowCluster) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := s.Fake.Dial(ctx, n)
 	if err != nil {
 		return nil, err
@@ -65,10 +67,10 @@ func (c slowClient) Write(ctx context.Context, key, value string) (history.Stamp
 func runSlowCluster(t *testing.T, adapts bool, perCall, limit time.Duration, spec string) sunder.Outcome {
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	all := nemesis.Default()
-	lanes, err := nemesis.Families{"partition": all["partition"], "pause": all["pause"]}.Parse(spec, time.Second, time.Second)
+	streams, err := nemesis.Families{"partition": all["partition"], "pause": all["pause"]}.Parse(spec, time.Second, time.Second)
 	require.NoError(t, err)
 	o, err := sunder.Run(t.Context(), harness.Test{
-		Target: &slowCluster{Fake: fake, adapts: adapts, perCall: perCall}, Fleet: fake, Lanes: lanes, Nodes: 3,
+		Target: &slowCluster{Fake: fake, adapts: adapts, perCall: perCall}, Fleet: fake, Lanes: streams, Nodes: 3,
 		TimeLimit: limit, Seed: 1, Dir: t.TempDir(), Judge: noLiveCheck{},
 	})
 	require.NoError(t, err)
@@ -80,7 +82,7 @@ func TestTheLoadIsFittedToASlowCluster(t *testing.T) {
 	for _, adapts := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			o := runSlowCluster(t, adapts, 120*time.Millisecond, 30*time.Second, "swarm")
-			require.Equal(t, adapts, o.Verdict == checkers.Valid, o.Summary.Why)
+			require.Equal(t, adapts, o.Verdict == checking.Valid, o.Summary.Why)
 			require.Equal(t, adapts, o.History.Notes().Capacity != nil)
 		})
 	}
@@ -90,11 +92,11 @@ func TestOnlyLongRunsHaveLongFaults(t *testing.T) {
 	for limit, want := range map[time.Duration]int{45 * time.Second: 0, 90 * time.Second: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			o := runSlowCluster(t, true, 30*time.Millisecond, limit, "swarm")
-			require.Equal(t, checkers.Valid, o.Verdict, o.Summary.Why)
+			require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
 			require.True(t, o.History.Notes().Test.LongFaults)
 			long := 0
 			for _, f := range o.History.Notes().Faults {
-				if f.Healing-f.InForce > harness.LongFault {
+				if f.Healing-f.InForce > target.LongFault {
 					long++
 					require.Contains(t, f.F, "one-way")
 				}
@@ -110,7 +112,7 @@ type resending struct {
 	*harnesstest.Fake
 
 	mu    sync.Mutex
-	nodes map[string]harness.Node
+	nodes map[string]node.Node
 	lost  map[string]lostAnswer // by node
 }
 
@@ -121,7 +123,7 @@ type lostAnswer struct {
 
 func (*resending) Adapts() bool { return true }
 
-func (r *resending) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (r *resending) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.nodes[n.Name()] = n
@@ -175,11 +177,11 @@ func TestLongFaultsExposeAWriteThatIsResent(t *testing.T) {
 	for seed := uint64(0); seed < 8 && found == nil; seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
-			lanes, err := nemesis.Families{"partition": nemesis.Default()["partition"]}.Parse("swarm", 0, 0)
+			streams, err := nemesis.Families{"partition": nemesis.Default()["partition"]}.Parse("swarm", 0, 0)
 			require.NoError(t, err)
 			o, err := sunder.Run(t.Context(), harness.Test{
-				Target: &resending{Fake: fake, nodes: map[string]harness.Node{}, lost: map[string]lostAnswer{}},
-				Fleet:  fake, Lanes: lanes, Nodes: 3, Clients: 10, Rate: 200, Canaries: true,
+				Target: &resending{Fake: fake, nodes: map[string]node.Node{}, lost: map[string]lostAnswer{}},
+				Fleet:  fake, Lanes: streams, Nodes: 3, Clients: 10, Rate: 200, Canaries: true,
 				TimeLimit: 90 * time.Second, Seed: seed, Dir: t.TempDir(), Judge: noLiveCheck{},
 			})
 			require.NoError(t, err)
@@ -197,7 +199,7 @@ func TestALongFaultBeginsWithWritesAtOneNode(t *testing.T) {
 		for _, f := range h.Notes().Faults {
 			for c := range h.Calls() {
 				since := c.Begin() - f.InForce
-				if f.Healing-f.InForce > harness.LongFault && c.F() != "read" && since >= 0 && since < time.Second/2 {
+				if f.Healing-f.InForce > target.LongFault && c.F() != "read" && since >= 0 && since < time.Second/2 {
 					writes[c.Node()]++
 				}
 			}

@@ -11,9 +11,15 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -44,21 +50,9 @@ const (
 // TidesMinRate is the minimum number of successful calls per second under a variable load ([workloads.Tides]).
 const TidesMinRate = 20
 
-// costly is a target whose clients are expensive, for example because each is an interpreter process.
-type costly interface {
-	// MostClients limits the default number of clients. 0 means no limit.
-	MostClients() int
-}
-
-// selfStarting is a workload whose companions are, on the local fleet, processes of the running program.
-type selfStarting interface {
-	// CheckProgram returns an error if the program would not serve them.
-	CheckProgram(t *harness.Test) error
-}
-
 // NoFaults returns a value for a test's Lanes (its fault streams) that injects no faults. Nil would select the default
 // faults.
-func NoFaults() []harness.Lane { return []harness.Lane{} }
+func NoFaults() []fault.Stream { return []fault.Stream{} }
 
 // WithDefaults fills in the fields that a test leaves unset, validates it, and creates its run directory.
 func WithDefaults(t harness.Test) (harness.Test, error) { return Runner{}.withDefaults(t) }
@@ -71,33 +65,22 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 		return t, err
 	}
 	set(&t.Nodes, DefaultNodes)
-	least := float64(checkers.DefaultMinRate)
+	variableLoad := false
 	if t.Clients == 0 { // a variable load, as in the command line's default profile
 		t.Clients = DefaultClients
-		if c, ok := t.Target.(costly); ok && c.MostClients() > 0 {
+		if c, ok := t.Target.(target.ClientLimiter); ok && c.MostClients() > 0 {
 			t.Clients = min(t.Clients, c.MostClients())
 		}
 		if t.Tide == nil && t.Rate == 0 {
 			t.Tide, t.Roam, t.Canaries = workloads.Tides(t.Seed, t.Clients), true, true
-			least = TidesMinRate
+			variableLoad = true
 		}
 	}
 	set(&t.TimeLimit, DefaultTimeLimit)
 	set(&t.OpTimeout, DefaultOpTimeout)
 	set(&t.LaunchTimeout, DefaultPatience)
 	set(&t.RecoverTimeout, DefaultPatience)
-	if all := t.AllWorkloads(); len(all) > 0 { // the first workload has the most clients
-		if p, ok := all[0].Workload.(harness.Paced); ok {
-			least = p.LeastRate()
-		}
-	}
-	if t.Tide != nil && harness.Adapts(t.Target) {
-		least = min(least, AdaptiveMinRate)
-	}
-	if t.Rate > 0 {
-		least = min(least, t.Rate/4)
-	}
-	set(&t.MinRate, least)
+	set(&t.MinRate, MinRate(&t, variableLoad))
 	families := nemesis.Default()
 	if t.Deeds == nil {
 		t.Deeds = families.Deeds()
@@ -106,7 +89,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	if len(t.AllWorkloads()) == 0 {
 		o := workloads.DefaultRegister()
 		o.Seed = t.Seed
-		if !slices.Contains(harness.ClientsCan(t.Target), harness.CAS) {
+		if !slices.Contains(target.Capabilities(t.Target), capability.CAS) {
 			o.Mix = workloads.WithoutCAS()
 		}
 		if t.Workload, err = workloads.NewRegister(o); err != nil {
@@ -136,7 +119,7 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	}
 	_, isLocal := planned.Fleet.(*local.Fleet)
 	for _, named := range t.AllWorkloads() {
-		if w, ok := named.Workload.(selfStarting); ok && isLocal {
+		if w, ok := named.Workload.(harness.ProgramChecker); ok && isLocal {
 			if err := w.CheckProgram(&t); err != nil {
 				return t, err
 			}
@@ -161,6 +144,26 @@ func (r Runner) withDefaults(t harness.Test) (harness.Test, error) {
 	return t, nil
 }
 
+// MinRate returns the default of a test's MinRate. variableLoad says that its load is [workloads.Tides].
+func MinRate(t *harness.Test, variableLoad bool) float64 {
+	least := float64(liveness.DefaultMinRate)
+	if variableLoad {
+		least = TidesMinRate
+	}
+	if all := t.AllWorkloads(); len(all) > 0 { // the first workload has the most clients
+		if p, ok := all[0].Workload.(workload.MinRateReporter); ok {
+			least = p.LeastRate()
+		}
+	}
+	if t.Tide != nil && target.Adapts(t.Target) {
+		least = min(least, AdaptiveMinRate)
+	}
+	if t.Rate > 0 {
+		least = min(least, t.Rate/4)
+	}
+	return least
+}
+
 // describe fills in the unset fields of the test's description.
 func (r Runner) describe(t *harness.Test) error {
 	a := &t.About
@@ -177,15 +180,15 @@ func (r Runner) describe(t *harness.Test) error {
 		set(&a.Fleet, nameOf(t.Fleet))
 	}
 	if a.Nemesis == "" {
-		var lanes []string
+		var streams []string
 		for _, l := range t.Lanes {
-			lanes = append(lanes, l.Name)
+			streams = append(streams, l.Name)
 		}
-		a.Nemesis = strings.Join(lanes, "+")
+		a.Nemesis = strings.Join(streams, "+")
 		switch {
 		case t.Schedule != nil:
 			a.Nemesis = strings.TrimPrefix(a.Nemesis+"+schedule", "+")
-		case len(lanes) == 0:
+		case len(streams) == 0:
 			a.Nemesis = "none"
 		}
 	}
@@ -194,8 +197,8 @@ func (r Runner) describe(t *harness.Test) error {
 	}
 	if a.Checkers == nil {
 		for _, w := range t.AllWorkloads() {
-			if _, ok := w.Workload.(harness.Judged); !ok {
-				return fmt.Errorf("workload %s has no checkers: implement harness.Judged, or name the "+
+			if _, ok := w.Workload.(target.CheckerSelector); !ok {
+				return fmt.Errorf("workload %s has no checkers: implement target.CheckerSelector, or name the "+
 					"checkers in About.Checkers", nameOf(w.Workload))
 			}
 		}
@@ -208,7 +211,7 @@ func (r Runner) describe(t *harness.Test) error {
 // checkers that apply to every run.
 func (r Runner) checkersOf(t *harness.Test) (names []string) {
 	registry := r.registry()
-	add := func(judged harness.Judged) {
+	add := func(judged target.CheckerSelector) {
 		for _, name := range judged.Checkers() {
 			if e, _, err := registry.Find(name); (err != nil || t.Nodes >= e.Members) && !slices.Contains(names, name) {
 				names = append(names, name)
@@ -216,15 +219,15 @@ func (r Runner) checkersOf(t *harness.Test) (names []string) {
 		}
 	}
 	for _, w := range t.AllWorkloads() {
-		if judged, ok := w.Workload.(harness.Judged); ok {
+		if judged, ok := w.Workload.(target.CheckerSelector); ok {
 			add(judged)
 		}
 	}
-	if judged, ok := t.Target.(harness.Judged); ok {
+	if judged, ok := t.Target.(target.CheckerSelector); ok {
 		add(judged)
 	}
-	_, stores := t.Target.(harness.Storer)
-	if _, readable := t.Fleet.(harness.LocalDisks); stores && (readable || t.Fleet == nil) { // nil is the local fleet
+	_, stores := t.Target.(target.StorageReader)
+	if _, readable := t.Fleet.(node.LocalDisks); stores && (readable || t.Fleet == nil) { // nil is the local fleet
 		names = append(names, "stored")
 	}
 	if t.Upgrades() {
@@ -236,11 +239,8 @@ func (r Runner) checkersOf(t *harness.Test) (names []string) {
 	return slices.Concat(names, checkers.Always())
 }
 
-// named is a part of a test that names itself. Other parts are named by their type.
-type named interface{ Name() string }
-
 func nameOf(part any) string {
-	if n, ok := part.(named); ok {
+	if n, ok := part.(target.Namer); ok {
 		return n.Name()
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", part), "*")

@@ -8,7 +8,9 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -58,6 +60,6 @@ func TestDefaultsRefuse(t *testing.T) {
 	require.InDelta(t, 5, test.MinRate, 0, "a run that may make 20 calls a second cannot make 50")
 }
 
-type unjudged struct{ harness.Workload }
+type unjudged struct{ workload.Workload }
 
-func (unjudged) Needs() []harness.Capability { return nil }
+func (unjudged) Needs() []capability.Name { return nil }

@@ -5,16 +5,18 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // applyPromise makes a test check what its target promises, and records that for later checks of the history.
 func applyPromise(t *harness.Test) error {
-	p, ok := t.Target.(harness.Promising)
+	p, ok := t.Target.(target.ConsistencyReporter)
 	if !ok {
 		return nil
 	}
-	switch t.About.Promise = p.Promise(); t.About.Promise {
-	case harness.Linearizable, harness.Sequential, harness.Eventual:
+	t.About.Promise = p.Promise()
+	switch t.About.Promise {
+	case target.Linearizable, target.Sequential, target.Eventual:
 	default:
 		model, err := serial.ParseModel(t.About.Promise)
 		if err != nil {

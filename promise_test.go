@@ -9,10 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -25,9 +29,9 @@ type promising struct {
 
 func (p promising) Promise() string { return p.promise }
 
-func (p promising) Can() []harness.Capability { return append(p.Fake.Can(), harness.Txn) }
+func (p promising) Can() []capability.Name { return append(p.Fake.Can(), capability.Txn) }
 
-func (p promising) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (p promising) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := p.Fake.Dial(ctx, n)
 	if err == nil && p.lags && n.Name() == "n2" {
 		c = &caching{Client: c.(*harnesstest.Client)}
@@ -61,11 +65,11 @@ func TestTheVerdictIsAgainstThePromise(t *testing.T) {
 		lags, loses bool
 		violated    []string
 	}{
-		{promise: harness.Linearizable, lags: true, violated: []string{"linear"}},
-		{promise: harness.Sequential},
-		{promise: harness.Sequential, lags: true, violated: []string{"sequential"}},
-		{promise: harness.Eventual, lags: true},
-		{promise: harness.Eventual, loses: true, violated: []string{"eventual"}},
+		{promise: target.Linearizable, lags: true, violated: []string{"linear"}},
+		{promise: target.Sequential},
+		{promise: target.Sequential, lags: true, violated: []string{"sequential"}},
+		{promise: target.Eventual, lags: true},
+		{promise: target.Eventual, loses: true, violated: []string{"eventual"}},
 	} {
 		t.Run(c.promise, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -79,7 +83,7 @@ func TestTheVerdictIsAgainstThePromise(t *testing.T) {
 				require.NoError(t, err)
 				require.Equal(t, c.promise, o.Summary.Promise)
 				require.ElementsMatch(t, c.violated, o.Summary.Violated, o.Summary.Why)
-				require.NotEqual(t, checkers.Unknown, o.Verdict, o.Summary.Why)
+				require.NotEqual(t, checking.Unknown, o.Verdict, o.Summary.Why)
 				again, err := sunder.Runner{}.Judge(t.Context(), o.Dir, nil)
 				require.NoError(t, err)
 				require.Equal(t, o.Summary.Violated, again.Summary.Violated, "a later check uses the same promise")
@@ -93,12 +97,12 @@ func TestPromisesAndWorkloads(t *testing.T) {
 	require.NoError(t, err)
 	for _, c := range []struct {
 		promise  string
-		workload harness.Workload
+		workload workload.Workload
 		wrong    string
 	}{
 		{"read-committed", lists, ""},
 		{"read-committed", nil, "workload register cannot test a target whose promise is read-committed"},
-		{harness.Eventual, lists, "cannot test a target whose promise is eventual"},
+		{target.Eventual, lists, "cannot test a target whose promise is eventual"},
 		{"strong", nil, `unknown consistency model "strong"`},
 	} {
 		fake := harnesstest.New(harnesstest.Mistakes{})

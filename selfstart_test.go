@@ -9,6 +9,8 @@ import (
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 	"github.com/sunder-dev/sunder/workloads/holder"
 )
@@ -28,19 +30,19 @@ func requireRefused(t *testing.T, test harness.Test, message string) {
 func TestLocksAreRefusedInAProgramThatDoesNotServeThem(t *testing.T) {
 	options := workloads.DefaultTenures()
 	options.Recipe = holder.Lease
-	for _, newWorkload := range []func(workloads.TenureOptions) (harness.Workload, error){
+	for _, newWorkload := range []func(workloads.TenureOptions) (workload.Workload, error){
 		workloads.NewLock, workloads.NewElection,
 	} {
 		w, err := newWorkload(options)
 		require.NoError(t, err)
-		for _, fleet := range []harness.Fleet{nil, local.New(t.TempDir(), 0)} {
+		for _, fleet := range []node.Fleet{nil, local.New(t.TempDir(), 0)} {
 			requireRefused(t, harness.Test{Target: aRaft(t), Workload: w, Fleet: fleet}, "call workloads.ServeIfNode")
 		}
 	}
 }
 
 func TestANodeDoesNotStartACluster(t *testing.T) {
-	t.Setenv(harness.WatchdogEnv, "3")
+	t.Setenv(node.WatchdogEnv, "3")
 	requireRefused(t, harness.Test{Target: aRaft(t)}, "started as a node")
 	require.ErrorContains(t, harness.Run(t.Context(), &harness.Test{}), "started as a node")
 }

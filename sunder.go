@@ -18,7 +18,9 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
@@ -26,8 +28,8 @@ import (
 
 // Outcome is the result of a test.
 type Outcome struct {
-	Verdict checkers.Verdict
-	Results []checkers.Result
+	Verdict checking.Verdict
+	Results []checking.Result
 	Summary reports.Summary
 	History *history.History
 	// Dir is the run directory. Report is the path of the HTML report, or empty if it could not be written.
@@ -41,7 +43,7 @@ type Runner struct {
 	// Checkers are the available checkers. Nil means [checkers.Default].
 	Checkers checkers.Registry
 	// Options configure the checkers.
-	Options checkers.Options
+	Options checking.Options
 	// NotLive names checkers that judge only the finished history, so that their findings do not end a run early.
 	NotLive []string
 	// Renderers draw the checkers' attachments in the report, by kind. Nil means [page.Default].
@@ -106,7 +108,7 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	if o.Results, err = r.registry().Run(ctx, h, checkers.ForHistory(h), r.Options); err != nil {
 		return o, err
 	}
-	o.Verdict = checkers.Worst(o.Results)
+	o.Verdict = checking.Worst(o.Results)
 	run := reports.Run{Dir: dir, History: h, Results: o.Results}
 	if trouble != nil && !errors.Is(trouble, context.Canceled) {
 		run.Trouble = trouble.Error()
@@ -120,14 +122,14 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	if !errors.Is(err, fs.ErrNotExist) { // a missing file is already compressed
 		r.warn("the history stays uncompressed", err)
 	}
-	if s, err := harness.ScheduleOf(h); err == nil {
+	if s, err := fault.ScheduleOf(h); err == nil {
 		r.warn("the schedule", s.Write(filepath.Join(dir, history.ScheduleFile)))
 	}
 	// Write the results first, so that a failure to render the report does not lose the verdict.
 	if err = errors.Join(run.WriteResults(), page.Write(run, r.Renderers)); err != nil {
 		err = fmt.Errorf("the results cannot be written: %w", err)
 	}
-	if o.Verdict == checkers.Valid && trouble == nil {
+	if o.Verdict == checking.Valid && trouble == nil {
 		// The nodes' data is needed only to investigate a failure.
 		r.warn("nodes' data stays", os.RemoveAll(filepath.Join(dir, history.DataDir)))
 	}

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/targets/raft"
@@ -37,12 +37,12 @@ func TestMinimalTest(t *testing.T) {
 		return o, r.failure
 	}
 	o, failure := attempt()
-	if o.Verdict == checkers.Unknown && o.Trouble == nil && o.Summary.Starved != "" {
+	if o.Verdict == checking.Unknown && o.Trouble == nil && o.Summary.Starved != "" {
 		t.Logf("retrying once, because the machine was busy: %s", failure)
 		o, failure = attempt()
 	}
 	require.Empty(t, failure)
-	require.Equal(t, checkers.Valid, o.Verdict)
+	require.Equal(t, checking.Valid, o.Verdict)
 	require.FileExists(t, o.Report)
 	require.FileExists(t, filepath.Join(o.Dir, history.ScheduleFile))
 	require.NotEmpty(t, o.History.Notes().Faults)
@@ -56,14 +56,14 @@ func TestMinimalTest(t *testing.T) {
 // A violation is passed to the Judged callback and appears in the report.
 func TestAViolationIsReported(t *testing.T) {
 	t.Parallel()
-	var judged checkers.Verdict
+	var judged checking.Verdict
 	r := sunder.Runner{Judged: func(o sunder.Outcome) { judged = o.Verdict }}
 	o, err := r.Run(t.Context(), harness.Test{
 		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3,
 	})
 	require.NoError(t, err)
-	require.Equal(t, checkers.Invalid, o.Verdict)
-	require.Equal(t, checkers.Invalid, judged)
+	require.Equal(t, checking.Invalid, o.Verdict)
+	require.Equal(t, checking.Invalid, judged)
 	require.Equal(t, []string{"linear"}, o.Summary.Violated)
 	require.Contains(t, o.Summary.Why, o.Summary.Story.Headline, "before it may be said that the machine was starved")
 	require.FileExists(t, o.Report)
@@ -86,7 +86,7 @@ func TestErrors(t *testing.T) {
 	target.Program = filepath.Join(t.TempDir(), "nothing")
 	o, err := sunder.Run(t.Context(), harness.Test{Target: target, Dir: t.TempDir(), TimeLimit: time.Second})
 	require.ErrorContains(t, err, "launch n")
-	require.Equal(t, checkers.Unknown, o.Verdict)
+	require.Equal(t, checking.Unknown, o.Verdict)
 	require.ErrorContains(t, o.Trouble, "launch n")
 	require.FileExists(t, o.Report, "there is a page all the same")
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 )
 
@@ -24,7 +24,7 @@ func Require(t TB, test harness.Test) Outcome {
 	t.Helper()
 	set(&test.About.Command, fmt.Sprintf("go test -run '^%s$' . # with Seed: %d", t.Name(), test.Seed))
 	o, err := Run(t.Context(), test)
-	if o.Verdict != checkers.Valid && o.Results != nil {
+	if o.Verdict != checking.Valid && o.Results != nil {
 		t.Fatalf("%s: %s%s\n%s", o.Verdict, o.Summary.Why, o.Summary.Story.Lines(), o.Report)
 	}
 	if err != nil {

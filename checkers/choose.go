@@ -2,9 +2,9 @@ package checkers
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -27,9 +27,9 @@ func ForHistory(h *history.History) []string {
 			name = "set"
 		case !asked.Literal():
 		case isRequest(c, "put", "range", "txn"):
-			return ofRevisions(h)
+			return revisionCheckers(h)
 		case asked.Text()[0] != '[':
-		case c.F() == "txn" || looksLikeTransaction(string(asked.Text())):
+		case c.F() == "txn" || checkutil.LooksLikeTransaction(string(asked.Text())):
 			return []string{"cycles"}
 		}
 	}
@@ -41,52 +41,11 @@ func isRequest(c history.Call, names ...string) bool {
 	return slices.Contains(names, c.F()) && bytes.HasPrefix(c.Asked().Text(), []byte(`{"`+c.F()+`":`))
 }
 
-func ofRevisions(h *history.History) []string {
+func revisionCheckers(h *history.History) []string {
 	for c := range h.Calls() {
 		if isRequest(c, "watch") {
 			return []string{"kv", "watch"}
 		}
 	}
 	return []string{"kv"}
-}
-
-// otherModels names the models of other tools' tests that sunder cannot check, by their typical operations.
-var otherModels = map[string]string{
-	"transfer": "bank",
-	"inc":      "counter", "incr": "counter", "increment": "counter",
-	"dec": "counter", "decr": "counter", "decrement": "counter",
-	"enqueue": "queue", "dequeue": "queue", "drain": "queue",
-	"push": "queue or stack", "pop": "queue or stack",
-	"send": "message log", "poll": "message log",
-	"acquire": "lock", "release": "lock", "lock": "lock", "unlock": "lock",
-	"generate": "generator of unique IDs",
-	"append":   "store with appends outside transactions",
-}
-
-// unreadable returns the result for a history whose operations a checker cannot read. If another tool recorded it for
-// a model that sunder lacks, the result names that model.
-func unreadable(h *history.History, err error) Result {
-	why := printable(err.Error())
-	if model := otherModel(h); model != "" && h.Notes().Test == nil {
-		why = fmt.Sprintf("this looks like the history of a %s, a model that is not supported (%s)", model, why)
-	}
-	return Result{Verdict: Unknown, Why: why}
-}
-
-func otherModel(h *history.History) string {
-	var adds, readsNumber, readsList bool
-	for c := range h.Calls() {
-		if model := otherModels[c.F()]; model != "" {
-			return model
-		}
-		adds = adds || c.F() == "add"
-		if text := c.Answer().Text(); c.F() == "read" && len(text) > 0 {
-			readsNumber = readsNumber || bytes.ContainsAny(text[:1], "-0123456789")
-			readsList = readsList || text[0] == '[' && len(text) > len("[]")
-		}
-	}
-	if adds && readsNumber && !readsList {
-		return "counter"
-	}
-	return ""
 }

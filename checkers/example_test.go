@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -22,31 +23,31 @@ func ExampleRegistry_Run() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	results, err := checkers.Default().Run(context.Background(), h, []string{"linear"}, checkers.Defaults())
+	results, err := checkers.Default().Run(context.Background(), h, []string{"linear"}, checking.DefaultOptions())
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(checkers.Worst(results), results[0].Findings[0].Signature)
+	fmt.Println(checking.Worst(results), results[0].Findings[0].Signature)
 	// Output: invalid linear/stale-read
 }
 
 // nonEmpty requires that a history has events.
 type nonEmpty struct{}
 
-func (nonEmpty) Check(_ context.Context, h *history.History) checkers.Result {
+func (nonEmpty) Check(_ context.Context, h *history.History) checking.Result {
 	if h.Len() == 0 {
-		return checkers.Result{Verdict: checkers.Unknown, Why: "the history is empty"}
+		return checking.Result{Verdict: checking.Unknown, Why: "the history is empty"}
 	}
-	return checkers.Result{Verdict: checkers.Valid, Why: "the history has events"}
+	return checking.Result{Verdict: checking.Valid, Why: "the history has events"}
 }
 
-func ExampleEntry() {
+func ExampleRegistry() {
 	registry := checkers.Default()
-	registry["non-empty"] = checkers.Entry{
+	registry["non-empty"] = checking.Entry{
 		About: "the history has events",
-		New:   func(checkers.Options, string) checkers.Checker { return nonEmpty{} },
+		New:   func(checking.Options, string) checking.Checker { return nonEmpty{} },
 	}
-	results, err := registry.Run(context.Background(), &history.History{}, []string{"non-empty"}, checkers.Options{})
+	results, err := registry.Run(context.Background(), &history.History{}, []string{"non-empty"}, checking.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -42,7 +43,7 @@ func FuzzCheckers(f *testing.F) {
 			return
 		}
 		all := Default()
-		results, err := all.Run(t.Context(), h, append(all.Names(), "leader:single"), Options{Time: time.Second})
+		results, err := all.Run(t.Context(), h, append(all.Names(), "leader:single"), checking.Options{Time: time.Second})
 		require.NoError(t, err)
 		for _, r := range results {
 			require.NotRegexp(t, `^the checker crashed|the engine crashed|a bug in sunder`, r.Why, "%s: %s", r.Checker, r.Attach)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -27,15 +29,15 @@ func TestCheckersKeepTheirLimits(t *testing.T) {
 	calls := func(f, ask, tell string) *history.History {
 		return repeated(func(i int) []history.Event {
 			numbered := func(text string) string { return strings.ReplaceAll(text, "#", fmt.Sprint(i+2)) }
-			return callEvents(i, call{
-				f: f, key: "k", node: "n1", ask: numbered(ask), tell: numbered(tell), start: i, end: i, kind: ok,
-				version: uint64(i + 2), revision: uint64(i + 2),
+			return checktest.CallEvents(i, checktest.Call{
+				F: f, Key: "k", Node: "n1", Input: numbered(ask), Output: numbered(tell), Start: i, End: i, Kind: checktest.OK,
+				Version: uint64(i + 2), Revision: uint64(i + 2),
 			})
 		})
 	}
 	statuses := repeated(func(i int) []history.Event {
 		status := history.Status{Role: "leader", Term: 1, Applied: uint64(i + 1), Hash: "h"}
-		return []history.Event{noted(ms(i), history.Observer, history.FStatus, "n1", status)}
+		return []history.Event{checktest.NoteEvent(checktest.Millis(i), history.Observer, history.FStatus, "n1", status)}
 	})
 	writes, locks := calls("write", "#", "#"), calls("acquire", "", `{"token":#}`)
 	puts := calls("put", `{"put":{"key":"k","value":"#"}}`, "{}")
@@ -45,14 +47,14 @@ func TestCheckersKeepTheirLimits(t *testing.T) {
 		"kv": puts, "watch": puts, "tree": calls("tree-write", `{"ops":[{"verb":"set","key":"k","value":"#"}]}`, "{}"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			for flag, o := range map[string]Options{"--check-timeout": {Time: time.Nanosecond}, "--check-memory": {Memory: 1 << 16}} {
+			for flag, o := range map[string]checking.Options{"--check-timeout": {Time: time.Nanosecond}, "--check-memory": {Memory: 1 << 16}} {
 				if name == "monotonic" && o.Memory > 0 {
 					continue // it stores only one status per node
 				}
 				results, err := Default().Run(t.Context(), h, []string{name}, o)
 				require.NoError(t, err)
-				r := results[slices.IndexFunc(results, func(r Result) bool { return r.Checker == name })]
-				require.Equal(t, Unknown, r.Verdict, r.Why)
+				r := results[slices.IndexFunc(results, func(r checking.Result) bool { return r.Checker == name })]
+				require.Equal(t, checking.Unknown, r.Verdict, r.Why)
 				require.Contains(t, r.Why, flag)
 			}
 		})

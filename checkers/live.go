@@ -2,25 +2,26 @@ package checkers
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Live checks a history as it grows, so that violations are reported during the run. It applies the ordinary checkers
 // to the part that has been recorded.
 //
-// This is sound for the checkers that set [Entry].Live. Linearizability is local, and every prefix of a linearizable
-// history is linearizable (Herlihy and Wing 1990, section 3), so a violation in a prefix of one key's operations is a
-// violation of the whole history. Likewise, no later event can undo conflicting claims to a term, different hashes at
-// an index, overlapping lock holders, or writes that a resource accepted. Live may miss violations: the verdict comes
-// from the whole history.
+// This is sound for the checkers that set [checking.Entry].Live. Linearizability is local, and every prefix of a
+// linearizable history is linearizable (Herlihy and Wing 1990, section 3), so a violation in a prefix of one key's
+// operations is a violation of the whole history. Likewise, no later event can undo conflicting claims to a term,
+// different hashes at an index, overlapping lock holders, or writes that a resource accepted. Live may miss violations:
+// the verdict comes from the whole history.
 type Live struct {
 	registry Registry
-	options  Options
+	options  checking.Options
 	names    []string
 	findings chan history.Finding
 	quit     chan struct{}
@@ -70,8 +71,8 @@ func (s *livePrefix) judged(now, took time.Duration) { s.idle = now + 20*took }
 
 type liveChecker struct {
 	name    string
-	checker Checker
-	entry   Entry
+	checker checking.Checker
+	entry   checking.Entry
 	found   bool
 }
 
@@ -99,8 +100,8 @@ const (
 
 // Watch starts to check a growing history with those of the named checkers that support it. The caller must call
 // [Live.Stop].
-func (all Registry) Watch(names []string, o Options) *Live {
-	o = o.orDefaults()
+func (all Registry) Watch(names []string, o checking.Options) *Live {
+	o = o.WithDefaults()
 	o.Time, o.Memory, o.Progress = min(o.Time, liveTime), min(o.Memory, liveMemory), nil
 	l := &Live{
 		registry: all, options: o, names: names,
@@ -115,7 +116,7 @@ func (all Registry) Watch(names []string, o Options) *Live {
 func (l *Live) begin(first history.Event) {
 	var t history.Test
 	if first.Process == history.Controller && first.F == history.FTest {
-		t, _ = Decode[history.Test](first.Value) // the final check reports malformed events
+		t, _ = checking.Decode[history.Test](first.Value) // the final check reports malformed events
 	}
 	others := slices.Clone(l.names)
 	for _, w := range t.Workloads {
@@ -130,9 +131,10 @@ func (l *Live) addStream(names []string, owns func(process int) bool) {
 	s := &liveStream{owns: owns, keys: map[string]*liveKey{}, retired: map[string]bool{}, open: map[int]string{}}
 	for _, name := range names {
 		// Under an eventual model, a later read can make up for the last one of a prefix.
-		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != NotLive && model != modelEventual {
+		if entry, model, err := l.registry.Find(name); err == nil && entry.Live != checking.NotLive &&
+			model != checkutil.ModelEventual {
 			s.checkers = append(s.checkers, liveChecker{name: name, checker: entry.New(l.options, model), entry: entry})
-			if entry.Live == LiveWhole && s.whole == nil {
+			if entry.Live == checking.LiveWhole && s.whole == nil {
 				s.whole = &livePrefix{}
 			}
 		}
@@ -195,10 +197,11 @@ func (l *Live) pass() {
 }
 
 // judge runs the checkers on the parts that have grown, and returns their first findings.
-func (l *liveStream) judge(o Options) (findings []history.Finding) {
+func (l *liveStream) judge(o checking.Options) (findings []history.Finding) {
 	calls, judged := l.grown()
-	parts := map[LivePart]*history.History{LiveCalls: calls, LiveNotes: l.notes.due(l.now), LiveWhole: l.whole.due(l.now)}
-	took := make(map[LivePart]time.Duration)
+	parts := map[checking.LivePart]*history.History{checking.LiveCalls: calls, checking.LiveNotes: l.notes.due(l.now),
+		checking.LiveWhole: l.whole.due(l.now)}
+	took := make(map[checking.LivePart]time.Duration)
 	for i := range l.checkers {
 		c := &l.checkers[i]
 		if c.found {
@@ -208,17 +211,18 @@ func (l *liveStream) judge(o Options) (findings []history.Finding) {
 		if h == nil {
 			continue
 		}
-		r := o.judge(context.Background(), c.name, c.checker, h)
+		r := o.Judge(context.Background(), c.name, c.checker, h)
 		took[c.entry.Live] += r.Took
-		if c.found = r.Verdict == Invalid; c.found {
+		c.found = r.Verdict == checking.Invalid
+		if c.found {
 			findings = append(findings, history.Finding{Checker: c.name, Why: r.Why, At: r.Complete(h)})
 		}
 	}
-	if parts[LiveNotes] != nil {
-		l.notes.judged(l.now, took[LiveNotes])
+	if parts[checking.LiveNotes] != nil {
+		l.notes.judged(l.now, took[checking.LiveNotes])
 	}
-	if parts[LiveWhole] != nil {
-		l.whole.judged(l.now, took[LiveWhole])
+	if parts[checking.LiveWhole] != nil {
+		l.whole.judged(l.now, took[checking.LiveWhole])
 	}
 	for _, k := range judged {
 		k.judged = len(k.events)
@@ -253,7 +257,7 @@ func (l *liveStream) take(e history.Event) {
 		_ = l.notes.Append(e) // likewise
 		return
 	}
-	if !slices.ContainsFunc(l.checkers, func(c liveChecker) bool { return c.entry.Live == LiveCalls }) {
+	if !slices.ContainsFunc(l.checkers, func(c liveChecker) bool { return c.entry.Live == checking.LiveCalls }) {
 		return
 	}
 	name := e.Key
@@ -305,30 +309,4 @@ func (l *liveStream) grown() (h *history.History, keys []*liveKey) {
 		}
 	}
 	return h, keys
-}
-
-// Complete returns the time at which the evidence of a violation was complete: when the culprit returned or, without a
-// culprit, the time of the last supporting event. It returns [history.Never] if there is no such event, for example
-// because the violation is that something did not happen.
-func (r Result) Complete(h *history.History) time.Duration {
-	at := history.Never
-	for _, a := range r.Attach {
-		var line Timeline
-		if a.Kind != KindTimeline || json.Unmarshal(a.Data, &line) != nil {
-			continue
-		}
-		for _, o := range line.Ops {
-			if o.Culprit {
-				at = min(at, o.Return)
-			}
-		}
-	}
-	if at != history.Never || len(r.Ops) == 0 {
-		return at
-	}
-	last := time.Duration(0)
-	for _, i := range r.Ops {
-		last = max(last, h.Event(i).At)
-	}
-	return last
 }

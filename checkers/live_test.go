@@ -5,18 +5,19 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// grow builds a history of five clients and three registers, with stale as the probability of a stale read. The clients
+// randomRegisterHistory builds a history of five clients and three registers, with stale as the probability of a stale read. The clients
 // move to new keys every thousand calls.
-func grow(t *testing.T, seed uint64, calls int, stale float64) *history.History {
+func randomRegisterHistory(t *testing.T, seed uint64, calls int, stale float64) *history.History {
 	r := rand.New(rand.NewPCG(seed, 1))
 	h := &history.History{}
 	values := map[string][]int{}
@@ -74,7 +75,7 @@ func grow(t *testing.T, seed uint64, calls int, stale float64) *history.History 
 // watch feeds a history to the live checkers, with a pass after every pass events. It returns the findings and the
 // index of the event after which they appeared.
 func watch(h *history.History, names []string, pass int) (found []history.Finding, after int) {
-	l := Default().Watch(names, Options{})
+	l := Default().Watch(names, checking.Options{})
 	l.Stop()                                            // the test runs the passes itself
 	l.findings = make(chan history.Finding, len(names)) // Stop closed the original
 	for e := range h.Events() {
@@ -101,11 +102,11 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 func TestLiveAgreesWithFinalCheck(t *testing.T) {
 	invalid := 0
 	for seed := range uint64(60) {
-		h := grow(t, seed, 3000, []float64{0, 0.0005, 0.01}[seed%3])
-		whole, err := Default().Run(context.Background(), h, []string{"linear"}, Options{})
+		h := randomRegisterHistory(t, seed, 3000, []float64{0, 0.0005, 0.01}[seed%3])
+		whole, err := Default().Run(context.Background(), h, []string{"linear"}, checking.Options{})
 		require.NoError(t, err)
 		found, after := watch(h, []string{"linear", "progress"}, 100+int(seed))
-		if whole[0].Verdict != Invalid {
+		if whole[0].Verdict != checking.Invalid {
 			require.Empty(t, found, "seed %d: %s", seed, whole[0].Why)
 			continue
 		}
@@ -122,17 +123,17 @@ func TestLiveAgreesWithFinalCheck(t *testing.T) {
 }
 
 func TestLiveRemembersKeysThroughAnOutage(t *testing.T) {
-	h := historyOf(t, wrote("k", 1, 0, 1), wrote("other", 2, 30_000, 30_001), read("k", "7", 32_000, 32_001))
+	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("other", 2, 30_000, 30_001), checktest.Read("k", "7", 32_000, 32_001))
 	found, _ := watch(h, []string{"linear"}, 1)
 	require.Len(t, found, 1)
-	require.Equal(t, ms(32_001), found[0].At)
+	require.Equal(t, checktest.Millis(32_001), found[0].At)
 }
 
 // A key that the workload has retired is forgotten. Later reads of it are left to the final check.
 func TestLiveForgetsKeys(t *testing.T) {
-	l := Default().Watch([]string{"linear"}, Options{})
+	l := Default().Watch([]string{"linear"}, checking.Options{})
 	l.Stop()
-	h := historyOf(t, wrote("k", 1, 0, 1), wrote("other", 2, 30_000, 30_001), read("k", "1", 31_000, 31_001))
+	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("other", 2, 30_000, 30_001), checktest.Read("k", "1", 31_000, 31_001))
 	for e := range h.Events() {
 		if e.At > retireAfter {
 			e.Index += retireEvents
@@ -146,25 +147,25 @@ func TestLiveForgetsKeys(t *testing.T) {
 
 func TestLiveNoteChecking(t *testing.T) {
 	h := &history.History{}
-	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
-	note(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 3, Source: "log"})
-	note(t, h, 5, history.Observer, history.FClaim, "n2", history.Claim{Term: 3, Source: "log"})
-	note(t, h, 6, history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 3, Applied: 7, Hash: "a"})
-	note(t, h, 9, history.Observer, history.FStatus, "n2", history.Status{Role: "follower", Term: 3, Applied: 7, Hash: "b"})
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+	checktest.AddNote(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 3, Source: "log"})
+	checktest.AddNote(t, h, 5, history.Observer, history.FClaim, "n2", history.Claim{Term: 3, Source: "log"})
+	checktest.AddNote(t, h, 6, history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 3, Applied: 7, Hash: "a"})
+	checktest.AddNote(t, h, 9, history.Observer, history.FStatus, "n2", history.Status{Role: "follower", Term: 3, Applied: 7, Hash: "b"})
 	found, _ := watch(h, []string{"leader", "state", "linear"}, 1)
 	require.Len(t, found, 2)
 	require.Equal(t, "leader", found[0].Checker)
-	require.Equal(t, ms(5), found[0].At)
+	require.Equal(t, checktest.Millis(5), found[0].At)
 	require.Equal(t, "state", found[1].Checker)
-	require.Equal(t, ms(9), found[1].At)
+	require.Equal(t, checktest.Millis(9), found[1].At)
 }
 
 // Every checker of notes runs, even after one that finds nothing.
 func TestLiveAsksAllCheckers(t *testing.T) {
 	h := &history.History{}
-	note(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
-	note(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 3, Source: "log"})
-	note(t, h, 5, history.Observer, history.FClaim, "n2", history.Claim{Term: 3, Source: "log"})
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+	checktest.AddNote(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 3, Source: "log"})
+	checktest.AddNote(t, h, 5, history.Observer, history.FClaim, "n2", history.Claim{Term: 3, Source: "log"})
 	found, _ := watch(h, []string{"linear", "state", "leader"}, 1)
 	require.Len(t, found, 1)
 	require.Equal(t, "leader", found[0].Checker)
@@ -172,48 +173,25 @@ func TestLiveAsksAllCheckers(t *testing.T) {
 
 // A live finding that the final check does not confirm is a bug in sunder, so the run must not pass.
 func TestFindingsAreConfirmed(t *testing.T) {
-	h := historyOf(t, wrote("k", 1, 0, 1), read("k", "1", 2, 3))
+	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Read("k", "1", 2, 3))
 	noted := &history.History{}
-	note(t, noted, 0, history.Controller, history.FTest, "", history.Test{})
+	checktest.AddNote(t, noted, 0, history.Controller, history.FTest, "", history.Test{})
 	for e := range h.Events() {
 		require.NoError(t, noted.Append(e))
 	}
-	note(t, noted, 4, history.Controller, history.FFinding, "", history.Finding{Checker: "linear", Why: "it was so"})
-	results, err := Default().Run(context.Background(), noted, []string{"linear"}, Options{})
+	checktest.AddNote(t, noted, 4, history.Controller, history.FFinding, "", history.Finding{Checker: "linear", Why: "it was so"})
+	results, err := Default().Run(context.Background(), noted, []string{"linear"}, checking.Options{})
 	require.NoError(t, err)
 	last := results[len(results)-1]
 	require.Equal(t, "live", last.Checker)
-	require.Equal(t, Unknown, last.Verdict)
+	require.Equal(t, checking.Unknown, last.Verdict)
 	require.Contains(t, last.Why, "it was so")
-}
-
-// For locks, live checking after every event agrees with checking the complete history.
-func TestLiveLockChecking(t *testing.T) {
-	verdicts := map[Verdict]int{}
-	for seed := range uint64(100) {
-		h := randomLocks(t, rand.New(rand.NewPCG(seed, 7))).history()
-		names := []string{"mutex", "fencing"}
-		whole, err := Default().Run(t.Context(), h, names, Options{})
-		require.NoError(t, err)
-		found, _ := watch(h, names, 1)
-		var late []string
-		for _, f := range found {
-			late = append(late, f.Checker)
-			require.NotEqual(t, history.Never, f.At)
-		}
-		for _, r := range whole {
-			verdicts[r.Verdict]++
-			require.Equal(t, r.Verdict == Invalid, slices.Contains(late, r.Checker), "seed %d: %s: %s", seed, r.Checker, r.Why)
-		}
-	}
-	require.Greater(t, verdicts[Invalid], 40)
-	require.Greater(t, verdicts[Valid]+verdicts[Unknown], 40)
 }
 
 // A history that is too long to recheck from the start on every pass is left to the final check.
 func TestLiveGivesUpOnLongHistories(t *testing.T) {
 	stream := func(checker string) *liveStream {
-		l := Default().Watch([]string{checker}, Options{})
+		l := Default().Watch([]string{checker}, checking.Options{})
 		l.Stop()
 		l.begin(history.Event{})
 		return l.streams[0]
@@ -228,6 +206,6 @@ func TestLiveGivesUpOnLongHistories(t *testing.T) {
 		l.take(history.Event{Index: i + 1, At: 3 * time.Second, Process: -2, Kind: history.Info})
 	}
 	require.Nil(t, l.whole)
-	require.Empty(t, l.judge(Defaults()))
+	require.Empty(t, l.judge(checking.DefaultOptions()))
 	require.Nil(t, stream("linear").whole, "nobody asks for it")
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -35,8 +37,8 @@ func legalObservations(r *rand.Rand) (all []nodeStep) {
 	term, leader, position := uint64(1), "n1", uint64(1)
 	terms := make(map[string]uint64)
 	for at := time.Second; at < 8*time.Second; at += time.Duration(100+r.IntN(500)) * time.Millisecond {
-		o := nodeStep{what: history.FStatus, node: oneOf(r, nodesUnderTest...), at: at, role: "follower"}
-		o.node = oneOf(r, o.node, leader)
+		o := nodeStep{what: history.FStatus, node: checktest.OneOf(r, checktest.NodesUnderTest...), at: at, role: "follower"}
+		o.node = checktest.OneOf(r, o.node, leader)
 		position += r.Uint64N(4) / 3
 		switch r.IntN(18) {
 		case 0:
@@ -45,7 +47,7 @@ func legalObservations(r *rand.Rand) (all []nodeStep) {
 		case 1:
 			o.what = history.FHash
 		case 2:
-			o.what, o.length = oneOf(r, "kill", "erase", "disk error"), 50*time.Millisecond
+			o.what, o.length = checktest.OneOf(r, "kill", "erase", "disk error"), 50*time.Millisecond
 			if o.what == "erase" {
 				terms[o.node] = 0
 			}
@@ -62,7 +64,7 @@ func legalObservations(r *rand.Rand) (all []nodeStep) {
 		o.term, o.position, o.hash = max(1, terms[o.node]), position, fmt.Sprint("h", position)
 		all = append(all, o)
 	}
-	for _, node := range nodesUnderTest {
+	for _, node := range checktest.NodesUnderTest {
 		all = append(all, nodeStep{
 			what: history.FStatus, node: node, at: 10 * time.Second, role: "follower", term: term,
 			position: position + 1, hash: "last",
@@ -74,11 +76,11 @@ func legalObservations(r *rand.Rand) (all []nodeStep) {
 func mutateObservation(r *rand.Rand, o *nodeStep) {
 	switch r.IntN(9) {
 	case 0, 8:
-		o.node = oneOf(r, nodesUnderTest...)
+		o.node = checktest.OneOf(r, checktest.NodesUnderTest...)
 	case 1:
 		o.at = time.Duration(1+r.IntN(9000))*time.Millisecond + time.Microsecond // never ties with another step
 	case 2:
-		o.role = oneOf(r, "leader", "leader", "follower")
+		o.role = checktest.OneOf(r, "leader", "leader", "follower")
 	case 3:
 		o.term = 1 + r.Uint64N(4)
 	case 4:
@@ -89,9 +91,9 @@ func mutateObservation(r *rand.Rand, o *nodeStep) {
 		o.hash = fmt.Sprint("h", r.IntN(5))
 	case 7:
 		if o.isFault() {
-			o.what = oneOf(r, "kill", "erase", "disk error")
+			o.what = checktest.OneOf(r, "kill", "erase", "disk error")
 		} else {
-			o.what = oneOf(r, history.FStatus, history.FClaim, history.FHash, history.FAlarm, history.FAlarm)
+			o.what = checktest.OneOf(r, history.FStatus, history.FClaim, history.FHash, history.FAlarm, history.FAlarm)
 		}
 	}
 }
@@ -101,19 +103,19 @@ func observationEvents(i int, o nodeStep) []history.Event {
 	var e history.Event
 	switch o.what {
 	case "kill":
-		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node})
+		return checktest.FaultEvents(i, o.at, o.at+o.length, history.Impact{Down: node})
 	case "erase":
-		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node, Erased: node})
+		return checktest.FaultEvents(i, o.at, o.at+o.length, history.Impact{Down: node, Erased: node})
 	case "disk error":
-		return faultEvents(i, o.at, o.at+o.length, history.Takes{Down: node, Disk: node})
+		return checktest.FaultEvents(i, o.at, o.at+o.length, history.Impact{Down: node, Disk: node})
 	case history.FClaim:
-		e = noted(o.at, history.Observer, o.what, o.node, history.Claim{Term: o.term, Source: "log"})
+		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Claim{Term: o.term, Source: "log"})
 	case history.FHash:
-		e = noted(o.at, history.Observer, o.what, o.node, history.Hash{Revision: o.position, Sum: fmt.Sprint("sum", o.hash)})
+		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Hash{Revision: o.position, Sum: fmt.Sprint("sum", o.hash)})
 	case history.FAlarm:
-		e = noted(o.at, history.Observer, o.what, o.node, history.Alarm{What: "panic", Line: "panic: oh dear"})
+		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Alarm{What: "panic", Line: "panic: oh dear"})
 	default:
-		e = noted(o.at, history.Observer, o.what, o.node,
+		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node,
 			history.Status{Role: o.role, Term: o.term, Vague: o.vague, Applied: o.position, Hash: o.hash})
 	}
 	return []history.Event{e}
@@ -130,7 +132,7 @@ func twoLeadersOfATerm(all []nodeStep) bool {
 	claims := func(o nodeStep) bool {
 		return o.what == history.FClaim || o.what == history.FStatus && o.role == "leader" && !o.vague
 	}
-	return anyPair(all, func(a, b nodeStep) bool { return claims(a) && claims(b) && a.term == b.term && a.node != b.node })
+	return checktest.AnyPair(all, func(a, b nodeStep) bool { return claims(a) && claims(b) && a.term == b.term && a.node != b.node })
 }
 
 func twoLeadersAtOnce(all []nodeStep) bool {
@@ -148,7 +150,7 @@ func twoLeadersAtOnce(all []nodeStep) bool {
 				return o.node == first.node && o.isFault() && first.at < o.at && o.at <= last.at
 			})
 			if !interrupted && slices.ContainsFunc(all, func(o nodeStep) bool {
-				return leads(o) && o.node != first.node && first.at+answerWithin <= o.at && o.at <= last.at-answerWithin
+				return leads(o) && o.node != first.node && first.at+checkutil.MaxStatusDelay <= o.at && o.at <= last.at-checkutil.MaxStatusDelay
 			}) {
 				return true
 			}
@@ -171,7 +173,7 @@ func termFalls(all []nodeStep) bool {
 }
 
 func statesDiffer(all []nodeStep) bool {
-	return anyPair(all, func(a, b nodeStep) bool {
+	return checktest.AnyPair(all, func(a, b nodeStep) bool {
 		return (a.what == history.FStatus && a.hash != "" && b.hash != "" || a.what == history.FHash) && a.what == b.what &&
 			a.position > 0 && a.position == b.position && a.hash != b.hash
 	})
@@ -189,8 +191,8 @@ func TestMutationsOfObservations(t *testing.T) {
 		"leader": twoLeadersOfATerm, "leader:single": twoLeadersAtOnce, "monotonic": termFalls, "state": statesDiffer,
 		"log": unexcusedAlarm,
 	} {
-		t.Run(checker, mutationTest[nodeStep]{
-			checker: checker, legal: legalObservations, mutate: mutateObservation, events: observationEvents, violated: oracle,
-		}.run)
+		t.Run(checker, checktest.MutationTest[nodeStep]{
+			Checker: checker, Legal: legalObservations, Mutate: mutateObservation, Events: observationEvents, Violated: oracle,
+		}.Run)
 	}
 }

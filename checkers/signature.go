@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/checkers/serial"
 )
 
@@ -19,41 +21,46 @@ type vocabulary struct {
 // vocabularies has an entry for each built-in checker.
 var vocabularies = map[string]vocabulary{
 	"linear": {anomalies: []string{
-		StaleRead, ConflictingReads, ReadInversion, StaleCompare, LostWrite, StaleOrLost, RevertedValue, RepeatedWrite,
-		LostUpdate, DirtyRead, RejectedWrite, PhantomValue, NotLinearizable,
+		checking.StaleRead, checking.ConflictingReads, checking.ReadInversion, checking.StaleCompare, checking.LostWrite,
+		checking.StaleOrLost, checking.RevertedValue, checking.RepeatedWrite,
+		checking.LostUpdate, checking.DirtyRead, checking.RejectedWrite, checking.PhantomValue, checking.NotLinearizable,
 	}},
-	"sequential":    {anomalies: []string{NotSequential, LostUpdate, DirtyRead, PhantomValue}},
-	"eventual":      {anomalies: []string{LostWrite, NoConvergence, DirtyRead, PhantomValue}},
-	"session":       {anomalies: []string{NonMonotonicRead}},
-	"set":           {anomalies: []string{LostElement, StaleElement, PhantomElement, FailedElement, DuplicateElement}},
-	"cycles":        {anomalies: transactionAnomalies()},
-	"kv":            {anomalies: []string{WrongAnswer, StaleRead}, open: true},
-	"tree":          {anomalies: []string{WrongAnswer, IndexRegression}, open: true},
-	"watch":         {anomalies: []string{BrokenWatch}, open: true},
-	"wakeup":        {anomalies: []string{MissedWakeup, StaleRead, WrongAnswer, PhantomValue}, open: true},
-	"lease":         {anomalies: []string{BrokenLease, PhantomValue}, open: true},
-	"mutex":         {anomalies: []string{DoubleHolder}},
-	"fencing":       {anomalies: []string{StaleToken, DuplicateToken, LowerToken}},
-	"leader":        {anomalies: []string{DoubleLeader}},
-	"leader:single": {anomalies: []string{LeadersAtOnce}},
-	"state":         {anomalies: []string{DivergedState}, open: true},
-	"monotonic":     {anomalies: []string{ForgottenTerm}},
-	"stored":        {anomalies: []string{DivergedLog, DoubleVote, ForgottenTerm, UnsavedVote}},
-	"wire": {anomalies: []string{
-		DivergedLog, DoubleLeader, DoubleVote, ForgottenEntry, ForgottenTerm, MissingQuorum, OldTermCommit, StaleVote,
-		UnsyncedAck,
+	"sequential": {anomalies: []string{checking.NotSequential, checking.LostUpdate, checking.DirtyRead,
+		checking.PhantomValue}},
+	"eventual": {anomalies: []string{checking.LostWrite, checking.NoConvergence, checking.DirtyRead,
+		checking.PhantomValue}}, "session": {anomalies: []string{checking.NonMonotonicRead}},
+	"set": {anomalies: []string{checking.LostElement, checking.StaleElement, checking.PhantomElement,
+		checking.FailedElement, checking.DuplicateElement}}, "cycles": {anomalies: transactionAnomalies()},
+	"kv":    {anomalies: []string{checking.WrongAnswer, checking.StaleRead}, open: true},
+	"tree":  {anomalies: []string{checking.WrongAnswer, checking.IndexRegression}, open: true},
+	"watch": {anomalies: []string{checking.BrokenWatch}, open: true},
+	"wakeup": {anomalies: []string{checking.MissedWakeup, checking.StaleRead, checking.WrongAnswer,
+		checking.PhantomValue}, open: true},
+	"lease":         {anomalies: []string{checking.BrokenLease, checking.PhantomValue}, open: true},
+	"mutex":         {anomalies: []string{checking.DoubleHolder}},
+	"fencing":       {anomalies: []string{checking.StaleToken, checking.DuplicateToken, checking.LowerToken}},
+	"leader":        {anomalies: []string{checking.DoubleLeader}},
+	"leader:single": {anomalies: []string{checking.LeadersAtOnce}},
+	"state":         {anomalies: []string{checking.DivergedState}, open: true},
+	"monotonic":     {anomalies: []string{checking.ForgottenTerm}},
+	"stored": {anomalies: []string{checking.DivergedLog, checking.DoubleVote, checking.ForgottenTerm,
+		checking.UnsavedVote}}, "wire": {anomalies: []string{
+		checking.DivergedLog, checking.DoubleLeader, checking.DoubleVote, checking.ForgottenEntry, checking.ForgottenTerm,
+		checking.MissingQuorum, checking.OldTermCommit, checking.StaleVote,
+		checking.UnsyncedAck,
 	}, variants: []string{"election", "commit", "entry", "vote", "skipped-term"}},
-	"log":        {anomalies: []string{Panic}, open: true},
-	"recovery":   {anomalies: []string{NoRecovery, NoRestart}, open: true},
-	"upgrade":    {anomalies: []string{StuckUpgrade}},
-	"restore":    {anomalies: []string{LostWrite, DirtyRead, PhantomValue, DivergedState}},
-	ofThresholds: {anomalies: []string{ExceededThreshold}, variants: []string{"failover", "downtime"}},
-	"progress":   {},
-	"stats":      {},
+	"log":      {anomalies: []string{checking.Panic}, open: true},
+	"recovery": {anomalies: []string{checking.NoRecovery, checking.NoRestart}, open: true},
+	"upgrade":  {anomalies: []string{checking.StuckUpgrade}},
+	"restore": {anomalies: []string{checking.LostWrite, checking.DirtyRead, checking.PhantomValue,
+		checking.DivergedState}},
+	thresholdResult: {anomalies: []string{checking.ExceededThreshold}, variants: []string{"failover", "downtime"}},
+	"progress":      {},
+	"stats":         {},
 }
 
 func transactionAnomalies() []string {
-	names := []string{StaleRead}
+	names := []string{checking.StaleRead}
 	for _, a := range []serial.Anomaly{
 		serial.Garbage, serial.Duplicate, serial.Torn, serial.G1a, serial.G1b, serial.IncompatibleOrder,
 		serial.FutureRead, serial.Internal, serial.LostUpdate,
@@ -70,9 +77,9 @@ func transactionAnomalies() []string {
 	return names
 }
 
-// CheckName returns an error unless a violation can have the name as its [Result.Checker].
+// CheckName returns an error unless a violation can have the name as its [checking.Result.Checker].
 func (all Registry) CheckName(name string) error {
-	if name == ofThresholds {
+	if name == thresholdResult {
 		return nil
 	}
 	_, _, err := all.Find(name)
@@ -98,7 +105,7 @@ func (all Registry) CheckSignature(signature string) (verified bool, err error) 
 	}
 	var anomalies []string
 	for _, name := range v.anomalies {
-		anomalies = append(anomalies, slug(name))
+		anomalies = append(anomalies, prose.Slug(name))
 	}
 	unknown := func(part, name string, known []string) error {
 		err := fmt.Errorf("signature %.200q: checker %s has no %s %.100q", signature, checker, part, name)

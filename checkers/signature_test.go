@@ -4,14 +4,20 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 func TestEveryCheckerHasAVocabulary(t *testing.T) {
 	for _, name := range Default().Names() {
 		require.Contains(t, vocabularies, name)
 	}
-	for name, anomaly := range anomalyOf {
-		require.Contains(t, vocabularies[name].anomalies, anomaly)
+	for name, v := range vocabularies {
+		generic := checking.Result{Checker: name, Verdict: checking.Invalid}.Violations(&history.History{})[0].Anomaly.Name
+		if generic != checking.Unclassified {
+			require.Contains(t, v.anomalies, generic)
+		}
 	}
 	verified, err := Registry{"own": {}}.CheckSignature("own/anything")
 	require.NoError(t, err)

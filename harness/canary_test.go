@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -16,7 +16,7 @@ import (
 func TestCanariesReadWhileOthersWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "partition:isolate@n5")
+		test := newTest(t, fake, "partition:isolate@n5")
 		test.Target, test.OpTimeout, test.Canaries = quickToElect{fake}, 5*time.Second, true
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
@@ -38,13 +38,13 @@ type quickToElect struct{ *harnesstest.Fake }
 func (quickToElect) Timing() history.Timing { return history.Timing{Election: 100 * time.Millisecond} }
 
 func TestCanariesDoNotCountAsProgress(t *testing.T) {
-	for rate, want := range map[float64]checkers.Verdict{200: checkers.Valid, 5: checkers.Unknown} {
+	for rate, want := range map[float64]checking.Verdict{200: checking.Valid, 5: checking.Unknown} {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@one")
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@one")
 			test.Rate, test.OpTimeout, test.Canaries = rate, 100*time.Millisecond, true // canaries make 200 calls a second
 			_, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
-			require.Equal(t, checkers.Valid, results["linear"].Verdict, results["linear"].Why)
+			require.Equal(t, checking.Valid, results["linear"].Verdict, results["linear"].Why)
 			require.Equal(t, want, results["progress"].Verdict, results["progress"].Why)
 		})
 	}

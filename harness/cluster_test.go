@@ -9,15 +9,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // launched returns a fake cluster that serves.
-func launched(t *testing.T, m harnesstest.Mistakes) (*harness.Cluster, *harnesstest.Fake) {
+func launched(t *testing.T, m harnesstest.Mistakes) (*cluster.Cluster, *harnesstest.Fake) {
 	fake := harnesstest.New(m)
-	c := harness.NewCluster(fake, fake, harness.NodeNames(5), func(string) {})
+	c := cluster.New(fake, fake, node.Names(5), func(string) {})
 	require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 	return c, fake
 }
@@ -27,7 +28,7 @@ func TestANodeThatEndsAtLaunchIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{Exits: true, NeverServes: true})
 		start := time.Now()
-		_, _, err := run(t, t.Context(), aTest(t, fake, "mix"))
+		_, _, err := run(t, t.Context(), newTest(t, fake, "mix"))
 		require.ErrorContains(t, err, "n1 exited unexpectedly; n1 wrote nothing")
 		require.Less(t, time.Since(start), 5*time.Second)
 	})
@@ -66,7 +67,7 @@ func TestStrandedNodesAreNotAsked(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
 		in := c.NewInjection()
-		require.NoError(t, in.Impair(t.Context(), harness.Impairment{Drop: true}, harness.Link{From: "n2", To: history.Clients}))
+		require.NoError(t, in.Impair(t.Context(), node.Impairment{Drop: true}, node.Link{From: "n2", To: history.Clients}))
 		v := c.View(t.Context())
 		require.Equal(t, []string{"n2"}, v.Stranded)
 		require.Contains(t, v.Up, "n2")

@@ -7,19 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A divergence is found, with its first revision, even if the states agree again at the end.
 func TestStatesAreComparedAroundHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{DivergedAt: 700, HealedAt: 1500})
-		h, results, err := run(t, t.Context(), aTest(t, fake, "pause@one"))
+		h, results, err := run(t, t.Context(), newTest(t, fake, "pause@one"))
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, checking.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Contains(t, results["state"].Why, "states have diverged: at revision 700, ")
 		require.Contains(t, results["state"].Why, "it is the first revision that differs")
 		last := h.Notes().Hashes[len(h.Notes().Hashes)-1]
@@ -27,26 +27,26 @@ func TestStatesAreComparedAroundHeals(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) { // without any fault, too
 		fake := harnesstest.New(harnesstest.Mistakes{DivergedAt: 700, HealedAt: 1500})
-		_, results, err := run(t, t.Context(), aTest(t, fake, "none"))
+		_, results, err := run(t, t.Context(), newTest(t, fake, "none"))
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, checking.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Contains(t, results["state"].Why, "it is the first revision that differs")
 	})
 	synctest.Test(t, func(t *testing.T) {
-		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@one"))
+		_, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@one"))
 		require.NoError(t, err)
-		require.Equal(t, checkers.Valid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, checking.Valid, results["state"].Verdict, results["state"].Why)
 		require.NotContains(t, results["state"].Why, " 0 of them before the last heal")
 	})
 }
 
-// parted is a target whose last node has different sessions, and lags when first asked.
-type parted struct {
+// partHasher is a target whose last node has different sessions, and lags when first asked.
+type partHasher struct {
 	*harnesstest.Fake
 	asked int
 }
 
-func (p *parted) HashParts(_ context.Context, n harness.Node) ([]history.Hash, error) {
+func (p *partHasher) HashParts(_ context.Context, n node.Node) ([]history.Hash, error) {
 	h := history.Hash{Part: "sessions", Revision: 9, Sum: "a"}
 	if n.Name() == "n3" {
 		p.asked++
@@ -58,11 +58,11 @@ func (p *parted) HashParts(_ context.Context, n harness.Node) ([]history.Hash, e
 func TestPartsAreComparedAtOneIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
-		test.Target = &parted{Fake: fake}
+		test := newTest(t, fake, "none")
+		test.Target = &partHasher{Fake: fake}
 		_, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, checking.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Equal(t, "state/diverged-state/sessions", results["state"].Findings[0].Signature)
 	})
 }

@@ -8,16 +8,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // unreachable is a target that clients cannot connect to.
 type unreachable struct{ *harnesstest.Fake }
 
-func (unreachable) Dial(context.Context, harness.Node) (harness.Client, error) {
+func (unreachable) Dial(context.Context, node.Node) (target.Client, error) {
 	return nil, errors.New("wrong password")
 }
 
@@ -25,7 +26,7 @@ func (unreachable) Dial(context.Context, harness.Node) (harness.Client, error) {
 func TestDialErrorsAreRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
+		test := newTest(t, fake, "none")
 		test.Target = unreachable{fake}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
@@ -35,9 +36,9 @@ func TestDialErrorsAreRecorded(t *testing.T) {
 			require.Equal(t, history.Fail, c.Kind())
 		}
 		require.Positive(t, calls)
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 		require.Contains(t, results["progress"].Why, "wrong password")
 		require.NotContains(t, results["progress"].Why, "--rate")
-		require.Equal(t, checkers.Unknown, results["recovery"].Verdict, "it never served, so it had nothing to recover")
+		require.Equal(t, checking.Unknown, results["recovery"].Verdict, "it never served, so it had nothing to recover")
 	})
 }

@@ -8,21 +8,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // A correct cluster is valid under a director. Faults overlap, and each is healed and confirmed.
 func TestADirectedRun(t *testing.T) {
 	for _, spec := range []string{"swarm", "watch"} {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
 			for name, r := range results {
-				require.Equal(t, checkers.Valid, r.Verdict, "%s: %s", name, r.Why)
+				require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
 			}
 			faults := h.Notes().Faults
 			overlaps, idle := 0, 0
@@ -39,7 +42,7 @@ func TestADirectedRun(t *testing.T) {
 			require.Greater(t, len(faults), 10)
 			require.Less(t, idle, len(faults)/5)
 			require.Greater(t, overlaps, 2)
-			s, err := harness.ScheduleOf(h)
+			s, err := fault.ScheduleOf(h)
 			require.NoError(t, err)
 			require.Len(t, s.Faults, len(faults)-idle, "what it did can be done again")
 		})
@@ -48,56 +51,56 @@ func TestADirectedRun(t *testing.T) {
 
 // plan is a scripted director that records the views it is given.
 type plan struct {
-	moves []harness.Move
-	views []harness.View
+	moves []fault.Move
+	views []fault.View
 	// after maps the index of a move to the condition that it waits for.
-	after map[int]func(harness.View) bool
+	after map[int]func(fault.View) bool
 }
 
-func (p *plan) Next(_ *rand.Rand, v harness.View) harness.Move {
+func (p *plan) Next(_ *rand.Rand, v fault.View) fault.Move {
 	if ready := p.after[len(p.views)]; ready != nil && !ready(v) {
-		return harness.Move{Wait: time.Hour}
+		return fault.Move{Wait: time.Hour}
 	}
 	p.views = append(p.views, v)
 	if len(p.moves) == 0 {
-		return harness.Move{Wait: time.Hour}
+		return fault.Move{Wait: time.Hour}
 	}
 	m := p.moves[0]
 	p.moves = p.moves[1:]
 	return m
 }
 
-func kills(node string) *harness.Fault {
-	return &harness.Fault{Family: "kill", Nodes: []string{node}, Deeds: []harness.Deed{{Kind: "kill", Nodes: []string{node}}}}
+func kills(node string) *fault.Fault {
+	return &fault.Fault{Family: "kill", Nodes: []string{node}, Deeds: []fault.Action{{Kind: "kill", Nodes: []string{node}}}}
 }
 
-func delays(from, to string) *harness.Fault {
-	return &harness.Fault{Family: "delay", Nodes: []string{from}, Deeds: []harness.Deed{{
-		Kind: "delay", Links: []harness.Link{{From: from, To: to}}, With: []byte(`{"by":"50ms"}`),
+func delays(from, to string) *fault.Fault {
+	return &fault.Fault{Family: "delay", Nodes: []string{from}, Deeds: []fault.Action{{
+		Kind: "delay", Links: []node.Link{{From: from, To: to}}, With: []byte(`{"by":"50ms"}`),
 	}}}
 }
 
 func TestDirectorViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
-		one := func(v harness.View) bool { return len(v.Standing) == 1 && !v.Standing[0].Changing }
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+		one := func(v fault.View) bool { return len(v.Standing) == 1 && !v.Standing[0].Changing }
 		p := &plan{
-			moves: []harness.Move{
+			moves: []fault.Move{
 				{Start: kills("n1"), Wait: time.Hour},                               // called again once the fault is in force
 				{Start: delays("n2", "n3"), Heal: []int{0}, Wait: time.Millisecond}, // confirming a delay takes longer
 				{Heal: []int{0}, Wait: time.Hour},                                   // already being healed
-				{Wait: time.Hour, Until: []harness.Trigger{{Event: harness.WriteAcknowledged, After: time.Second}}},
+				{Wait: time.Hour, Until: []fault.Trigger{{Event: fault.WriteAcknowledged, After: time.Second}}},
 				{Heal: []int{1, 99}, Wait: time.Hour}, // there is no fault 99
 			},
-			after: map[int]func(harness.View) bool{3: one}, // called again when the delay is in force, and when the kill is healed
+			after: map[int]func(fault.View) bool{3: one}, // called again when the delay is in force, and when the kill is healed
 		}
-		test.Lanes[0].Direct = func() harness.Director { return p }
+		test.Lanes[0].Direct = func() fault.Director { return p }
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		require.Len(t, p.views, 6)
 		first := p.views[0]
 		require.Empty(t, first.Standing)
-		require.Contains(t, first.Can, harness.NodeKill)
+		require.Contains(t, first.Can, capability.NodeKill)
 		require.Equal(t, []string{"n1"}, first.Leaders)
 		require.InDelta(t, test.TimeLimit.Seconds(), (first.Elapsed + first.Left).Seconds(), 2.1)
 		require.Len(t, p.views[1].Standing, 1)
@@ -115,7 +118,7 @@ func TestDirectorViews(t *testing.T) {
 		waited := p.views[4].Elapsed - p.views[3].Elapsed
 		require.Greater(t, waited, time.Second, "it waits for as long as the trigger says")
 		require.Less(t, waited, 10*time.Second, "... and not for the time that it would otherwise")
-		writes := harness.Trigger{Event: harness.WriteAcknowledged}
+		writes := fault.Trigger{Event: fault.WriteAcknowledged}
 		require.Greater(t, p.views[4].Events[writes], p.views[3].Events[writes])
 	})
 }
@@ -123,13 +126,13 @@ func TestDirectorViews(t *testing.T) {
 // A fault that takes effect just as the load ends is still held for a while.
 func TestTheLastFaultIsHeldToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
-		late := &plan{moves: []harness.Move{
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+		late := &plan{moves: []fault.Move{
 			{Wait: test.TimeLimit - 3*time.Second - 5*time.Millisecond}, // the first and last quiet periods take a second or two
 			{Start: delays("n2", "n3"), Wait: time.Millisecond},
 			{Start: kills("n1"), Wait: time.Hour},
 		}}
-		test.Lanes[0].Direct = func() harness.Director { return late }
+		test.Lanes[0].Direct = func() fault.Director { return late }
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		require.Len(t, h.Notes().Faults, 2)
@@ -142,19 +145,19 @@ func TestTheLastFaultIsHeldToo(t *testing.T) {
 // Faults that a director leaves active are healed at the end. A failed heal ends the run.
 func TestActiveFaultsAreHealedAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill")
-		test.Lanes[0].Direct = func() harness.Director {
-			return &plan{moves: []harness.Move{{Start: kills("n1"), Wait: time.Hour}, {Start: kills("n2"), Wait: time.Hour}, {Wait: time.Hour}}}
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill")
+		test.Lanes[0].Direct = func() fault.Director {
+			return &plan{moves: []fault.Move{{Start: kills("n1"), Wait: time.Hour}, {Start: kills("n2"), Wait: time.Hour}, {Wait: time.Hour}}}
 		}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Valid, results["recovery"].Verdict)
+		require.Equal(t, checking.Valid, results["recovery"].Verdict)
 		for _, f := range h.Notes().Faults {
 			require.NotEqual(t, history.Never, f.Healed)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{StuckHeals: true}), "swarm")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{StuckHeals: true}), "swarm")
 		start := time.Now()
 		_, _, err := run(t, t.Context(), test)
 		require.ErrorContains(t, err, "heal")
@@ -165,18 +168,18 @@ func TestActiveFaultsAreHealedAtTheEnd(t *testing.T) {
 // The rate follows the variable load, and roaming clients move between nodes.
 func TestVariableLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Roam = true
-		test.Tide = func(elapsed time.Duration) harness.Load {
+		test.Tide = func(elapsed time.Duration) workload.Load {
 			switch {
 			case elapsed < 10*time.Second:
-				return harness.Load{Rate: 1000, Clients: 10}
+				return workload.Load{Rate: 1000, Clients: 10}
 			case elapsed < 15*time.Second:
-				return harness.Load{Rate: 50, Clients: 2, Crowd: harness.AtOne, Node: 4}
+				return workload.Load{Rate: 50, Clients: 2, Crowd: workload.AtOne, Node: 4}
 			case elapsed < 20*time.Second:
-				return harness.Load{Rate: 50, Clients: 2, Crowd: harness.AtLeader}
+				return workload.Load{Rate: 50, Clients: 2, Crowd: workload.AtLeader}
 			}
-			return harness.Load{Rate: 50, Clients: 2}
+			return workload.Load{Rate: 50, Clients: 2}
 		}
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)

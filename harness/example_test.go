@@ -6,8 +6,10 @@ import (
 	"io"
 	"log"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A fault action holds nodes in a state. Two faults that overlap pause the node once, and it resumes when both are
@@ -15,15 +17,15 @@ import (
 func ExampleInjection_Hold() {
 	ctx := context.Background()
 	fake := harnesstest.New(harnesstest.Mistakes{}) // a target and a fleet in memory
-	cluster := harness.NewCluster(fake, fake, harness.NodeNames(3), func(string) {})
+	cluster := cluster.New(fake, fake, node.Names(3), func(string) {})
 	defer cluster.Close()
 	if err := cluster.Launch(ctx, 1, func(string) io.Writer { return io.Discard }); err != nil {
 		log.Fatal(err)
 	}
-	paused := harness.State{
+	paused := node.State{
 		Name: "paused", OfProcess: true,
-		Enter: func(ctx context.Context, n harness.Node) error { return n.Pause(ctx) },
-		Leave: func(ctx context.Context, n harness.Node) error { return n.Resume(ctx) },
+		Enter: func(ctx context.Context, n node.Node) error { return n.Pause(ctx) },
+		Leave: func(ctx context.Context, n node.Node) error { return n.Resume(ctx) },
 	}
 
 	first, second := cluster.NewInjection(), cluster.NewInjection()
@@ -39,7 +41,7 @@ func ExampleInjection_Hold() {
 }
 
 func ExampleParseTrigger() {
-	trigger, err := harness.ParseTrigger("behind:5000/300ms")
+	trigger, err := fault.ParseTrigger("behind:5000/300ms")
 	fmt.Println(trigger.Event, trigger.Entries, trigger.After, err)
 	// Output: behind 5000 300ms <nil>
 }

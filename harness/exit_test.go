@@ -8,9 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // lateFleet delays reports of node exits, as a busy machine does.
@@ -19,17 +20,17 @@ type lateFleet struct {
 	time chan struct{}
 }
 
-func (f lateFleet) Launch(ctx context.Context, s harness.NodeSpec, logs io.Writer) (harness.Node, error) {
+func (f lateFleet) Launch(ctx context.Context, s node.Spec, logs io.Writer) (node.Node, error) {
 	n, err := f.Fake.Launch(ctx, s, logs)
 	return lateNode{n, f.time}, err
 }
 
-func (f lateFleet) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (f lateFleet) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	return f.Fake.Status(ctx, n.(lateNode).Node)
 }
 
 type lateNode struct {
-	harness.Node
+	node.Node
 	time chan struct{}
 }
 
@@ -49,7 +50,7 @@ func TestKillIsNotAnUnexpectedExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var exits []string
 		fleet := lateFleet{harnesstest.New(harnesstest.Mistakes{}), make(chan struct{})}
-		c := harness.NewCluster(fleet, fleet, harness.NodeNames(3), func(node string) { exits = append(exits, node) })
+		c := cluster.New(fleet, fleet, node.Names(3), func(node string) { exits = append(exits, node) })
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		in := c.NewInjection()
 		require.NoError(t, doKill(t.Context(), in, "n2"))
@@ -57,7 +58,7 @@ func TestKillIsNotAnUnexpectedExit(t *testing.T) {
 		close(fleet.time)
 		synctest.Wait()
 		require.Empty(t, exits)
-		require.Equal(t, harness.NodeNames(3), c.View(t.Context()).Up)
+		require.Equal(t, node.Names(3), c.View(t.Context()).Up)
 
 		require.NoError(t, c.Node("n2").Kill(t.Context())) // bypasses the injection, so it counts as unexpected
 		synctest.Wait()

@@ -8,19 +8,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A flapping link is cut intermittently, in the same pattern for the same seed, and is restored by the heal.
 func TestFlap(t *testing.T) {
-	l := harness.Link{From: "n1", To: "n2"}
+	l := node.Link{From: "n1", To: "n2"}
 	watch := func(seed uint64) (cut []bool) {
 		synctest.Test(t, func(t *testing.T) {
 			c, fake := launched(t, harnesstest.Mistakes{})
 			defer c.Close()
 			in := c.NewInjection()
-			f := harness.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond, Seed: seed}
+			f := node.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond, Seed: seed}
 			began := time.Now()
 			require.NoError(t, in.Flap(t.Context(), f, l))
 			// The call returns once a loss is observed, which may take a few polls, so time is measured from its start.
@@ -53,8 +53,8 @@ func TestFlap(t *testing.T) {
 
 // An unobserved flap is not confirmed, and one that cannot be undone fails the heal.
 func TestFlapsThatFail(t *testing.T) {
-	l := harness.Link{From: "n1", To: "n2"}
-	f := harness.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond}
+	l := node.Link{From: "n1", To: "n2"}
+	f := node.Flap{Cut: 40 * time.Millisecond, Open: 80 * time.Millisecond}
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{BlindCuts: true})
 		defer c.Close()

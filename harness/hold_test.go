@@ -9,10 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A node or link under two faults recovers only when both are healed.
@@ -21,10 +22,10 @@ func TestFaultsMayOverlap(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
 		ctx := t.Context()
-		l := harness.Link{From: "n1", To: "n2"}
+		l := node.Link{From: "n1", To: "n2"}
 		first, second := c.NewInjection(), c.NewInjection()
 		require.NoError(t, doCut(ctx, first, l))
-		require.NoError(t, doCut(ctx, second, l, harness.Link{From: "n3", To: "n2"}))
+		require.NoError(t, doCut(ctx, second, l, node.Link{From: "n3", To: "n2"}))
 		require.NoError(t, first.Heal(ctx))
 		require.True(t, fake.Cut(l))
 		require.NoError(t, second.Heal(ctx))
@@ -37,7 +38,7 @@ func TestFaultsMayOverlap(t *testing.T) {
 		require.NoError(t, kill.Heal(ctx))
 		require.Equal(t, []string{"n2", "n3", "n4", "n5"}, c.View(ctx).Up, "n1 is started, and stands still as before")
 		require.NoError(t, pause.Heal(ctx))
-		require.Equal(t, harness.NodeNames(5), c.View(ctx).Up)
+		require.Equal(t, node.Names(5), c.View(ctx).Up)
 	})
 }
 
@@ -47,10 +48,10 @@ func TestARepairIsNotForgotten(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
 		repaired := 0
-		broken := harness.State{
+		broken := node.State{
 			Name: "broken", Ends: true, Repairs: true,
-			Enter: func(ctx context.Context, n harness.Node) error { return n.Kill(ctx) },
-			Leave: func(ctx context.Context, n harness.Node) error { repaired++; return n.Start(ctx) },
+			Enter: func(ctx context.Context, n node.Node) error { return n.Kill(ctx) },
+			Leave: func(ctx context.Context, n node.Node) error { repaired++; return n.Start(ctx) },
 		}
 		for range 2 {
 			damage, kill := c.NewInjection(), c.NewInjection()
@@ -92,7 +93,7 @@ func TestUnplug(t *testing.T) {
 		require.ErrorContains(t, doUnplug(t.Context(), second, "n2"), "all down already")
 		require.ElementsMatch(t, []string{"n1", "n2"}, fake.Unplugged())
 		require.Equal(t, []string{"n3", "n4", "n5"}, c.View(t.Context()).Up)
-		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), harness.Link{From: "n3", To: "n1"}), "no node sends on these links")
+		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), node.Link{From: "n3", To: "n1"}), "no node sends on these links")
 		require.NoError(t, first.Heal(t.Context()))
 		require.Equal(t, []string{"n2"}, fake.Unplugged())
 		require.NoError(t, second.Heal(t.Context()))
@@ -104,24 +105,24 @@ func TestUnplug(t *testing.T) {
 func TestPanicInAnActionEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
-		test.Deeds = harness.Deeds{"crash": {
-			About: "crash", Takes: func(harness.Deed) (history.Takes, error) { return history.Takes{}, nil },
-			Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-				return in.Hold(ctx, harness.State{
-					Name: "crashed", Enter: func(context.Context, harness.Node) error { panic("it was not meant to be") },
-					Leave: func(context.Context, harness.Node) error { return nil },
+		test := newTest(t, fake, "none")
+		test.Deeds = fault.ActionKinds{"crash": {
+			About: "crash", Takes: func(fault.Action) (history.Impact, error) { return history.Impact{}, nil },
+			Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
+				return in.Hold(ctx, node.State{
+					Name: "crashed", Enter: func(context.Context, node.Node) error { panic("it was not meant to be") },
+					Leave: func(context.Context, node.Node) error { return nil },
 				}, "n1")
 			},
 		}}
-		test.Schedule = &harness.Schedule{Version: 1, Faults: []harness.Scheduled{{
-			At: harness.Time(time.Second), For: harness.Time(time.Second),
-			Fault: &harness.Fault{Family: "crash", Deeds: []harness.Deed{{Kind: "crash"}}},
+		test.Schedule = &fault.Schedule{Version: 1, Faults: []fault.Scheduled{{
+			At: fault.Duration(time.Second), For: fault.Duration(time.Second),
+			Fault: &fault.Fault{Family: "crash", Deeds: []fault.Action{{Kind: "crash"}}},
 		}}}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err, "the fault is not confirmed")
 		require.Contains(t, h.Notes().Faults[0].Err, "the fault action crashed: it was not meant to be")
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 		require.True(t, fake.Closed)
 	})
 }
@@ -131,11 +132,11 @@ func TestAFaultActsOnSomeOfItsNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		slow := harness.State{
-			Name: "slow", Serves: true, Leave: func(context.Context, harness.Node) error { return nil },
-			Enter: func(_ context.Context, n harness.Node) error {
+		slow := node.State{
+			Name: "slow", Serves: true, Leave: func(context.Context, node.Node) error { return nil },
+			Enter: func(_ context.Context, n node.Node) error {
 				if n.Name() == "n1" {
-					return fmt.Errorf("n1 writes nothing: %w", harness.ErrDidNothing)
+					return fmt.Errorf("n1 writes nothing: %w", node.ErrNoEffect)
 				}
 				return nil
 			},

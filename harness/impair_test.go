@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A cut is confirmed by the bytes that it drops, which requires a live sender.
@@ -17,7 +17,7 @@ func TestCutsAreConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		l := harness.Link{From: "n1", To: "n2"}
+		l := node.Link{From: "n1", To: "n2"}
 		in := c.NewInjection()
 		require.NoError(t, doCut(t.Context(), in, l))
 		evidence, err := in.Evidence()
@@ -35,35 +35,35 @@ func TestCutsAreConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{BlindCuts: true})
 		defer c.Close()
-		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), harness.Link{From: "n1", To: "n2"}), "nothing was lost on [n1>n2]")
+		require.ErrorContains(t, doCut(t.Context(), c.NewInjection(), node.Link{From: "n1", To: "n2"}), "nothing was lost on [n1>n2]")
 	})
 }
 
 // Impairments of one link combine, and each is removed independently.
 func TestImpairmentsAddUp(t *testing.T) {
-	require.Equal(t, harness.Impairment{Drop: true, Loss: 0.75}, harness.Impairment{Loss: 0.5}.And(harness.Impairment{Drop: true, Loss: 0.5}))
+	require.Equal(t, node.Impairment{Drop: true, Loss: 0.75}, node.Impairment{Loss: 0.5}.And(node.Impairment{Drop: true, Loss: 0.5}))
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		l := harness.Link{From: "n1", To: "n2"}
+		l := node.Link{From: "n1", To: "n2"}
 		cut, lossy := c.NewInjection(), c.NewInjection()
 		require.NoError(t, doCut(t.Context(), cut, l))
-		require.NoError(t, lossy.Impair(t.Context(), harness.Impairment{Loss: 0.5}, l))
-		require.Equal(t, harness.Impairment{Drop: true, Loss: 0.5}, fake.State(l))
+		require.NoError(t, lossy.Impair(t.Context(), node.Impairment{Loss: 0.5}, l))
+		require.Equal(t, node.Impairment{Drop: true, Loss: 0.5}, fake.State(l))
 		require.NoError(t, cut.Heal(t.Context()))
-		require.Equal(t, harness.Impairment{Loss: 0.5}, fake.State(l))
+		require.Equal(t, node.Impairment{Loss: 0.5}, fake.State(l))
 		require.NoError(t, lossy.Heal(t.Context()))
-		require.Equal(t, harness.Impairment{}, fake.State(l))
+		require.Equal(t, node.Impairment{}, fake.State(l))
 	})
 }
 
 // Each kind of packet fault is confirmed by its own link counter. Cut links do not count.
 func TestPacketFaultsAreConfirmed(t *testing.T) {
-	for evidence, i := range map[string]harness.Impairment{
+	for evidence, i := range map[string]node.Impairment{
 		"dropped_bytes": {Loss: 0.5}, "queued_packets": {Rate: 1000}, "overtaken_packets": {Reorder: 0.5},
 		"duplicated_packets": {Duplicate: 0.5}, "corrupted_packets": {Corrupt: 0.5},
 	} {
-		l, cut := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n1", To: "n3"}
+		l, cut := node.Link{From: "n1", To: "n2"}, node.Link{From: "n1", To: "n3"}
 		synctest.Test(t, func(t *testing.T) {
 			c, fake := launched(t, harnesstest.Mistakes{})
 			defer c.Close()
@@ -93,16 +93,16 @@ func TestJitterNeedsADelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		l := harness.Link{From: "n1", To: "n2"}
-		require.ErrorContains(t, c.NewInjection().Impair(t.Context(), harness.Impairment{Jitter: time.Second}, l), "jitter needs a delay")
+		l := node.Link{From: "n1", To: "n2"}
+		require.ErrorContains(t, c.NewInjection().Impair(t.Context(), node.Impairment{Jitter: time.Second}, l), "jitter needs a delay")
 		require.Zero(t, fake.State(l))
 	})
 }
 
 // A machine stall inflates the baseline and hides a delay, so the link is measured again.
 func TestADelayAfterAStall(t *testing.T) {
-	late := harness.Impairment{Delay: 50 * time.Millisecond}
-	l := harness.Link{From: "n1", To: "n2"}
+	late := node.Impairment{Delay: 50 * time.Millisecond}
+	l := node.Link{From: "n1", To: "n2"}
 	for stalls, confirmed := range map[int]bool{0: true, 5: true, 10_000: false} {
 		synctest.Test(t, func(t *testing.T) {
 			c, fake := launched(t, harnesstest.Mistakes{Stalls: stalls, Inert: !confirmed})
@@ -127,11 +127,11 @@ func TestADelayOfALinkThatIsHealedMeanwhile(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c, _ := launched(t, harnesstest.Mistakes{SlowProbes: time.Second})
 			defer c.Close()
-			l := harness.Link{From: "n1", To: "n2"}
+			l := node.Link{From: "n1", To: "n2"}
 			cut, healed := c.NewInjection(), make(chan error, 1)
 			require.NoError(t, doCut(t.Context(), cut, l))
 			time.AfterFunc(healAt, func() { healed <- cut.Heal(t.Context()) })
-			require.NoError(t, c.NewInjection().Impair(t.Context(), harness.Impairment{Delay: time.Second}, l), healAt)
+			require.NoError(t, c.NewInjection().Impair(t.Context(), node.Impairment{Delay: time.Second}, l), healAt)
 			require.NoError(t, <-healed)
 		})
 	}
@@ -142,7 +142,7 @@ func TestACutThatNeverBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		l := harness.Link{From: "n1", To: "n2"}
+		l := node.Link{From: "n1", To: "n2"}
 		first, second := c.NewInjection(), c.NewInjection()
 		require.NoError(t, doCut(t.Context(), first, l))
 		fake.Mistakes.NoCounters = true
@@ -161,7 +161,7 @@ func TestACutThatLeaks(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{LeakyCuts: true})
 		defer c.Close()
 		in := c.NewInjection()
-		l := harness.Link{From: "n1", To: "n2"}
+		l := node.Link{From: "n1", To: "n2"}
 		require.NoError(t, doCut(t.Context(), in, l))
 		require.ErrorContains(t, in.Heal(t.Context()), "link n1>n2 was cut, but 1 bytes passed it")
 		require.False(t, fake.Cut(l), "it is mended all the same")
@@ -174,7 +174,7 @@ func TestCounterReset(t *testing.T) {
 		c, _ := launched(t, harnesstest.Mistakes{NewCounters: true})
 		defer c.Close()
 		in := c.NewInjection()
-		require.NoError(t, doCut(t.Context(), in, harness.Link{From: "n1", To: "n2"}))
+		require.NoError(t, doCut(t.Context(), in, node.Link{From: "n1", To: "n2"}))
 		err := in.Heal(t.Context())
 		require.ErrorContains(t, err, "the counters of link n1>n2 were reset while it was cut")
 		require.NotContains(t, err.Error(), "bytes have passed")

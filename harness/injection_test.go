@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/nemesis"
 )
@@ -37,7 +37,7 @@ func TestTheHealStack(t *testing.T) {
 // A fault action that reports having had no effect is recorded that way, and is not confirmed.
 func TestActionsWithoutEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{NeverPauses: true}), "pause@one"))
+		h, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{NeverPauses: true}), "pause@one"))
 		require.NoError(t, err)
 		for _, f := range h.Notes().Faults {
 			require.True(t, f.Nothing)
@@ -51,16 +51,16 @@ func TestActionsWithoutEffect(t *testing.T) {
 // A fault with two actions counts if one of them had an effect. Each action has its own evidence.
 func TestFaultWithTwoActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Deeds = nemesis.Default().Deeds()
-		second := harness.Time(time.Second)
-		kill := harness.Deed{Kind: "kill", Nodes: []string{"n3"}}
-		test.Schedule = &harness.Schedule{Version: 1, Faults: []harness.Scheduled{
-			{At: second, For: 5 * second, Fault: &harness.Fault{Family: "kill", Deeds: []harness.Deed{kill}}},
-			{At: 2 * second, For: second, Fault: &harness.Fault{Family: "both", Deeds: []harness.Deed{
+		second := fault.Duration(time.Second)
+		kill := fault.Action{Kind: "kill", Nodes: []string{"n3"}}
+		test.Schedule = &fault.Schedule{Version: 1, Faults: []fault.Scheduled{
+			{At: second, For: 5 * second, Fault: &fault.Fault{Family: "kill", Deeds: []fault.Action{kill}}},
+			{At: 2 * second, For: second, Fault: &fault.Fault{Family: "both", Deeds: []fault.Action{
 				{Kind: "pause", Nodes: []string{"n2"}}, kill,
 			}}},
-			{At: 10 * second, For: second, Fault: &harness.Fault{Family: "two", Deeds: []harness.Deed{
+			{At: 10 * second, For: second, Fault: &fault.Fault{Family: "two", Deeds: []fault.Action{
 				kill, {Kind: "kill", Nodes: []string{"n4"}},
 			}}},
 		}}

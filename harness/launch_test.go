@@ -12,17 +12,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // staged is a target and a fleet whose nodes are ready a second after their launch. Its members start in order, after
 // the two nodes of a role.
 type staged struct {
-	harness.Target
-	harness.Fleet
+	target.Target
+	node.Fleet
 	began time.Time
 
 	mu       sync.Mutex
@@ -30,21 +33,21 @@ type staged struct {
 	setUp    []time.Duration
 }
 
-func (*staged) Can() []harness.Capability { return nil }
-func (*staged) StartsInOrder() bool       { return true }
+func (*staged) Can() []capability.Name { return nil }
+func (*staged) StartsInOrder() bool    { return true }
 
-func (s *staged) Roles() []harness.NodeRole {
-	return []harness.NodeRole{{Name: "store", Nodes: 2, Spec: s.Spec, Ready: s.Ready}}
+func (s *staged) Roles() []target.NodeRole {
+	return []target.NodeRole{{Name: "store", Nodes: 2, Spec: s.Spec, Ready: s.Ready}}
 }
 
-func (s *staged) Launch(ctx context.Context, spec harness.NodeSpec, log io.Writer) (harness.Node, error) {
+func (s *staged) Launch(ctx context.Context, spec node.Spec, log io.Writer) (node.Node, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.launched[spec.Name] = time.Since(s.began)
 	return s.Fleet.Launch(ctx, spec, log)
 }
 
-func (s *staged) Ready(_ context.Context, n harness.Node) error {
+func (s *staged) Ready(_ context.Context, n node.Node) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if time.Since(s.began) < s.launched[n.Name()]+time.Second {
@@ -53,7 +56,7 @@ func (s *staged) Ready(_ context.Context, n harness.Node) error {
 	return nil
 }
 
-func (s *staged) SetUp(context.Context, []harness.Node) error {
+func (s *staged) SetUp(context.Context, []node.Node) error {
 	s.setUp = append(s.setUp, time.Since(s.began))
 	return nil
 }
@@ -62,7 +65,7 @@ func TestOrderOfTheLaunch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		s := &staged{Target: fake, Fleet: fake, began: time.Now(), launched: map[string]time.Duration{}}
-		c := harness.NewCluster(s, s, harness.NodeNames(3), func(string) {})
+		c := cluster.New(s, s, node.Names(3), func(string) {})
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		require.NoError(t, c.Serving(t.Context()))
 		require.NoError(t, c.Serving(t.Context()))
@@ -76,24 +79,25 @@ func TestOrderOfTheLaunch(t *testing.T) {
 
 type withRole struct{ *harnesstest.Fake }
 
-func (w withRole) Roles() []harness.NodeRole {
-	ready := func(context.Context, harness.Node) error { return nil }
-	return []harness.NodeRole{{Name: "store", Nodes: 3, Spec: w.Spec, Ready: ready}}
+func (w withRole) Roles() []target.NodeRole {
+	ready := func(context.Context, node.Node) error { return nil }
+	return []target.NodeRole{{Name: "store", Nodes: 3, Spec: w.Spec, Ready: ready}}
 }
 
 func TestFaultsAtARole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "kill@store.majority,partition:isolate@leader")
+		test := newTest(t, fake, "kill@store.majority,partition:isolate@leader")
 		test.Target = withRole{fake}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Valid, results["linear"].Verdict)
+		require.Equal(t, checking.Valid, results["linear"].Verdict)
 		require.NoError(t, h.Notes().Err())
 		seen := map[string]bool{}
 		for _, f := range h.Notes().Faults {
 			require.True(t, f.Confirmed, f.Err)
-			if seen[f.F] = true; f.F == "kill" {
+			seen[f.F] = true
+			if f.F == "kill" {
 				require.Len(t, f.Took.Down, 2)
 				require.Subset(t, []string{"store-1", "store-2", "store-3"}, f.Took.Down)
 			} else {
@@ -106,15 +110,15 @@ func TestFaultsAtARole(t *testing.T) {
 
 // logging is a target without a status.
 type logging struct {
-	harness.Target
-	harness.Witness
+	target.Target
+	target.ClaimParser
 }
 
 func TestALeaderKnownOnlyFromItsLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		fake.Claims = false
-		c := harness.NewCluster(logging{fake, fake}, fake, harness.NodeNames(3), func(string) {})
+		c := cluster.New(logging{fake, fake}, fake, node.Names(3), func(string) {})
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		require.NoError(t, c.Serving(t.Context()))
 		require.Empty(t, c.View(t.Context()).Leaders)
@@ -123,10 +127,10 @@ func TestALeaderKnownOnlyFromItsLog(t *testing.T) {
 		require.Equal(t, []string{"n2"}, c.View(t.Context()).Leaders)
 
 		in := c.NewInjection()
-		require.NoError(t, in.Hold(t.Context(), harness.State{
+		require.NoError(t, in.Hold(t.Context(), node.State{
 			Name: "killed", Ends: true,
-			Enter: func(ctx context.Context, n harness.Node) error { return n.Kill(ctx) },
-			Leave: func(ctx context.Context, n harness.Node) error { return n.Start(ctx) },
+			Enter: func(ctx context.Context, n node.Node) error { return n.Kill(ctx) },
+			Leave: func(ctx context.Context, n node.Node) error { return n.Start(ctx) },
 		}, "n2"))
 		require.Empty(t, c.View(t.Context()).Leaders, "n3 was deposed")
 		require.NoError(t, in.Heal(t.Context()))
@@ -144,7 +148,7 @@ type redirecting struct {
 
 func (r redirecting) OnlyLeaderServes() bool { return r.declared }
 
-func (r redirecting) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (r redirecting) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	if n.Name() != "n4" || time.Now().After(r.until) {
 		return nil, fmt.Errorf("MOVED from %s", n.Name())
 	}
@@ -155,16 +159,16 @@ func TestFinalReadsWhereOnlyTheLeaderServes(t *testing.T) {
 	for _, c := range []struct {
 		declared bool
 		serves   time.Duration
-		verdict  checkers.Verdict
+		verdict  checking.Verdict
 		why      string
 	}{
-		{true, time.Hour, checkers.Valid, "succeeded"},
-		{false, time.Hour, checkers.Unknown, "every member must answer"},
-		{true, 29 * time.Second, checkers.Unknown, "never succeeded at any member"},
+		{true, time.Hour, checking.Valid, "succeeded"},
+		{false, time.Hour, checking.Unknown, "every member must answer"},
+		{true, 29 * time.Second, checking.Unknown, "never succeeded at any member"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
-			test := aTest(t, fake, "none")
+			test := newTest(t, fake, "none")
 			test.Target, test.MinRate = redirecting{fake, c.declared, time.Now().Add(c.serves)}, 1
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
@@ -181,7 +185,7 @@ type deadlocked struct {
 	since time.Time
 }
 
-func (d deadlocked) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (d deadlocked) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	if n.Name() == "n2" && time.Now().After(d.since) {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -190,10 +194,10 @@ func (d deadlocked) Dial(ctx context.Context, n harness.Node) (harness.Client, e
 }
 
 func TestAFollowerThatHangs(t *testing.T) {
-	for after, want := range map[time.Duration]checkers.Verdict{29 * time.Second: checkers.Invalid, time.Hour: checkers.Valid} {
+	for after, want := range map[time.Duration]checking.Verdict{29 * time.Second: checking.Invalid, time.Hour: checking.Valid} {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
-			test := aTest(t, fake, "none")
+			test := newTest(t, fake, "none")
 			test.Target = deadlocked{redirecting{fake, true, time.Now().Add(time.Hour)}, time.Now().Add(after)}
 			_, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
@@ -213,7 +217,7 @@ type brokenStandby struct {
 
 func (brokenStandby) OnlyLeaderServes() bool { return true }
 
-func (b brokenStandby) Ready(ctx context.Context, n harness.Node) error {
+func (b brokenStandby) Ready(ctx context.Context, n node.Node) error {
 	if n.Name() == "n5" && time.Now().After(b.since) {
 		return errors.New("it needs a manual repair")
 	}
@@ -223,11 +227,11 @@ func (b brokenStandby) Ready(ctx context.Context, n harness.Node) error {
 func TestFinalReadsDoNotNeedAStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
+		test := newTest(t, fake, "none")
 		test.Target = brokenStandby{fake, time.Now().Add(test.LaunchTimeout)}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["recovery"].Verdict)
+		require.Equal(t, checking.Invalid, results["recovery"].Verdict)
 		require.Contains(t, results["recovery"].Why, "n5 is not ready: it needs a manual repair")
 
 		final, ok := h.Notes().Phase(history.PhaseFinal)

@@ -12,16 +12,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// strays is a cluster whose last node briefly reports a different state, without any role change.
-type strays struct{ *harnesstest.Fake }
+// divergingTarget is a cluster whose last node briefly reports a different state, without any role change.
+type divergingTarget struct{ *harnesstest.Fake }
 
-func (f strays) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (f divergingTarget) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := f.Fake.Status(ctx, n)
 	if n.Name() == "n5" && s.Applied > 500 && s.Applied < 600 {
 		s.Hash += " and more"
@@ -32,24 +32,26 @@ func (f strays) Status(ctx context.Context, n harness.Node) (history.Status, err
 func TestStatusesShowADivergenceThatPasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
-		test.Target = strays{fake}
+		test := newTest(t, fake, "none")
+		test.Target = divergingTarget{fake}
 		_, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["state"].Verdict, results["state"].Why)
+		require.Equal(t, checking.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Contains(t, results["state"].Why, "the odd one is n5")
 	})
 }
 
-// lags is a cluster whose last node serves, but has applied nothing until some time.
-type lags struct {
+// laggingTarget is a cluster whose last node serves, but has applied nothing until some time.
+type laggingTarget struct {
 	*harnesstest.Fake
 	until time.Time
 }
 
-func (f lags) behind(n harness.Node) bool { return n.Name() == "n5" && time.Now().Before(f.until) }
+func (f laggingTarget) behind(n node.Node) bool {
+	return n.Name() == "n5" && time.Now().Before(f.until)
+}
 
-func (f lags) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (f laggingTarget) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := f.Fake.Status(ctx, n)
 	if f.behind(n) {
 		s.Applied, s.Hash = 0, "0"
@@ -57,7 +59,7 @@ func (f lags) Status(ctx context.Context, n harness.Node) (history.Status, error
 	return s, err
 }
 
-func (f lags) Hash(ctx context.Context, n harness.Node, revision uint64) (history.Hash, error) {
+func (f laggingTarget) Hash(ctx context.Context, n node.Node, revision uint64) (history.Hash, error) {
 	if f.behind(n) {
 		return history.Hash{}, errors.New("it has no state yet")
 	}
@@ -66,12 +68,12 @@ func (f lags) Hash(ctx context.Context, n harness.Node, revision uint64) (histor
 
 // NATS has taken 20 s to catch up after a partition, while its clients were served.
 func TestALaggardHasTheRecoverTimeoutToCatchUp(t *testing.T) {
-	verdicts := map[time.Duration]checkers.Verdict{50 * time.Second: checkers.Valid, time.Hour: checkers.Unknown}
+	verdicts := map[time.Duration]checking.Verdict{50 * time.Second: checking.Valid, time.Hour: checking.Unknown}
 	for lag, want := range verdicts {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
-			test := aTest(t, fake, "none")
-			test.Target, test.RecoverTimeout = lags{fake, time.Now().Add(test.TimeLimit + lag)}, time.Minute
+			test := newTest(t, fake, "none")
+			test.Target, test.RecoverTimeout = laggingTarget{fake, time.Now().Add(test.TimeLimit + lag)}, time.Minute
 			_, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
 			require.Equal(t, want, results["state"].Verdict, "%v: %s", lag, results["state"].Why)
@@ -79,16 +81,16 @@ func TestALaggardHasTheRecoverTimeoutToCatchUp(t *testing.T) {
 	}
 }
 
-// hushes is a cluster with quick elections whose last node fails status requests for a while.
-type hushes struct {
+// silentTarget is a cluster with quick elections whose last node fails status requests for a while.
+type silentTarget struct {
 	*harnesstest.Fake
 	mu      sync.Mutex
 	refused []time.Time
 }
 
-func (*hushes) Timing() history.Timing { return history.Timing{Election: 80 * time.Millisecond} }
+func (*silentTarget) Timing() history.Timing { return history.Timing{Election: 80 * time.Millisecond} }
 
-func (f *hushes) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (f *silentTarget) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := f.Fake.Status(ctx, n)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -101,8 +103,8 @@ func (f *hushes) Status(ctx context.Context, n harness.Node) (history.Status, er
 
 func TestASilentNodeIsAskedAgainSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		target := &hushes{Fake: harnesstest.New(harnesstest.Mistakes{})}
-		test := aTest(t, target.Fake, "none")
+		target := &silentTarget{Fake: harnesstest.New(harnesstest.Mistakes{})}
+		test := newTest(t, target.Fake, "none")
 		test.Target = target
 		_, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
@@ -113,7 +115,7 @@ func TestASilentNodeIsAskedAgainSoon(t *testing.T) {
 // triggers is a cluster whose second node logs that a planted bug was triggered.
 type triggers struct{ *harnesstest.Fake }
 
-func (f triggers) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
+func (f triggers) Launch(ctx context.Context, s node.Spec, log io.Writer) (node.Node, error) {
 	if s.Name == "n2" {
 		fmt.Fprintln(log, "sunder: planted bug triggered: forget")
 	}
@@ -123,7 +125,7 @@ func (f triggers) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer)
 func TestATriggeredBugIsRecordedAndChangesNoVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
+		test := newTest(t, fake, "none")
 		test.Fleet = triggers{fake}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
@@ -132,7 +134,7 @@ func TestATriggeredBugIsRecordedAndChangesNoVerdict(t *testing.T) {
 		require.Equal(t, "n2", told[0].Node)
 		require.Equal(t, history.Told{What: history.ToldBugTriggered, Bug: "forget"}, told[0].What)
 		for _, r := range results {
-			require.Equal(t, checkers.Valid, r.Verdict, r.Why)
+			require.Equal(t, checking.Valid, r.Verdict, r.Why)
 		}
 	})
 }

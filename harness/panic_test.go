@@ -9,10 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // hooked is a target and a fleet that calls a function before some of its methods.
@@ -21,22 +22,22 @@ type hooked struct {
 	before func(method string)
 }
 
-func (h hooked) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
+func (h hooked) Launch(ctx context.Context, s node.Spec, log io.Writer) (node.Node, error) {
 	h.before("Launch")
 	return h.Fake.Launch(ctx, s, log)
 }
 
-func (h hooked) Ready(ctx context.Context, n harness.Node) error {
+func (h hooked) Ready(ctx context.Context, n node.Node) error {
 	h.before("Ready")
 	return h.Fake.Ready(ctx, n)
 }
 
-func (h hooked) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (h hooked) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	h.before("Status")
 	return h.Fake.Status(ctx, n)
 }
 
-func (h hooked) Shape(ctx context.Context, links map[harness.Link]harness.Impairment) error {
+func (h hooked) Shape(ctx context.Context, links map[node.Link]node.Impairment) error {
 	h.before("Shape")
 	return h.Fake.Shape(ctx, links)
 }
@@ -60,7 +61,7 @@ func TestPanicsOfTargetsFleetsAndCallbacks(t *testing.T) {
 						panic("a planted mistake")
 					}
 				}}
-				test := aTest(t, fake, "flaky")
+				test := newTest(t, fake, "flaky")
 				test.Target, test.Fleet = h, h
 				test.Progress = func(p harness.Progress) {
 					if p.Phase == c.phase {
@@ -71,7 +72,7 @@ func TestPanicsOfTargetsFleetsAndCallbacks(t *testing.T) {
 				_, results, err := run(t, t.Context(), test)
 				require.ErrorContains(t, err, "a planted mistake")
 				for _, r := range results {
-					require.NotEqual(t, checkers.Invalid, r.Verdict, r.Why)
+					require.NotEqual(t, checking.Invalid, r.Verdict, r.Why)
 				}
 			})
 		})

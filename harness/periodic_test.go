@@ -8,10 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // A fault that begins just before the load ends is still held for the minimum time. Healed immediately, it would be
@@ -20,7 +21,7 @@ func TestNoFaultIsCutShort(t *testing.T) {
 	for limit := 20 * time.Second; limit < 23*time.Second; limit += 300 * time.Millisecond {
 		for _, spec := range []string{"kill=2s/1s", "partition:halves=2s/0s"} {
 			synctest.Test(t, func(t *testing.T) {
-				test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
+				test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
 				test.TimeLimit = limit
 				h, _, err := run(t, t.Context(), test)
 				require.NoError(t, err)
@@ -36,7 +37,7 @@ func TestNoFaultIsCutShort(t *testing.T) {
 // A fault stream whose nemesis finds no node to target does not hold its previous fault forever.
 func TestStreamWithoutTargetHealsItsLastFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@all=300ms/0s"))
+		h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "pause@all=300ms/0s"))
 		require.NoError(t, err)
 		require.NoError(t, h.Notes().Err())
 		faults := h.Notes().Faults
@@ -47,7 +48,7 @@ func TestStreamWithoutTargetHealsItsLastFault(t *testing.T) {
 // If recovery takes longer than the rest between faults, the stream waits. Otherwise the cluster would never serve.
 func TestStreamsWaitForRecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{SlowToElect: 3 * time.Second}), "partition:halves=500ms/200ms")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{SlowToElect: 3 * time.Second}), "partition:halves=500ms/200ms")
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		faults := h.Notes().Faults
@@ -63,7 +64,7 @@ func TestStreamsWaitForRecovery(t *testing.T) {
 // A stream that is triggered by elections targets each new leader, starting with the current one.
 func TestStreamsWaitForTriggers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader=500ms/1s/leader-elected/200ms"))
+		h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader=500ms/1s/leader-elected/200ms"))
 		require.NoError(t, err)
 		faults := h.Notes().Faults
 		require.Greater(t, len(faults), 10)
@@ -76,7 +77,7 @@ func TestStreamsWaitForTriggers(t *testing.T) {
 // A nemesis chooses among the variants that the fleet and the target support.
 func TestClocksJump(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "clock=500ms/100ms"))
+		h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "clock=500ms/100ms"))
 		require.NoError(t, err)
 		shapes := map[string]bool{}
 		for _, f := range h.Notes().Faults {
@@ -89,10 +90,10 @@ func TestClocksJump(t *testing.T) {
 // Each partition has a different majority, which includes the previous minority.
 func TestMajoritiesChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:swing=1s/0s")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:swing=1s/0s")
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		faults, nodes := h.Notes().Faults, harness.NodeNames(test.Nodes)
+		faults, nodes := h.Notes().Faults, node.Names(test.Nodes)
 		require.Greater(t, len(faults), 5)
 		for i, f := range faults[1:] {
 			won := 0
@@ -109,10 +110,10 @@ func TestMajoritiesChange(t *testing.T) {
 
 // A fault stream that never fires makes the run unknown, whatever other streams do.
 func TestUnfiredTriggerMakesTheRunUnknown(t *testing.T) {
-	for operation, want := range map[string]checkers.Verdict{"write": checkers.Valid, "wirte": checkers.Unknown} {
+	for operation, want := range map[string]checking.Verdict{"write": checking.Valid, "wirte": checking.Unknown} {
 		synctest.Test(t, func(t *testing.T) {
 			spec := "kill@n1+pause@n2=1s/1s/write-acknowledged:" + operation
-			_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec))
+			_, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec))
 			require.NoError(t, err)
 			require.Equal(t, want, results["progress"].Verdict, results["progress"].Why)
 		})
@@ -122,13 +123,13 @@ func TestUnfiredTriggerMakesTheRunUnknown(t *testing.T) {
 func TestTheFirstFaultWaitsForALoad(t *testing.T) {
 	for _, spec := range []string{"kill@one=1s/500ms", "swarm"} {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
 			test.TimeLimit, test.MinRate = 20*time.Second, 20
-			test.Tide = func(elapsed time.Duration) harness.Load {
+			test.Tide = func(elapsed time.Duration) workload.Load {
 				if elapsed < 3*time.Second {
-					return harness.Load{Rate: 2, Clients: 1}
+					return workload.Load{Rate: 2, Clients: 1}
 				}
-				return harness.Load{Rate: 200, Clients: test.Clients}
+				return workload.Load{Rate: 200, Clients: test.Clients}
 			}
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
@@ -140,13 +141,13 @@ func TestTheFirstFaultWaitsForALoad(t *testing.T) {
 
 func TestStreamsThatWaitForAWriteTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@n1=1s/500ms+pause@n2=1s/500ms")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@n1=1s/500ms+pause@n2=1s/500ms")
 		test.TimeLimit = 20 * time.Second
-		test.Tide = func(elapsed time.Duration) harness.Load {
+		test.Tide = func(elapsed time.Duration) workload.Load {
 			if elapsed < 6*time.Second {
-				return harness.Load{Rate: 0.001, Clients: 1}
+				return workload.Load{Rate: 0.001, Clients: 1}
 			}
-			return harness.Load{Rate: 200, Clients: test.Clients}
+			return workload.Load{Rate: 200, Clients: test.Clients}
 		}
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)

@@ -10,8 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A replaced member leaves the cluster while the fault lasts, then joins again with an empty disk.
@@ -28,8 +31,8 @@ func TestReplace(t *testing.T) {
 		require.JSONEq(t, `{"replaced":["n2"],"removal":"agreed to"}`, string(evidence))
 		require.Equal(t, []string{"n1", "n3", "n4", "n5"}, c.Members())
 		require.NoError(t, in.Heal(t.Context()))
-		require.Equal(t, harness.NodeNames(5), c.Members())
-		require.Equal(t, [][]string{{"n1", "n3", "n4", "n5"}, harness.NodeNames(5)}, said)
+		require.Equal(t, node.Names(5), c.Members())
+		require.Equal(t, [][]string{{"n1", "n3", "n4", "n5"}, node.Names(5)}, said)
 		require.Len(t, fake.Launched(), 1)
 		require.Equal(t, "n2", fake.Launched()[0].Name)
 		require.Equal(t, []string{"joins"}, fake.Launched()[0].Command)
@@ -38,14 +41,14 @@ func TestReplace(t *testing.T) {
 	})
 }
 
-// selfish is a target in which only the new member, by then the leader, can confirm its own promotion.
-type selfish struct {
+// selfPromoting is a target in which only the new member, by then the leader, can confirm its own promotion.
+type selfPromoting struct {
 	*harnesstest.Fake
-	promoted harness.Member
-	by       harness.Node
+	promoted node.Member
+	by       node.Node
 }
 
-func (s *selfish) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+func (s *selfPromoting) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
 	if asked.Name() != m.Name {
 		s.by = asked
 		return errors.New("it does not lead")
@@ -59,15 +62,15 @@ func (s *selfish) PromoteMember(ctx context.Context, asked harness.Node, m harne
 func TestANewMemberThatLeads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		target := &selfish{Fake: fake}
-		c := harness.NewCluster(target, fake, harness.NodeNames(3), func(string) {})
+		target := &selfPromoting{Fake: fake}
+		c := cluster.New(target, fake, node.Names(3), func(string) {})
 		defer c.Close()
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		require.NoError(t, c.Serving(t.Context()))
 		in := c.NewInjection()
 		require.NoError(t, in.Replace(t.Context(), "n2"))
 		require.NoError(t, in.Heal(t.Context()))
-		require.Equal(t, harness.NodeNames(3), c.Members())
+		require.Equal(t, node.Names(3), c.Members())
 		require.Equal(t, "n2", target.promoted.Name)
 		require.Equal(t, 1, target.promoted.Incarnation)
 	})
@@ -78,7 +81,7 @@ func TestANewMemberThatLeads(t *testing.T) {
 func TestReplaceRefusesUnsafeChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		c := harness.NewCluster(fake, fake, harness.NodeNames(2), func(string) {})
+		c := cluster.New(fake, fake, node.Names(2), func(string) {})
 		defer c.Close()
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		in := c.NewInjection()
@@ -95,7 +98,7 @@ func TestReplaceRefusesUnsafeChanges(t *testing.T) {
 		require.Equal(t, []string{"n2"}, c.View(t.Context()).Out)
 		require.ErrorContains(t, second.Replace(t.Context(), "n3"), "[n2] is being replaced, and only one node is replaced at a time")
 		require.True(t, second.DidNothing())
-		for _, in := range []*harness.Injection{second, first, others} {
+		for _, in := range []*fault.Injection{second, first, others} {
 			require.NoError(t, in.Heal(t.Context()))
 		}
 		require.NoError(t, c.Serving(t.Context()))
@@ -145,7 +148,7 @@ func TestANewMemberThatIsTurnedAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{TurnedAway: 2})
 		var ended []string
-		c := harness.NewCluster(fake, fake, harness.NodeNames(5), func(n string) { ended = append(ended, n) })
+		c := cluster.New(fake, fake, node.Names(5), func(n string) { ended = append(ended, n) })
 		defer c.Close()
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		in := c.NewInjection()
@@ -180,7 +183,7 @@ func TestReplacedAndKilled(t *testing.T) {
 func TestReplaceUnsupported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		c := harness.NewCluster(harnesstest.Leaderless{Fake: fake}, fake, harness.NodeNames(3), func(string) {})
-		require.ErrorIs(t, c.NewInjection().Replace(t.Context(), "n1"), harness.ErrUnsupported)
+		c := cluster.New(harnesstest.Leaderless{Fake: fake}, fake, node.Names(3), func(string) {})
+		require.ErrorIs(t, c.NewInjection().Replace(t.Context(), "n1"), capability.ErrUnsupported)
 	})
 }

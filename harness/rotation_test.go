@@ -10,10 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // movable is a fake whose leader hands over, and whose node n3 has a flaw that shows only then.
@@ -23,14 +25,14 @@ type movable struct {
 	moved                               chan struct{} // closed when n3 is asked to lead
 }
 
-func (m movable) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+func (m movable) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	if to.Name == "n3" && m.neverLeads {
 		return errors.New("refused")
 	}
 	if to.Name == "n3" {
 		close(m.moved)
 	}
-	return m.Operate(ctx, leader, harness.MoveLeader) // to the next node, which is the one whose turn it is
+	return m.Operate(ctx, leader, capability.MoveLeader) // to the next node, which is the one whose turn it is
 }
 
 func (m movable) ledByN3() bool {
@@ -42,14 +44,14 @@ func (m movable) ledByN3() bool {
 	}
 }
 
-func (m movable) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (m movable) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	if m.cannotWrite && m.ledByN3() {
 		return nil, errors.New("stuck")
 	}
 	return m.Fake.Dial(ctx, n)
 }
 
-func (m movable) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (m movable) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := m.Fake.Status(ctx, n)
 	if m.neglectsN1 && m.ledByN3() && n.Name() == "n1" {
 		s.Applied--
@@ -60,19 +62,19 @@ func (m movable) Status(ctx context.Context, n harness.Node) (history.Status, er
 func TestEachMemberLeadsInTurn(t *testing.T) {
 	for name, tt := range map[string]struct {
 		target         movable
-		verdict        checkers.Verdict
+		verdict        checking.Verdict
 		why, signature string
 	}{
-		"correct":         {movable{}, checkers.Valid, "5 members led in turn", ""},
-		"never leads":     {movable{neverLeads: true}, checkers.Unknown, "not tested with n3 as its leader", ""},
-		"cannot write":    {movable{cannotWrite: true}, checkers.Invalid, "no writes when n3 leads", "leader-cannot-write"},
-		"neglects a peer": {movable{neglectsN1: true}, checkers.Invalid, "n1 did not catch up with the leader n3", "member-behind"},
+		"correct":         {movable{}, checking.Valid, "5 members led in turn", ""},
+		"never leads":     {movable{neverLeads: true}, checking.Unknown, "not tested with n3 as its leader", ""},
+		"cannot write":    {movable{cannotWrite: true}, checking.Invalid, "no writes when n3 leads", "leader-cannot-write"},
+		"neglects a peer": {movable{neglectsN1: true}, checking.Invalid, "n1 did not catch up with the leader n3", "member-behind"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				target := tt.target
 				target.Fake, target.moved = harnesstest.New(harnesstest.Mistakes{}), make(chan struct{})
-				test := aTest(t, target.Fake, "none")
+				test := newTest(t, target.Fake, "none")
 				test.Target, test.TimeLimit = target, 5*time.Second
 				h, _, err := run(t, t.Context(), test)
 				require.NoError(t, err)
@@ -80,10 +82,10 @@ func TestEachMemberLeadsInTurn(t *testing.T) {
 				r := judge(t, h)["recovery"]
 				if tt.signature != "" {
 					h.Notes().Machine = &history.Machine{Others: 1}
-					require.Equal(t, checkers.Unknown, judge(t, h)["recovery"].Verdict, "the nodes may have lacked CPU")
+					require.Equal(t, checking.Unknown, judge(t, h)["recovery"].Verdict, "the nodes may have lacked CPU")
 					turns := h.Notes().Leaderships
 					turns[len(turns)-1].What.CPUWait = new(0.1)
-					require.Equal(t, checkers.Invalid, judge(t, h)["recovery"].Verdict, "they had it during the turn")
+					require.Equal(t, checking.Invalid, judge(t, h)["recovery"].Verdict, "they had it during the turn")
 				}
 				require.Equal(t, tt.verdict, r.Verdict, r.Why)
 				require.Contains(t, r.Why, tt.why)
@@ -109,7 +111,7 @@ func (p promoting) Voters(string) []string {
 	return []string{"n1", "n2", "n3", "n4", "n5"}
 }
 
-func (p promoting) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+func (p promoting) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	if !slices.Contains(p.Voters(leader.Name()), to.Name) {
 		p.t.Errorf("%s was asked to lead without a vote", to.Name)
 	}
@@ -122,7 +124,7 @@ func TestRotationWaitsForAMemberToVote(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})
-			test := aTest(t, fake, "none")
+			test := newTest(t, fake, "none")
 			test.Target = promoting{movable{Fake: fake, moved: make(chan struct{})}, t, time.Now().Add(wait)}
 			test.TimeLimit = 5 * time.Second
 			h, _, err := run(t, t.Context(), test)

@@ -12,9 +12,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/clients"
+	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/machine"
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/internal/panics"
+	"github.com/sunder-dev/sunder/harness/internal/streams"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 const (
@@ -46,23 +55,23 @@ func Run(ctx context.Context, t *Test) (err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
-	r := newRunner(t, file, &panicGuard{abort: abort})
+	r := newRunner(t, file, panics.NewGuard(abort))
 	t.accelerate(r.started)
 	r.known = t.knownBugs()
 	if err := describe(t, r.known, r.clients, r.record, r.started); err != nil {
 		return err
 	}
-	names := slices.Concat(r.cluster.Nodes(), companionNames(r.cluster.Companions))
+	names := slices.Concat(r.cluster.Nodes(), control.CompanionNames(r.cluster.Companions))
 	if r.logs, err = nodelog.Create(filepath.Join(t.Dir, history.LogDir), names); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.cluster.Close(), r.logs.Close(), r.record.log.Err()) }()
-	stopWatching := r.guard.background("the watch on the fleet", func(ctx context.Context) { r.watchFleet(ctx, abort) })
+	defer func() { err = errors.Join(err, r.cluster.Close(), r.logs.Close(), r.record.Log.Err()) }()
+	stopWatching := r.guard.Background("the watch on the fleet", func(ctx context.Context) { r.watchFleet(ctx, abort) })
 	err = r.phases(ctx)
 	stopWatching()
 	// A crash or a lost fleet is returned instead of the cancellation that it caused, which would pass for an interrupt.
-	if crash := r.guard.first.Load(); crash != nil && !errors.Is(err, *crash) {
-		return *crash
+	if crash := r.guard.Err(); crash != nil && !errors.Is(err, crash) {
+		return crash
 	}
 	if errors.Is(context.Cause(ctx), errFleetLost) {
 		return context.Cause(ctx)
@@ -86,54 +95,58 @@ func createHistory(dir string) (*os.File, error) {
 type runner struct {
 	test      *Test
 	started   time.Time
-	monotonic int64 // [Monotonic] at the start
-	guard     *panicGuard
-	record    recorder
+	monotonic int64 // [node.Monotonic] at the start
+	guard     *panics.Guard
+	record    observe.Recorder
 	logs      nodelog.Files
 	status    *runStatus
-	events    *events
-	cluster   *Cluster
-	observer  *observer
-	comparer  *comparer
-	clients   *clientEnv
-	ledger    faultLedger
+	events    *observe.Events
+	cluster   *control.Cluster
+	observer  *observe.Observer
+	comparer  *observe.Comparer
+	clients   *clients.Pool
+	ledger    streams.Ledger
 	known     []history.KnownBug // the upstream bugs of the target
-	backup    *backup            // nil unless the test has a restore
+	backup    *clients.Backup    // nil unless the test has a restore
 	// interfered records the first interference.
 	interfered sync.Once
 }
 
-func newRunner(t *Test, historyFile io.Writer, guard *panicGuard) *runner {
-	r := &runner{test: t, started: time.Now(), monotonic: Monotonic(), guard: guard, events: newEvents()}
+func newRunner(t *Test, historyFile io.Writer, guard *panics.Guard) *runner {
+	r := &runner{test: t, started: time.Now(), monotonic: node.Monotonic(), guard: guard, events: observe.NewEvents()}
 	log := history.NewLog(historyFile, func() time.Duration { return time.Since(r.started) })
 	if t.Judge != nil {
 		log.Tell(t.Judge.See)
 	}
-	r.record = recorder{log}
+	r.record = observe.Recorder{Log: log}
 	r.status = &runStatus{test: t, record: r.record}
 
 	lastLines := func(node string) []string { return r.logs[node].Last() }
-	c := NewCluster(t.Target, t.Fleet, NodeNames(t.Nodes), func(node string) { r.record.exited(node, lastLines(node)) })
+	c := control.NewCluster(t.Target, t.Fleet, node.Names(t.Nodes), func(node string) {
+		r.record.Exited(node, lastLines(node))
+	})
 	c.OtherVersions, c.Sites, c.Companions, c.LastWords = t.OtherVersions, t.Sites, t.companions(), lastLines
-	c.OnMembers = func(nodes []string) { r.record.note(history.FMembers, encode(history.Members{Nodes: nodes})) }
+	c.OnMembers = func(nodes []string) { r.record.Note(history.FMembers, observe.Encode(history.Members{Nodes: nodes})) }
 	r.cluster = c
 
-	r.observer = &observer{
-		target: t.Target, record: r.record, events: r.events, guard: guard, nodes: map[string]*observedNode{},
+	r.observer = observe.NewObserver(t.Target, r.record, r.events, guard)
+	r.comparer = observe.NewComparer(c, r.record)
+	r.clients = clients.NewPool(clients.Config{
+		Workloads: t.AllWorkloads(), Companions: t.companionsOf, Clients: t.Clients, Rate: t.Rate, Load: t.Tide,
+		Roam: t.Roam, Canaries: t.Canaries, TimeLimit: t.TimeLimit, OpTimeout: t.OpTimeout, Seed: t.Seed,
+		Cluster: c, Record: r.record, Events: r.events, Leader: r.observer.Leader, Guard: guard,
+	})
+	if t.Restore {
+		r.backup = clients.NewBackup(r.clients, filepath.Join(t.Dir, history.DataDir, "snapshot"), r.started)
 	}
-	r.comparer = &comparer{nodes: &c.nodes, record: r.record, requested: make(chan struct{}, 1)}
-	r.clients = &clientEnv{
-		test: t, groups: newClientGroups(t), cluster: c, log: log, events: r.events, leader: r.observer.leader,
-	}
-	r.backup = newBackup(r.clients, r.started)
 	return r
 }
 
 var errFleetLost = errors.New("the run has lost control of its nodes")
 
-// watchFleet aborts the run if a [Remote] fleet is lost before ctx ends.
+// watchFleet aborts the run if a [node.Remote] fleet is lost before ctx ends.
 func (r *runner) watchFleet(ctx context.Context, abort context.CancelCauseFunc) {
-	if remote, ok := r.test.Fleet.(Remote); ok {
+	if remote, ok := r.test.Fleet.(node.Remote); ok {
 		select {
 		case <-ctx.Done():
 		case <-remote.Lost():
@@ -144,27 +157,27 @@ func (r *runner) watchFleet(ctx context.Context, abort context.CancelCauseFunc) 
 
 // phases takes the run from the launch to the last read.
 func (r *runner) phases(ctx context.Context) (err error) {
-	defer panicAsError("the run", &err)
+	defer panics.AsError("the run", &err)
 	loading, endLoad := context.WithCancel(ctx)
 	defer endLoad()
 	r.status.enter(history.PhaseLaunch)
-	defer r.guard.background("the progress callback", func(ctx context.Context) {
+	defer r.guard.Background("the progress callback", func(ctx context.Context) {
 		r.status.reportProgress(ctx, r.started, r.clients, &r.ledger)
 	})()
-	defer r.guard.background("the judge", func(ctx context.Context) { r.status.recordFindings(ctx, endLoad) })()
+	defer r.guard.Background("the judge", func(ctx context.Context) { r.status.recordFindings(ctx, endLoad) })()
 
 	stopTap := func() {}
 	defer func() { stopTap() }()
-	r.cluster.planned = func() { stopTap = startTap(&r.cluster.nodes, r.started, r.record, r.events, r.guard) }
+	r.cluster.OnPlanned = func() { stopTap = observe.StartTap(r.cluster, r.started, r.record, r.events, r.guard) }
 	launch, cancel := context.WithTimeout(ctx, r.test.LaunchTimeout)
 	defer cancel()
 	if err := r.cluster.Launch(launch, r.test.Seed, r.output); err != nil {
 		return errors.Join(err, r.inspect(ctx))
 	}
-	disks := watchDisks(&r.cluster.nodes, r.record)
-	stopObserving := r.guard.background("the observer", func(ctx context.Context) { r.observer.poll(ctx, r.cluster) })
+	disks := observe.WatchDisks(r.cluster, r.record)
+	stopObserving := r.guard.Background("the observer", func(ctx context.Context) { r.observer.Poll(ctx, r.cluster) })
 	defer stopObserving()
-	stopComparing := r.guard.background("the comparison of members", r.comparer.loop)
+	stopComparing := r.guard.Background("the comparison of members", r.comparer.Loop)
 	defer stopComparing()
 	if err := r.cluster.Serving(launch); err != nil {
 		return errors.Join(err, r.inspect(ctx))
@@ -181,12 +194,11 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	if served || r.leaderServesAlone(ctx) {
 		r.status.enter(history.PhaseFinal)
 		if served && r.test.Upgrades() {
-			recordUpgrade(ctx, r.record, &r.cluster.nodes, r.test.OtherVersions[0], r.status.patience())
+			observe.RecordUpgrade(ctx, r.record, r.cluster, r.test.OtherVersions[0], r.status.patience())
 		}
-		finalCalls{
-			env: r.clients, record: r.record, guard: r.guard, patience: r.status.patience(), hurried: r.status.failedFast(),
-			recovered: served,
-		}.run(ctx)
+		clients.FinalCalls{
+			Pool: r.clients, Patience: r.status.patience(), Hurried: r.status.failedFast(), Recovered: served,
+		}.Run(ctx)
 	}
 	settle := minSettleTime
 	if served { // a member that forwards calls can serve long before it has caught up
@@ -194,19 +206,19 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	}
 	stopComparing()
 	stopObserving()
-	recordFinalState(ctx, r.record, &r.cluster.nodes, settle)
+	observe.RecordFinalState(ctx, r.record, r.cluster, settle)
 	if served && !r.status.failedFast() {
-		rotateLeadership(ctx, r.record, &r.cluster.nodes, r.status.patience())
+		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience())
 	}
 	if ctx.Err() == nil {
-		if err := disks.readAll(ctx); err != nil {
+		if err := disks.ReadAll(ctx); err != nil {
 			return errors.Join(err, context.Cause(ctx))
 		}
 	}
 	stopTap()
 	if r.backup != nil && served && !r.status.failedFast() {
-		r.observer.retired.Store(true)
-		r.backup.restore(ctx, r.record)
+		r.observer.Retire()
+		r.backup.Restore(ctx, r.test.LaunchTimeout+r.test.RecoverTimeout)
 	}
 	r.status.enter(history.PhaseEnd)
 	return context.Cause(ctx)
@@ -215,17 +227,17 @@ func (r *runner) phases(ctx context.Context) (err error) {
 // output returns the writer for a node's output, which also extracts notes for the history.
 func (r *runner) output(node string) io.Writer {
 	if slices.Contains(r.cluster.Nodes(), node) {
-		return r.observer.tap(node, r.logs[node])
+		return r.observer.Tap(node, r.logs[node])
 	}
-	if slices.Contains(r.cluster.nodes.ofRoles, node) {
+	if slices.Contains(r.cluster.OfRoles, node) {
 		return r.logs[node]
 	}
-	workload, _ := findWorkload[Accompanied](r.test) // it has started the companion
+	workload, _ := findWorkload[CompanionStarter](r.test) // it has started the companion
 	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - r.monotonic) }
 	return &nodelog.Tap{Writer: r.logs[node], OnLine: func(line []byte) {
-		defer r.guard.catch("the log parser of " + node)
+		defer r.guard.Catch("the log parser of " + node)
 		if f, note, ok := workload.Heed(line, at); ok {
-			r.record.observed(node, f, note)
+			r.record.Observed(node, f, note)
 		}
 	}}
 }
@@ -233,23 +245,23 @@ func (r *runner) output(node string) io.Writer {
 // load runs the load and heal phases. The function cpuWait reports the nodes' wait for a CPU since the last heal.
 func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait func() *float64, err error) {
 	r.status.enter(history.PhaseLoad)
-	r.clients.began = time.Now()
-	r.ledger.began = r.clients.began
-	phase := loadPhase{test: r.test, status: r.status, clients: r.clients, faults: faultEnv{
-		cluster: r.cluster, ledger: &r.ledger, record: r.record, events: r.events, observer: r.observer,
-		comparer: r.comparer, guard: r.guard, endLoad: endLoad, avoid: avoidedTriggers(r.known), rush: &r.clients.rush,
-		upgrading: r.test.Upgrades(), slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(NodeStop),
+	r.ledger.Began = time.Now()
+	phase := loadPhase{test: r.test, status: r.status, clients: r.clients, faults: streams.Env{
+		Cluster: r.cluster, Ledger: &r.ledger, Record: r.record, Events: r.events, Observer: r.observer,
+		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: r.test.Seed, Rush: r.clients.RushTo,
+		Upgrading: r.test.Upgrades(), Slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(capability.NodeStop),
 	}}
+	phase.avoid = avoidedTriggers(r.known)
 	phase.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
-	processes := r.cluster.nodes.processes()
+	processes := r.cluster.Processes()
 	stopWatching := machine.Watch(processes)
-	stopClients := phase.startClients(ctx)
+	stopClients := r.clients.Start(ctx, r.ledger.Began)
 	if r.backup != nil {
-		defer r.guard.background("the snapshot", r.backup.save)()
+		defer r.guard.Background("the snapshot", r.backup.Save)()
 	}
 	err = phase.injectFaults(loading, ctx)
 
-	r.clients.healing.Store(true)
+	r.clients.FaultsEnded()
 	r.status.enter(history.PhaseHeal)
 	err = errors.Join(err, r.revive(ctx))
 	cpuWait = machine.WatchCPUWait(processes)
@@ -257,7 +269,7 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 		phase.coolDown(ctx, loading)
 	}
 	stopClients()
-	r.record.note(history.FMachine, encode(stopWatching()))
+	r.record.Note(history.FMachine, observe.Encode(stopWatching()))
 	return cpuWait, err
 }
 
@@ -273,9 +285,9 @@ func (r *runner) awaitRecovery(ctx context.Context, cpuWait func() *float64) (se
 	}
 	switch {
 	case notServing == nil:
-		r.record.note(history.FRecovery, encode(history.Recovery{Served: true, CPUWait: cpuWait()}))
+		r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Served: true, CPUWait: cpuWait()}))
 	case !hurried && ctx.Err() == nil: // otherwise the cluster did not get its full time
-		r.record.note(history.FRecovery, encode(history.Recovery{Why: notServing.Error(), CPUWait: cpuWait()}))
+		r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Why: notServing.Error(), CPUWait: cpuWait()}))
 	}
 	return notServing == nil, nil
 }
@@ -283,19 +295,19 @@ func (r *runner) awaitRecovery(ctx context.Context, cpuWait func() *float64) (se
 // leaderServesAlone reports whether the final calls can be made although the cluster did not recover in full. Where
 // only the leader serves, they need no other member, and a broken standby must not hide writes that the leader lost.
 func (r *runner) leaderServesAlone(ctx context.Context) bool {
-	if !onlyLeaderServes(r.test.Target) || r.status.failedFast() {
+	if !features.OnlyLeaderServes(r.test.Target) || r.status.failedFast() {
 		return false
 	}
-	statuses, _ := r.cluster.nodes.statuses(ctx, r.cluster.Members()) // some members are expected not to answer
-	return leaderAmong(statuses) != ""
+	statuses, _ := r.cluster.Statuses(ctx, r.cluster.Members()) // some members are expected not to answer
+	return observe.LeaderAmong(statuses) != ""
 }
 
-// superviseUntilServing is [Cluster.Serving], but restarts nodes that exit meanwhile, like a process supervisor. The
-// history then shows whether they can start at all.
+// superviseUntilServing is [control.Cluster.Serving], but restarts nodes that exit meanwhile, like a process
+// supervisor. The history then shows whether they can start at all.
 func (r *runner) superviseUntilServing(ctx context.Context) error {
 	for delay := firstRestartDelay; ; delay *= 2 {
 		err := r.cluster.Serving(ctx)
-		if err == nil || len(r.cluster.nodes.exited()) == 0 || !sleep(ctx, delay) {
+		if err == nil || len(r.cluster.Exited()) == 0 || !wait.Sleep(ctx, delay) {
 			return err
 		}
 		if failed := r.revive(ctx); failed != nil {
@@ -305,7 +317,7 @@ func (r *runner) superviseUntilServing(ctx context.Context) error {
 }
 
 func (r *runner) revive(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(healTimeout, r.test.RecoverTimeout))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(streams.HealTimeout, r.test.RecoverTimeout))
 	defer cancel()
 	return r.cluster.Revive(ctx)
 }
@@ -315,7 +327,9 @@ func (r *runner) inspect(ctx context.Context) error {
 	defer cancel()
 	err := r.cluster.Inspect(ctx)
 	if err != nil {
-		r.interfered.Do(func() { r.record.note(history.FInterference, encode(history.Interference{Why: err.Error()})) })
+		r.interfered.Do(func() {
+			r.record.Note(history.FInterference, observe.Encode(history.Interference{Why: err.Error()}))
+		})
 	}
 	return err
 }

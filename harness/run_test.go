@@ -13,25 +13,29 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// aTest returns a test of the fake cluster.
-func aTest(t *testing.T, fake *harnesstest.Fake, spec string) *harness.Test {
+// newTest returns a test of the fake cluster.
+func newTest(t *testing.T, fake *harnesstest.Fake, spec string) *harness.Test {
 	workload, err := workloads.NewRegister(workloads.RegisterOptions{
 		Keys: 4, OpsPerKey: 50, Mix: workloads.Mix{"read": 2, "write": 1, "cas": 1}, Seed: 1,
 	})
 	require.NoError(t, err)
-	lanes, err := nemesis.Default().Parse(spec, 2*time.Second, time.Second)
+	streams, err := nemesis.Default().Parse(spec, 2*time.Second, time.Second)
 	require.NoError(t, err)
 	return &harness.Test{
-		Target: fake, Fleet: fake, Workload: workload, Lanes: lanes, Nodes: 5, OtherVersions: []string{"v2"}, Clients: 10, Rate: 200,
+		Target: fake, Fleet: fake, Workload: workload, Lanes: streams, Nodes: 5, OtherVersions: []string{"v2"}, Clients: 10, Rate: 200,
 		TimeLimit: 30 * time.Second, OpTimeout: time.Second, LaunchTimeout: 10 * time.Second, RecoverTimeout: 10 * time.Second,
 		Seed: 1, Dir: t.TempDir(),
 		About: history.Test{Target: "fake", Workload: "register", Nemesis: spec, Checkers: append([]string{"linear", "state", "leader"}, checkers.Always()...)},
@@ -39,7 +43,7 @@ func aTest(t *testing.T, fake *harnesstest.Fake, spec string) *harness.Test {
 }
 
 // run runs a test and checks its history.
-func run(t *testing.T, ctx context.Context, test *harness.Test) (*history.History, map[string]checkers.Result, error) {
+func run(t *testing.T, ctx context.Context, test *harness.Test) (*history.History, map[string]checking.Result, error) {
 	t.Helper()
 	runErr := harness.Run(ctx, test)
 	h, warning, err := history.ReadFile(filepath.Join(test.Dir, history.File))
@@ -48,11 +52,11 @@ func run(t *testing.T, ctx context.Context, test *harness.Test) (*history.Histor
 	return h, judge(t, h), runErr
 }
 
-func judge(t *testing.T, h *history.History) map[string]checkers.Result {
+func judge(t *testing.T, h *history.History) map[string]checking.Result {
 	t.Helper()
-	list, err := checkers.Default().Run(context.Background(), h, checkers.ForHistory(h), checkers.Defaults())
+	list, err := checkers.Default().Run(context.Background(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	require.NoError(t, err)
-	results := map[string]checkers.Result{}
+	results := map[string]checking.Result{}
 	for _, r := range list {
 		results[r.Checker] = r
 	}
@@ -64,12 +68,12 @@ func TestCorrectClusterIsValid(t *testing.T) {
 		t.Run(spec, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				fake := harnesstest.New(harnesstest.Mistakes{})
-				test := aTest(t, fake, spec)
+				test := newTest(t, fake, spec)
 				start := time.Now()
 				h, results, err := run(t, t.Context(), test)
 				require.NoError(t, err)
 				for name, r := range results {
-					require.Equal(t, checkers.Valid, r.Verdict, "%s: %s", name, r.Why)
+					require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
 				}
 				require.True(t, fake.Closed)
 				require.Less(t, time.Since(start), test.TimeLimit+3*time.Second)
@@ -81,7 +85,7 @@ func TestCorrectClusterIsValid(t *testing.T) {
 				require.Equal(t, []history.Phase{"launch", "load", "heal", "recover", "final", "end"}, phases)
 				about, ok := h.Test()
 				require.True(t, ok)
-				require.Equal(t, harness.NodeNames(5), about.Nodes)
+				require.Equal(t, node.Names(5), about.Nodes)
 				require.FileExists(t, filepath.Join(test.Dir, history.TestFile))
 				log, err := os.ReadFile(filepath.Join(test.Dir, history.LogDir, "n1.log"))
 				require.NoError(t, err)
@@ -97,24 +101,24 @@ func TestPlantedBugsShowInVerdicts(t *testing.T) {
 		mistakes harnesstest.Mistakes
 		nemesis  string
 		checker  string
-		verdict  checkers.Verdict
+		verdict  checking.Verdict
 		why      string
 	}{
-		"stale reads":  {harnesstest.Mistakes{StaleReads: true}, "none", "linear", checkers.Invalid, "not linearizable"},
-		"lost writes":  {harnesstest.Mistakes{LoseWrites: true}, "none", "linear", checkers.Invalid, "not linearizable"},
-		"two leaders":  {harnesstest.Mistakes{TwoLeaders: true}, "none", "leader", checkers.Invalid, "term 1 has 5 leaders"},
-		"blind cuts":   {harnesstest.Mistakes{BlindCuts: true}, "partition", "progress", checkers.Unknown, "no confirmed effect"},
-		"no recovery":  {harnesstest.Mistakes{NoRecovery: true}, "kill@one", "progress", checkers.Unknown, "did not recover"},
-		"no liveness":  {harnesstest.Mistakes{NoRecovery: true}, "kill@one", "recovery", checkers.Invalid, "the cluster does not serve: "},
-		"stuck writes": {harnesstest.Mistakes{StuckWrites: true}, "kill@one", "recovery", checkers.Invalid, "the cluster accepts no writes: "},
-		"closed doors": {harnesstest.Mistakes{KeepsOut: true}, "replace", "recovery", checkers.Invalid, "cannot be added"},
-		"missed pause": {harnesstest.Mistakes{MissedPauses: true}, "pause", "progress", checkers.Unknown, "answered a call"},
-		"no restart":   {harnesstest.Mistakes{NoRestart: true}, "kill@n1", "recovery", checkers.Invalid, "n1 cannot restart"},
-		"a node exits": {harnesstest.Mistakes{Exits: true}, "none", "progress", checkers.Unknown, "n1 exited unexpectedly"},
+		"stale reads":  {harnesstest.Mistakes{StaleReads: true}, "none", "linear", checking.Invalid, "not linearizable"},
+		"lost writes":  {harnesstest.Mistakes{LoseWrites: true}, "none", "linear", checking.Invalid, "not linearizable"},
+		"two leaders":  {harnesstest.Mistakes{TwoLeaders: true}, "none", "leader", checking.Invalid, "term 1 has 5 leaders"},
+		"blind cuts":   {harnesstest.Mistakes{BlindCuts: true}, "partition", "progress", checking.Unknown, "no confirmed effect"},
+		"no recovery":  {harnesstest.Mistakes{NoRecovery: true}, "kill@one", "progress", checking.Unknown, "did not recover"},
+		"no liveness":  {harnesstest.Mistakes{NoRecovery: true}, "kill@one", "recovery", checking.Invalid, "the cluster does not serve: "},
+		"stuck writes": {harnesstest.Mistakes{StuckWrites: true}, "kill@one", "recovery", checking.Invalid, "the cluster accepts no writes: "},
+		"closed doors": {harnesstest.Mistakes{KeepsOut: true}, "replace", "recovery", checking.Invalid, "cannot be added"},
+		"missed pause": {harnesstest.Mistakes{MissedPauses: true}, "pause", "progress", checking.Unknown, "answered a call"},
+		"no restart":   {harnesstest.Mistakes{NoRestart: true}, "kill@n1", "recovery", checking.Invalid, "n1 cannot restart"},
+		"a node exits": {harnesstest.Mistakes{Exits: true}, "none", "progress", checking.Unknown, "n1 exited unexpectedly"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(c.mistakes), c.nemesis))
+				_, results, err := run(t, t.Context(), newTest(t, harnesstest.New(c.mistakes), c.nemesis))
 				require.NoError(t, err)
 				require.Equal(t, c.verdict, results[c.checker].Verdict, results[c.checker].Why)
 				require.Contains(t, results[c.checker].Why, c.why)
@@ -127,14 +131,14 @@ func TestPlantedBugsShowInVerdicts(t *testing.T) {
 func TestWaitingClients(t *testing.T) {
 	for _, deaf := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{LoseWakeups: deaf}), "none")
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{LoseWakeups: deaf}), "none")
 			workload, err := workloads.NewWait(4, 1)
 			require.NoError(t, err)
 			test.Workload, test.Rate, test.About.Checkers = workload, 20, append(test.About.Checkers, "wakeup")
 			_, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
-			require.Equal(t, checkers.Valid, results["linear"].Verdict, results["linear"].Why)
-			require.Equal(t, map[bool]checkers.Verdict{false: checkers.Valid, true: checkers.Invalid}[deaf], results["wakeup"].Verdict,
+			require.Equal(t, checking.Valid, results["linear"].Verdict, results["linear"].Why)
+			require.Equal(t, map[bool]checking.Verdict{false: checking.Valid, true: checking.Invalid}[deaf], results["wakeup"].Verdict,
 				results["wakeup"].Why)
 		})
 	}
@@ -145,11 +149,11 @@ func TestAStuckHealEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{StuckHeals: true})
 		start := time.Now()
-		_, results, err := run(t, t.Context(), aTest(t, fake, "partition:halves"))
+		_, results, err := run(t, t.Context(), newTest(t, fake, "partition:halves"))
 		require.ErrorContains(t, err, "heal partition:halves: ")
 		require.ErrorContains(t, err, "the scissors are stuck")
 		require.Less(t, time.Since(start), 10*time.Second)
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 		require.Contains(t, results["progress"].Why, "never healed")
 		require.True(t, fake.Closed)
 	})
@@ -158,7 +162,7 @@ func TestAStuckHealEndsTheRun(t *testing.T) {
 func TestAFailedLaunchIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{LaunchFails: true})
-		_, results, err := run(t, t.Context(), aTest(t, fake, "mix"))
+		_, results, err := run(t, t.Context(), newTest(t, fake, "mix"))
 		require.ErrorContains(t, err, "launch n")
 		require.ErrorContains(t, err, "out of paper")
 		require.Contains(t, results["progress"].Why, "never served")
@@ -172,7 +176,7 @@ func TestInterruptionHeals(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		start := time.Now()
-		h, results, err := run(t, ctx, aTest(t, fake, "partition:halves@leader=20s/1s"))
+		h, results, err := run(t, ctx, newTest(t, fake, "partition:halves@leader=20s/1s"))
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Less(t, time.Since(start), 8*time.Second)
 		require.NoError(t, h.Notes().Err())
@@ -182,21 +186,21 @@ func TestInterruptionHeals(t *testing.T) {
 			require.NotEqual(t, history.Never, f.Healed)
 		}
 		require.True(t, fake.Closed)
-		require.Equal(t, checkers.Valid, results["linear"].Verdict)
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict, "it was cut short")
+		require.Equal(t, checking.Valid, results["linear"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict, "it was cut short")
 	})
 }
 
 // An interrupted run says nothing about recovery, however long ago its last fault was.
 func TestInterruptionIsNotAFailureToRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.TimeLimit = 5 * time.Minute
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		_, results, err := run(t, ctx, test)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.Equal(t, checkers.Unknown, results["recovery"].Verdict, results["recovery"].Why)
+		require.Equal(t, checking.Unknown, results["recovery"].Verdict, results["recovery"].Why)
 	})
 }
 
@@ -204,7 +208,7 @@ func TestInterruptionIsNotAFailureToRecover(t *testing.T) {
 func TestTheSeedDecidesFaults(t *testing.T) {
 	faults := func(seed uint64) (list []string) {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
 			test.Seed = seed
 			h, _, err := run(t, t.Context(), test)
 			require.NoError(t, err)
@@ -222,7 +226,7 @@ func TestTheSeedDecidesFaults(t *testing.T) {
 // The rate applies to all clients together.
 func TestTheRateIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none"))
+		h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none"))
 		require.NoError(t, err)
 		calls := 0
 		for range h.Ops() {
@@ -236,7 +240,7 @@ func TestTheRateIsKept(t *testing.T) {
 // reused process, so reading it checks the former.
 func TestProcessesRetire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:halves=4s/1s"))
+		h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), "partition:halves=4s/1s"))
 		require.NoError(t, err)
 		infos, most := 0, 0
 		for op := range h.Ops() {
@@ -253,7 +257,7 @@ func TestProcessesRetire(t *testing.T) {
 
 func TestProgressIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@leader")
 		var seen []harness.Progress
 		test.Progress = func(p harness.Progress) { seen = append(seen, p) }
 		_, _, err := run(t, t.Context(), test)
@@ -274,18 +278,18 @@ func TestProgressIsReported(t *testing.T) {
 func TestTheHealedClusterIsGivenTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{SlowToElect: 5 * time.Second})
-		test := aTest(t, fake, "partition:halves")
+		test := newTest(t, fake, "partition:halves")
 		test.RecoverTimeout, test.MinRate = 20*time.Second, 5
 		_, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		require.Equal(t, checkers.Valid, results["progress"].Verdict, results["progress"].Why)
+		require.Equal(t, checking.Valid, results["progress"].Verdict, results["progress"].Why)
 	})
 }
 
 // panics is a workload that panics on a worker's fourth turn.
-type panics struct{ harness.Workload }
+type panics struct{ workload.Workload }
 
-func (p panics) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (p panics) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if t.Seq == 3 {
 		panic("it was not meant to be")
 	}
@@ -296,34 +300,34 @@ func (p panics) Next(r *rand.Rand, t harness.Turn) harness.Call {
 func TestAPanicEndsTheRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "partition")
+		test := newTest(t, fake, "partition")
 		test.Workload = panics{test.Workload}
 		_, results, err := run(t, t.Context(), test)
 		require.ErrorContains(t, err, "a worker crashed: it was not meant to be")
 		require.NotErrorIs(t, err, context.Canceled, "nobody has interrupted it")
 		require.True(t, fake.Closed)
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 	})
 }
 
 // Outside interference is reported as such, and not blamed on the cluster.
 func TestOutsideInterferenceIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Meddled: true}), "none"))
+		_, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{Meddled: true}), "none"))
 		require.ErrorContains(t, err, "another program has interfered with the cluster: n2 was disconnected")
-		require.Equal(t, checkers.Unknown, results["recovery"].Verdict)
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["recovery"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 	})
 }
 
 // Only the state checker finds diverged states, by their hashes.
 func TestDivergedStates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, results, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{Diverged: true}), "mix"))
+		_, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{Diverged: true}), "mix"))
 		require.NoError(t, err)
-		require.Equal(t, checkers.Invalid, results["state"].Verdict)
+		require.Equal(t, checking.Invalid, results["state"].Verdict)
 		require.Contains(t, results["state"].Why, "at revision")
-		require.Equal(t, checkers.Valid, results["linear"].Verdict)
+		require.Equal(t, checking.Valid, results["linear"].Verdict)
 	})
 }
 
@@ -331,25 +335,25 @@ func TestDivergedStates(t *testing.T) {
 func TestALeaderlessCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "mix")
+		test := newTest(t, fake, "mix")
 		test.Target = harnesstest.Leaderless{Fake: fake}
 		test.About.Checkers = append([]string{"linear"}, checkers.Always()...)
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		for name, r := range results {
-			require.Equal(t, checkers.Valid, r.Verdict, "%s: %s", name, r.Why)
+			require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
 		}
 		require.Empty(t, h.Notes().Claims)
 		require.Empty(t, h.Notes().Statuses)
 		require.NotEmpty(t, h.Notes().Faults)
 
-		test = aTest(t, fake, "kill@leader")
+		test = newTest(t, fake, "kill@leader")
 		test.Target = harnesstest.Leaderless{Fake: fake}
 		require.ErrorContains(t, test.Validate(), "nemesis kill@leader needs leader, which the target does not have")
 	})
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{NeverServes: true})
-		test := aTest(t, fake, "none")
+		test := newTest(t, fake, "none")
 		test.Target = harnesstest.Leaderless{Fake: fake}
 		_, _, err := run(t, t.Context(), test)
 		require.ErrorContains(t, err, "is not ready: it reaches no majority")
@@ -361,12 +365,12 @@ func TestALeaderlessCluster(t *testing.T) {
 func TestMembersComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := aTest(t, fake, "none")
+		test := newTest(t, fake, "none")
 		test.Deeds = nemesis.Default().Deeds()
-		test.Deeds["remove"] = harness.DeedKind{
+		test.Deeds["remove"] = fault.ActionKind{
 			About: "take members out of the cluster, and end them",
-			Takes: func(d harness.Deed) (history.Takes, error) { return history.Takes{}, nil },
-			Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+			Takes: func(d fault.Action) (history.Impact, error) { return history.Impact{}, nil },
+			Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 				in.Saw("members", len(in.Members())-len(d.Nodes))
 				if err := in.SetMembers("n1", "n2", "n3"); err != nil {
 					return err
@@ -376,37 +380,39 @@ func TestMembersComeAndGo(t *testing.T) {
 			},
 		}
 		two := []string{"n4", "n5"}
-		test.Schedule = &harness.Schedule{Version: 1, Faults: []harness.Scheduled{
-			{At: harness.Time(5 * time.Second), For: harness.Time(time.Second), Fault: &harness.Fault{
-				Family: "members", Nodes: two, Deeds: []harness.Deed{{Kind: "remove", Nodes: two}},
+		test.Schedule = &fault.Schedule{Version: 1, Faults: []fault.Scheduled{
+			{At: fault.Duration(5 * time.Second), For: fault.Duration(time.Second), Fault: &fault.Fault{
+				Family: "members", Nodes: two, Deeds: []fault.Action{{Kind: "remove", Nodes: two}},
 			}},
-			{At: harness.Time(10 * time.Second), For: harness.Time(2 * time.Second), Fault: &harness.Fault{
-				Family: "kill", Nodes: []string{"n2"}, Deeds: []harness.Deed{{Kind: "kill", Nodes: []string{"n2"}}},
+			{At: fault.Duration(10 * time.Second), For: fault.Duration(2 * time.Second), Fault: &fault.Fault{
+				Family: "kill", Nodes: []string{"n2"}, Deeds: []fault.Action{{Kind: "kill", Nodes: []string{"n2"}}},
 			}},
 		}}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		for name, r := range results {
-			require.Equal(t, checkers.Valid, r.Verdict, "%s: %s", name, r.Why)
+			require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
 		}
 		n := h.Notes()
 		load, _ := n.Phase(history.PhaseLoad)
-		require.Equal(t, harness.NodeNames(5), n.MembersAt(load.From+4*time.Second))
-		require.Equal(t, harness.NodeNames(3), n.MembersAt(load.From+6*time.Second))
+		require.Equal(t, node.Names(5), n.MembersAt(load.From+4*time.Second))
+		require.Equal(t, node.Names(3), n.MembersAt(load.From+6*time.Second))
 	})
 }
 
 // settling is a workload whose final calls are delayed.
-type settling struct{ harness.Workload }
+type settling struct{ workload.Workload }
 
 func (settling) Settle() time.Duration { return 7 * time.Second }
 
-func (s settling) Final(calls int) []harness.Call { return s.Workload.(harness.Finalizer).Final(calls) }
+func (s settling) Final(calls int) []workload.Call {
+	return s.Workload.(workload.Finalizer).Final(calls)
+}
 
 // If a workload's state expires on its own, the final calls wait for that, with the cluster healthy and no other calls.
 func TestDelayedFinalCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Workload = settling{test.Workload}
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)

@@ -10,10 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -25,9 +26,9 @@ const tolerance = 250 * time.Millisecond
 func TestAScheduleIsReplayed(t *testing.T) {
 	for _, spec := range []string{"mix", "partition=1s/0s+kill=500ms/1s", "pause@leader+loss"} {
 		synctest.Test(t, func(t *testing.T) {
-			h, _, err := run(t, t.Context(), aTest(t, harnesstest.New(harnesstest.Mistakes{}), spec))
+			h, _, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec))
 			require.NoError(t, err)
-			first, err := harness.ScheduleOf(h)
+			first, err := fault.ScheduleOf(h)
 			require.NoError(t, err)
 			require.NotEmpty(t, first.Faults)
 			file := filepath.Join(t.TempDir(), history.ScheduleFile)
@@ -36,12 +37,12 @@ func TestAScheduleIsReplayed(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, first, read)
 
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 			test.Schedule, test.Deeds, test.Seed = read, nemesis.Default().Deeds(), 77
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
-			require.Equal(t, checkers.Valid, results["progress"].Verdict, results["progress"].Why)
-			second, err := harness.ScheduleOf(h)
+			require.Equal(t, checking.Valid, results["progress"].Verdict, results["progress"].Why)
+			second, err := fault.ScheduleOf(h)
 			require.NoError(t, err)
 			require.Len(t, second.Faults, len(first.Faults))
 			for i, f := range first.Faults {
@@ -66,7 +67,7 @@ faults:
   - {at: 20s, for: 2s, fault: {family: mine, deeds: [{deed: kill, nodes: [n3]}, {deed: pause, nodes: [n2]}]}}
 `))
 		require.NoError(t, err)
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Schedule, test.Deeds = s, nemesis.Default().Deeds()
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
@@ -90,36 +91,36 @@ faults:
 
 // An impossible schedule is rejected before the run starts, naming the fault and the remedy.
 func TestSchedulesAreChecked(t *testing.T) {
-	deeds := nemesis.Default().Deeds()
-	kill := &harness.Fault{Family: "kill", Deeds: []harness.Deed{{Kind: "kill", Nodes: []string{"n4"}}}}
-	s := func(version int, nodes []string, faults ...harness.Scheduled) *harness.Schedule {
-		return &harness.Schedule{Version: version, Nodes: nodes, Faults: faults}
+	kinds := nemesis.Default().Deeds()
+	kill := &fault.Fault{Family: "kill", Deeds: []fault.Action{{Kind: "kill", Nodes: []string{"n4"}}}}
+	s := func(version int, nodes []string, faults ...fault.Scheduled) *fault.Schedule {
+		return &fault.Schedule{Version: version, Nodes: nodes, Faults: faults}
 	}
-	second := harness.Time(time.Second)
-	for want, c := range map[string]*harness.Schedule{
-		"":                                s(1, harness.NodeNames(5), harness.Scheduled{At: second, For: second, Fault: kill}),
-		"has version 2":                   s(2, nil, harness.Scheduled{At: second, For: second, Fault: kill}),
+	second := fault.Duration(time.Second)
+	for want, c := range map[string]*fault.Schedule{
+		"":                                s(1, node.Names(5), fault.Scheduled{At: second, For: second, Fault: kill}),
+		"has version 2":                   s(2, nil, fault.Scheduled{At: second, For: second, Fault: kill}),
 		"has no faults":                   s(1, nil),
-		"use --nodes 3":                   s(1, harness.NodeNames(3), harness.Scheduled{At: second, For: second, Fault: kill}),
-		"fault 2 of the schedule: it":     s(1, nil, harness.Scheduled{At: second, For: second, Fault: kill}, harness.Scheduled{At: second, For: second}),
-		"must be positive, got 1s and 0s": s(1, nil, harness.Scheduled{At: second, Fault: kill}),
-		"use a longer --time-limit":       s(1, nil, harness.Scheduled{At: 60 * second, For: second, Fault: kill}),
-		`unknown action "flood"`: s(1, nil, harness.Scheduled{For: second, Fault: &harness.Fault{
-			Family: "flood", Deeds: []harness.Deed{{Kind: "flood"}}}}),
+		"use --nodes 3":                   s(1, node.Names(3), fault.Scheduled{At: second, For: second, Fault: kill}),
+		"fault 2 of the schedule: it":     s(1, nil, fault.Scheduled{At: second, For: second, Fault: kill}, fault.Scheduled{At: second, For: second}),
+		"must be positive, got 1s and 0s": s(1, nil, fault.Scheduled{At: second, Fault: kill}),
+		"use a longer --time-limit":       s(1, nil, fault.Scheduled{At: 60 * second, For: second, Fault: kill}),
+		`unknown action "flood"`: s(1, nil, fault.Scheduled{For: second, Fault: &fault.Fault{
+			Family: "flood", Deeds: []fault.Action{{Kind: "flood"}}}}),
 	} {
-		err := c.Check(deeds, harness.Layout{Nodes: harness.NodeNames(5)}, 30*time.Second)
+		err := c.Check(kinds, fault.Layout{Nodes: node.Names(5)}, 30*time.Second)
 		if want == "" {
 			require.NoError(t, err)
 		} else {
 			require.ErrorContains(t, err, want)
 		}
 	}
-	err := s(1, nil, harness.Scheduled{For: second, Fault: kill}).Check(deeds, harness.Layout{Nodes: harness.NodeNames(3)}, time.Minute)
+	err := s(1, nil, fault.Scheduled{For: second, Fault: kill}).Check(kinds, fault.Layout{Nodes: node.Names(3)}, time.Minute)
 	require.ErrorContains(t, err, `"n4" is not a node of this cluster`)
 }
 
 func ExampleTime() {
-	text, _ := harness.Time(2500 * time.Millisecond).MarshalText()
+	text, _ := fault.Duration(2500 * time.Millisecond).MarshalText()
 	fmt.Println(string(text))
 	// Output: 2.5s
 }
@@ -129,14 +130,14 @@ func TestMissedScheduledFaultDoesNotPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := nemesis.Default().ParseSchedule([]byte("faults: [at 1s kill n1 for 1s, 'when behind:100000000 kill n2 for 1s']"))
 		require.NoError(t, err)
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Schedule, test.Deeds = s, nemesis.Default().Deeds()
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		require.NoError(t, h.Notes().Err())
-		require.Equal(t, checkers.Unknown, results["progress"].Verdict)
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
 		require.Contains(t, results["progress"].Why, "it was never injected: behind:100000000 never fired")
-		left, err := harness.ScheduleOf(h)
+		left, err := fault.ScheduleOf(h)
 		require.NoError(t, err)
 		require.Len(t, left.Faults, 1, "what was done")
 	})

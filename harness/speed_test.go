@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -29,13 +30,13 @@ func (f *fastFleet) SetSpeed(speed int, origin time.Time) { f.speed, f.origin = 
 func TestSpeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		target, fleet, test := &fastTarget{Fake: fake}, &fastFleet{Fake: fake}, aTest(t, fake, "none")
+		target, fleet, test := &fastTarget{Fake: fake}, &fastFleet{Fake: fake}, newTest(t, fake, "none")
 		test.Speed = 11
 		require.ErrorContains(t, test.Validate(), "from 1 to 10, got 11")
 		test.Speed = 4
 		require.ErrorContains(t, test.Validate(), "the target runs only at speed 1")
 		test.Target = target
-		require.ErrorContains(t, test.Validate(), "needs the netns fleet")
+		require.ErrorIs(t, test.Validate(), capability.ErrUnsupported)
 		test.Fleet = fleet
 
 		locks := *test

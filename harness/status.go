@@ -6,6 +6,10 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/clients"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/internal/streams"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // hurriedRecovery limits the wait for recovery after a finding has ended the load.
@@ -14,14 +18,14 @@ const hurriedRecovery = 3 * time.Second
 // runStatus tracks the phase and the first finding of a run.
 type runStatus struct {
 	test    *Test
-	record  recorder
+	record  observe.Recorder
 	phase   atomic.Value // history.Phase
 	finding atomic.Pointer[history.Finding]
 }
 
 func (s *runStatus) enter(p history.Phase) {
 	s.phase.Store(p)
-	s.record.note(history.FPhase, encode(p))
+	s.record.Note(history.FPhase, observe.Encode(p))
 }
 
 // failedFast reports whether a finding has ended the load.
@@ -45,7 +49,7 @@ func (s *runStatus) recordFindings(ctx context.Context, endLoad func()) {
 			if !ok {
 				return
 			}
-			s.record.note(history.FFinding, encode(f))
+			s.record.Note(history.FFinding, observe.Encode(f))
 			s.finding.CompareAndSwap(nil, &f)
 			if s.test.FailFast {
 				endLoad()
@@ -55,13 +59,13 @@ func (s *runStatus) recordFindings(ctx context.Context, endLoad func()) {
 }
 
 // reportProgress calls the test's Progress function until ctx ends.
-func (s *runStatus) reportProgress(ctx context.Context, started time.Time, clients *clientEnv, faults *faultLedger) {
-	for s.test.Progress != nil && sleep(ctx, 200*time.Millisecond) {
-		leader, term := clients.leader()
+func (s *runStatus) reportProgress(ctx context.Context, started time.Time, pool *clients.Pool, faults *streams.Ledger) {
+	for s.test.Progress != nil && wait.Sleep(ctx, 200*time.Millisecond) {
+		leader, term := pool.Leader()
 		s.test.Progress(Progress{
 			Phase: s.phase.Load().(history.Phase), Elapsed: time.Since(started),
-			OK: clients.ok.Load(), Fail: clients.fail.Load(), Info: clients.info.Load(), Mismatch: clients.mismatch.Load(),
-			Faults: faults.names(), Leader: leader, Term: term, Finding: s.finding.Load(),
+			OK: pool.OK.Load(), Fail: pool.Fail.Load(), Info: pool.Info.Load(), Mismatch: pool.Mismatch.Load(),
+			Faults: faults.Names(), Leader: leader, Term: term, Finding: s.finding.Load(),
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -16,8 +17,8 @@ import (
 func TestFailFast(t *testing.T) {
 	for _, fast := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			test := aTest(t, harnesstest.New(harnesstest.Mistakes{StaleReads: true}), "mix")
-			live := checkers.Default().Watch(test.About.Checkers, checkers.Options{})
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{StaleReads: true}), "mix")
+			live := checkers.Default().Watch(test.About.Checkers, checking.Options{})
 			defer live.Stop()
 			test.Judge, test.FailFast = live, fast
 			var shown *history.Finding
@@ -25,7 +26,7 @@ func TestFailFast(t *testing.T) {
 			start := time.Now()
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)
-			require.Equal(t, checkers.Invalid, results["linear"].Verdict)
+			require.Equal(t, checking.Invalid, results["linear"].Verdict)
 			notes := h.Notes()
 			require.NoError(t, notes.Err())
 			require.NotEmpty(t, notes.Findings)
@@ -50,8 +51,8 @@ func TestFailFast(t *testing.T) {
 // With FailFast, a correct cluster still runs to the time limit.
 func TestFailFastWithACorrectCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		test := aTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
-		live := checkers.Default().Watch(test.About.Checkers, checkers.Options{})
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
+		live := checkers.Default().Watch(test.About.Checkers, checking.Options{})
 		defer live.Stop()
 		test.Judge, test.FailFast = live, true
 		start := time.Now()
@@ -60,7 +61,7 @@ func TestFailFastWithACorrectCluster(t *testing.T) {
 		require.Empty(t, h.Notes().Findings)
 		require.Greater(t, time.Since(start), test.TimeLimit)
 		for name, r := range results {
-			require.Equal(t, checkers.Valid, r.Verdict, "%s: %s", name, r.Why)
+			require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
 		}
 	})
 }

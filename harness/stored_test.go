@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -38,10 +38,10 @@ func (s storing) Stored(_ context.Context, node string) (stored history.Stored, 
 }
 
 func TestDisksAreReadBeforeRestartsAndAtTheEnd(t *testing.T) {
-	for odd, want := range map[string]checkers.Verdict{"": checkers.Valid, "n2": checkers.Invalid} {
+	for odd, want := range map[string]checking.Verdict{"": checking.Valid, "n2": checking.Invalid} {
 		synctest.Test(t, func(t *testing.T) {
 			s := storing{harnesstest.New(harnesstest.Mistakes{}), new(atomic.Uint64), odd, new(atomic.Bool)}
-			test := aTest(t, s.Fake, "kill@n2=4s/4s")
+			test := newTest(t, s.Fake, "kill@n2=4s/4s")
 			test.Target, test.Fleet, test.About.Checkers = s, s, []string{"stored"}
 			h, results, err := run(t, t.Context(), test)
 			require.NoError(t, err)

@@ -4,7 +4,13 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Test describes one run: target, fleet, workload, nemesis and seed.
@@ -12,34 +18,34 @@ type Test struct {
 	// About describes the test in the history. The run fills in the fields that it knows, such as nodes and seed.
 	About history.Test
 
-	Target   Target
-	Fleet    Fleet
-	Workload Workload
+	Target   target.Target
+	Fleet    node.Fleet
+	Workload workload.Workload
 	// Workloads run concurrently, in place of Workload. The first gets half of the clients, and the others share the
-	// rest. Each is judged by its own checkers, so they must use different keys. At most one may be [Accompanied].
-	Workloads []NamedWorkload
+	// rest. Each is judged by its own checkers, so they must use different keys. At most one may be [CompanionStarter].
+	Workloads []workload.Named
 
 	// Lanes, Schedule and Hands are the fault streams. Each is optional. Deeds are the actions that Schedule may name.
-	Lanes    []Lane
-	Schedule *Schedule
-	Deeds    Deeds
-	Hands    *Hands
+	Lanes    []fault.Stream
+	Schedule *fault.Schedule
+	Deeds    fault.ActionKinds
+	Hands    *Interactive
 
 	// OtherVersions are the versions that nodes can be restarted with, besides the one that is launched.
 	OtherVersions []string
 	// Sites divides the nodes into data centres. The zero value is one site.
-	Sites Sites
+	Sites node.Sites
 
 	Nodes   int
 	Clients int
 	// Rate limits the calls per second of all clients together. 0 means no limit.
 	Rate float64
 	// Tide varies the load during the run. If it is nil, all clients call at Rate.
-	Tide Tide
+	Tide workload.VariableLoad
 	// Roam lets some clients follow the leader, and some switch between nodes. Otherwise each stays with one node.
 	Roam bool
 	// Canaries adds a client at each node that keeps reading while the others wait for answers, if the workload is a
-	// [CanaryReader]. Rate and Tide do not apply to these clients.
+	// [workload.CanaryReader]. Rate and Tide do not apply to these clients.
 	Canaries bool
 	// MinRate is how many calls per second must succeed, while a quorum is reachable, for the run to be valid. If it is
 	// 0, the checkers choose.
@@ -50,8 +56,8 @@ type Test struct {
 	// OpTimeout is how long a client waits for an answer.
 	OpTimeout time.Duration
 	// Speed runs the clocks of all members that many times as fast as real time, so that a run has more elections and
-	// shorter waits. 0 means 1. The target must be [Accelerable], and the fleet an [Accelerator]. All durations of the
-	// test, and all times in its history, remain real time.
+	// shorter waits. 0 means 1. The target must be [target.Accelerable], and the fleet a [node.Accelerator]. All
+	// durations of the test, and all times in its history, remain real time.
 	Speed int
 	// LaunchTimeout and RecoverTimeout limit the wait for the cluster to serve, at the start and after the last heal.
 	LaunchTimeout, RecoverTimeout time.Duration
@@ -62,12 +68,13 @@ type Test struct {
 	Progress func(Progress)
 	// Judge, if set, checks the history while it grows. FailFast ends the load at its first finding; the cluster is
 	// still healed, read, and judged.
-	Judge    Judge
+	Judge    LiveChecker
 	FailFast bool
 	// Restore saves a snapshot during the load. At the end, it rebuilds the cluster from that and reads it. The target
-	// must be [Restorable], and a workload [Enumerable].
+	// must be [target.Restorable], and a workload [workload.Enumerable].
 	Restore bool
-	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see [Tracked].
+	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see
+	// [target.UpstreamBugLister].
 	FailOnKnownBugs bool
 }
 
@@ -81,41 +88,41 @@ type Progress struct {
 	Term           uint64
 	// Mismatch counts the calls in Fail that were compare-and-sets which found another value.
 	Mismatch int64
-	// Finding is the first violation that the [Judge] found, or nil.
+	// Finding is the first violation that the [LiveChecker] found, or nil.
 	Finding *history.Finding
 }
 
-// Judge checks the history while it grows. Its findings are reported at once, but the verdict comes from the whole
-// history.
-type Judge interface {
+// LiveChecker checks the history while it grows. Its findings are reported at once, but the verdict comes from the
+// whole history.
+type LiveChecker interface {
 	// See is called with each recorded event, in order. It must not block.
 	See(e history.Event)
 	// Findings delivers violations as soon as they are found.
 	Findings() <-chan history.Finding
 }
 
-// Accompanied is a workload that starts companions; see [Companion].
-type Accompanied interface {
+// CompanionStarter is a workload that starts companions; see [workload.Companion].
+type CompanionStarter interface {
 	// Companions returns the companions for a test. It must be pure.
-	Companions(t *Test) []Companion
+	Companions(t *Test) []workload.Companion
 	// Heed parses a line of a companion's output into a note for the history. The function at converts a time of
-	// [Monotonic] to a time of the run.
+	// [node.Monotonic] to a time of the run.
 	Heed(line []byte, at func(monotonic int64) time.Duration) (f string, note json.RawMessage, ok bool)
 }
 
 // AllWorkloads returns the test's Workloads, or else its one Workload, if it has any.
-func (t *Test) AllWorkloads() []NamedWorkload {
+func (t *Test) AllWorkloads() []workload.Named {
 	if len(t.Workloads) > 0 || t.Workload == nil {
 		return t.Workloads
 	}
-	return []NamedWorkload{{t.About.Workload, t.Workload}}
+	return []workload.Named{{Name: t.About.Workload, Workload: t.Workload}}
 }
 
 // Layout returns the nodes of the test that faults can select.
-func (t *Test) Layout() Layout {
-	l := Layout{Nodes: NodeNames(t.Nodes), Sites: t.Sites}
+func (t *Test) Layout() fault.Layout {
+	l := fault.Layout{Nodes: node.Names(t.Nodes), Sites: t.Sites}
 	if t.Target != nil {
-		l.Companions = exposedNames(t.companions())
+		l.Companions = control.ExposedNames(t.Target, t.companions())
 	}
 	return l
 }
@@ -123,29 +130,38 @@ func (t *Test) Layout() Layout {
 // findWorkload returns the first workload of a test that implements T.
 func findWorkload[T any](t *Test) (found T, ok bool) {
 	for _, w := range t.AllWorkloads() {
-		if found, ok = w.Workload.(T); ok {
+		found, ok = w.Workload.(T)
+		if ok {
 			break
 		}
 	}
 	return found, ok
 }
 
-func (t *Test) workloadNeeds() (needs []Capability) {
+func (t *Test) workloadNeeds() (needs []capability.Name) {
 	for _, w := range t.AllWorkloads() {
 		needs = append(needs, w.Needs()...)
 	}
 	return needs
 }
 
-func (t *Test) companions() []Companion {
-	all := roleCompanions(t.Target)
-	if a, ok := findWorkload[Accompanied](t); ok {
+func (t *Test) companions() []workload.Companion {
+	all := control.RoleCompanions(t.Target)
+	if a, ok := findWorkload[CompanionStarter](t); ok {
 		all = append(all, a.Companions(t)...)
 	}
 	return all
 }
 
-func (t *Test) scheduled() []Scheduled {
+// companionsOf returns the companions of a workload, and whether it is [CompanionStarter].
+func (t *Test) companionsOf(w workload.Workload) ([]workload.Companion, bool) {
+	if a, ok := w.(CompanionStarter); ok {
+		return a.Companions(t), true
+	}
+	return nil, false
+}
+
+func (t *Test) scheduled() []fault.Scheduled {
 	if t.Schedule == nil {
 		return nil
 	}
@@ -154,3 +170,9 @@ func (t *Test) scheduled() []Scheduled {
 
 // faultTime is how long faults are injected, counted from the start of the load.
 func (t *Test) faultTime() time.Duration { return t.TimeLimit - min(2*time.Second, t.TimeLimit/8) }
+
+// ProgramChecker is a workload whose companions are, on the local fleet, processes of the running program.
+type ProgramChecker interface {
+	// CheckProgram returns an error if the program would not serve them.
+	CheckProgram(t *Test) error
+}

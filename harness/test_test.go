@@ -6,12 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 func TestTestsAreValidated(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
-	require.NoError(t, aTest(t, fake, "mix").Validate())
+	require.NoError(t, newTest(t, fake, "mix").Validate())
 	for want, spoil := range map[string]func(*harness.Test){
 		"needs a target":                          func(t *harness.Test) { t.Target = nil },
 		"at least one node, got 0":                func(t *harness.Test) { t.Nodes = 0 },
@@ -24,12 +26,12 @@ func TestTestsAreValidated(t *testing.T) {
 		"the rest time must not be negative":      func(t *harness.Test) { t.Lanes[0].Rest = -1 },
 		"is missing":                              func(t *harness.Test) { t.Lanes[0].Nemesis = nil },
 	} {
-		test := aTest(t, fake, "mix")
+		test := newTest(t, fake, "mix")
 		spoil(test)
 		require.ErrorContains(t, test.Validate(), want)
 		require.Error(t, harness.Run(t.Context(), test))
 	}
-	test := aTest(t, fake, "mix")
+	test := newTest(t, fake, "mix")
 	test.Dir = ""
 	require.ErrorContains(t, harness.Run(t.Context(), test), "a directory")
 }
@@ -37,22 +39,22 @@ func TestTestsAreValidated(t *testing.T) {
 // A test that needs a capability which its target or fleet lacks is rejected before it starts.
 func TestNeedsAreValidated(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
-	test := aTest(t, fake, "mix")
+	test := newTest(t, fake, "mix")
 	test.Target, test.Fleet = harnesstest.Leaderless{Fake: fake}, wired{fake}
 	require.ErrorContains(t, test.Validate(), "nemesis mix needs link.cut, which the fleet does not have")
-	test = aTest(t, fake, "mix")
-	test.Workload = needy{test.Workload}
+	test = newTest(t, fake, "mix")
+	test.Workload = demandingWorkload{test.Workload}
 	require.ErrorContains(t, test.Validate(), "the workload needs txn, which the target does not have")
-	require.ErrorIs(t, test.Validate(), harness.ErrUnsupported)
+	require.ErrorIs(t, test.Validate(), capability.ErrUnsupported)
 }
 
 // wired is a fleet that cannot cut links.
 type wired struct{ *harnesstest.Fake }
 
-func (w wired) Can() []harness.Capability {
-	return []harness.Capability{harness.NodeKill, harness.NodePause}
+func (w wired) Can() []capability.Name {
+	return []capability.Name{capability.NodeKill, capability.NodePause}
 }
 
-type needy struct{ harness.Workload }
+type demandingWorkload struct{ workload.Workload }
 
-func (needy) Needs() []harness.Capability { return []harness.Capability{"txn"} }
+func (demandingWorkload) Needs() []capability.Name { return []capability.Name{"txn"} }

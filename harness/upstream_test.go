@@ -5,30 +5,33 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 type trackedTarget struct {
-	Target
-	bug      UpstreamBug
+	target.Target
+	bug      target.UpstreamBug
 	versions []string
 }
 
-func (t trackedTarget) UpstreamBugs() ([]UpstreamBug, []string) {
-	return []UpstreamBug{t.bug}, t.versions
+func (t trackedTarget) UpstreamBugs() ([]target.UpstreamBug, []string) {
+	return []target.UpstreamBug{t.bug}, t.versions
 }
 
-type avoidingWorkload struct{ Workload }
+type avoidingWorkload struct{ workload.Workload }
 
 func (avoidingWorkload) Avoid(trigger string) bool { return trigger == "request" }
 
 func TestKnownBugs(t *testing.T) {
 	// Introduced in 3.4.2, and fixed in 3.5.4, 3.6.1 and all later series.
-	bug := UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true, Planted: "again"}
+	bug := target.UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true, Planted: "again"}
 	for _, tt := range []struct {
 		name     string
 		versions []string
-		change   func(*Test, *UpstreamBug)
+		change   func(*Test, *target.UpstreamBug)
 		want     *history.KnownBug
 	}{
 		{name: "before it came", versions: []string{"v3.4.1"}},
@@ -38,21 +41,21 @@ func TestKnownBugs(t *testing.T) {
 		{name: "a patch fixes it", versions: []string{"v3.5.3"}, want: &history.KnownBug{FixedIn: "v3.5.4"}},
 		{name: "no fix in the series", versions: []string{"v3.4.9"}, want: &history.KnownBug{Tolerated: true}},
 		{name: "one of two has no fix", versions: []string{"v3.4.9", "v3.5.3"}, want: &history.KnownBug{Tolerated: true}},
-		{"asked to fail", []string{"v3.4.9"}, func(t *Test, _ *UpstreamBug) { t.FailOnKnownBugs = true }, &history.KnownBug{}},
-		{"a broad signature", []string{"v3.4.9"}, func(_ *Test, b *UpstreamBug) { b.Narrow = false }, &history.KnownBug{}},
-		{"avoided", []string{"v3.4.9"}, func(_ *Test, b *UpstreamBug) { b.Trigger = "request" },
+		{"asked to fail", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnKnownBugs = true }, &history.KnownBug{}},
+		{"a broad signature", []string{"v3.4.9"}, func(_ *Test, b *target.UpstreamBug) { b.Narrow = false }, &history.KnownBug{}},
+		{"avoided", []string{"v3.4.9"}, func(_ *Test, b *target.UpstreamBug) { b.Trigger = "request" },
 			&history.KnownBug{Avoided: "request"}},
-		{"avoided by a director", []string{"v3.4.9"}, func(t *Test, b *UpstreamBug) {
-			b.Trigger, t.Lanes = StalledGoroutines, []Lane{{Direct: func() Director { return nil }}}
-		}, &history.KnownBug{Avoided: StalledGoroutines}},
-		{"a named fault is not avoided", []string{"v3.4.9"}, func(t *Test, b *UpstreamBug) {
-			b.Trigger, b.Narrow, t.Lanes = StalledGoroutines, false, []Lane{{Direct: func() Director { return nil }}, {}}
+		{"avoided by a director", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			b.Trigger, t.Lanes = target.StalledGoroutines, []fault.Stream{{Direct: func() fault.Director { return nil }}}
+		}, &history.KnownBug{Avoided: target.StalledGoroutines}},
+		{"a named fault is not avoided", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			b.Trigger, b.Narrow, t.Lanes = target.StalledGoroutines, false, []fault.Stream{{Direct: func() fault.Director { return nil }}, {}}
 		}, &history.KnownBug{}},
-		{"provoked, since a patch fixes it", []string{"v3.5.3"}, func(_ *Test, b *UpstreamBug) { b.Trigger = "request" },
+		{"provoked, since a patch fixes it", []string{"v3.5.3"}, func(_ *Test, b *target.UpstreamBug) { b.Trigger = "request" },
 			&history.KnownBug{FixedIn: "v3.5.4"}},
-		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *UpstreamBug) { t.About.Bug = "other" },
+		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other" },
 			&history.KnownBug{FixedIn: "v3.5.4", Tolerated: true}},
-		{"the same bug is planted", []string{"v3.4.9"}, func(t *Test, _ *UpstreamBug) { t.About.Bug = "other,again" }, nil},
+		{"the same bug is planted", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other,again" }, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			test, b := &Test{Workload: avoidingWorkload{}}, bug

@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 )
 
 // versions returns the version that each node reports.
-func versions(t *testing.T, c *harness.Cluster, fake *harnesstest.Fake) (said []string) {
+func versions(t *testing.T, c *cluster.Cluster, fake *harnesstest.Fake) (said []string) {
 	for _, n := range c.Nodes() {
 		v, err := fake.VersionOf(t.Context(), c.Node(n))
 		require.NoError(t, err)

@@ -7,18 +7,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // twoWorkloads is a test of register and wait side by side.
 func twoWorkloads(t *testing.T, mistakes harnesstest.Mistakes, nemesis string) *harness.Test {
-	test := aTest(t, harnesstest.New(mistakes), nemesis)
+	test := newTest(t, harnesstest.New(mistakes), nemesis)
 	wait, err := workloads.NewWait(4, 1)
 	require.NoError(t, err)
-	test.Workloads = []harness.NamedWorkload{{Name: "register", Workload: test.Workload}, {Name: "wait", Workload: wait}}
+	test.Workloads = []workload.Named{{Name: "register", Workload: test.Workload}, {Name: "wait", Workload: wait}}
 	test.Workload, test.Clients, test.Rate, test.Canaries, test.MinRate = nil, 20, 60, true, 10
 	test.About.Workload, test.About.Checkers = "register,wait", append(test.About.Checkers, "wakeup")
 	return test
@@ -38,14 +40,14 @@ func TestWorkloadsSideBySide(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				h, _, err := run(t, t.Context(), twoWorkloads(t, tt.mistakes, tt.nemesis))
 				require.NoError(t, err)
-				results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checkers.Defaults())
+				results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 				require.NoError(t, err)
 				var invalid []string
 				for _, r := range results {
-					if r.Verdict == checkers.Invalid {
+					if r.Verdict == checking.Invalid {
 						invalid = append(invalid, r.Name())
 					}
-					require.True(t, r.Verdict == checkers.Valid || tt.invalid != nil, "%s: %s", r.Name(), r.Why)
+					require.True(t, r.Verdict == checking.Valid || tt.invalid != nil, "%s: %s", r.Name(), r.Why)
 				}
 				require.Equal(t, tt.invalid, invalid)
 
@@ -71,7 +73,7 @@ func TestWorkloadsSideBySide(t *testing.T) {
 func TestWorkloadsAreJudgedLive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := twoWorkloads(t, harnesstest.Mistakes{StaleReads: true}, "none")
-		live := checkers.Default().Watch(test.About.Checkers, checkers.Defaults())
+		live := checkers.Default().Watch(test.About.Checkers, checking.DefaultOptions())
 		defer live.Stop()
 		test.Judge, test.FailFast = live, true
 		h, _, err := run(t, t.Context(), test)

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // amnesia kills nodes and wipes their disks. They return with the same identity but without their votes and
@@ -15,21 +17,21 @@ var amnesia = nodeFamily("amnesia", Family{
 	About:  "kill nodes and restart them with empty disks, as the same members; expected to break safety",
 	Aims:   anyNodes,
 	Unsafe: true,
-	Deeds: harness.Deeds{"amnesia": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"amnesia": nodeAction(fault.ActionKind{
 		About: "kill nodes and wipe their disks",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeWipe},
-	}, func(nodes []string, _ noSettings) (history.Takes, error) {
-		return history.Takes{Down: nodes, Disk: nodes}, nil
+		Needs: []capability.Name{capability.NodeKill, capability.NodeWipe},
+	}, func(nodes []string, _ noSettings) (history.Impact, error) {
+		return history.Impact{Down: nodes, Disk: nodes}, nil
 	}, wipe)},
 }, nil)
 
-func wipe(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) (err error) {
+func wipe(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) (err error) {
 	if err := in.Hold(ctx, killed, nodes...); err != nil {
 		return err
 	}
 	wiped := make(map[string]int64)
 	for _, n := range nodes {
-		w, ok := in.Node(n).(harness.Wiper)
+		w, ok := in.Node(n).(node.Wiper)
 		if !ok {
 			return unsupported("wipe disks")
 		}

@@ -10,11 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-var damages = []string{string(harness.BitFlipped), string(harness.PageZeroed), string(harness.Truncated)}
+var damages = []string{string(node.BitFlipped), string(node.PageZeroed), string(node.Truncated)}
 
 // bitrot corrupts stored files. A server that detects the damage refuses to start, and gets its files back as if from a
 // backup. One that does not may have lost a vote or acknowledged entries, which few protocols can recover from
@@ -24,23 +26,23 @@ var bitrot = nodeFamily("bitrot", Family{
 	Shapes: damages,
 	Aims:   atMostMinority,
 	Unsafe: true,
-	Deeds: harness.Deeds{"damage-files": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"damage-files": nodeAction(fault.ActionKind{
 		About: "kill nodes and corrupt one file of each",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeRot},
-	}, func(nodes []string, s damageSettings) (impact history.Takes, err error) {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeRot},
+	}, func(nodes []string, s damageSettings) (impact history.Impact, err error) {
 		if !slices.Contains(damages, string(s.How)) {
 			return impact, fmt.Errorf("unknown damage %q; choose from %s", s.How, strings.Join(damages, ", "))
 		}
-		return history.Takes{Down: nodes, Disk: nodes}, nil
+		return history.Impact{Down: nodes, Disk: nodes}, nil
 	}, damageFiles)},
 }, func(r *rand.Rand, variant string) any {
-	return damageSettings{How: harness.Damage(variant), Draw: uint64(r.Uint32())}
+	return damageSettings{How: node.Damage(variant), Draw: uint64(r.Uint32())}
 })
 
-func damageFiles(ctx context.Context, in *harness.Injection, nodes []string, s damageSettings) error {
+func damageFiles(ctx context.Context, in *fault.Injection, nodes []string, s damageSettings) error {
 	var mu sync.Mutex
 	seen := make(map[string]string)
-	if err := in.Hold(ctx, rotten(func(n string, files harness.Rotting) error {
+	if err := in.Hold(ctx, rotten(func(n string, files node.Corruptible) error {
 		what, err := files.Damage(s.How, rand.New(rand.NewPCG(s.Draw, uint64(slices.Index(nodes, n)))))
 		mu.Lock()
 		defer mu.Unlock()
@@ -54,7 +56,7 @@ func damageFiles(ctx context.Context, in *harness.Injection, nodes []string, s d
 }
 
 type damageSettings struct {
-	How harness.Damage `json:"how"`
+	How node.Damage `json:"how"`
 	// Draw seeds the choice of the file and of the position in it.
 	Draw uint64 `json:"draw"`
 }
@@ -63,24 +65,24 @@ type damageSettings struct {
 const findsDamage = 3 * time.Second
 
 // rotten is the state of a killed node with a corrupted file.
-func rotten(damage func(node string, files harness.Rotting) error) harness.State {
-	rotting := func(n harness.Node) (harness.Rotting, error) {
-		r, ok := n.(harness.Rotting)
+func rotten(damage func(node string, files node.Corruptible) error) node.State {
+	rotting := func(n node.Node) (node.Corruptible, error) {
+		r, ok := n.(node.Corruptible)
 		if !ok {
 			return nil, unsupported("corrupt files")
 		}
 		return r, nil
 	}
-	return harness.State{
+	return node.State{
 		Name: "rotten", Ends: true, Repairs: true,
-		Enter: func(ctx context.Context, n harness.Node) error {
+		Enter: func(ctx context.Context, n node.Node) error {
 			files, err := rotting(n)
 			if err := errors.Join(err, n.Kill(ctx)); err != nil {
 				return err
 			}
 			return damage(n.Name(), files)
 		},
-		Leave: func(ctx context.Context, n harness.Node) error {
+		Leave: func(ctx context.Context, n node.Node) error {
 			files, err := rotting(n)
 			if err := errors.Join(err, n.Start(ctx)); err != nil {
 				return err

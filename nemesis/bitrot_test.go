@@ -9,24 +9,26 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Each variant applies its kind of damage, never to a majority. Invalid settings are rejected.
 func TestBitrot(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n2"}}
+	v := fault.View{Nodes: node.Names(5), Up: node.Names(5), Leaders: []string{"n2"}}
 	for range 100 {
 		for _, variant := range damages {
 			f := bitrot.New(variant, "").Next(r, v)
-			s, err := harness.Settings[damageSettings](f.Deeds[0])
+			s, err := fault.Settings[damageSettings](f.Deeds[0])
 			require.NoError(t, err)
 			require.EqualValues(t, variant, s.How)
 			require.LessOrEqual(t, len(f.Nodes), 2)
 		}
 	}
-	_, err := bitrot.Deeds["damage-files"].Takes(harness.Deed{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
+	_, err := bitrot.Deeds["damage-files"].Takes(fault.Action{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
 	require.ErrorContains(t, err, `unknown damage "fire"; choose from flip, zero, truncate`)
 }
 
@@ -38,10 +40,10 @@ func TestRestartOnDamagedFiles(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				fake := harnesstest.New(harnesstest.Mistakes{})
 				var exits []string
-				c := harness.NewCluster(fake, fake, harness.NodeNames(3), func(node string) { exits = append(exits, node) })
+				c := cluster.New(fake, fake, node.Names(3), func(node string) { exits = append(exits, node) })
 				require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 				in := c.NewInjection()
-				require.NoError(t, bitrot.Deeds["damage-files"].Do(t.Context(), in, harness.Deed{
+				require.NoError(t, bitrot.Deeds["damage-files"].Do(t.Context(), in, fault.Action{
 					Kind: "damage-files", Nodes: []string{"n2"}, With: []byte(`{"how":"` + how + `","draw":1}`),
 				}))
 				evidence, err := in.Evidence()
@@ -53,7 +55,7 @@ func TestRestartOnDamagedFiles(t *testing.T) {
 				require.NoError(t, c.Close())
 				synctest.Wait()
 				require.Empty(t, exits)
-				require.Equal(t, how == string(harness.BitFlipped), slices.Equal([]string{"n2"}, fake.Restored()))
+				require.Equal(t, how == string(node.BitFlipped), slices.Equal([]string{"n2"}, fake.Restored()))
 			})
 		})
 	}

@@ -6,8 +6,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -26,16 +28,16 @@ var cutClients = newFamily(Family{
 	Shapes: clientVariants,
 	Aims:   atMostMinority,
 	Rare:   true,
-	Deeds: harness.Deeds{"strand": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"strand": nodeAction(fault.ActionKind{
 		About: "cut clients off from nodes",
-		Needs: []harness.Capability{harness.ClientCut},
-	}, func(nodes []string, s strandSettings) (impact history.Takes, err error) {
+		Needs: []capability.Name{capability.ClientCut},
+	}, func(nodes []string, s strandSettings) (impact history.Impact, err error) {
 		if !slices.Contains(clientVariants, s.Lost) {
 			return impact, fmt.Errorf("lost must be one of %v, got %q", clientVariants, s.Lost)
 		}
-		return history.Takes{Stranded: nodes}, nil
+		return history.Impact{Stranded: nodes}, nil
 	}, strand)},
-}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	sel, variant = random.Or(r, sel, atMostMinority), random.Or(r, variant, clientVariants)
 	return nodeFault("clients", variant, sel, running(r, v, sel), "strand", strandSettings{variant})
 })
@@ -44,15 +46,15 @@ type strandSettings struct {
 	Lost string `json:"lost"`
 }
 
-func strand(ctx context.Context, in *harness.Injection, nodes []string, s strandSettings) error {
-	var links []harness.Link
+func strand(ctx context.Context, in *fault.Injection, nodes []string, s strandSettings) error {
+	var links []node.Link
 	for _, n := range nodes {
 		if s.Lost != answered {
-			links = append(links, harness.Link{From: history.Clients, To: n})
+			links = append(links, node.Link{From: history.Clients, To: n})
 		}
 		if s.Lost != asked {
-			links = append(links, harness.Link{From: n, To: history.Clients})
+			links = append(links, node.Link{From: n, To: history.Clients})
 		}
 	}
-	return in.Impair(ctx, harness.Impairment{Drop: true}, links...)
+	return in.Impair(ctx, node.Impairment{Drop: true}, links...)
 }

@@ -9,9 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -31,24 +34,24 @@ var clockSkew = newFamily(Family{
 	Shapes: clockVariants,
 	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: harness.Deeds{"bend-clock": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"bend-clock": nodeAction(fault.ActionKind{
 		About: "change the rate or offset of clocks",
-		Needs: []harness.Capability{harness.NodeClock},
-		Asks:  []harness.Capability{harness.Clock},
-	}, func(nodes []string, s clockSettings) (impact history.Takes, err error) {
+		Needs: []capability.Name{capability.NodeClock},
+		Asks:  []capability.Name{capability.Clock},
+	}, func(nodes []string, s clockSettings) (impact history.Impact, err error) {
 		switch {
 		case s == clockSettings{}:
 			return impact, errors.New(`the action needs "rate" or "ahead"`)
 		case s.Rate != 0 && (s.Rate < clock.LeastRate || s.Rate > clock.MostRate):
 			return impact, fmt.Errorf("rate must be between %v and %v, got %v", clock.LeastRate, clock.MostRate, s.Rate)
 		}
-		return history.Takes{Clock: nodes}, nil
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, s clockSettings) error {
+		return history.Impact{Clock: nodes}, nil
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s clockSettings) error {
 		return in.Hold(ctx, skewed(clock.Setting{Rate: s.Rate, Ahead: time.Duration(s.Ahead)}), nodes...)
 	})},
-}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variants := clockVariants
-	if !slices.Contains(v.Can, harness.TimeOfDay) { // the target would not notice a jump
+	if !slices.Contains(v.Can, capability.TimeOfDay) { // the target would not notice a jump
 		variants = []string{slowClock, fastClock}
 	}
 	variant, sel = random.Or(r, variant, variants), random.Or(r, sel, anyNodes)
@@ -59,7 +62,7 @@ var clockSkew = newFamily(Family{
 	case fastClock:
 		settings.Rate = math.Round(100*factor) / 100
 	default:
-		settings.Ahead = harness.Time(time.Duration(random.LogUniform(r, 1, 3600)) * time.Second)
+		settings.Ahead = fault.Duration(time.Duration(random.LogUniform(r, 1, 3600)) * time.Second)
 		if r.IntN(2) == 0 {
 			settings.Ahead = -settings.Ahead
 		}
@@ -71,18 +74,18 @@ type clockSettings struct {
 	// Rate is the clock's speed relative to real time. 0 means 1.
 	Rate float64 `json:"rate,omitempty"`
 	// Ahead is the offset of the wall clock, and may be negative.
-	Ahead harness.Time `json:"ahead,omitempty"`
+	Ahead fault.Duration `json:"ahead,omitempty"`
 }
 
 // clockWait is how long a process has to read its changed clock.
 const clockWait = 2 * time.Second
 
 // skewed is the state of a node whose clock follows s. If several faults change a clock, the first one wins.
-func skewed(s clock.Setting) harness.State {
-	return harness.State{
+func skewed(s clock.Setting) node.State {
+	return node.State{
 		Name: "bent_clock", Serves: true,
-		Enter: func(ctx context.Context, n harness.Node) error {
-			clocked, ok := n.(harness.Clocked)
+		Enter: func(ctx context.Context, n node.Node) error {
+			clocked, ok := n.(node.ClockSetter)
 			if !ok {
 				return unsupported("change clocks")
 			}
@@ -92,22 +95,16 @@ func skewed(s clock.Setting) harness.State {
 			}
 			ctx, cancel := context.WithTimeout(ctx, clockWait)
 			defer cancel()
-			tick := time.NewTicker(time.Millisecond)
-			defer tick.Stop()
-			for !seen() {
-				select {
-				case <-ctx.Done():
-					if _, err := clocked.SetClock(clock.Setting{}); err != nil {
-						return err
-					}
-					return fmt.Errorf("%s did not read its clock: %w", n.Name(), harness.ErrDidNothing)
-				case <-tick.C:
-				}
+			if wait.Until(ctx, time.Millisecond, seen) {
+				return nil
 			}
-			return nil
+			if _, err := clocked.SetClock(clock.Setting{}); err != nil {
+				return err
+			}
+			return fmt.Errorf("%s did not read its clock: %w", n.Name(), node.ErrNoEffect)
 		},
-		Leave: func(_ context.Context, n harness.Node) error {
-			clocked, ok := n.(harness.Clocked)
+		Leave: func(_ context.Context, n node.Node) error {
+			clocked, ok := n.(node.ClockSetter)
 			if !ok {
 				return nil
 			}

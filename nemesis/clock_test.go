@@ -6,22 +6,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Each variant chooses settings of its kind, which the action accepts.
 func TestClocks(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3)}
 	ahead, behind := 0, 0
 	for range 300 {
 		for _, variant := range clockVariants {
 			f := clockSkew.New(variant, selector.One).Next(r, v)
-			takes, err := clockSkew.Deeds["bend-clock"].Takes(f.Deeds[0])
+			impact, err := clockSkew.Deeds["bend-clock"].Takes(f.Deeds[0])
 			require.NoError(t, err)
-			require.Equal(t, f.Nodes, takes.Clock)
-			s, err := harness.Settings[clockSettings](f.Deeds[0])
+			require.Equal(t, f.Nodes, impact.Clock)
+			s, err := fault.Settings[clockSettings](f.Deeds[0])
 			require.NoError(t, err)
 			switch variant {
 			case slowClock:
@@ -29,7 +31,8 @@ func TestClocks(t *testing.T) {
 			case fastClock:
 				require.Greater(t, s.Rate, 1.0)
 			case jumpedClock:
-				if require.Zero(t, s.Rate); s.Ahead > 0 {
+				require.Zero(t, s.Rate)
+				if s.Ahead > 0 {
 					ahead++
 				} else {
 					behind++
@@ -39,10 +42,10 @@ func TestClocks(t *testing.T) {
 	}
 	require.Positive(t, ahead)
 	require.Positive(t, behind)
-	jumps := func(can ...harness.Capability) (n int) {
+	jumps := func(can ...capability.Name) (n int) {
 		v.Can = can
 		for range 100 {
-			s, err := harness.Settings[clockSettings](clockSkew.New("", selector.One).Next(r, v).Deeds[0])
+			s, err := fault.Settings[clockSettings](clockSkew.New("", selector.One).Next(r, v).Deeds[0])
 			require.NoError(t, err)
 			if s.Ahead != 0 {
 				n++
@@ -50,10 +53,10 @@ func TestClocks(t *testing.T) {
 		}
 		return n
 	}
-	require.Positive(t, jumps(harness.TimeOfDay))
+	require.Positive(t, jumps(capability.TimeOfDay))
 	require.Zero(t, jumps(), "members that do not look at the time of day would not notice")
 	for _, with := range []string{`{}`, `{"rate":0.01}`, `{"rate":100}`, `{"ahead":5}`} {
-		_, err := clockSkew.Deeds["bend-clock"].Takes(harness.Deed{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
+		_, err := clockSkew.Deeds["bend-clock"].Takes(fault.Action{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
 	}
 }

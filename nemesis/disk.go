@@ -6,8 +6,10 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // The variants of power failures: all unsynced data is lost, or some of its pages survive.
@@ -23,33 +25,33 @@ var power = nodeFamily("power", Family{
 	Shapes: []string{lostVariant, tornVariant},
 	Aims:   anyNodes,
 	// The impact does not include the disk, which keeps everything that was synced.
-	Deeds: harness.Deeds{"lose-power": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"lose-power": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk},
+		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
 	}, down, losePower)},
 }, func(r *rand.Rand, variant string) any { return randomPower(r, variant) })
 
 var errNoDisk = unsupported("inject disk faults")
 
-func losePower(ctx context.Context, in *harness.Injection, nodes []string, s powerSettings) error {
+func losePower(ctx context.Context, in *fault.Injection, nodes []string, s powerSettings) error {
 	if err := in.Hold(ctx, killed, nodes...); err != nil {
 		return err
 	}
 	return loseUnsynced(in, nodes, s.Torn)
 }
 
-// loseUnsynced discards the unsynced writes of killed nodes. The seed torn chooses the pages that survive; with 0, none
-// does.
-func loseUnsynced(in *harness.Injection, nodes []string, torn uint64) (err error) {
-	lost := make(map[string]harness.DiskLoss)
+// loseUnsynced discards the unsynced writes of killed nodes. If tearSeed is not 0, a random subset of the pages
+// survives, which the seed determines.
+func loseUnsynced(in *fault.Injection, nodes []string, tearSeed uint64) (err error) {
+	lost := make(map[string]node.DiskLoss)
 	for i, n := range nodes {
-		node, ok := in.Node(n).(harness.Disked)
+		node, ok := in.Node(n).(node.FaultyDisk)
 		if !ok {
 			return errNoDisk
 		}
 		var r *rand.Rand
-		if torn != 0 {
-			r = rand.New(rand.NewPCG(torn, uint64(i)))
+		if tearSeed != 0 {
+			r = rand.New(rand.NewPCG(tearSeed, uint64(i)))
 		}
 		if lost[n], err = node.LoseUnsynced(r); err != nil {
 			return err
@@ -77,15 +79,15 @@ var slowDisk = nodeFamily("slow-disk", Family{
 	Shapes: []string{"slow", "stalled"},
 	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: harness.Deeds{"slow-syncs": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"slow-syncs": nodeAction(fault.ActionKind{
 		About: "delay each fsync",
-		Needs: []harness.Capability{harness.NodeDisk},
-	}, func(nodes []string, s syncSettings) (impact history.Takes, err error) {
+		Needs: []capability.Name{capability.NodeDisk},
+	}, func(nodes []string, s syncSettings) (impact history.Impact, err error) {
 		if s.By <= 0 {
 			return impact, fmt.Errorf(`"by" must be above 0s, got %v`, time.Duration(s.By))
 		}
-		return history.Takes{Disk: nodes}, nil
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, s syncSettings) error {
+		return history.Impact{Disk: nodes}, nil
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s syncSettings) error {
 		return in.Hold(ctx, slowed(time.Duration(s.By)), nodes...)
 	})},
 }, func(r *rand.Rand, variant string) any {
@@ -93,22 +95,22 @@ var slowDisk = nodeFamily("slow-disk", Family{
 	if variant == "stalled" {
 		by = time.Hour
 	}
-	return syncSettings{harness.Time(by)}
+	return syncSettings{fault.Duration(by)}
 })
 
 type syncSettings struct {
-	By harness.Time `json:"by"`
+	By fault.Duration `json:"by"`
 }
 
 // syncWait is how long a node has to call sync, which confirms the fault.
 const syncWait = 2 * time.Second
 
 // slowed is the state of a node whose syncs are delayed. If several faults delay them, the first one wins.
-func slowed(by time.Duration) harness.State {
-	return harness.State{
+func slowed(by time.Duration) node.State {
+	return node.State{
 		Name: "slow_disk", Serves: true,
-		Enter: func(ctx context.Context, n harness.Node) error {
-			disked, ok := n.(harness.Disked)
+		Enter: func(ctx context.Context, n node.Node) error {
+			disked, ok := n.(node.FaultyDisk)
 			if !ok {
 				return errNoDisk
 			}
@@ -119,11 +121,11 @@ func slowed(by time.Duration) harness.State {
 				return nil
 			case <-ctx.Done():
 				disked.SlowSyncs(0)
-				return fmt.Errorf("%s synced nothing: %w", n.Name(), harness.ErrDidNothing)
+				return fmt.Errorf("%s synced nothing: %w", n.Name(), node.ErrNoEffect)
 			}
 		},
-		Leave: func(_ context.Context, n harness.Node) error {
-			if disked, ok := n.(harness.Disked); ok {
+		Leave: func(_ context.Context, n node.Node) error {
+			if disked, ok := n.(node.FaultyDisk); ok {
 				disked.SlowSyncs(0)
 			}
 			return nil

@@ -10,13 +10,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
 var diskErrorVariants = []string{
-	string(harness.SyncFails), string(harness.ReadsFail), string(harness.WritesFail), string(harness.DiskFull),
+	string(node.SyncFails), string(node.ReadsFail), string(node.WritesFail), string(node.DiskFull),
 }
 
 // diskError makes disk calls fail. A server may then exit, as etcd does, or continue, but it must not acknowledge data
@@ -26,24 +28,24 @@ var diskError = nodeFamily("disk-error", Family{
 	Shapes: diskErrorVariants,
 	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: harness.Deeds{"fail-disk": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"fail-disk": nodeAction(fault.ActionKind{
 		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk},
-	}, func(nodes []string, s diskErrorSettings) (impact history.Takes, err error) {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
+	}, func(nodes []string, s diskErrorSettings) (impact history.Impact, err error) {
 		switch {
 		case !slices.Contains(diskErrorVariants, string(s.Error)):
 			return impact, fmt.Errorf("unknown disk error %q; choose from %s", s.Error, strings.Join(diskErrorVariants, ", "))
-		case s.For < 0 || s.For > harness.Time(maxDiskErrorTime):
+		case s.For < 0 || s.For > fault.Duration(maxDiskErrorTime):
 			return impact, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxDiskErrorTime, time.Duration(s.For))
 		}
-		return history.Takes{Down: nodes, Disk: nodes}, nil
+		return history.Impact{Down: nodes, Disk: nodes}, nil
 	}, failDisks)},
 }, func(r *rand.Rand, variant string) any {
 	runOn := time.Duration(random.LogUniform(r, 10, 1000)) * time.Millisecond
-	return diskErrorSettings{Error: harness.DiskError(variant), For: harness.Time(runOn)}
+	return diskErrorSettings{Error: node.DiskError(variant), For: fault.Duration(runOn)}
 })
 
-func failDisks(ctx context.Context, in *harness.Injection, nodes []string, s diskErrorSettings) error {
+func failDisks(ctx context.Context, in *fault.Injection, nodes []string, s diskErrorSettings) error {
 	var mu sync.Mutex
 	var failed []string
 	err := in.Hold(ctx, endedByDisk(s, func(n string) {
@@ -63,9 +65,9 @@ func failDisks(ctx context.Context, in *harness.Injection, nodes []string, s dis
 }
 
 type diskErrorSettings struct {
-	Error harness.DiskError `json:"error"`
+	Error node.DiskError `json:"error"`
 	// For is how long the server may keep running after a call has failed.
-	For harness.Time `json:"for,omitempty"`
+	For fault.Duration `json:"for,omitempty"`
 }
 
 const (
@@ -76,28 +78,28 @@ const (
 )
 
 // brokenDisk is the state of a node whose disk calls fail. It is undone before any fault restarts the node.
-func brokenDisk(how harness.DiskError) harness.State {
-	set := func(n harness.Node, how harness.DiskError) error {
-		disked, ok := n.(harness.Disked)
+func brokenDisk(how node.DiskError) node.State {
+	set := func(n node.Node, how node.DiskError) error {
+		disked, ok := n.(node.FaultyDisk)
 		if !ok {
 			return errNoDisk
 		}
 		disked.FailDisk(how)
 		return nil
 	}
-	return harness.State{
+	return node.State{
 		Name: "broken_disk", Serves: true,
-		Enter: func(_ context.Context, n harness.Node) error { return set(n, how) },
-		Leave: func(_ context.Context, n harness.Node) error { return set(n, "") },
+		Enter: func(_ context.Context, n node.Node) error { return set(n, how) },
+		Leave: func(_ context.Context, n node.Node) error { return set(n, "") },
 	}
 }
 
 // endedByDisk is the state of a node that is killed after its disk has failed. It calls noticed for each node that made
 // a failing call.
-func endedByDisk(s diskErrorSettings, noticed func(node string)) harness.State {
+func endedByDisk(s diskErrorSettings, noticed func(node string)) node.State {
 	state := killed
-	state.Enter = func(ctx context.Context, n harness.Node) error {
-		disked, ok := n.(harness.Disked)
+	state.Enter = func(ctx context.Context, n node.Node) error {
+		disked, ok := n.(node.FaultyDisk)
 		if !ok {
 			return errNoDisk
 		}

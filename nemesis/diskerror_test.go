@@ -10,29 +10,31 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // Each variant fails the system calls that it names. Invalid settings are rejected.
 func TestDiskErrors(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3)}
-	takes := diskError.Deeds["fail-disk"].Takes
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3)}
+	impact := diskError.Deeds["fail-disk"].Takes
 	for range 100 {
 		for _, variant := range diskErrorVariants {
 			f := diskError.New(variant, selector.One).Next(r, v)
-			s, err := harness.Settings[diskErrorSettings](f.Deeds[0])
+			s, err := fault.Settings[diskErrorSettings](f.Deeds[0])
 			require.NoError(t, err)
 			require.EqualValues(t, variant, s.Error)
-			took, err := takes(f.Deeds[0])
+			took, err := impact(f.Deeds[0])
 			require.NoError(t, err)
 			require.Equal(t, f.Nodes, took.Down)
 		}
 	}
 	for _, with := range []string{`{}`, `{"error":"smoke"}`, `{"error":"sync","for":"-1s"}`, `{"error":"sync","for":"1m"}`} {
-		_, err := takes(harness.Deed{Kind: "fail-disk", Nodes: []string{"n1"}, With: []byte(with)})
+		_, err := impact(fault.Action{Kind: "fail-disk", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
 	}
 }
@@ -45,21 +47,21 @@ func TestDiskErrorRestartsTheNode(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				fleet := harnesstest.New(harnesstest.Mistakes{})
 				var exits []string
-				c := harness.NewCluster(fleet, fleet, harness.NodeNames(3), func(node string) { exits = append(exits, node) })
+				c := cluster.New(fleet, fleet, node.Names(3), func(node string) { exits = append(exits, node) })
 				require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 				if inert {
 					require.NoError(t, c.Node("n2").Pause(t.Context()))
 				}
 				in := c.NewInjection()
 				began := time.Now()
-				require.NoError(t, diskError.Deeds["fail-disk"].Do(t.Context(), in, harness.Deed{
+				require.NoError(t, diskError.Deeds["fail-disk"].Do(t.Context(), in, fault.Action{
 					Kind: "fail-disk", Nodes: []string{"n2"}, With: []byte(`{"error":"sync","for":"300ms"}`),
 				}))
 				evidence, err := in.Evidence()
 				require.NoError(t, err)
 				var seen struct {
-					Failed []string                    `json:"disk_failed"`
-					Lost   map[string]harness.DiskLoss `json:"not_synced"`
+					Failed []string                 `json:"disk_failed"`
+					Lost   map[string]node.DiskLoss `json:"not_synced"`
 				}
 				require.NoError(t, json.Unmarshal(evidence, &seen))
 				require.Contains(t, seen.Lost, "n2")
@@ -72,7 +74,7 @@ func TestDiskErrorRestartsTheNode(t *testing.T) {
 				}
 				require.Equal(t, []string{"n1", "n3"}, c.View(t.Context()).Up)
 				require.NoError(t, in.Heal(t.Context()))
-				require.Equal(t, harness.NodeNames(3), c.View(t.Context()).Up)
+				require.Equal(t, node.Names(3), c.View(t.Context()).Up)
 				require.Empty(t, exits, "it ended because it was to")
 				require.NoError(t, c.Close())
 			})

@@ -6,7 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -16,8 +17,8 @@ func ExampleFamilies_Parse() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	nodes := harness.NodeNames(3)
-	view := harness.View{Nodes: nodes, Up: nodes, Leaders: []string{"n2"}}
+	nodes := node.Names(3)
+	view := fault.View{Nodes: nodes, Up: nodes, Leaders: []string{"n2"}}
 	fault := streams[0].Nemesis.Next(rand.New(rand.NewPCG(1, 1)), view)
 	fmt.Println(fault.Name(), fault.Nodes, len(fault.Deeds[0].Links), "links")
 	// Output: partition:isolate [n2] 4 links

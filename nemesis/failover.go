@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 )
 
 const (
@@ -19,14 +19,14 @@ const (
 // leaderFaults are the common ways to lose a leader.
 var leaderFaults = []string{"kill@leader", "pause@leader", "partition:isolate@leader", "restart@leader"}
 
-// failoverLane parses "failover" or "failover:ROUNDS". Each round has those of [leaderFaults] that the catalogue has.
-func (all Families) failoverLane(text string) (harness.Lane, error) {
+// failoverStream parses "failover" or "failover:ROUNDS". Each round has those of [leaderFaults] that the catalogue has.
+func (all Families) failoverStream(text string) (fault.Stream, error) {
 	rounds := failoverRounds
 	if text != failoverSpec {
 		var err error
 		rounds, err = strconv.Atoi(strings.TrimPrefix(text, failoverSpec+":"))
 		if err != nil || rounds < 1 || rounds > maxFailoverRounds {
-			return harness.Lane{}, fmt.Errorf("failover chooses its own faults and timing, and takes only a number of rounds "+
+			return fault.Stream{}, fmt.Errorf("failover chooses its own faults and timing, and takes only a number of rounds "+
 				"from 1 to %d, as in failover:10", maxFailoverRounds)
 		}
 	}
@@ -39,12 +39,12 @@ func (all Families) failoverLane(text string) (harness.Lane, error) {
 		return err != nil
 	})
 	if len(possible) == 0 {
-		return harness.Lane{}, fmt.Errorf("failover needs one of the faults %s", strings.Join(leaderFaults, ", "))
+		return fault.Stream{}, fmt.Errorf("failover needs one of the faults %s", strings.Join(leaderFaults, ", "))
 	}
-	lane, err := all.parseLane(strings.Join(possible, ","))
+	stream, err := all.parseStream(strings.Join(possible, ","))
 	if err != nil {
-		return lane, err
+		return stream, err
 	}
-	lane.Name, lane.Series = failoverSpec, slices.Repeat(lane.Nemesis.(mix), rounds)
-	return lane, nil
+	stream.Name, stream.Series = failoverSpec, slices.Repeat(stream.Nemesis.(mix), rounds)
+	return stream, nil
 }

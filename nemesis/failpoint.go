@@ -9,9 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -30,38 +34,38 @@ var failpoints = newFamily(Family{
 	Detail: checkPoint,
 	Aims:   anyNodes,
 	Weight: 3,
-	Deeds: harness.Deeds{
-		"crash-at": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{
+		"crash-at": nodeAction(fault.ActionKind{
 			About: "kill nodes when they reach a failpoint, and restart them",
-			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
-			Asks:  []harness.Capability{harness.Failpoints},
-		}, func(nodes []string, s pointSettings) (history.Takes, error) {
-			return s.impact(history.Takes{Down: nodes})
+			Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
+			Asks:  []capability.Name{capability.Failpoints},
+		}, func(nodes []string, s pointSettings) (history.Impact, error) {
+			return s.impact(history.Impact{Down: nodes})
 		}, crashAt),
-		"stall-at": nodeAction(harness.DeedKind{
+		"stall-at": nodeAction(fault.ActionKind{
 			About:     "hold the first goroutine that reaches a failpoint for a while",
-			Needs:     []harness.Capability{harness.NodeFailpoint},
-			Asks:      []harness.Capability{harness.Failpoints},
+			Needs:     []capability.Name{capability.NodeFailpoint},
+			Asks:      []capability.Name{capability.Failpoints},
 			Operation: true, // the stall ends by itself
-		}, func(_ []string, s pointSettings) (history.Takes, error) {
+		}, func(_ []string, s pointSettings) (history.Impact, error) {
 			if s.For == 0 {
-				return history.Takes{}, errors.New(`the action needs "for", the duration of the stall`)
+				return history.Impact{}, errors.New(`the action needs "for", the duration of the stall`)
 			}
-			return s.impact(history.Takes{})
+			return s.impact(history.Impact{})
 		}, stallAt),
-		"fail-at": nodeAction(harness.DeedKind{
+		"fail-at": nodeAction(fault.ActionKind{
 			About: "return an error at a failpoint, then kill and restart the nodes",
-			Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint},
-			Asks:  []harness.Capability{harness.Failpoints},
-		}, func(nodes []string, s pointSettings) (history.Takes, error) {
-			return s.impact(history.Takes{Down: nodes, Disk: nodes}) // these are storage errors, so the server may exit
+			Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
+			Asks:  []capability.Name{capability.Failpoints},
+		}, func(nodes []string, s pointSettings) (history.Impact, error) {
+			return s.impact(history.Impact{Down: nodes, Disk: nodes}) // these are storage errors, so the server may exit
 		}, failAt),
 	},
-}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
 	// Errors are never chosen at random, because many releases have no failpoint that can return one.
 	variants := []string{crashVariant, stallVariant}
-	if slices.Contains(v.Avoid, harness.StalledGoroutines) {
+	if slices.Contains(v.Avoid, target.StalledGoroutines) {
 		variants = variants[:1]
 	}
 	variant, sel = random.Or(r, variant, variants), random.Or(r, sel, anyNodes)
@@ -76,19 +80,19 @@ var failpointPower = newFamily(Family{
 	Shapes: power.Shapes,
 	Detail: checkPoint,
 	Aims:   anyNodes,
-	Deeds: harness.Deeds{"lose-power-at": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"lose-power-at": nodeAction(fault.ActionKind{
 		About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeFailpoint, harness.NodeDisk},
-		Asks:  []harness.Capability{harness.Failpoints},
-	}, func(nodes []string, s pointPowerSettings) (history.Takes, error) {
-		return s.impact(history.Takes{Down: nodes})
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, s pointPowerSettings) error {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint, capability.NodeDisk},
+		Asks:  []capability.Name{capability.Failpoints},
+	}, func(nodes []string, s pointPowerSettings) (history.Impact, error) {
+		return s.impact(history.Impact{Down: nodes})
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s pointPowerSettings) error {
 		if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
 			return err
 		}
 		return loseUnsynced(in, nodes, s.Torn)
 	})},
-}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
 	variant, sel = random.Or(r, variant, power.Shapes), random.Or(r, sel, anyNodes)
 	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, variant)}
@@ -104,9 +108,9 @@ type pointSettings struct {
 	// Applying prefers the goroutine that applies a committed entry.
 	Applying bool `json:"applying,omitempty"`
 	// During lists operations to request from the node until it reaches the failpoint.
-	During []harness.Capability `json:"during,omitempty"`
+	During []capability.Name `json:"during,omitempty"`
 	// For is how long the other goroutines keep running before this one resumes or the process is killed.
-	For harness.Time `json:"for,omitempty"`
+	For fault.Duration `json:"for,omitempty"`
 }
 
 type pointPowerSettings struct {
@@ -115,20 +119,20 @@ type pointPowerSettings struct {
 }
 
 // maintenance lists the operations that During may contain.
-var maintenance = []harness.Capability{harness.Compact, harness.Defragment, harness.SaveSnapshot}
+var maintenance = []capability.Name{capability.Compact, capability.Defragment, capability.SaveSnapshot}
 
 // maxStall is the maximum of For. Together with namedWait, it fits within the timeout of an injection.
 const maxStall = 4 * time.Second
 
 // impact validates the settings and adds their impact to that of the action itself.
-func (s pointSettings) impact(base history.Takes) (history.Takes, error) {
-	if s.For < 0 || s.For > harness.Time(maxStall) {
-		return history.Takes{}, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxStall, time.Duration(s.For))
+func (s pointSettings) impact(base history.Impact) (history.Impact, error) {
+	if s.For < 0 || s.For > fault.Duration(maxStall) {
+		return history.Impact{}, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxStall, time.Duration(s.For))
 	}
-	if unknown := harness.Missing(s.During, maintenance); len(unknown) > 0 {
-		return history.Takes{}, fmt.Errorf(`unknown operations %v in "during"; choose from %v`, unknown, maintenance)
+	if unknown := capability.Missing(s.During, maintenance); len(unknown) > 0 {
+		return history.Impact{}, fmt.Errorf(`unknown operations %v in "during"; choose from %v`, unknown, maintenance)
 	}
-	base.Past = slices.Contains(s.During, harness.Compact)
+	base.Past = slices.Contains(s.During, capability.Compact)
 	return base, nil
 }
 
@@ -138,14 +142,15 @@ func parsePoint(detail string) (s pointSettings, err error) {
 	if name == "" {
 		return s, errors.New("the name of a failpoint is missing")
 	}
-	if s.Point = name; !timed {
+	s.Point = name
+	if !timed {
 		return s, nil
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d <= 0 || d > maxStall {
 		return s, fmt.Errorf("the duration must be above 0s and at most %v, got %q", maxStall, text)
 	}
-	s.For = harness.Time(d)
+	s.For = fault.Duration(d)
 	return s, nil
 }
 
@@ -155,8 +160,8 @@ func checkPoint(detail string) error {
 }
 
 // randomPoint returns the settings in detail, which may be empty, and randomizes the rest.
-func randomPoint(r *rand.Rand, v harness.View, variant, detail string) pointSettings {
-	able := harness.Missing(maintenance, harness.Missing(maintenance, v.Can))
+func randomPoint(r *rand.Rand, v fault.View, variant, detail string) pointSettings {
+	able := capability.Missing(maintenance, capability.Missing(maintenance, v.Can))
 	s, _ := parsePoint(detail) // checkPoint has validated it
 	if s.Point != "" {
 		s.During = able
@@ -164,18 +169,18 @@ func randomPoint(r *rand.Rand, v harness.View, variant, detail string) pointSett
 		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(4) == 0
 		s.Applying = !s.Rare && r.IntN(3) > 0
 		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
-			s.During = []harness.Capability{able[r.IntN(len(able))]}
+			s.During = []capability.Name{able[r.IntN(len(able))]}
 		}
 	}
 	// Most crashes are slightly delayed, so that other goroutines can store or send the intermediate state.
 	if s.For == 0 && (variant != crashVariant || r.IntN(5) > 0) {
-		s.For = harness.Time(time.Duration(random.LogUniform(r, 50, 600)) * time.Millisecond)
+		s.For = fault.Duration(time.Duration(random.LogUniform(r, 50, 600)) * time.Millisecond)
 	}
 	return s
 }
 
 // crashAt kills nodes while they are held at failpoints.
-func crashAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+func crashAt(ctx context.Context, in *fault.Injection, nodes []string, s pointSettings) error {
 	const untilKilled = pointWait + time.Second // covers the wait for the other nodes
 	t := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled})
 	if missed := t.catchAll(ctx); missed != nil {
@@ -184,30 +189,30 @@ func crashAt(ctx context.Context, in *harness.Injection, nodes []string, s point
 		}
 		return in.Hold(ctx, killed, nodes...)
 	}
-	linger(ctx, time.Duration(s.For))
-	if err := in.Hold(ctx, killed, nodes...); !errors.Is(err, harness.ErrDownAlready) {
+	wait.Sleep(ctx, time.Duration(s.For))
+	if err := in.Hold(ctx, killed, nodes...); !errors.Is(err, fault.ErrAlreadyDown) {
 		return err
 	}
 	return nil // another fault has killed them at the failpoint
 }
 
 // stallAt holds nodes at failpoints, and returns when they resume.
-func stallAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+func stallAt(ctx context.Context, in *fault.Injection, nodes []string, s pointSettings) error {
 	if err := newTrapper(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For)}).catchAll(ctx); err != nil {
 		return err
 	}
-	linger(ctx, time.Duration(s.For))
+	wait.Sleep(ctx, time.Duration(s.For))
 	return nil
 }
 
 // failAt makes failpoints return an error. The nodes count as killed from the start, because the error may end them.
-func failAt(ctx context.Context, in *harness.Injection, nodes []string, s pointSettings) error {
+func failAt(ctx context.Context, in *fault.Injection, nodes []string, s pointSettings) error {
 	t, failed := newTrapper(in, nodes, s, failpoint.Trap{Fail: true}), killed
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
-	failed.Enter = func(ctx context.Context, n harness.Node) error {
+	failed.Enter = func(ctx context.Context, n node.Node) error {
 		if t.catch(waiting, n, giveUp) {
-			linger(ctx, time.Duration(s.For))
+			wait.Sleep(ctx, time.Duration(s.For))
 		}
 		return killed.Enter(ctx, n)
 	}

@@ -9,14 +9,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // A failpoint fault targets only running nodes, and varies its failpoints.
 func TestFailpointFaults(t *testing.T) {
-	v := harness.View{Nodes: harness.NodeNames(5), Up: []string{"n2"}}
+	v := fault.View{Nodes: node.Names(5), Up: []string{"n2"}}
 	r := rand.New(rand.NewPCG(1, 1))
 	seen := make(map[string]bool)
 	for range 100 {
@@ -32,20 +35,20 @@ func TestFailpointFaults(t *testing.T) {
 }
 
 func TestFailpointsByName(t *testing.T) {
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Can: []harness.Capability{harness.Compact}}
-	for spec, deed := range map[string]string{
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Can: []capability.Name{capability.Compact}}
+	for spec, action := range map[string]string{
 		"failpoint:crash": "crash-at", "failpoint:stall": "stall-at", "failpoint:error": "fail-at", "failpoint-power:lost": "lose-power-at",
 	} {
-		lanes, err := Default().Parse(spec+":beforeSave:300ms@n1:n3", time.Second, time.Second)
+		streams, err := Default().Parse(spec+":beforeSave:300ms@n1:n3", time.Second, time.Second)
 		require.NoError(t, err)
-		f := lanes[0].Nemesis.Next(rand.New(rand.NewPCG(1, 1)), v)
+		f := streams[0].Nemesis.Next(rand.New(rand.NewPCG(1, 1)), v)
 		require.Equal(t, spec, f.Name())
 		require.Equal(t, []string{"n1", "n3"}, f.Nodes)
-		require.Equal(t, deed, f.Deeds[0].Kind)
+		require.Equal(t, action, f.Deeds[0].Kind)
 		require.JSONEq(t, `{"point":"beforeSave","during":["store.compact"],"for":"300ms"}`, string(f.Deeds[0].With))
-		takes, err := lanes[0].Deeds[deed].Takes(f.Deeds[0])
+		impact, err := streams[0].Deeds[action].Takes(f.Deeds[0])
 		require.NoError(t, err)
-		require.True(t, takes.Past, "checkers must know of the compaction")
+		require.True(t, impact.Past, "checkers must know of the compaction")
 	}
 	for spec, say := range map[string]string{
 		"failpoint:crash:":       "the name of a failpoint is missing",
@@ -60,10 +63,10 @@ func TestFailpointsByName(t *testing.T) {
 }
 
 // inCluster runs a test with three nodes in memory.
-func inCluster(t *testing.T, test func(*testing.T, *harness.Cluster)) {
+func inCluster(t *testing.T, test func(*testing.T, *cluster.Cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		fleet := harnesstest.New(harnesstest.Mistakes{})
-		c := harness.NewCluster(fleet, fleet, harness.NodeNames(3), func(string) {})
+		c := cluster.New(fleet, fleet, node.Names(3), func(string) {})
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		test(t, c)
 		require.NoError(t, c.Close())
@@ -72,19 +75,19 @@ func inCluster(t *testing.T, test func(*testing.T, *harness.Cluster)) {
 
 func TestAMisspeltFailpointIsNeverConfirmed(t *testing.T) {
 	for _, kind := range []string{"crash-at", "stall-at", "fail-at", "lose-power-at"} {
-		inCluster(t, func(t *testing.T, c *harness.Cluster) {
-			deed := harness.Deed{Kind: kind, Nodes: []string{"n2"}, With: []byte(`{"point":"typo","for":"1s"}`)}
-			require.ErrorContains(t, Default().Deeds()[kind].Do(t.Context(), c.NewInjection(), deed), `named "typo"`, kind)
+		inCluster(t, func(t *testing.T, c *cluster.Cluster) {
+			action := fault.Action{Kind: kind, Nodes: []string{"n2"}, With: []byte(`{"point":"typo","for":"1s"}`)}
+			require.ErrorContains(t, Default().Deeds()[kind].Do(t.Context(), c.NewInjection(), action), `named "typo"`, kind)
 		})
 	}
 }
 
 // A node that is held at a failpoint counts as crashed there, whichever fault kills it.
 func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *harness.Cluster) {
+	inCluster(t, func(t *testing.T, c *cluster.Cluster) {
 		done := make(chan error)
 		go func() {
-			done <- crashAt(t.Context(), c.NewInjection(), []string{"n2"}, pointSettings{For: harness.Time(time.Second)})
+			done <- crashAt(t.Context(), c.NewInjection(), []string{"n2"}, pointSettings{For: fault.Duration(time.Second)})
 		}()
 		synctest.Wait()
 		require.NoError(t, c.NewInjection().Hold(t.Context(), killed, "n2"))

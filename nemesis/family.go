@@ -9,8 +9,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -24,12 +26,12 @@ var (
 )
 
 // A chooser returns the next fault, or nil if the view allows none. It randomizes an empty variant or selector.
-type chooser func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault
+type chooser func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault
 
 // newFamily completes f with a function that chooses its faults.
 func newFamily(f Family, choose chooser) Family {
-	f.New = func(variant, sel string) harness.Nemesis {
-		return nemesisFunc(func(r *rand.Rand, v harness.View) *harness.Fault { return choose(r, v, variant, sel) })
+	f.New = func(variant, sel string) fault.Nemesis {
+		return nemesisFunc(func(r *rand.Rand, v fault.View) *fault.Fault { return choose(r, v, variant, sel) })
 	}
 	return f
 }
@@ -38,7 +40,7 @@ func newFamily(f Family, choose chooser) Family {
 // settings returns the action's settings, and is nil if there are none.
 func nodeFamily(name string, f Family, settings func(r *rand.Rand, variant string) any) Family {
 	kind := slices.Collect(maps.Keys(f.Deeds))[0]
-	return newFamily(f, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	return newFamily(f, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 		if f.Shapes != nil {
 			variant = random.Or(r, variant, f.Shapes)
 		}
@@ -56,36 +58,36 @@ func nodeFamily(name string, f Family, settings func(r *rand.Rand, variant strin
 func linkFamily[S any](name string, f Family, settings map[string]S) Family {
 	kind := slices.Collect(maps.Keys(f.Deeds))[0]
 	f.Aims = anyNodesOrHolder
-	return newFamily(f, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	return newFamily(f, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 		sel, variant = selector.Choose(r, v, sel, f.Aims), random.Or(r, variant, f.Shapes)
 		return linkFault(v, name, variant, sel, selector.Nodes(r, v, sel), kind, settings[variant])
 	})
 }
 
 // running returns the selected nodes that are up.
-func running(r *rand.Rand, v harness.View, sel string) []string {
+func running(r *rand.Rand, v fault.View, sel string) []string {
 	return selector.Up(v, selector.Nodes(r, v, sel))
 }
 
 // reachable returns the selected nodes that are up and that clients can reach.
-func reachable(r *rand.Rand, v harness.View, sel string) []string {
+func reachable(r *rand.Rand, v fault.View, sel string) []string {
 	return selector.Without(running(r, v, sel), v.Stranded)
 }
 
 // nodeFault returns a fault of one action on nodes, or nil if there are no nodes. The settings may be nil.
-func nodeFault(family, variant, sel string, nodes []string, kind string, settings any) *harness.Fault {
+func nodeFault(family, variant, sel string, nodes []string, kind string, settings any) *fault.Fault {
 	if len(nodes) == 0 {
 		return nil
 	}
-	d := harness.Deed{Kind: kind, Nodes: nodes}
+	d := fault.Action{Kind: kind, Nodes: nodes}
 	if settings != nil {
 		d.With, _ = json.Marshal(settings) // plain data always marshals
 	}
-	return &harness.Fault{Family: family, Shape: variant, Aim: sel, Nodes: nodes, Deeds: []harness.Deed{d}}
+	return &fault.Fault{Family: family, Shape: variant, Aim: sel, Nodes: nodes, Deeds: []fault.Action{d}}
 }
 
 // linkFault returns a fault of one action on all links of nodes, or nil if none of the links is in use.
-func linkFault(v harness.View, family, variant, sel string, nodes []string, kind string, settings any) *harness.Fault {
+func linkFault(v fault.View, family, variant, sel string, nodes []string, kind string, settings any) *fault.Fault {
 	links := selector.Around(v, nodes)
 	if !selector.InUse(v, links) {
 		return nil
@@ -100,24 +102,24 @@ type noSettings = struct{}
 
 // nodeAction completes an action on nodes whose settings have type S. The function impact also validates them.
 func nodeAction[S any](
-	kind harness.DeedKind, impact func(nodes []string, s S) (history.Takes, error),
-	do func(ctx context.Context, in *harness.Injection, nodes []string, s S) error,
-) harness.DeedKind {
-	parse := func(d harness.Deed) (S, error) {
-		s, err := harness.Settings[S](d)
+	kind fault.ActionKind, impact func(nodes []string, s S) (history.Impact, error),
+	do func(ctx context.Context, in *fault.Injection, nodes []string, s S) error,
+) fault.ActionKind {
+	parse := func(d fault.Action) (S, error) {
+		s, err := fault.Settings[S](d)
 		if err == nil && (len(d.Nodes) == 0 || len(d.Links) > 0) {
 			err = errors.New("the action needs at least one node, and no links")
 		}
 		return s, err
 	}
-	kind.Takes = func(d harness.Deed) (history.Takes, error) {
+	kind.Takes = func(d fault.Action) (history.Impact, error) {
 		s, err := parse(d)
 		if err != nil {
-			return history.Takes{}, err
+			return history.Impact{}, err
 		}
 		return impact(d.Nodes, s)
 	}
-	kind.Do = func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+	kind.Do = func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 		s, err := parse(d)
 		if err != nil {
 			return err
@@ -128,7 +130,9 @@ func nodeAction[S any](
 }
 
 // down is the impact of an action that only stops nodes from serving.
-func down[S any](nodes []string, _ S) (history.Takes, error) { return history.Takes{Down: nodes}, nil }
+func down[S any](nodes []string, _ S) (history.Impact, error) {
+	return history.Impact{Down: nodes}, nil
+}
 
 func exactlyOne(nodes []string) error {
 	if len(nodes) != 1 {
@@ -138,9 +142,9 @@ func exactlyOne(nodes []string) error {
 }
 
 // holdAction returns an action that keeps nodes in a state in which they do not serve.
-func holdAction(about string, need harness.Capability, s harness.State) harness.DeedKind {
-	return nodeAction(harness.DeedKind{About: about, Needs: []harness.Capability{need}}, down,
-		func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+func holdAction(about string, need capability.Name, s node.State) fault.ActionKind {
+	return nodeAction(fault.ActionKind{About: about, Needs: []capability.Name{need}}, down,
+		func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
 			return in.Hold(ctx, s, nodes...)
 		})
 }
@@ -149,27 +153,27 @@ var errNeedsLinks = errors.New("the action needs at least one link, and no nodes
 
 // linkAction returns an action that impairs links. The function how validates the settings and converts them.
 func linkAction[S any](
-	about string, need harness.Capability, impact func([]harness.Link) history.Takes,
-	how func(S) (harness.Impairment, error),
-) harness.DeedKind {
-	parse := func(d harness.Deed) (harness.Impairment, error) {
-		settings, err := harness.Settings[S](d)
+	about string, need capability.Name, impact func([]node.Link) history.Impact,
+	how func(S) (node.Impairment, error),
+) fault.ActionKind {
+	parse := func(d fault.Action) (node.Impairment, error) {
+		settings, err := fault.Settings[S](d)
 		if err != nil {
-			return harness.Impairment{}, err
+			return node.Impairment{}, err
 		}
 		if len(d.Links) == 0 || len(d.Nodes) > 0 {
-			return harness.Impairment{}, errNeedsLinks
+			return node.Impairment{}, errNeedsLinks
 		}
 		return how(settings)
 	}
-	return harness.DeedKind{
+	return fault.ActionKind{
 		About: about,
-		Needs: []harness.Capability{need},
-		Takes: func(d harness.Deed) (history.Takes, error) {
+		Needs: []capability.Name{need},
+		Takes: func(d fault.Action) (history.Impact, error) {
 			_, err := parse(d)
 			return impact(d.Links), err
 		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+		Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 			i, err := parse(d)
 			if err != nil {
 				return err
@@ -181,5 +185,5 @@ func linkAction[S any](
 
 // unsupported is the error for a node that lacks an optional interface.
 func unsupported(feature string) error {
-	return fmt.Errorf("this fleet cannot %s: %w", feature, harness.ErrUnsupported)
+	return fmt.Errorf("this fleet cannot %s: %w", feature, capability.ErrUnsupported)
 }

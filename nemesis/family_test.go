@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A link fault hits every link of its target nodes exactly once in each direction, with its variant's severity.
@@ -30,14 +31,14 @@ func TestLinksOfNodes(t *testing.T) {
 			}
 			require.Equal(t, name, f.Family)
 			require.Len(t, f.Deeds, 1)
-			deed := f.Deeds[0]
+			action := f.Deeds[0]
 			with, err := json.Marshal(of(variant))
 			require.NoError(t, err)
-			require.JSONEq(t, string(with), string(deed.With))
+			require.JSONEq(t, string(with), string(action.With))
 			require.NoError(t, Default().Deeds().Check(*f, v.Nodes))
-			require.True(t, symmetric(deed.Links))
-			seen := map[harness.Link]bool{}
-			for _, link := range deed.Links {
+			require.True(t, symmetric(action.Links))
+			seen := map[node.Link]bool{}
+			for _, link := range action.Links {
 				require.False(t, seen[link], "%v twice", link)
 				seen[link] = true
 				require.True(t, slices.Contains(f.Nodes, link.From) || slices.Contains(f.Nodes, link.To))
@@ -48,8 +49,8 @@ func TestLinksOfNodes(t *testing.T) {
 
 // Invalid settings are rejected.
 func TestSettingsOfLinks(t *testing.T) {
-	links := []harness.Link{{From: "n1", To: "n2"}}
-	for deed, wrong := range map[string][]string{
+	links := []node.Link{{From: "n1", To: "n2"}}
+	for action, wrong := range map[string][]string{
 		"lose":            {`{"share":0}`, `{"share":1}`, `{"part":0.5}`},
 		"reorder":         {`{"share":-1}`},
 		"duplicate":       {`{}`},
@@ -61,9 +62,9 @@ func TestSettingsOfLinks(t *testing.T) {
 		"flap":            {`{"cut":"0s","open":"1ms","seed":1}`, `{"cut":"1ms","seed":1}`, `{"cut":"1ms","open":"1h","seed":1}`},
 	} {
 		for _, with := range wrong {
-			kind := Default().Deeds()[deed]
-			_, err := kind.Takes(harness.Deed{Kind: deed, Links: links, With: json.RawMessage(with)})
-			require.Error(t, err, "%s %s", deed, with)
+			kind := Default().Deeds()[action]
+			_, err := kind.Takes(fault.Action{Kind: action, Links: links, With: json.RawMessage(with)})
+			require.Error(t, err, "%s %s", action, with)
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -25,6 +25,6 @@ func TestFlaky(t *testing.T) {
 		again, err := flapOf(flaky.New("", f.Aim).Next(r, v).Deeds[0])
 		require.NoError(t, err)
 		require.NotEqual(t, how.Seed, again.Seed)
-		require.Equal(t, harness.Flap{Cut: how.Cut, Open: how.Open, Seed: again.Seed}, again)
+		require.Equal(t, node.Flap{Cut: how.Cut, Open: how.Open, Seed: again.Seed}, again)
 	})
 }

@@ -9,9 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -22,18 +25,18 @@ var freeze = newFamily(Family{
 	About: "hold a few goroutines of a server between a wake-up and their next step, until the heal",
 	Aims:  anyNodes,
 	Rare:  true,
-	Deeds: harness.Deeds{"freeze": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"freeze": nodeAction(fault.ActionKind{
 		About: "hold the next goroutines that return from a select statement",
-		Needs: []harness.Capability{harness.NodeFailpoint},
-		Asks:  []harness.Capability{harness.Failpoints},
-	}, func(nodes []string, s freezeSettings) (history.Takes, error) {
+		Needs: []capability.Name{capability.NodeFailpoint},
+		Asks:  []capability.Name{capability.Failpoints},
+	}, func(nodes []string, s freezeSettings) (history.Impact, error) {
 		if s.Goroutines < 1 || s.Goroutines > maxFrozen {
-			return history.Takes{}, fmt.Errorf(`"goroutines" must be from 1 to %d, got %d`, maxFrozen, s.Goroutines)
+			return history.Impact{}, fmt.Errorf(`"goroutines" must be from 1 to %d, got %d`, maxFrozen, s.Goroutines)
 		}
-		return history.Takes{Frozen: nodes}, nil
+		return history.Impact{Frozen: nodes}, nil
 	}, freezeNodes)},
-}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
-	if slices.Contains(v.Avoid, harness.StalledGoroutines) {
+}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
+	if slices.Contains(v.Avoid, target.StalledGoroutines) {
 		return nil
 	}
 	sel = random.Or(r, sel, anyNodes)
@@ -50,7 +53,7 @@ type freezeSettings struct {
 	Draw       uint64 `json:"draw,omitempty"`
 }
 
-func freezeNodes(ctx context.Context, in *harness.Injection, nodes []string, s freezeSettings) error {
+func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s freezeSettings) error {
 	holding, release := context.WithCancel(context.WithoutCancel(ctx)) // a trap lasts as long as its context
 	var traps sync.WaitGroup
 	in.OnHeal(func(context.Context) error {
@@ -71,7 +74,7 @@ func freezeNodes(ctx context.Context, in *harness.Injection, nodes []string, s f
 			})
 		}
 	}
-	if err := errors.Join(errs...); errors.Is(err, harness.ErrUnsupported) {
+	if err := errors.Join(errs...); errors.Is(err, capability.ErrUnsupported) {
 		return err
 	}
 	if held := awaitCatches(ctx, catches); len(held) > 0 {
@@ -106,9 +109,9 @@ func awaitCatches(ctx context.Context, catches <-chan catch) map[string][]string
 // setHolds sets traps that hold goroutines until holding ends. Each has a random half of the failpoints after select
 // statements, so that busy ones are likely but not certain.
 func setHolds(
-	ctx, holding context.Context, n harness.Node, r *rand.Rand, count int,
+	ctx, holding context.Context, n node.Node, r *rand.Rand, count int,
 ) (waits []func() (string, error), err error) {
-	node, ok := n.(harness.Failpointed)
+	node, ok := n.(node.FailpointSetter)
 	if !ok {
 		return nil, unsupported("stop nodes at failpoints")
 	}
@@ -118,8 +121,9 @@ func setHolds(
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", n.Name(), err)
 	}
-	if points = slices.DeleteFunc(points, func(p failpoint.Point) bool { return !p.Wakes }); len(points) == 0 {
-		return nil, fmt.Errorf("the server has no failpoint after a select statement: %w", harness.ErrUnsupported)
+	points = slices.DeleteFunc(points, func(p failpoint.Point) bool { return !p.Wakes })
+	if len(points) == 0 {
+		return nil, fmt.Errorf("the server has no failpoint after a select statement: %w", capability.ErrUnsupported)
 	}
 	for range count {
 		trap := failpoint.Trap{After: map[string]time.Duration{}, Hold: true}
@@ -129,7 +133,8 @@ func setHolds(
 		setting, abandon := context.WithCancel(holding)
 		keep := context.AfterFunc(ctx, abandon) // another fault may pause the node before it answers
 		wait, err := node.SetTrap(setting, trap)
-		if keep(); err != nil {
+		keep()
+		if err != nil {
 			return waits, fmt.Errorf("%s: %w", n.Name(), err)
 		}
 		waits = append(waits, wait)

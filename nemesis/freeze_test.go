@@ -9,13 +9,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // servedPoints is a node whose failpoints are those of a real process.
 type servedPoints struct {
-	harness.Node
+	node.Node
 	*failpoint.Client
 }
 
@@ -58,7 +60,7 @@ func TestHeldGoroutineOutlastsTheInjection(t *testing.T) {
 }
 
 func TestAvoidedStalls(t *testing.T) {
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Avoid: []string{harness.StalledGoroutines}}
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Avoid: []string{target.StalledGoroutines}}
 	r := rand.New(rand.NewPCG(1, 1))
 	require.Nil(t, freeze.New("", "").Next(r, v))
 	for range 20 {

@@ -9,7 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // The fault streams of a spec can choose a fault, and their triggers survive a round trip.
@@ -26,18 +27,18 @@ func FuzzParse(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, spec string) {
-		lanes, err := all.Parse(spec, time.Second, time.Second)
+		streams, err := all.Parse(spec, time.Second, time.Second)
 		if err != nil {
 			return
 		}
-		for _, lane := range lanes {
-			if lane.Direct == nil {
-				harness.CanAct(lane.Nemesis, harness.Layout{Nodes: harness.NodeNames(3)})
+		for _, stream := range streams {
+			if stream.Direct == nil {
+				fault.CanAct(stream.Nemesis, fault.Layout{Nodes: node.Names(3)})
 			}
-			if lane.When != nil {
-				again, err := harness.ParseTrigger(lane.When.String())
+			if stream.When != nil {
+				again, err := fault.ParseTrigger(stream.When.String())
 				require.NoError(t, err)
-				require.Equal(t, *lane.When, again)
+				require.Equal(t, *stream.When, again)
 			}
 		}
 	})
@@ -49,11 +50,11 @@ func FuzzParseSchedule(f *testing.F) {
 	f.Add([]byte("faults:\n  - {at: 3, for: 1s}\n"))
 	f.Add([]byte(`{"version":1,"nodes":["n1","n2","n3"],"faults":[{"at":"1s","for":"2s","when":"leader-elected","fault":{"family":"partition",` +
 		`"deeds":[{"deed":"cut","links":[{"from":"n1","to":"n2"}]},{"deed":"kill","nodes":["n1"]}]}}]}`))
-	all, layout, path := Default(), harness.Layout{Nodes: harness.NodeNames(3)}, filepath.Join(f.TempDir(), "schedule.json")
+	all, layout, path := Default(), fault.Layout{Nodes: node.Names(3)}, filepath.Join(f.TempDir(), "schedule.json")
 	f.Fuzz(func(t *testing.T, text []byte) {
 		s, err := all.ParseSchedule(text)
 		if err != nil || s.Check(all.Deeds(), layout, time.Minute) != nil ||
-			slices.ContainsFunc(s.Faults, func(f harness.Scheduled) bool { return f.Fault == nil }) {
+			slices.ContainsFunc(s.Faults, func(f fault.Scheduled) bool { return f.Fault == nil }) {
 			return
 		}
 		require.NoError(t, s.Write(path))

@@ -14,8 +14,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/seeds.txt")
@@ -24,7 +26,7 @@ var update = flag.Bool("update", false, "rewrite testdata/seeds.txt")
 // file has a digest of all decisions, and the first faults for orientation.
 func TestPinnedSeeds(t *testing.T) {
 	var got strings.Builder
-	pin := func(name string, seed uint64, moves []harness.Move) {
+	pin := func(name string, seed uint64, moves []fault.Move) {
 		text, err := json.Marshal(moves)
 		require.NoError(t, err)
 		var faults []string
@@ -35,25 +37,25 @@ func TestPinnedSeeds(t *testing.T) {
 		}
 		fmt.Fprintf(&got, "%s seed=%d %.8x faults=%d %v\n", name, seed, sha256.Sum256(text), len(faults), faults[:min(4, len(faults))])
 	}
-	all := []harness.Capability{harness.Leader, harness.MVCC, harness.TimeOfDay}
+	all := []capability.Name{capability.Leader, capability.MVCC, capability.TimeOfDay}
 	for _, f := range Default() {
 		all = append(all, f.Needs()...)
 	}
-	five := harness.NodeNames(5)
+	five := node.Names(5)
 	clusters := []struct {
 		name string
-		view harness.View
+		view fault.View
 	}{
-		{"plain", harness.View{
-			Nodes: harness.NodeNames(3),
-			Can:   []harness.Capability{harness.Leader, harness.NodeKill, harness.NodePause, harness.LinkCut},
+		{"plain", fault.View{
+			Nodes: node.Names(3),
+			Can:   []capability.Name{capability.Leader, capability.NodeKill, capability.NodePause, capability.LinkCut},
 		}},
-		{"full", harness.View{
+		{"full", fault.View{
 			Nodes: five, Can: all, Timing: &history.Timing{Election: 150 * time.Millisecond}, LogKept: 100,
 			Lease: time.Second, Companions: []string{"c1", "c2"}, Holders: []string{"c2"},
 			Sites: [][]string{five[:2], five[2:]}, OtherVersions: []string{"v1", "v2"},
 		}},
-		{"slow", harness.View{Nodes: harness.NodeNames(4), Can: all, Timing: &history.Timing{Election: time.Second}}},
+		{"slow", fault.View{Nodes: node.Names(4), Can: all, Timing: &history.Timing{Election: time.Second}}},
 	}
 	for _, c := range clusters {
 		for _, spec := range []string{"swarm", "watch", "mix"} {
@@ -83,30 +85,30 @@ func TestPinnedSeeds(t *testing.T) {
 }
 
 // simulate runs a fault stream against a cluster that exists only as a view, and returns the stream's decisions.
-func simulate(t *testing.T, spec string, seed uint64, v harness.View, length time.Duration) (moves []harness.Move) {
-	lanes, err := Default().Parse(spec, time.Second, time.Second)
+func simulate(t *testing.T, spec string, seed uint64, v fault.View, length time.Duration) (moves []fault.Move) {
+	streams, err := Default().Parse(spec, time.Second, time.Second)
 	require.NoError(t, err)
 	r, world := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
-	next := func(r *rand.Rand, v harness.View) harness.Move {
-		m := harness.Move{Start: lanes[0].Nemesis.Next(r, v), Wait: time.Second}
+	next := func(r *rand.Rand, v fault.View) fault.Move {
+		m := fault.Move{Start: streams[0].Nemesis.Next(r, v), Wait: time.Second}
 		for _, f := range v.Standing {
 			m.Heal = append(m.Heal, f.ID)
 		}
 		return m
 	}
-	if lanes[0].Direct != nil {
-		next = lanes[0].Direct().Next
+	if streams[0].Direct != nil {
+		next = streams[0].Direct().Next
 	}
 	effective := map[int]time.Duration{}
 	for term := uint64(0); v.Elapsed < length; {
 		v.Up = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool {
-			return slices.ContainsFunc(v.Standing, func(f harness.Standing) bool {
-				kind, ok := lanes[0].Deeds[f.Fault.Deeds[0].Kind]
+			return slices.ContainsFunc(v.Standing, func(f fault.Active) bool {
+				kind, ok := streams[0].Deeds[f.Fault.Deeds[0].Kind]
 				if !ok {
 					return false
 				}
-				takes, err := kind.Takes(f.Fault.Deeds[0])
-				return err == nil && slices.Contains(takes.Down, n)
+				impact, err := kind.Takes(f.Fault.Deeds[0])
+				return err == nil && slices.Contains(impact.Down, n)
 			})
 		})
 		if len(v.Up) <= len(v.Nodes)/2 {
@@ -118,12 +120,12 @@ func simulate(t *testing.T, spec string, seed uint64, v harness.View, length tim
 		for _, n := range v.Up {
 			v.Statuses[n] = history.Status{Term: term, Applied: world.Uint64N(1500)}
 		}
-		v.Events = map[harness.Trigger]uint64{{Event: harness.WriteAcknowledged}: uint64(len(moves))}
+		v.Events = map[fault.Trigger]uint64{{Event: fault.WriteAcknowledged}: uint64(len(moves))}
 		m := next(r, v)
 		moves = append(moves, m)
-		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f harness.Standing) bool { return slices.Contains(m.Heal, f.ID) })
+		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
 		if m.Start != nil {
-			v.Standing = append(v.Standing, harness.Standing{ID: len(moves), Fault: *m.Start, Changing: true})
+			v.Standing = append(v.Standing, fault.Active{ID: len(moves), Fault: *m.Start, Changing: true})
 			effective[len(moves)] = v.Elapsed + time.Duration(world.IntN(300))*time.Millisecond
 		}
 		v.Elapsed += min(m.Wait, 400*time.Millisecond)

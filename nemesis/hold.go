@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -21,9 +23,9 @@ var holdLinks = newFamily(Family{
 	Shapes: partitionVariants,
 	Aims:   partitionSelectors,
 	Weight: 2,
-	Deeds: harness.Deeds{"hold": linkAction("hold all that is sent, until the heal", harness.LinkHold,
-		func(links []harness.Link) history.Takes { return history.Takes{Cut: links} },
-		func(noSettings) (harness.Impairment, error) { return harness.Impairment{Hold: true}, nil },
+	Deeds: fault.ActionKinds{"hold": linkAction("hold all that is sent, until the heal", capability.LinkHold,
+		func(links []node.Link) history.Impact { return history.Impact{Cut: links} },
+		func(noSettings) (node.Impairment, error) { return node.Impairment{Hold: true}, nil },
 	)},
 }, partitions("hold", "hold"))
 
@@ -41,8 +43,8 @@ var holdConnection = newFamily(Family{
 	About:  "hold one TCP connection of links, while the others pass",
 	Shapes: connectionVariants,
 	Aims:   atMostMinority,
-	Deeds:  harness.Deeds{"hold-connection": holdConnectionAction()},
-}, func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	Deeds:  fault.ActionKinds{"hold-connection": holdConnectionAction()},
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	sel, variant = selector.Choose(r, v, sel, atMostMinority), random.Or(r, variant, connectionVariants)
 	nodes := running(r, v, sel)
 	links := busyLinks(r, v, nodes)
@@ -54,21 +56,21 @@ var holdConnection = newFamily(Family{
 		settings.Rank = 2 + r.IntN(2)
 	}
 	with, _ := json.Marshal(settings) // plain data always marshals
-	return &harness.Fault{
+	return &fault.Fault{
 		Family: "hold-connection", Shape: variant, Aim: sel, Nodes: nodes,
-		Deeds: []harness.Deed{{Kind: "hold-connection", Links: links, With: with}},
+		Deeds: []fault.Action{{Kind: "hold-connection", Links: links, With: with}},
 	}
 })
 
 // busyLinks returns links of nodes that are likely to carry a connection, in one direction: those from the leader or,
 // one time in three, those to it. Without a leader, it returns the links from the nodes or those to them.
-func busyLinks(r *rand.Rand, v harness.View, nodes []string) []harness.Link {
+func busyLinks(r *rand.Rand, v fault.View, nodes []string) []node.Link {
 	senders := selector.Up(v, v.Leaders)
 	if len(senders) == 0 {
 		senders = nodes
 	}
 	reverse := r.IntN(3) == 0
-	return slices.DeleteFunc(selector.Around(v, nodes), func(l harness.Link) bool {
+	return slices.DeleteFunc(selector.Around(v, nodes), func(l node.Link) bool {
 		if reverse {
 			l.From, l.To = l.To, l.From
 		}
@@ -82,23 +84,23 @@ type connectionSettings struct {
 
 // holdConnectionAction returns the action that holds a connection. If none is in use, it holds the links as a whole,
 // because a fault without an effect would leave the run's verdict unknown.
-func holdConnectionAction() harness.DeedKind {
-	kind := linkAction("hold one TCP connection of each link, until the heal", harness.LinkHoldConnection,
-		func(links []harness.Link) history.Takes { return history.Takes{Lossy: links, Stalled: links} },
-		func(s connectionSettings) (harness.Impairment, error) {
+func holdConnectionAction() fault.ActionKind {
+	kind := linkAction("hold one TCP connection of each link, until the heal", capability.LinkHoldConnection,
+		func(links []node.Link) history.Impact { return history.Impact{Lossy: links, Stalled: links} },
+		func(s connectionSettings) (node.Impairment, error) {
 			if s.Rank < 0 {
-				return harness.Impairment{}, fmt.Errorf(`"rank" must be at least 1, got %d`, s.Rank)
+				return node.Impairment{}, fmt.Errorf(`"rank" must be at least 1, got %d`, s.Rank)
 			}
-			return harness.Impairment{HoldConnection: max(1, s.Rank)}, nil
+			return node.Impairment{HoldConnection: max(1, s.Rank)}, nil
 		})
 	holdOne := kind.Do
-	kind.Needs = append(kind.Needs, harness.LinkHold)
-	kind.Do = func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
-		if err := holdOne(ctx, in, d); !errors.Is(err, harness.ErrNoConnection) {
+	kind.Needs = append(kind.Needs, capability.LinkHold)
+	kind.Do = func(ctx context.Context, in *fault.Injection, d fault.Action) error {
+		if err := holdOne(ctx, in, d); !errors.Is(err, fault.ErrNoConnection) {
 			return err
 		}
 		in.CameTo("no connection was in use, so whole links were held")
-		return in.Impair(ctx, harness.Impairment{Hold: true}, d.Links...)
+		return in.Impair(ctx, node.Impairment{Hold: true}, d.Links...)
 	}
 	return kind
 }

@@ -10,8 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A connection is held on links of the selected nodes, between running nodes, and at the leader if there is one.
@@ -36,7 +38,7 @@ func TestLinksOfAHeldConnection(t *testing.T) {
 // withoutConnections is a fleet whose links carry no TCP.
 type withoutConnections struct{ *harnesstest.Fake }
 
-func (f withoutConnections) Traffic(ctx context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
+func (f withoutConnections) Traffic(ctx context.Context, links []node.Link) (map[node.Link]node.Traffic, error) {
 	all, err := f.Fake.Traffic(ctx, links)
 	for l, t := range all {
 		t.Stalled = 0
@@ -47,12 +49,12 @@ func (f withoutConnections) Traffic(ctx context.Context, links []harness.Link) (
 
 func TestWithoutAConnectionTheLinkIsHeld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fake, l := harnesstest.New(harnesstest.Mistakes{}), harness.Link{From: "n1", To: "n2"}
-		c := harness.NewCluster(fake, withoutConnections{fake}, harness.NodeNames(3), func(string) {})
+		fake, l := harnesstest.New(harnesstest.Mistakes{}), node.Link{From: "n1", To: "n2"}
+		c := cluster.New(fake, withoutConnections{fake}, node.Names(3), func(string) {})
 		defer c.Close()
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		in := c.NewInjection()
-		d := harness.Deed{Kind: "hold-connection", Links: []harness.Link{l}}
+		d := fault.Action{Kind: "hold-connection", Links: []node.Link{l}}
 		require.NoError(t, holdConnection.Deeds[d.Kind].Do(t.Context(), in, d))
 		require.True(t, fake.State(l).Hold)
 		require.NoError(t, in.Heal(t.Context()))

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // lostNames is a power failure that also undoes unsynced creations, renames and removals of files. POSIX requires a
@@ -15,19 +17,19 @@ var lostNames = nodeFamily("lost-names", Family{
 	About:  "simulate a power failure that also drops unsynced directory entries; expected to break safety",
 	Aims:   anyNodes,
 	Unsafe: true,
-	Deeds: harness.Deeds{"lose-names": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"lose-names": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes and directory entries",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeDisk, harness.NodeFileNames},
+		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk, capability.NodeFileNames},
 	}, down, loseNames)},
 }, func(*rand.Rand, string) any { return noSettings{} })
 
-func loseNames(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) (err error) {
+func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) (err error) {
 	if err := losePower(ctx, in, nodes, powerSettings{}); err != nil {
 		return err
 	}
 	lost := make(map[string]int)
 	for _, n := range nodes {
-		if lost[n], err = in.Node(n).(harness.Disked).LoseNames(); err != nil { // losePower has checked the type
+		if lost[n], err = in.Node(n).(node.FaultyDisk).LoseNames(); err != nil { // losePower has checked the type
 			return fmt.Errorf("drop the directory entries of %s: %w", n, err)
 		}
 	}

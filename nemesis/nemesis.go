@@ -7,11 +7,11 @@
 //
 // The exported names use these terms:
 //
-//   - A deed ([harness.Deed]) is a fault action, such as killing nodes. A fault consists of one or more.
+//   - A deed ([fault.Action]) is a fault action, such as killing nodes. A fault consists of one or more.
 //   - A shape is a variant of a fault, such as "halves".
 //   - An aim is a target selector, such as "leader" or "n1:n3".
-//   - A lane ([harness.Lane]) is a fault stream. Streams run concurrently.
-//   - A director ([harness.Director]) is a scheduler that also decides when faults start and heal.
+//   - A lane ([fault.Stream]) is a fault stream. Streams run concurrently.
+//   - A director ([fault.Director]) is a scheduler that also decides when faults start and heal.
 //
 // To add a fault, define a [Family] in a file of its own and list it in [Default], or add it to the map that Default
 // returns. Package deedtest tests its actions.
@@ -26,7 +26,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -50,21 +51,21 @@ type Family struct {
 	// Explicit keeps the random scheduler from choosing the family, although correct systems survive it.
 	Explicit bool
 	// Deeds are the kinds of fault actions that the faults consist of.
-	Deeds harness.Deeds
+	Deeds fault.ActionKinds
 	// New returns a nemesis for a variant and a target selector. If either is empty, it is chosen at random for each
 	// fault.
-	New func(shape, aim string) harness.Nemesis
+	New func(shape, aim string) fault.Nemesis
 
 	hints scheduler.Hints
 }
 
 // Needs returns the capabilities that the family requires of the fleet and the target, sorted and without duplicates.
-func (f Family) Needs() []harness.Capability {
-	return harness.Missing(harness.Lane{Deeds: f.Deeds}.Needs(), nil)
+func (f Family) Needs() []capability.Name {
+	return capability.Missing(fault.Stream{Deeds: f.Deeds}.Needs(), nil)
 }
 
 // Asks returns the capabilities that the family requires of the target.
-func (f Family) Asks() (needs []harness.Capability) {
+func (f Family) Asks() (needs []capability.Name) {
 	for _, d := range f.Deeds {
 		needs = append(needs, d.Asks...)
 	}
@@ -118,12 +119,12 @@ func Default() Families {
 func (all Families) Names() []string { return slices.Sorted(maps.Keys(all)) }
 
 // Deeds returns the kinds of fault actions of all families.
-func (all Families) Deeds() harness.Deeds {
-	deeds := harness.Deeds{}
+func (all Families) Deeds() fault.ActionKinds {
+	kinds := fault.ActionKinds{}
 	for _, f := range all {
-		maps.Copy(deeds, f.Deeds)
+		maps.Copy(kinds, f.Deeds)
 	}
-	return deeds
+	return kinds
 }
 
 // noneWord is the specification of a run without faults.
@@ -144,19 +145,19 @@ func Lists() map[string]string {
 // Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as
 // in "n1:n3". The keys of [Lists] abbreviate lists of nemeses. The arguments hold and rest are the default mean
 // duration of a fault and of the pause after it. The schedulers "swarm" and "watch" choose their own faults and timing.
-func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane, error) {
-	var lanes []harness.Lane
+func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream, error) {
+	var streams []fault.Stream
 	for text := range strings.SplitSeq(spec, "+") {
 		name, rhythm, own := strings.Cut(text, "=")
 		if name == "" || name == noneWord {
 			continue
 		}
 		if _, taken := all[failoverSpec]; !taken && strings.HasPrefix(name+":", failoverSpec+":") {
-			lane, err := all.failoverLane(text)
+			stream, err := all.failoverStream(text)
 			if err != nil {
 				return nil, fmt.Errorf("nemesis %q: %w", spec, err)
 			}
-			lanes = append(lanes, lane)
+			streams = append(streams, stream)
 			continue
 		}
 		direct, err := all.director(name)
@@ -167,25 +168,25 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]harness.Lane
 			if own {
 				return nil, fmt.Errorf("nemesis %q: %s chooses its own timing", spec, name)
 			}
-			lanes = append(lanes, harness.Lane{Name: name, Direct: direct, Deeds: all.Deeds()})
+			streams = append(streams, fault.Stream{Name: name, Direct: direct, Deeds: all.Deeds()})
 			continue
 		}
-		lane, err := all.parseLane(name)
+		stream, err := all.parseStream(name)
 		if err != nil {
 			return nil, fmt.Errorf("nemesis %q: %w", spec, err)
 		}
-		lane.Hold, lane.Rest = hold, rest
+		stream.Hold, stream.Rest = hold, rest
 		if own {
-			if lane.Hold, lane.Rest, lane.When, err = parseRhythm(rhythm); err != nil {
+			if stream.Hold, stream.Rest, stream.When, err = parseRhythm(rhythm); err != nil {
 				return nil, fmt.Errorf("nemesis %q: %w", spec, err)
 			}
 		}
-		lanes = append(lanes, lane)
+		streams = append(streams, stream)
 	}
-	if len(lanes) == 0 && spec != noneWord {
+	if len(streams) == 0 && spec != noneWord {
 		return nil, errors.New(`no nemesis is named; use "none" for a run without faults`)
 	}
-	return lanes, nil
+	return streams, nil
 }
 
 // The names of the schedulers.
@@ -204,12 +205,12 @@ func Directors() map[string]string {
 }
 
 // director returns the constructor of the scheduler that spec names, or nil if it names none.
-func (all Families) director(spec string) (func() harness.Director, error) {
+func (all Families) director(spec string) (func() fault.Director, error) {
 	switch spec {
 	case swarmSpec:
-		return func() harness.Director { return scheduler.Swarm(all.catalogue()) }, nil
+		return func() fault.Director { return scheduler.Swarm(all.catalogue()) }, nil
 	case watchSpec:
-		return func() harness.Director { return scheduler.Watch(all.catalogue()) }, nil
+		return func() fault.Director { return scheduler.Watch(all.catalogue()) }, nil
 	}
 	if name, variant, _ := strings.Cut(spec, ":"); name == watchSpec || name == swarmSpec {
 		return nil, fmt.Errorf("%s has no variant %q", name, variant)
@@ -230,9 +231,9 @@ func (all Families) catalogue() scheduler.Catalogue {
 	return c
 }
 
-// parseLane parses a comma-separated list of nemeses into one fault stream.
-func (all Families) parseLane(list string) (harness.Lane, error) {
-	lane := harness.Lane{Name: list, Deeds: harness.Deeds{}}
+// parseStream parses a comma-separated list of nemeses into one fault stream.
+func (all Families) parseStream(list string) (fault.Stream, error) {
+	stream := fault.Stream{Name: list, Deeds: fault.ActionKinds{}}
 	var turns mix
 	var specs []string
 	for item := range strings.SplitSeq(list, ",") {
@@ -244,20 +245,20 @@ func (all Families) parseLane(list string) (harness.Lane, error) {
 	for _, item := range specs {
 		n, family, err := all.parseOne(item)
 		if err != nil {
-			return lane, err
+			return stream, err
 		}
 		turns = append(turns, n)
 		if strings.HasSuffix(item, "@"+selector.Leader) {
-			lane.Aiming = append(lane.Aiming, harness.Leader)
+			stream.Aiming = append(stream.Aiming, capability.Leader)
 		}
-		lane.Aiming = append(lane.Aiming, family.Asks()...)
-		maps.Copy(lane.Deeds, family.Deeds)
+		stream.Aiming = append(stream.Aiming, family.Asks()...)
+		maps.Copy(stream.Deeds, family.Deeds)
 	}
-	lane.Nemesis = turns
-	return lane, nil
+	stream.Nemesis = turns
+	return stream, nil
 }
 
-func parseRhythm(text string) (hold, rest time.Duration, when *harness.Trigger, err error) {
+func parseRhythm(text string) (hold, rest time.Duration, when *fault.Trigger, err error) {
 	parts := strings.SplitN(text, "/", 3)
 	if len(parts) > 1 {
 		hold, err = time.ParseDuration(parts[0])
@@ -270,14 +271,14 @@ func parseRhythm(text string) (hold, rest time.Duration, when *harness.Trigger, 
 			"1s/0s/leader-elected", text)
 	}
 	if len(parts) == 3 {
-		t, err := harness.ParseTrigger(parts[2])
+		t, err := fault.ParseTrigger(parts[2])
 		return hold, rest, &t, err
 	}
 	return hold, rest, nil, nil
 }
 
 // parseOne parses "family:variant:argument@selector".
-func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
+func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 	rest, sel, aimed := strings.Cut(text, "@")
 	name, whole, shaped := strings.Cut(rest, ":")
 	variant, detail, detailed := strings.Cut(whole, ":")
@@ -311,8 +312,8 @@ func (all Families) parseOne(text string) (harness.Nemesis, Family, error) {
 }
 
 // atRole returns a nemesis that selects among the nodes of a role.
-func atRole(family Family, variant, role, sel string) harness.Nemesis {
-	return nemesisFunc(func(r *rand.Rand, v harness.View) *harness.Fault {
+func atRole(family Family, variant, role, sel string) fault.Nemesis {
+	return nemesisFunc(func(r *rand.Rand, v fault.View) *fault.Fault {
 		nodes := selector.OfRole(r, v, role, sel)
 		if nodes == "" {
 			return nil
@@ -333,13 +334,13 @@ func choice(family, what, got string, known []string) error {
 }
 
 // mix picks one of several nemeses at random for each fault.
-type mix []harness.Nemesis
+type mix []fault.Nemesis
 
-func (m mix) Next(r *rand.Rand, v harness.View) *harness.Fault {
+func (m mix) Next(r *rand.Rand, v fault.View) *fault.Fault {
 	return m[r.IntN(len(m))].Next(r, v)
 }
 
-// nemesisFunc adapts a function to [harness.Nemesis].
-type nemesisFunc func(r *rand.Rand, v harness.View) *harness.Fault
+// nemesisFunc adapts a function to [fault.Nemesis].
+type nemesisFunc func(r *rand.Rand, v fault.View) *fault.Fault
 
-func (f nemesisFunc) Next(r *rand.Rand, v harness.View) *harness.Fault { return f(r, v) }
+func (f nemesisFunc) Next(r *rand.Rand, v fault.View) *fault.Fault { return f(r, v) }

@@ -10,16 +10,18 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 func TestCanAct(t *testing.T) {
 	for spec, fewest := range map[string]int{"partition": 2, "kill": 1, "pause@leader": 1, "mix": 1, "partition:bridge": 3, "partition:majorities-ring": 3, "kill@majority": 1} {
-		lanes, err := Default().Parse(spec, time.Second, time.Second)
+		streams, err := Default().Parse(spec, time.Second, time.Second)
 		require.NoError(t, err)
 		for n := 1; n <= 5; n++ {
-			require.Equal(t, n >= fewest, harness.CanAct(lanes[0].Nemesis, harness.Layout{Nodes: harness.NodeNames(n)}), "%s on %d", spec, n)
+			require.Equal(t, n >= fewest, fault.CanAct(streams[0].Nemesis, fault.Layout{Nodes: node.Names(n)}), "%s on %d", spec, n)
 		}
 	}
 }
@@ -28,10 +30,10 @@ func TestTargetSelectionIsPure(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		_, v := aRun(t)
 		seed := rapid.Uint64().Draw(t, "again")
-		lanes, err := Default().Parse("partition,kill,pause", time.Second, 0)
+		streams, err := Default().Parse("partition,kill,pause", time.Second, 0)
 		require.NoError(t, err)
-		first := lanes[0].Nemesis.Next(rand.New(rand.NewPCG(seed, 1)), v)
-		second := lanes[0].Nemesis.Next(rand.New(rand.NewPCG(seed, 1)), v)
+		first := streams[0].Nemesis.Next(rand.New(rand.NewPCG(seed, 1)), v)
+		second := streams[0].Nemesis.Next(rand.New(rand.NewPCG(seed, 1)), v)
 		require.Equal(t, first, second)
 		if first != nil {
 			_, err = json.Marshal(first)
@@ -41,18 +43,19 @@ func TestTargetSelectionIsPure(t *testing.T) {
 }
 
 func TestMixCoversAllVariantsAndSelectors(t *testing.T) {
-	nodes := harness.NodeNames(5)
-	v := harness.View{Nodes: nodes, Up: nodes, Leaders: nodes[:1], Sites: [][]string{nodes[:3], nodes[3:]}}
+	nodes := node.Names(5)
+	v := fault.View{Nodes: nodes, Up: nodes, Leaders: nodes[:1], Sites: [][]string{nodes[:3], nodes[3:]}}
 	r := rand.New(rand.NewPCG(1, 1))
-	lanes, err := Default().Parse("mix", time.Second, time.Second)
+	streams, err := Default().Parse("mix", time.Second, time.Second)
 	require.NoError(t, err)
 	seen := map[string]int{}
 	off := isolated(nodes, "n4")
 	for i := range 1000 {
-		if v.Standing = nil; i%2 == 0 {
-			v.Standing = []harness.Standing{{Fault: off}}
+		v.Standing = nil
+		if i%2 == 0 {
+			v.Standing = []fault.Active{{Fault: off}}
 		}
-		f := lanes[0].Nemesis.Next(r, v)
+		f := streams[0].Nemesis.Next(r, v)
 		seen[f.Shape]++
 		seen[f.Family+" "+f.Aim]++
 	}
@@ -66,38 +69,38 @@ func TestMixCoversAllVariantsAndSelectors(t *testing.T) {
 }
 
 // isolated is a partition that cuts off one node.
-func isolated(nodes []string, node string) harness.Fault {
-	links := selector.Around(harness.View{Nodes: nodes}, []string{node})
-	return harness.Fault{Family: "partition", Nodes: []string{node}, Deeds: []harness.Deed{{Kind: "cut", Links: links}}}
+func isolated(nodes []string, node string) fault.Fault {
+	links := selector.Around(fault.View{Nodes: nodes}, []string{node})
+	return fault.Fault{Family: "partition", Nodes: []string{node}, Deeds: []fault.Action{{Kind: "cut", Links: links}}}
 }
 
 func TestParse(t *testing.T) {
-	lanes, err := Default().Parse("partition:halves@leader+kill@one,pause=100ms/0s", 2*time.Second, time.Second)
+	streams, err := Default().Parse("partition:halves@leader+kill@one,pause=100ms/0s", 2*time.Second, time.Second)
 	require.NoError(t, err)
-	require.Len(t, lanes, 2)
-	require.Equal(t, 2*time.Second, lanes[0].Hold)
-	require.Equal(t, time.Second, lanes[0].Rest)
-	require.Equal(t, "kill@one,pause", lanes[1].Name)
-	require.Equal(t, 100*time.Millisecond, lanes[1].Hold)
-	require.Zero(t, lanes[1].Rest)
+	require.Len(t, streams, 2)
+	require.Equal(t, 2*time.Second, streams[0].Hold)
+	require.Equal(t, time.Second, streams[0].Rest)
+	require.Equal(t, "kill@one,pause", streams[1].Name)
+	require.Equal(t, 100*time.Millisecond, streams[1].Hold)
+	require.Zero(t, streams[1].Rest)
 
-	lanes, err = Default().Parse("none", time.Second, time.Second)
+	streams, err = Default().Parse("none", time.Second, time.Second)
 	require.NoError(t, err)
-	require.Empty(t, lanes)
+	require.Empty(t, streams)
 
-	lanes, err = Default().Parse("kill=500ms/1s/leader-elected+pause=1s/0s/write-acknowledged/300ms", time.Second, time.Second)
+	streams, err = Default().Parse("kill=500ms/1s/leader-elected+pause=1s/0s/write-acknowledged/300ms", time.Second, time.Second)
 	require.NoError(t, err)
-	require.Equal(t, "leader-elected", lanes[0].When.String())
-	require.Equal(t, "write-acknowledged/300ms", lanes[1].When.String())
+	require.Equal(t, "leader-elected", streams[0].When.String())
+	require.Equal(t, "write-acknowledged/300ms", streams[1].When.String())
 
-	for spec, needs := range map[string][]harness.Capability{
-		"kill": {harness.NodeKill}, "kill,unplug": {harness.NodeKill, harness.NodeUnplug}, "loss:half": {harness.LinkLoss},
-		"unplug,mix": {harness.NodeUnplug, harness.LinkCut, harness.NodeKill, harness.NodePause},
-		"mix":        {harness.LinkCut, harness.NodeKill, harness.NodePause},
+	for spec, needs := range map[string][]capability.Name{
+		"kill": {capability.NodeKill}, "kill,unplug": {capability.NodeKill, capability.NodeUnplug}, "loss:half": {capability.LinkLoss},
+		"unplug,mix": {capability.NodeUnplug, capability.LinkCut, capability.NodeKill, capability.NodePause},
+		"mix":        {capability.LinkCut, capability.NodeKill, capability.NodePause},
 	} {
-		lanes, err := Default().Parse(spec, time.Second, time.Second)
+		streams, err := Default().Parse(spec, time.Second, time.Second)
 		require.NoError(t, err)
-		require.ElementsMatch(t, needs, lanes[0].Needs(), spec)
+		require.ElementsMatch(t, needs, streams[0].Needs(), spec)
 	}
 
 	for spec, want := range map[string]string{
@@ -123,9 +126,9 @@ func TestSchedulerSpecs(t *testing.T) {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, want)
 	}
-	lanes, err := Default().Parse("watch+kill@n1", time.Second, time.Second)
+	streams, err := Default().Parse("watch+kill@n1", time.Second, time.Second)
 	require.NoError(t, err)
-	require.Len(t, lanes, 2)
+	require.Len(t, streams, 2)
 }
 
 func TestSchedulersChooseOnlySafeFamilies(t *testing.T) {
@@ -137,18 +140,18 @@ func TestSchedulersChooseOnlySafeFamilies(t *testing.T) {
 
 // Every family makes faults only of actions that it has registered, with settings that they accept.
 func TestFamiliesMakeValidFaults(t *testing.T) {
-	families, nodes := Default(), harness.NodeNames(5)
-	v := harness.View{
+	families, nodes := Default(), node.Names(5)
+	v := fault.View{
 		Nodes: nodes, Up: nodes, Leaders: nodes[:1], Sites: [][]string{nodes[:3], nodes[3:]},
 		OtherVersions: []string{"v2"}, Companions: []string{"c1"}, Holders: []string{"c1"},
 	}
 	for _, name := range families.Names() {
-		lanes, err := families.Parse(name, time.Second, time.Second)
+		streams, err := families.Parse(name, time.Second, time.Second)
 		require.NoError(t, err, name)
 		r, made := rand.New(rand.NewPCG(1, 1)), 0
 		for range 100 {
-			if f := lanes[0].Nemesis.Next(r, v); f != nil {
-				require.NoError(t, lanes[0].Deeds.Check(*f, append(harness.NodeNames(5), "c1")), name)
+			if f := streams[0].Nemesis.Next(r, v); f != nil {
+				require.NoError(t, streams[0].Deeds.Check(*f, append(node.Names(5), "c1")), name)
 				made++
 			}
 		}

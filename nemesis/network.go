@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -17,17 +19,17 @@ import (
 var unplug = nodeFamily("unplug", Family{
 	About: "disconnect nodes from all other nodes and from clients",
 	Aims:  anyNodesOrHolder,
-	Deeds: harness.Deeds{"unplug": holdAction("disconnect nodes from the network", harness.NodeUnplug, harness.State{
+	Deeds: fault.ActionKinds{"unplug": holdAction("disconnect nodes from the network", capability.NodeUnplug, node.State{
 		Name: "unplugged", NoNetwork: true,
-		Enter: func(ctx context.Context, n harness.Node) error {
-			u, ok := n.(harness.Unplugger)
+		Enter: func(ctx context.Context, n node.Node) error {
+			u, ok := n.(node.Unplugger)
 			if !ok {
 				return unsupported("unplug nodes")
 			}
 			return u.Unplug(ctx)
 		},
-		Leave: func(ctx context.Context, n harness.Node) error {
-			if u, ok := n.(harness.Unplugger); ok {
+		Leave: func(ctx context.Context, n node.Node) error {
+			if u, ok := n.(node.Unplugger); ok {
 				return u.Plug(ctx)
 			}
 			return nil
@@ -39,18 +41,18 @@ var unplug = nodeFamily("unplug", Family{
 var (
 	delayVariants = []string{"short", "long", "jittery"}
 	delays        = map[string]delaySettings{
-		"short":   {By: harness.Time(50 * time.Millisecond)},
-		"long":    {By: harness.Time(500 * time.Millisecond)},
-		"jittery": {By: harness.Time(20 * time.Millisecond), Jitter: harness.Time(200 * time.Millisecond)},
+		"short":   {By: fault.Duration(50 * time.Millisecond)},
+		"long":    {By: fault.Duration(500 * time.Millisecond)},
+		"jittery": {By: fault.Duration(20 * time.Millisecond), Jitter: fault.Duration(200 * time.Millisecond)},
 	}
 )
 
 var delay = linkFamily("delay", Family{
 	About: "delay messages", Shapes: delayVariants, Rare: true,
-	Deeds: harness.Deeds{"delay": linkAction("delay messages", harness.LinkDelay,
-		func(links []harness.Link) history.Takes { return history.Takes{Slow: links} },
-		func(s delaySettings) (harness.Impairment, error) {
-			i := harness.Impairment{Delay: time.Duration(s.By), Jitter: time.Duration(s.Jitter)}
+	Deeds: fault.ActionKinds{"delay": linkAction("delay messages", capability.LinkDelay,
+		func(links []node.Link) history.Impact { return history.Impact{Slow: links} },
+		func(s delaySettings) (node.Impairment, error) {
+			i := node.Impairment{Delay: time.Duration(s.By), Jitter: time.Duration(s.Jitter)}
 			if i.Delay <= 0 || i.Jitter < 0 || i.Delay+i.Jitter > longestDelay {
 				return i, fmt.Errorf(`"by" must be above 0s, "jitter" at least 0s, and their sum at most %v, got %v and %v`,
 					longestDelay, i.Delay, i.Jitter)
@@ -62,8 +64,8 @@ var delay = linkFamily("delay", Family{
 
 // scaledDelay returns the random scheduler's delay fault. Half of these faults have jitter, and half delay only the
 // incoming or only the outgoing links.
-func scaledDelay(r *rand.Rand, v harness.View, sel string, by time.Duration) *harness.Fault {
-	settings := delaySettings{By: harness.Time(by)}
+func scaledDelay(r *rand.Rand, v fault.View, sel string, by time.Duration) *fault.Fault {
+	settings := delaySettings{By: fault.Duration(by)}
 	if r.IntN(2) == 0 {
 		settings.Jitter = settings.By
 	}
@@ -73,7 +75,7 @@ func scaledDelay(r *rand.Rand, v harness.View, sel string, by time.Duration) *ha
 		return f
 	}
 	incoming := direction == 0
-	links := slices.DeleteFunc(slices.Clone(f.Deeds[0].Links), func(l harness.Link) bool {
+	links := slices.DeleteFunc(slices.Clone(f.Deeds[0].Links), func(l node.Link) bool {
 		return slices.Contains(f.Nodes, l.To) != incoming && slices.Contains(f.Nodes, l.From) == incoming
 	})
 	if selector.InUse(v, links) {
@@ -86,6 +88,6 @@ func scaledDelay(r *rand.Rand, v harness.View, sel string, by time.Duration) *ha
 const longestDelay = 3 * time.Second
 
 type delaySettings struct {
-	By     harness.Time `json:"by"`
-	Jitter harness.Time `json:"jitter,omitempty"` // the maximum random extra delay of each message
+	By     fault.Duration `json:"by"`
+	Jitter fault.Duration `json:"jitter,omitempty"` // the maximum random extra delay of each message
 }

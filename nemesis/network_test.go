@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -18,9 +19,9 @@ func TestUnplug(t *testing.T) {
 		require.NotEmpty(t, f.Nodes)
 		require.Subset(t, v.Nodes, f.Nodes)
 	})
-	v := harness.View{Nodes: harness.NodeNames(3), Up: []string{"n1"}, Unplugged: []string{"n2", "n3"}}
+	v := fault.View{Nodes: node.Names(3), Up: []string{"n1"}, Unplugged: []string{"n2", "n3"}}
 	r := rand.New(rand.NewPCG(1, 1))
-	require.Nil(t, unplug.New("", selector.All).Next(r, harness.View{Nodes: v.Nodes}), "nobody is up")
+	require.Nil(t, unplug.New("", selector.All).Next(r, fault.View{Nodes: v.Nodes}), "nobody is up")
 	require.Equal(t, []string{"n1"}, unplug.New("", selector.All).Next(r, v).Nodes)
 	for range 100 {
 		require.Nil(t, partition.New("", "").Next(r, v), "nobody sends to anybody")

@@ -7,19 +7,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // An operation that no node acknowledged is not confirmed, whether it was refused or unanswered.
 func TestUnacknowledgedOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
-		c := harness.NewCluster(fake, fake, harness.NodeNames(3), func(string) {})
+		c := cluster.New(fake, fake, node.Names(3), func(string) {})
 		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 		defer func() { require.NoError(t, c.Close()) }()
 		require.NoError(t, c.Node("n3").Pause(t.Context()))
-		for says, d := range map[string]harness.Deed{
+		for says, d := range map[string]fault.Action{
 			"refused: it does not lead": {Kind: "move-leader", Nodes: []string{"n2"}},
 			"in doubt: ":                {Kind: "snapshot", Nodes: []string{"n3"}},
 		} {
@@ -27,7 +29,7 @@ func TestUnacknowledgedOperations(t *testing.T) {
 			require.ErrorContains(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), says)
 			require.True(t, in.DidNothing())
 		}
-		in, d := c.NewInjection(), harness.Deed{Kind: "snapshot", Nodes: []string{"n3", "n1"}}
+		in, d := c.NewInjection(), fault.Action{Kind: "snapshot", Nodes: []string{"n3", "n1"}}
 		require.NoError(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), "n1 did it")
 		require.False(t, in.DidNothing())
 	})

@@ -3,8 +3,10 @@ package nemesis
 import (
 	"fmt"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // These faults affect a fraction of the packets on the links of nodes. TCP hides them, so a server sees only occasional
@@ -12,23 +14,23 @@ import (
 var (
 	loss = linkFamily("loss", Family{
 		About: "drop packets at random", Shapes: lossVariants,
-		Deeds: harness.Deeds{"lose": share("lose a share of packets", harness.LinkLoss, lossy,
-			func(s float64) harness.Impairment { return harness.Impairment{Loss: s} })},
+		Deeds: fault.ActionKinds{"lose": share("lose a share of packets", capability.LinkLoss, lossy,
+			func(s float64) node.Impairment { return node.Impairment{Loss: s} })},
 	}, shares)
 	reorder = linkFamily("reorder", Family{
 		About: "reorder packets", Shapes: shareVariants, Rare: true,
-		Deeds: harness.Deeds{"reorder": share("reorder a share of packets", harness.LinkReorder, garbled,
-			func(s float64) harness.Impairment { return harness.Impairment{Reorder: s} })},
+		Deeds: fault.ActionKinds{"reorder": share("reorder a share of packets", capability.LinkReorder, garbled,
+			func(s float64) node.Impairment { return node.Impairment{Reorder: s} })},
 	}, shares)
 	duplicate = linkFamily("duplicate", Family{
 		About: "duplicate packets", Shapes: shareVariants, Rare: true,
-		Deeds: harness.Deeds{"duplicate": share("duplicate a share of packets", harness.LinkDuplicate, garbled,
-			func(s float64) harness.Impairment { return harness.Impairment{Duplicate: s} })},
+		Deeds: fault.ActionKinds{"duplicate": share("duplicate a share of packets", capability.LinkDuplicate, garbled,
+			func(s float64) node.Impairment { return node.Impairment{Duplicate: s} })},
 	}, shares)
 	corrupt = linkFamily("corrupt", Family{
 		About: "flip bits in packets", Shapes: shareVariants, Rare: true,
-		Deeds: harness.Deeds{"corrupt": share("flip a bit in a share of packets", harness.LinkCorrupt, lossy,
-			func(s float64) harness.Impairment { return harness.Impairment{Corrupt: s} })},
+		Deeds: fault.ActionKinds{"corrupt": share("flip a bit in a share of packets", capability.LinkCorrupt, lossy,
+			func(s float64) node.Impairment { return node.Impairment{Corrupt: s} })},
 	}, shares)
 )
 
@@ -45,31 +47,31 @@ type shareSettings struct {
 
 // share returns a fault action that affects a fraction of packets.
 func share(
-	about string, need harness.Capability, impact func([]harness.Link) history.Takes,
-	how func(share float64) harness.Impairment,
-) harness.DeedKind {
-	return linkAction(about, need, impact, func(s shareSettings) (harness.Impairment, error) {
+	about string, need capability.Name, impact func([]node.Link) history.Impact,
+	how func(share float64) node.Impairment,
+) fault.ActionKind {
+	return linkAction(about, need, impact, func(s shareSettings) (node.Impairment, error) {
 		if s.Share <= 0 || s.Share >= 1 {
-			return harness.Impairment{}, fmt.Errorf("share must be above 0 and below 1, got %v", s.Share)
+			return node.Impairment{}, fmt.Errorf("share must be above 0 and below 1, got %v", s.Share)
 		}
 		return how(s.Share), nil
 	})
 }
 
-func lossy(links []harness.Link) history.Takes   { return history.Takes{Lossy: links} }
-func garbled(links []harness.Link) history.Takes { return history.Takes{Garbled: links} }
+func lossy(links []node.Link) history.Impact   { return history.Impact{Lossy: links} }
+func garbled(links []node.Link) history.Impact { return history.Impact{Garbled: links} }
 
 // rate limits the bandwidth of the links of nodes. Excess traffic is queued.
 var rate = linkFamily("rate", Family{
 	About: "limit the bandwidth of links", Shapes: []string{"slow", "crawl"}, Rare: true,
 	// The links count as lossy, because queued traffic may arrive too late.
-	Deeds: harness.Deeds{"narrow": linkAction("limit the bandwidth, in bytes per second", harness.LinkRate, lossy,
-		func(s rateSettings) (i harness.Impairment, err error) {
+	Deeds: fault.ActionKinds{"narrow": linkAction("limit the bandwidth, in bytes per second", capability.LinkRate, lossy,
+		func(s rateSettings) (i node.Impairment, err error) {
 			if s.BytesPerS < minRate {
 				return i, fmt.Errorf("the rate must be at least %d bytes/s to keep connections alive, got %d",
 					minRate, s.BytesPerS)
 			}
-			return harness.Impairment{Rate: s.BytesPerS}, nil
+			return node.Impairment{Rate: s.BytesPerS}, nil
 		})},
 }, rates)
 

@@ -4,8 +4,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
@@ -43,16 +45,16 @@ var partition = newFamily(Family{
 	Shapes: partitionVariants,
 	Aims:   partitionSelectors,
 	Weight: 2,
-	Deeds: harness.Deeds{"cut": linkAction("lose all that is sent", harness.LinkCut,
-		func(links []harness.Link) history.Takes { return history.Takes{Cut: links} },
-		func(noSettings) (harness.Impairment, error) { return harness.Impairment{Drop: true}, nil },
+	Deeds: fault.ActionKinds{"cut": linkAction("lose all that is sent", capability.LinkCut,
+		func(links []node.Link) history.Impact { return history.Impact{Cut: links} },
+		func(noSettings) (node.Impairment, error) { return node.Impairment{Drop: true}, nil },
 	)},
 	hints: scheduler.Hints{HolderWeight: 1},
 }, partitions("partition", "cut"))
 
 // partitions returns the chooser of a family that applies an action to the links between the sides of a partition.
 func partitions(family, kind string) chooser {
-	return func(r *rand.Rand, v harness.View, variant, sel string) *harness.Fault {
+	return func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 		possible := partitionVariants
 		if len(v.Sites) == 0 {
 			possible = selector.Without(possible, []string{bySites})
@@ -60,16 +62,17 @@ func partitions(family, kind string) chooser {
 		if len(outvoted(v)) == 0 { // swing would act like halves
 			possible = selector.Without(possible, []string{swing})
 		}
-		if sel = selector.Choose(r, v, sel, partitionSelectors); sel == selector.Holder {
+		sel = selector.Choose(r, v, sel, partitionSelectors)
+		if sel == selector.Holder {
 			possible = []string{isolate, oneWay} // a client belongs to neither side
 		}
 		c := planPartition(r, v, random.Or(r, variant, possible), sel)
 		if !selector.InUse(v, c.links) {
 			return nil
 		}
-		return &harness.Fault{
+		return &fault.Fault{
 			Family: family, Shape: c.variant, Aim: c.sel, Nodes: c.nodes,
-			Deeds: []harness.Deed{{Kind: kind, Links: c.links}},
+			Deeds: []fault.Action{{Kind: kind, Links: c.links}},
 		}
 	}
 }
@@ -78,11 +81,11 @@ func partitions(family, kind string) chooser {
 type cuts struct {
 	variant, sel string
 	nodes        []string // the isolated nodes, the minority, the bridge, or the nodes that change sides
-	links        []harness.Link
+	links        []node.Link
 }
 
 // planPartition decides which links to cut.
-func planPartition(r *rand.Rand, v harness.View, variant, sel string) cuts {
+func planPartition(r *rand.Rand, v fault.View, variant, sel string) cuts {
 	f := cuts{variant: variant, sel: sel}
 	if sel == selector.Leader && len(v.Leaders) == 0 {
 		return f
@@ -155,7 +158,7 @@ func planPartition(r *rand.Rand, v harness.View, variant, sel string) cuts {
 
 // smallSide returns a minority of the nodes, or half of an even number. The selector "leader" includes the leader, and
 // "majority" excludes it.
-func smallSide(r *rand.Rand, v harness.View, sel string) []string {
+func smallSide(r *rand.Rand, v fault.View, sel string) []string {
 	if selector.Named(sel) != nil {
 		return selector.Nodes(r, v, sel)
 	}
@@ -176,8 +179,8 @@ func smallSide(r *rand.Rand, v harness.View, sel string) []string {
 }
 
 // outvoted returns the nodes that the active partitions cut off from the majority, or nil if there is no majority.
-func outvoted(v harness.View) []string {
-	var cut history.Takes
+func outvoted(v fault.View) []string {
+	var cut history.Impact
 	for _, f := range v.Standing {
 		for _, d := range f.Fault.Deeds {
 			if d.Kind == "cut" || d.Kind == "hold" {
@@ -195,7 +198,7 @@ func outvoted(v harness.View) []string {
 // changeSides returns the fewest nodes that form a majority together with losers. The selector "leader" excludes the
 // leader, and "majority" includes it. If the selected leader is already among the losers, changeSides returns nil,
 // because a new leader will be elected soon.
-func changeSides(r *rand.Rand, v harness.View, sel string, losers []string) []string {
+func changeSides(r *rand.Rand, v fault.View, sel string, losers []string) []string {
 	others := random.Shuffled(r, selector.Without(v.Nodes, losers))
 	if len(v.Leaders) > 0 {
 		lead := v.Leaders[:1]
@@ -213,17 +216,17 @@ func changeSides(r *rand.Rand, v harness.View, sel string, losers []string) []st
 
 // ringCuts leaves each node connected to just enough of its neighbours on the ring to form a majority, and cuts the
 // other links. With three nodes it cuts a single pair, which also leaves three different majorities.
-func ringCuts(ring []string) []harness.Link {
+func ringCuts(ring []string) []node.Link {
 	n := len(ring)
 	reach := (n/2 + 1) / 2 // on each side: 2*reach+1 >= n/2+1
 	if n == 3 {
-		return harness.Link{From: ring[0], To: ring[1]}.Both()
+		return node.Link{From: ring[0], To: ring[1]}.Both()
 	}
-	var links []harness.Link
+	var links []node.Link
 	for i := range ring {
 		for j := i + 1; j < n; j++ {
 			if apart := min(j-i, n-(j-i)); apart > reach {
-				links = append(links, harness.Link{From: ring[i], To: ring[j]}.Both()...)
+				links = append(links, node.Link{From: ring[i], To: ring[j]}.Both()...)
 			}
 		}
 	}
@@ -231,9 +234,9 @@ func ringCuts(ring []string) []harness.Link {
 }
 
 // CutLinks returns a fault stream that cuts exactly the given links.
-func CutLinks(links ...harness.Link) harness.Lane {
-	f := &harness.Fault{Family: "partition", Shape: "links", Deeds: []harness.Deed{{Kind: "cut", Links: links}}}
-	return harness.Lane{Name: f.Name(), Deeds: partition.Deeds, Nemesis: nemesisFunc(
-		func(*rand.Rand, harness.View) *harness.Fault { return f },
+func CutLinks(links ...node.Link) fault.Stream {
+	f := &fault.Fault{Family: "partition", Shape: "links", Deeds: []fault.Action{{Kind: "cut", Links: links}}}
+	return fault.Stream{Name: f.Name(), Deeds: partition.Deeds, Nemesis: nemesisFunc(
+		func(*rand.Rand, fault.View) *fault.Fault { return f },
 	)}
 }

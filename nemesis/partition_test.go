@@ -9,26 +9,27 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
-func possible(v harness.View, sel string) string {
+func possible(v fault.View, sel string) string {
 	if sel == selector.Leader && len(v.Leaders) == 0 {
 		return selector.One
 	}
 	return sel
 }
 
-func hears(v harness.View, cut []harness.Link, node string) []string {
+func hears(v fault.View, cut []node.Link, name string) []string {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(other string) bool {
-		return slices.Contains(cut, harness.Link{From: other, To: node})
+		return slices.Contains(cut, node.Link{From: other, To: name})
 	})
 }
 
-func symmetric(cut []harness.Link) bool {
-	return !slices.ContainsFunc(cut, func(l harness.Link) bool {
-		return !slices.Contains(cut, harness.Link{From: l.To, To: l.From})
+func symmetric(cut []node.Link) bool {
+	return !slices.ContainsFunc(cut, func(l node.Link) bool {
+		return !slices.Contains(cut, node.Link{From: l.To, To: l.From})
 	})
 }
 
@@ -36,7 +37,7 @@ func TestEveryPartitionIsWellFormed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		f := planPartition(r, v, rapid.SampledFrom(partitionVariants).Draw(t, "shape"), rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
-		seen := map[harness.Link]bool{}
+		seen := map[node.Link]bool{}
 		for _, l := range f.links {
 			require.NotEqual(t, l.From, l.To)
 			require.Subset(t, v.Nodes, []string{l.From, l.To})
@@ -53,8 +54,8 @@ func TestEveryPartitionIsWellFormed(t *testing.T) {
 // A partition by sites isolates one site (the leader's, if selected) and cuts no link within a site. Without sites
 // there is no such fault.
 func TestPartitionsAlongSites(t *testing.T) {
-	nodes := harness.NodeNames(5)
-	v := harness.View{Nodes: nodes, Up: nodes, Leaders: []string{"n4"}, Sites: [][]string{{"n1", "n2"}, {"n3", "n4"}, {"n5"}}}
+	nodes := node.Names(5)
+	v := fault.View{Nodes: nodes, Up: nodes, Leaders: []string{"n4"}, Sites: [][]string{{"n1", "n2"}, {"n3", "n4"}, {"n5"}}}
 	for range 100 {
 		f := partition.New(bySites, selector.One).Next(aRand(), v)
 		require.Contains(t, v.Sites, f.Nodes)
@@ -62,7 +63,7 @@ func TestPartitionsAlongSites(t *testing.T) {
 	f := partition.New(bySites, selector.Leader).Next(aRand(), v)
 	require.Equal(t, []string{"n3", "n4"}, f.Nodes)
 	require.Len(t, f.Deeds[0].Links, 12)
-	require.NotContains(t, f.Deeds[0].Links, harness.Link{From: "n3", To: "n4"})
+	require.NotContains(t, f.Deeds[0].Links, node.Link{From: "n3", To: "n4"})
 	v.Sites = nil
 	require.Nil(t, partition.New(bySites, "").Next(aRand(), v))
 	r := aRand()
@@ -110,7 +111,7 @@ func TestHalvesAreAMinorityAndAMajority(t *testing.T) {
 
 func TestHalvesOfAnEvenNumber(t *testing.T) {
 	sizes := map[int]int{}
-	v := harness.View{Nodes: harness.NodeNames(4), Up: harness.NodeNames(4), Leaders: []string{"n1"}}
+	v := fault.View{Nodes: node.Names(4), Up: node.Names(4), Leaders: []string{"n1"}}
 	for seed := range uint64(400) {
 		sizes[len(planPartition(rand.New(rand.NewPCG(seed, 1)), v, halves, selector.Leader).nodes)]++
 	}
@@ -160,7 +161,7 @@ func TestOneWayCutsAreOneWay(t *testing.T) {
 		r, v := aRun(t)
 		f := planPartition(r, v, oneWay, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		for _, l := range f.links {
-			require.NotContains(t, f.links, harness.Link{From: l.To, To: l.From})
+			require.NotContains(t, f.links, node.Link{From: l.To, To: l.From})
 			require.Equal(t, slices.Contains(f.nodes, f.links[0].To), slices.Contains(f.nodes, l.To), "all deaf or all mute")
 		}
 		if len(f.links) > 0 {
@@ -181,7 +182,7 @@ func TestSwingGivesTheMinorityAMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		first := planPartition(r, v, rapid.SampledFrom([]string{isolate, halves}).Draw(t, "first"), selector.One)
-		v.Standing = []harness.Standing{{Fault: harness.Fault{Deeds: []harness.Deed{{Kind: "cut", Links: first.links}}}}}
+		v.Standing = []fault.Active{{Fault: fault.Fault{Deeds: []fault.Action{{Kind: "cut", Links: first.links}}}}}
 		sel := possible(v, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		f := planPartition(r, v, swing, sel)
 		losers := outvoted(v)

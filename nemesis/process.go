@@ -4,8 +4,10 @@ import (
 	"context"
 	"math/rand/v2"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -14,27 +16,27 @@ var kill = nodeFamily("kill", Family{
 	About:  "kill nodes with SIGKILL and restart them",
 	Aims:   anyNodesOrHolder,
 	Weight: 2,
-	Deeds:  harness.Deeds{"kill": holdAction("end processes", harness.NodeKill, killed)},
+	Deeds:  fault.ActionKinds{"kill": holdAction("end processes", capability.NodeKill, killed)},
 	hints:  scheduler.Hints{HolderWeight: 1},
 }, nil)
 
 // killed is the state of a node without a process.
-var killed = harness.State{
+var killed = node.State{
 	Name: "killed", Ends: true,
-	Enter: func(ctx context.Context, n harness.Node) error { return n.Kill(ctx) },
-	Leave: func(ctx context.Context, n harness.Node) error { return n.Start(ctx) },
+	Enter: func(ctx context.Context, n node.Node) error { return n.Kill(ctx) },
+	Leave: func(ctx context.Context, n node.Node) error { return n.Start(ctx) },
 }
 
 var restart = nodeFamily("restart", Family{
 	About:    "stop nodes gracefully with SIGTERM and restart them",
 	Aims:     anyNodes,
 	Explicit: true,
-	Deeds: harness.Deeds{"stop-gracefully": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"stop-gracefully": nodeAction(fault.ActionKind{
 		About: "ask processes to end, and kill them after 10 s",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeStop},
-	}, func(nodes []string, _ noSettings) (history.Takes, error) {
-		return history.Takes{Down: nodes, Stopped: nodes}, nil
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeStop},
+	}, func(nodes []string, _ noSettings) (history.Impact, error) {
+		return history.Impact{Down: nodes, Stopped: nodes}, nil
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
 		return in.Stop(ctx, nodes...)
 	})},
 }, nil)
@@ -43,13 +45,13 @@ var pause = newFamily(Family{
 	About:  "freeze nodes and resume them",
 	Aims:   anyNodesOrHolder,
 	Weight: 2,
-	Deeds: harness.Deeds{"pause": holdAction("stop processes", harness.NodePause, harness.State{
+	Deeds: fault.ActionKinds{"pause": holdAction("stop processes", capability.NodePause, node.State{
 		Name: "paused", OfProcess: true,
-		Enter: func(ctx context.Context, n harness.Node) error { return n.Pause(ctx) },
-		Leave: func(ctx context.Context, n harness.Node) error { return n.Resume(ctx) },
+		Enter: func(ctx context.Context, n node.Node) error { return n.Pause(ctx) },
+		Leave: func(ctx context.Context, n node.Node) error { return n.Resume(ctx) },
 	})},
 	hints: scheduler.Hints{HolderWeight: 2},
-}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 	sel = selector.Choose(r, v, sel, anyNodesOrHolder)
 	nodes := selector.Nodes(r, v, sel)
 	if len(selector.Up(v, nodes)) < len(nodes) {

@@ -7,8 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -20,30 +23,25 @@ var quota = newFamily(Family{
 	About:    "raise the alarm for an exceeded storage quota, so that the cluster refuses writes",
 	Aims:     singleNode,
 	Explicit: true,
-	Deeds: harness.Deeds{"quota-alarm": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"quota-alarm": nodeAction(fault.ActionKind{
 		About: "raise the storage quota alarm through one member",
-		Asks:  []harness.Capability{harness.QuotaAlarm},
-	}, func(nodes []string, _ noSettings) (history.Takes, error) {
-		return history.Takes{ReadOnly: true}, exactlyOne(nodes)
+		Asks:  []capability.Name{capability.QuotaAlarm},
+	}, func(nodes []string, _ noSettings) (history.Impact, error) {
+		return history.Impact{ReadOnly: true}, exactlyOne(nodes)
 	}, raiseQuotaAlarm)},
-}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 	sel = random.Or(r, sel, singleNode)
 	hit := reachable(r, v, sel)
 	return nodeFault("quota", "", sel, hit[:min(1, len(hit))], "quota-alarm", nil)
 })
 
-// quotaAlarmer is a target with the capability [harness.QuotaAlarm].
-type quotaAlarmer interface {
-	SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error
-}
-
 // alarmIDs gives each fault an alarm of its own, so that overlapping faults heal independently.
 var alarmIDs atomic.Uint64
 
-func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
-	target, ok := in.Target().(quotaAlarmer)
+func raiseQuotaAlarm(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
+	target, ok := in.Target().(target.QuotaAlarmer)
 	if !ok {
-		return fmt.Errorf("the target has no quota alarm: %w", harness.ErrUnsupported)
+		return fmt.Errorf("the target has no quota alarm: %w", capability.ErrUnsupported)
 	}
 	node, id := in.Node(nodes[0]), alarmIDs.Add(1)
 	// Clear the alarm through the same member, which orders a raise that is still in flight before the clear.
@@ -63,17 +61,9 @@ func raiseQuotaAlarm(ctx context.Context, in *harness.Injection, nodes []string,
 // retry repeats an idempotent request until it succeeds or ctx ends.
 func retry(ctx context.Context, request func(context.Context) error) error {
 	const attemptTimeout, pause = 2 * time.Second, 100 * time.Millisecond
-	for {
-		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
-		err := request(attempt)
-		cancel()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(pause):
-		}
-	}
+	return wait.Retry(ctx, pause, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		return request(ctx)
+	})
 }

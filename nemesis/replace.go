@@ -5,7 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
@@ -17,16 +18,16 @@ var replace = newFamily(Family{
 	About: "kill a member, remove it from the cluster, and add a new one with an empty disk",
 	Aims:  singleNode,
 	Rare:  true,
-	Deeds: harness.Deeds{"replace": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"replace": nodeAction(fault.ActionKind{
 		About: "kill a member, remove it, and add it again",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeWipe, harness.NodeRelaunch},
-		Asks:  []harness.Capability{harness.ReplaceMember},
-	}, func(nodes []string, _ noSettings) (history.Takes, error) {
-		return history.Takes{Down: nodes}, exactlyOne(nodes)
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, _ noSettings) error {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeWipe, capability.NodeRelaunch},
+		Asks:  []capability.Name{capability.ReplaceMember},
+	}, func(nodes []string, _ noSettings) (history.Impact, error) {
+		return history.Impact{Down: nodes}, exactlyOne(nodes)
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
 		return in.Replace(ctx, nodes[0])
 	})},
-}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 	sel = random.Or(r, sel, singleNode)
 	// Some other member must still run the original version.
 	hit := slices.DeleteFunc(running(r, v, sel), func(n string) bool {

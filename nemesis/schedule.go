@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
@@ -21,7 +22,7 @@ import (
 
 // ReadSchedule reads a schedule from a file or from a run's directory. If the run was killed before it wrote its
 // schedule, the schedule is recovered from the history.
-func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
+func (all Families) ReadSchedule(path string) (*fault.Schedule, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		file := filepath.Join(path, history.ScheduleFile)
 		if _, err := os.Stat(file); err != nil {
@@ -29,7 +30,7 @@ func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 			if err != nil {
 				return nil, err
 			}
-			return harness.ScheduleOf(h)
+			return fault.ScheduleOf(h)
 		}
 		path = file
 	}
@@ -52,7 +53,7 @@ func (all Families) ReadSchedule(path string) (*harness.Schedule, error) {
 //
 // A sentence has a time or a trigger, a fault (a family, a variant, or "family:variant"), an optional target selector
 // or list of nodes, and a duration.
-func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
+func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 	var err error
 	converted := text
 	if !json.Valid(text) { // a run writes JSON, which may be too long for the YAML parser
@@ -76,12 +77,12 @@ func (all Families) ParseSchedule(text []byte) (*harness.Schedule, error) {
 	if err := strictly(document, &raw); err != nil {
 		return nil, err
 	}
-	s := &harness.Schedule{Version: harness.ScheduleVersion, Nodes: raw.Nodes}
+	s := &fault.Schedule{Version: fault.ScheduleVersion, Nodes: raw.Nodes}
 	if raw.Version != nil {
 		s.Version = *raw.Version
 	}
 	for i, f := range raw.Faults {
-		var item harness.Scheduled
+		var item fault.Scheduled
 		var words string
 		if json.Unmarshal(f, &words) == nil {
 			item, err = all.parseSentence(words)
@@ -154,9 +155,9 @@ func strictly(text []byte, into any) error {
 }
 
 // parseSentence reads "at 5s isolate leader for 3s".
-func (all Families) parseSentence(text string) (s harness.Scheduled, err error) {
+func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	words := strings.Fields(text)
-	bad := func(err error) (harness.Scheduled, error) { return s, fmt.Errorf("%q: %w", text, err) }
+	bad := func(err error) (fault.Scheduled, error) { return s, fmt.Errorf("%q: %w", text, err) }
 	n := len(words)
 	if n < 5 || n > 6 || words[n-2] != "for" {
 		return bad(errors.New(`a fault is written like "at 5s isolate leader for 3s" or "when leader-elected kill for 1s"`))
@@ -167,9 +168,9 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 		if err != nil {
 			return bad(err)
 		}
-		s.At = harness.Time(at)
+		s.At = fault.Duration(at)
 	case "when":
-		t, err := harness.ParseTrigger(words[1])
+		t, err := fault.ParseTrigger(words[1])
 		if err != nil {
 			return bad(err)
 		}
@@ -185,7 +186,7 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 	if n == 6 {
 		sel = words[3]
 	}
-	s.For, s.Lane = harness.Time(hold), "schedule"
+	s.For, s.Lane = fault.Duration(hold), "schedule"
 	pick, err := all.Pick(words[2], sel)
 	if err != nil {
 		return bad(err)
@@ -196,7 +197,7 @@ func (all Families) parseSentence(text string) (s harness.Scheduled, err error) 
 
 // Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a
 // target selector, a list of nodes ("n1,n3"), or empty.
-func (all Families) Pick(what, sel string) (harness.Lane, error) {
+func (all Families) Pick(what, sel string) (fault.Stream, error) {
 	name, variant, shaped := strings.Cut(what, ":")
 	if _, ok := all[name]; !ok && !shaped {
 		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Shapes, name) })
@@ -215,5 +216,5 @@ func (all Families) Pick(what, sel string) (harness.Lane, error) {
 	if sel != "" {
 		spec += "@" + strings.ReplaceAll(sel, ",", selector.Separator)
 	}
-	return all.parseLane(spec)
+	return all.parseStream(spec)
 }

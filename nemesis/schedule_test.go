@@ -9,7 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 func TestSentences(t *testing.T) {
@@ -22,15 +23,15 @@ func TestSentences(t *testing.T) {
 	} {
 		s, err := Default().ParseSchedule([]byte("faults: [" + `"` + text + `"]`))
 		require.NoError(t, err, text)
-		v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5), Leaders: []string{"n2"}}
+		v := fault.View{Nodes: node.Names(5), Up: node.Names(5), Leaders: []string{"n2"}}
 		f := s.Faults[0].Pick.Nemesis.Next(aRand(), v)
 		require.Contains(t, f.Name(), want, text)
 	}
 	s, err := Default().ParseSchedule([]byte("faults: ['at 1m kill n1,n3 for 500ms']"))
 	require.NoError(t, err)
-	require.Equal(t, harness.Time(time.Minute), s.Faults[0].At)
-	require.Equal(t, harness.Time(500*time.Millisecond), s.Faults[0].For)
-	v := harness.View{Nodes: harness.NodeNames(5), Up: harness.NodeNames(5)}
+	require.Equal(t, fault.Duration(time.Minute), s.Faults[0].At)
+	require.Equal(t, fault.Duration(500*time.Millisecond), s.Faults[0].For)
+	v := fault.View{Nodes: node.Names(5), Up: node.Names(5)}
 	require.Equal(t, []string{"n1", "n3"}, s.Faults[0].Pick.Nemesis.Next(aRand(), v).Deeds[0].Nodes)
 }
 
@@ -66,9 +67,9 @@ func TestBadSchedules(t *testing.T) {
 
 func TestVariantImpliesItsFamily(t *testing.T) {
 	for variant, want := range map[string]string{"torn": "power:torn", "crash": "failpoint:crash", "halves": "partition:halves"} {
-		lane, err := Default().Pick(variant, "")
+		stream, err := Default().Pick(variant, "")
 		require.NoError(t, err)
-		require.Equal(t, want, lane.Name)
+		require.Equal(t, want, stream.Name)
 	}
 }
 

@@ -13,8 +13,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -31,7 +35,7 @@ const (
 
 // A trapper catches the nodes of one fault action at failpoints, and collects the evidence.
 type trapper struct {
-	in    *harness.Injection
+	in    *fault.Injection
 	nodes []string
 	pointSettings
 	effect failpoint.Trap // has no failpoints yet: they are chosen per node
@@ -42,7 +46,7 @@ type trapper struct {
 	crash          atomic.Pointer[string]
 }
 
-func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
+func newTrapper(in *fault.Injection, nodes []string, s pointSettings, effect failpoint.Trap) *trapper {
 	if s.Applying {
 		// A state machine on disk must store an entry's effects and its index atomically (Ongaro's thesis 3.8). Only
 		// one goroutine among dozens does that, and implementations have "apply" in the names of its functions.
@@ -58,14 +62,14 @@ func newTrapper(in *harness.Injection, nodes []string, s pointSettings, effect f
 func (t *trapper) catchAll(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var wait sync.WaitGroup
+	var group sync.WaitGroup
 	for _, name := range t.nodes {
-		wait.Go(func() {
+		group.Go(func() {
 			defer t.keepPanic()
 			t.catch(ctx, t.in.Node(name), cancel)
 		})
 	}
-	t.join(&wait)
+	t.join(&group)
 	return t.record()
 }
 
@@ -86,7 +90,7 @@ func (t *trapper) join(group *sync.WaitGroup) {
 
 // catch reports whether the node was caught in time. If so, it calls giveUp after pointWait, because the other nodes
 // may never reach a failpoint that only leaders pass.
-func (t *trapper) catch(ctx context.Context, n harness.Node, giveUp context.CancelFunc) bool {
+func (t *trapper) catch(ctx context.Context, n node.Node, giveUp context.CancelFunc) bool {
 	at, err := t.await(ctx, n)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -114,7 +118,7 @@ func (t *trapper) record() error {
 // settleForKill downgrades a fault that caught no node to a plain kill. It returns missed instead if the fault named a
 // failpoint, or if failpoints are unsupported.
 func (t *trapper) settleForKill(missed error) error {
-	if missed == nil || t.Point != "" || errors.Is(missed, harness.ErrUnsupported) {
+	if missed == nil || t.Point != "" || errors.Is(missed, capability.ErrUnsupported) {
 		return missed
 	}
 	t.in.CameTo("the nodes were killed before they had reached a failpoint")
@@ -122,8 +126,8 @@ func (t *trapper) settleForKill(missed error) error {
 }
 
 // await sets a trap in a node and returns the failpoint at which it fired.
-func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
-	node, ok := n.(harness.Failpointed)
+func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
+	node, ok := n.(node.FailpointSetter)
 	if !ok {
 		return "", unsupported("stop nodes at failpoints")
 	}
@@ -144,21 +148,21 @@ func (t *trapper) await(ctx context.Context, n harness.Node) (string, error) {
 	if trap.After, err = t.choose(r, points); err != nil {
 		return "", err
 	}
-	wait, err := node.SetTrap(ctx, trap)
+	awaitHit, err := node.SetTrap(ctx, trap)
 	if err != nil {
 		return "", err
 	}
 	asking.Go(func() {
 		defer t.keepPanic()
-		linger(ctx, unasked)
+		wait.Sleep(ctx, unasked)
 		t.ask(ctx, n)
 	})
-	return wait()
+	return awaitHit()
 }
 
 // ask requests the maintenance operations that lead a node into code which the load does not reach.
-func (t *trapper) ask(ctx context.Context, n harness.Node) {
-	target, ok := t.in.Target().(harness.Operated)
+func (t *trapper) ask(ctx context.Context, n node.Node) {
+	target, ok := t.in.Target().(target.Operator)
 	for _, operation := range t.During {
 		if ok && ctx.Err() == nil {
 			_ = target.Operate(ctx, n, operation) // a caught node never responds; the trap is the evidence
@@ -175,7 +179,7 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 	}
 	switch {
 	case len(points) == 0:
-		return nil, fmt.Errorf("the server has no %s: %w", kind, harness.ErrUnsupported)
+		return nil, fmt.Errorf("the server has no %s: %w", kind, capability.ErrUnsupported)
 	case t.Point == "" && t.Rare:
 		return rareFirst(r, points), nil
 	case t.Point == "":
@@ -232,12 +236,4 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 		}
 	}
 	return after
-}
-
-// linger waits for d, or until ctx is done.
-func linger(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

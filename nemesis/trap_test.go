@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
 )
 
 var somePoints = []failpoint.Point{
@@ -64,7 +64,7 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 func TestHalfOfRandomTrapsWaitForAnAppliedEntry(t *testing.T) {
 	r, inside := aRand(), map[string]int{}
 	for range 900 {
-		trap := newTrapper(nil, nil, randomPoint(r, harness.View{}, crashVariant, ""), failpoint.Trap{}).effect
+		trap := newTrapper(nil, nil, randomPoint(r, fault.View{}, crashVariant, ""), failpoint.Trap{}).effect
 		require.Less(t, trap.InsideFor, pointWait, "an idle node is caught elsewhere")
 		inside[trap.Inside]++
 	}

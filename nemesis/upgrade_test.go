@@ -10,8 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // upgradable is an in-memory cluster that may refuse to prepare a version.
@@ -20,12 +22,12 @@ type upgradable struct {
 	refusal error
 }
 
-func (u upgradable) PrepareVersion(context.Context, []harness.Node, string) error { return u.refusal }
-func (upgradable) ClusterRuns(context.Context, harness.Node, string) error        { return nil }
+func (u upgradable) PrepareVersion(context.Context, []node.Node, string) error { return u.refusal }
+func (upgradable) ClusterRuns(context.Context, node.Node, string) error        { return nil }
 
 func TestAnUpgradeTakesEachMemberOnceAndTheLeaderLast(t *testing.T) {
-	r, nodes := rand.New(rand.NewPCG(1, 1)), harness.NodeNames(5)
-	v := harness.View{Nodes: nodes, Up: nodes, Leaders: []string{"n2"}, OtherVersions: []string{"v2"}}
+	r, nodes := rand.New(rand.NewPCG(1, 1)), node.Names(5)
+	v := fault.View{Nodes: nodes, Up: nodes, Leaders: []string{"n2"}, OtherVersions: []string{"v2"}}
 	for range nodes {
 		f := upgrade.New("", "").Next(r, v)
 		require.NoError(t, Default().Deeds().Check(*f, nodes))
@@ -48,11 +50,11 @@ func TestAnUpgradeOutlastsItsHeal(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(c.mistakes)
-			cluster := harness.NewCluster(upgradable{fake, c.refusal}, fake, harness.NodeNames(3), func(string) {})
+			cluster := cluster.New(upgradable{fake, c.refusal}, fake, node.Names(3), func(string) {})
 			defer func() { require.NoError(t, cluster.Close()) }()
 			require.NoError(t, cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 			in := cluster.NewInjection()
-			step := harness.Deed{Kind: "upgrade", Nodes: []string{"n2"}, With: []byte(`{"version":"v2"}`)}
+			step := fault.Action{Kind: "upgrade", Nodes: []string{"n2"}, With: []byte(`{"version":"v2"}`)}
 			if err := upgrade.Deeds["upgrade"].Do(t.Context(), in, step); c.err == "" {
 				require.NoError(t, err, name)
 			} else {

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"math/rand/v2"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
@@ -16,19 +17,19 @@ import (
 var otherVersion = newFamily(Family{
 	About: "restart members with another version of the server, then with the original one",
 	Aims:  atMostMinority,
-	Deeds: harness.Deeds{"run-version": nodeAction(harness.DeedKind{
+	Deeds: fault.ActionKinds{"run-version": nodeAction(fault.ActionKind{
 		About: "restart members with another version of the server",
-		Needs: []harness.Capability{harness.NodeKill, harness.NodeRelaunch},
-		Asks:  []harness.Capability{harness.MixVersions},
-	}, func(nodes []string, s versionSettings) (history.Takes, error) {
+		Needs: []capability.Name{capability.NodeKill, capability.NodeRelaunch},
+		Asks:  []capability.Name{capability.MixVersions},
+	}, func(nodes []string, s versionSettings) (history.Impact, error) {
 		if s.Version == "" {
-			return history.Takes{}, errors.New(`the action needs "version"`)
+			return history.Impact{}, errors.New(`the action needs "version"`)
 		}
-		return history.Takes{Version: nodes}, nil
-	}, func(ctx context.Context, in *harness.Injection, nodes []string, s versionSettings) error {
+		return history.Impact{Version: nodes}, nil
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s versionSettings) error {
 		return in.RunVersion(ctx, s.Version, nodes...)
 	})},
-}, func(r *rand.Rand, v harness.View, _, sel string) *harness.Fault {
+}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 	sel = random.Or(r, sel, atMostMinority)
 	hit := selector.Without(reachable(r, v, sel), v.OfOther)
 	if len(hit) == 0 || len(v.OtherVersions) == 0 || len(hit)+len(v.OfOther) >= len(v.Nodes) {

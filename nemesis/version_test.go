@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -29,7 +30,7 @@ func TestVersion(t *testing.T) {
 		require.NoError(t, Default().Deeds().Check(*f, v.Nodes))
 	})
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n2"}, OtherVersions: []string{"v3"}}
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Leaders: []string{"n2"}, OtherVersions: []string{"v3"}}
 	f := otherVersion.New("", selector.Leader).Next(r, v)
 	require.Equal(t, []string{"n2"}, f.Nodes)
 	require.JSONEq(t, `{"version":"v3"}`, string(f.Deeds[0].With))

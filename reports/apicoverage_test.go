@@ -18,7 +18,8 @@ func TestAPICoverage(t *testing.T) {
 		for _, c := range calls {
 			e := history.Event{Kind: history.Invoke, F: "txn", Node: "n1", Value: json.RawMessage(c[0])}
 			require.NoError(t, h.Append(e))
-			if e.Kind, e.Value, e.Err = history.OK, json.RawMessage(c[1]), c[2]; e.Err != "" {
+			e.Kind, e.Value, e.Err = history.OK, json.RawMessage(c[1]), c[2]
+			if e.Err != "" {
 				e.Kind = history.Fail
 			}
 			require.NoError(t, h.Append(e))

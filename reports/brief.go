@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -19,7 +20,7 @@ type Line struct{ Label, Text string }
 // survived, the longest outage, and whose settings were used. It is nil unless sunder recorded the run and it is valid.
 func (r Run) Brief() []Line {
 	t, recorded := r.History.Test()
-	if !recorded || checkers.Worst(r.Results) != checkers.Valid {
+	if !recorded || checking.Worst(r.Results) != checking.Valid {
 		return nil
 	}
 	return []Line{
@@ -86,7 +87,7 @@ func (r Run) briefWrites(t history.Test) string {
 		}
 		for _, f := range result.Tolerated {
 			// The wrong answers that a target lists are narrow, and are named as exceptions. Any other can be a loss.
-			if f.Anomaly.Name != checkers.WrongAnswer || f.Known == nil || f.Known.Ref == "" {
+			if f.Anomaly.Name != checking.WrongAnswer || f.Known == nil || f.Known.Ref == "" {
 				return "may have been lost: the finding " + f.Signature + " was tolerated"
 			}
 		}
@@ -121,8 +122,8 @@ func (r Run) wrote() bool {
 }
 
 func (r Run) briefOutage(t history.Test) string {
-	var all checkers.Failover
-	if failovers := checkers.Failovers(r.History); len(failovers) > 0 {
+	var all liveness.Failover
+	if failovers := liveness.Failovers(r.History); len(failovers) > 0 {
 		all = failovers[0]
 	}
 	ms := func(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
@@ -141,7 +142,7 @@ func (r Run) briefOutage(t history.Test) string {
 			text += " or more"
 		}
 	}
-	if caveat := checkers.TimingCaveat(t); caveat != "" {
+	if caveat := liveness.TimingCaveat(t); caveat != "" {
 		text += " (" + caveat + ")"
 	}
 	return text

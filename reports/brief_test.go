@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -19,23 +19,23 @@ func oneWrite(t *testing.T) *history.History {
 }
 
 func TestWritesSurviveOnlyIfThatWasChecked(t *testing.T) {
-	accepted := []checkers.Finding{{Anomaly: checkers.Anomaly{Name: checkers.LostWrite}, Known: &history.KnownBug{}}}
+	accepted := []checking.Finding{{Anomaly: checking.Anomaly{Name: checking.LostWrite}, Known: &history.KnownBug{}}}
 	for _, c := range []struct {
-		result      checkers.Result
+		result      checking.Result
 		model, want string
 	}{
-		{checkers.Result{Checker: "linear"}, "", "no acknowledged write lost (checked by linear)"},
-		{checkers.Result{Checker: "cycles"}, "strict-serializable", "no acknowledged write lost"},
-		{checkers.Result{Checker: "cycles"}, "serializable", "not checked"},
-		{checkers.Result{Checker: "sequential"}, "", "not checked"},
-		{checkers.Result{Checker: "mutex"}, "", "not checked"},
-		{checkers.Result{Checker: "linear", Unchecked: true}, "", "not checked"},
-		{checkers.Result{Checker: "set", Tolerated: accepted}, "", "may have been lost"},
-		{checkers.Result{Checker: "set", Tally: &checkers.Tally{Excused: map[string]int{"x": 1}}}, "", "except as excused"},
+		{checking.Result{Checker: "linear"}, "", "no acknowledged write lost (checked by linear)"},
+		{checking.Result{Checker: "cycles"}, "strict-serializable", "no acknowledged write lost"},
+		{checking.Result{Checker: "cycles"}, "serializable", "not checked"},
+		{checking.Result{Checker: "sequential"}, "", "not checked"},
+		{checking.Result{Checker: "mutex"}, "", "not checked"},
+		{checking.Result{Checker: "linear", Unchecked: true}, "", "not checked"},
+		{checking.Result{Checker: "set", Tolerated: accepted}, "", "may have been lost"},
+		{checking.Result{Checker: "set", Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "", "except as excused"},
 	} {
-		r, test := Run{History: oneWrite(t), Results: []checkers.Result{c.result}}, history.Test{ConsistencyModel: c.model}
+		r, test := Run{History: oneWrite(t), Results: []checking.Result{c.result}}, history.Test{ConsistencyModel: c.model}
 		require.NotContains(t, r.briefWrites(test), "no acknowledged write lost", "without final reads")
-		r.Results = append(r.Results, checkers.Result{Checker: "progress"})
+		r.Results = append(r.Results, checking.Result{Checker: "progress"})
 		require.Contains(t, r.briefWrites(test), c.want)
 	}
 }
@@ -53,8 +53,8 @@ func TestWhoseSettings(t *testing.T) {
 
 func TestAToleratedBugIsListedOnce(t *testing.T) {
 	bug := &history.KnownBug{Ref: "db#1", About: "trivia"}
-	r := Run{History: oneWrite(t), Results: []checkers.Result{{Checker: "kv", Verdict: checkers.Valid,
-		Tolerated: []checkers.Finding{{Signature: "kv/a", Known: bug}, {Signature: "kv/b", Known: bug, Repeats: 1}}}}}
+	r := Run{History: oneWrite(t), Results: []checking.Result{{Checker: "kv", Verdict: checking.Valid,
+		Tolerated: []checking.Finding{{Signature: "kv/a", Known: bug}, {Signature: "kv/b", Known: bug, Repeats: 1}}}}}
 	require.Equal(t, []Line{{"tolerated db#1 (trivia)", "kv/a, kv/b (2 times)"}}, r.KnownBugs())
 	require.Equal(t, "No violation was found, apart from known bugs.", r.Summarize().Why)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -61,8 +61,8 @@ func TestCompareFailovers(t *testing.T) {
 		at := filepath.Join(dir, name)
 		require.NoError(t, os.Mkdir(at, 0o755))
 		text, err := json.Marshal(map[string]any{"schema": 1, "summary": reports.Summary{
-			Target: "etcd", TimingCaveat: caveat, FailoverSamples: make([]checkers.FailoverSample, samples),
-			Failovers: []checkers.Failover{{NewLeader: checkers.Spread{N: 1, Most: time.Second}}},
+			Target: "etcd", TimingCaveat: caveat, FailoverSamples: make([]liveness.FailoverSample, samples),
+			Failovers: []liveness.Failover{{NewLeader: liveness.Distribution{N: 1, Most: time.Second}}},
 		}})
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(at, reports.ResultsFile), text, 0o600))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
@@ -107,13 +108,13 @@ func (e Expectation) Unmet(s Summary) string {
 		return fmt.Sprintf("no finding has the signature %s: %s", strings.Join(wanted, " or "), s.Why)
 	case kind == lacks && found >= 0:
 		return fmt.Sprintf("a finding has the signature %s, which was not expected: %s", s.Signatures[found], s.Why)
-	case kind == finds, kind == lacks && s.Verdict != checkers.Unknown:
+	case kind == finds, kind == lacks && s.Verdict != checking.Unknown:
 		return ""
-	case !e.Violation() && s.Verdict == checkers.Valid:
+	case !e.Violation() && s.Verdict == checking.Valid:
 		return ""
 	case !e.Violation():
 		return s.Why
-	case s.Verdict != checkers.Invalid:
+	case s.Verdict != checking.Invalid:
 		return "a violation was expected, and none was found: " + s.Why
 	case !named && s.Unrelated:
 		return "the planted bug cannot cause the violation that was found: " + s.Why

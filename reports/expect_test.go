@@ -5,13 +5,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 func TestExpectationsIgnoreRulesThatTheyDoNotName(t *testing.T) {
 	both := []string{"stored", "wire"}
 	s := Summary{
-		Verdict: checkers.Invalid, Why: "a write was lost",
+		Verdict: checking.Invalid, Why: "a write was lost",
 		Violated: []string{"linear", "wire"}, Signatures: []string{"linear/lost-write"},
 	}
 	for _, tt := range []struct {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 // KnownBugs returns one line for each known bug that the run found, tolerated or avoided. The label describes the bug,
@@ -14,7 +15,7 @@ func (r Run) KnownBugs() (lines []Line) {
 	findings := map[string][]string{}
 	for _, result := range r.Results {
 		for _, f := range result.Tolerated {
-			bug := checkers.KnownBugs(r.History, []checkers.Result{{Tolerated: []checkers.Finding{f}}})[0]
+			bug := checkers.KnownBugs(r.History, []checking.Result{{Tolerated: []checking.Finding{f}}})[0]
 			text := f.Signature
 			if f.Repeats > 0 {
 				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
@@ -32,11 +33,11 @@ func (r Run) KnownBugs() (lines []Line) {
 
 // matchedBugs describes the known bugs that explain the run's violations. Only these belong in its headline.
 func (r Run) matchedBugs() []string {
-	var counted checkers.Result
+	var counted checking.Result
 	for _, result := range r.Results {
 		counted.Findings = append(counted.Findings, result.Findings...)
 	}
 	avoided := checkers.KnownBugs(r.History, nil)
-	return slices.DeleteFunc(checkers.KnownBugs(r.History, []checkers.Result{counted}),
+	return slices.DeleteFunc(checkers.KnownBugs(r.History, []checking.Result{counted}),
 		func(bug string) bool { return slices.Contains(avoided, bug) })
 }

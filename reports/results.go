@@ -10,7 +10,7 @@ import (
 	"io"
 	"path/filepath"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -24,7 +24,7 @@ const (
 type Run struct {
 	Dir     string
 	History *history.History
-	Results []checkers.Result
+	Results []checking.Result
 	// Trouble is the error that ended the run early, if any.
 	Trouble string
 }
@@ -32,10 +32,10 @@ type Run struct {
 // results is the content of results.json.
 type results struct {
 	Schema  int               `json:"schema"`
-	Verdict checkers.Verdict  `json:"verdict"`
+	Verdict checking.Verdict  `json:"verdict"`
 	Trouble string            `json:"trouble,omitempty"`
 	Summary Summary           `json:"summary"`
-	Results []checkers.Result `json:"results"`
+	Results []checking.Result `json:"results"`
 }
 
 // Place returns the absolute path of the run's directory, with symbolic links such as runs/latest resolved.
@@ -53,7 +53,7 @@ func (r Run) WriteResults() error {
 	if err != nil {
 		return err
 	}
-	b, err := json.MarshalIndent(results{1, checkers.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}, "", "  ")
+	b, err := json.MarshalIndent(results{1, checking.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}, "", "  ")
 	if err != nil {
 		return err
 	}

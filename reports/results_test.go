@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -22,15 +22,15 @@ func TestResults(t *testing.T) {
 	require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: json.RawMessage(
 		`{"version":1,"target":"raft","fleet":"local","workload":"register","nemesis":"none","seed":1,"checkers":["linear"],
 			"nodes":["n1"],"clients":1,"started":"2026-11-22T01:02:03Z","command":"sunder run"}`)}))
-	run := Run{Dir: latest, History: h, Trouble: "out of paper", Results: []checkers.Result{{
-		Checker: "future", Verdict: checkers.Invalid, Why: "so it is",
+	run := Run{Dir: latest, History: h, Trouble: "out of paper", Results: []checking.Result{{
+		Checker: "future", Verdict: checking.Invalid, Why: "so it is",
 	}}}
 	require.NoError(t, run.WriteResults())
 	b, err := os.ReadFile(filepath.Join(dir, ResultsFile))
 	require.NoError(t, err)
 	var out results
 	require.NoError(t, json.Unmarshal(b, &out))
-	require.Equal(t, checkers.Invalid, out.Verdict)
+	require.Equal(t, checking.Invalid, out.Verdict)
 	require.Equal(t, "out of paper", Trouble(dir))
 	require.Empty(t, Trouble(filepath.Dir(dir)))
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -205,20 +205,20 @@ func readRun(dir, name string, s Suite) (Found, error) {
 // statusOf compares a verdict with the expectation. Without one, a run with a planted bug passes if it found the bug.
 func statusOf(s Summary, trouble bool, expect Expectation) Status {
 	planted := expect == "" && s.Bug != ""
-	wanted := expect.Violation() || s.Verdict == checkers.Invalid && expect.AllowsViolation() ||
-		planted && s.Verdict != checkers.Unknown
+	wanted := expect.Violation() || s.Verdict == checking.Invalid && expect.AllowsViolation() ||
+		planted && s.Verdict != checking.Unknown
 	switch {
-	case s.Verdict == checkers.Invalid && expect.Violation() && trouble:
+	case s.Verdict == checking.Invalid && expect.Violation() && trouble:
 		return Broken
-	case s.Verdict == checkers.Invalid && wanted && (planted && !s.Unrelated || expect.Unmet(s) == ""):
+	case s.Verdict == checking.Invalid && wanted && (planted && !s.Unrelated || expect.Unmet(s) == ""):
 		return Passed
-	case s.Verdict == checkers.Invalid:
+	case s.Verdict == checking.Invalid:
 		return Failed
 	case trouble:
 		return Broken
 	case wanted && s.Missed:
 		return Failed
-	case s.Verdict == checkers.Unknown:
+	case s.Verdict == checking.Unknown:
 		return Unknown
 	case wanted:
 		return Failed
@@ -233,7 +233,7 @@ func deadRun(dir string, run Found) (Found, error) {
 	if err != nil {
 		return run, errNoRun
 	}
-	t, err := checkers.Decode[history.Test](b)
+	t, err := checking.Decode[history.Test](b)
 	if err != nil {
 		return run, err
 	}
@@ -268,7 +268,7 @@ func readResults(dir string) (results, error) {
 	if err != nil {
 		return results{}, err
 	}
-	r, err := checkers.Decode[results](b)
+	r, err := checking.Decode[results](b)
 	if err == nil && r.Summary.Target == "" {
 		err = errors.New("the summary has no target")
 	}

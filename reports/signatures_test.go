@@ -6,11 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 func TestExpectationsOfSignatures(t *testing.T) {
 	const stale, other = "linear/stale-read", "leader:single/leaders-at-once"
-	found := func(signatures ...string) Summary { return Summary{Verdict: checkers.Invalid, Signatures: signatures} }
+	found := func(signatures ...string) Summary { return Summary{Verdict: checking.Invalid, Signatures: signatures} }
 	for _, tt := range []struct {
 		expect Expectation
 		run    Summary
@@ -19,9 +20,9 @@ func TestExpectationsOfSignatures(t *testing.T) {
 		{"finds:" + stale, found(other, stale), Passed},
 		{"finds:log/panic," + other, found(other), Passed},
 		{"finds:" + stale, found(other), Failed},
-		{"finds:" + stale, Summary{Verdict: checkers.Valid}, Failed},
+		{"finds:" + stale, Summary{Verdict: checking.Valid}, Failed},
 		{"lacks:" + stale, found(other), Passed},
-		{"lacks:" + stale, Summary{Verdict: checkers.Valid}, Passed},
+		{"lacks:" + stale, Summary{Verdict: checking.Valid}, Passed},
 		{"lacks:" + stale, found(other, stale), Failed},
 		{"lacks:" + stale, Summary{Why: "too few calls"}, Unknown},
 	} {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -34,7 +36,7 @@ type Summary struct {
 	Started  time.Time        `json:"started"`
 	Duration time.Duration    `json:"duration_ns"`
 	Command  string           `json:"command"`
-	Verdict  checkers.Verdict `json:"verdict"`
+	Verdict  checking.Verdict `json:"verdict"`
 	Why      string           `json:"why"`
 	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
 	Violated []string    `json:"violated,omitempty"`
@@ -64,22 +66,22 @@ type Summary struct {
 	NewLeader time.Duration `json:"new_leader_ns"`
 	Check     time.Duration `json:"check_ns"`
 	// Failovers has the failover time and the downtime of all faults together, and of each kind.
-	Failovers []checkers.Failover `json:"failovers,omitempty"`
+	Failovers []liveness.Failover `json:"failovers,omitempty"`
 	// FailoverSamples has each loss of a leader. TimingCaveat says why the times are not those of a deployment, if so.
-	FailoverSamples []checkers.FailoverSample `json:"failover_samples,omitempty"`
+	FailoverSamples []liveness.FailoverSample `json:"failover_samples,omitempty"`
 	TimingCaveat    string                    `json:"timing_caveat,omitempty"`
 	// Unchecked lists what the verdict does not cover.
 	Unchecked []string `json:"unchecked,omitempty"`
 	// Availability measures outages. Starved says why the machine was too busy for the run, if it was.
-	Availability checkers.Availability `json:"availability"`
+	Availability liveness.Availability `json:"availability"`
 	Starved      string                `json:"starved,omitempty"`
 }
 
 // Failover returns the failover time over all faults. It is zero if no election was measured, or if the summary is from
 // a release that recorded no samples, and that therefore left out the slowest.
-func (s Summary) Failover() checkers.Spread {
+func (s Summary) Failover() liveness.Distribution {
 	if len(s.FailoverSamples) == 0 || len(s.Failovers) == 0 || s.Failovers[0].NewLeader.N == s.Failovers[0].Unfinished {
-		return checkers.Spread{}
+		return liveness.Distribution{}
 	}
 	return s.Failovers[0].NewLeader
 }
@@ -96,7 +98,7 @@ func (r Run) firstFinding() (first *Finding) {
 	load, _ := r.History.Notes().Phase(history.PhaseLoad)
 	test, _ := r.History.Test()
 	for _, result := range r.Results {
-		if result.Verdict != checkers.Invalid || result.Unrelated(test) {
+		if result.Verdict != checking.Invalid || result.Unrelated(test) {
 			continue
 		}
 		f := Finding{Checker: result.Checker}
@@ -150,22 +152,23 @@ func describe(t history.Test) Summary {
 func (r Run) Summarize() Summary {
 	t, _ := r.History.Test()
 	s := describe(t)
-	s.Duration, s.Verdict = r.History.End(), checkers.Worst(r.Results)
+	s.Duration, s.Verdict = r.History.End(), checking.Worst(r.Results)
 	s.Why, s.Found = r.Sentence(), r.firstFinding()
-	s.Unrelated = s.Verdict == checkers.Invalid && s.Found == nil
-	if s.Story = story.Of(r.History, r.Results); s.Story != nil {
+	s.Unrelated = s.Verdict == checking.Invalid && s.Found == nil
+	s.Story = story.Of(r.History, r.Results)
+	if s.Story != nil {
 		s.Why = s.Story.Headline
 	}
 	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
 		s.Why = suspects + " " + s.Why
 	}
 	// A busy machine does not excuse a violation.
-	starved := checkers.Starved(r.History)
-	if starved != "" && s.Verdict != checkers.Invalid && !strings.Contains(s.Why, starved) {
+	starved := liveness.Starved(r.History)
+	if starved != "" && s.Verdict != checking.Invalid && !strings.Contains(s.Why, starved) {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + starved + "."
 	}
 	for _, result := range r.Results {
-		if result.Verdict == checkers.Invalid && !slices.Contains(s.Violated, result.Checker) {
+		if result.Verdict == checking.Invalid && !slices.Contains(s.Violated, result.Checker) {
 			s.Violated = append(s.Violated, result.Checker)
 		}
 		for _, f := range result.Findings {
@@ -208,10 +211,10 @@ func (r Run) Summarize() Summary {
 		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()
 	}
 	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
-	s.Starved, s.Missed = checkers.Starved(r.History), checkers.Missed(r.Results)
+	s.Starved, s.Missed = liveness.Starved(r.History), checkers.Missed(r.Results)
 	s.Availability = r.availability()
-	s.Failovers = checkers.Failovers(r.History)
-	s.FailoverSamples, s.TimingCaveat = checkers.FailoverSamples(r.History), checkers.TimingCaveat(t)
+	s.Failovers = liveness.Failovers(r.History)
+	s.FailoverSamples, s.TimingCaveat = liveness.FailoverSamples(r.History), liveness.TimingCaveat(t)
 	s.NewLeader = s.Availability.NewLeader.Median
 	for _, result := range r.Results {
 		s.Check += result.Took
@@ -223,11 +226,11 @@ func (r Run) Summarize() Summary {
 }
 
 // availability returns what the checker recovery has measured. It is zero if that is missing or malformed.
-func (r Run) availability() (measured checkers.Availability) {
+func (r Run) availability() (measured liveness.Availability) {
 	for _, result := range r.Results {
 		for _, a := range result.Attach {
-			if a.Kind == checkers.KindAvailability {
-				measured, _ = checkers.Decode[checkers.Availability](a.Data)
+			if a.Kind == liveness.KindAvailability {
+				measured, _ = checking.Decode[liveness.Availability](a.Data)
 			}
 		}
 	}
@@ -236,24 +239,24 @@ func (r Run) availability() (measured checkers.Availability) {
 
 // Sentence returns the reason for the worst result.
 func (r Run) Sentence() string {
-	v, results := checkers.Worst(r.Results), r.Results
-	if v == checkers.Unknown {
+	v, results := checking.Worst(r.Results), r.Results
+	if v == checking.Unknown {
 		cause := "stats" // calls that never succeeded explain why other checkers could not decide
 		if len(r.History.Notes().Exits) > 0 {
 			cause = "progress" // an unexpected exit explains both
 		}
-		i := slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == cause && r.Verdict == v })
+		i := slices.IndexFunc(results, func(r checking.Result) bool { return r.Checker == cause && r.Verdict == v })
 		results = results[max(0, i):]
 	}
 	for _, r := range results {
-		if r.Verdict == v && v != checkers.Valid {
+		if r.Verdict == v && v != checking.Valid {
 			return r.Name() + ": " + r.Why
 		}
 	}
-	if v == checkers.Valid && slices.ContainsFunc(results, func(r checkers.Result) bool { return len(r.Tolerated) > 0 }) {
+	if v == checking.Valid && slices.ContainsFunc(results, func(r checking.Result) bool { return len(r.Tolerated) > 0 }) {
 		return "No violation was found, apart from known bugs."
 	}
-	if v == checkers.Valid {
+	if v == checking.Valid {
 		return "No violation was found."
 	}
 	return "Nothing was checked."

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -29,7 +29,7 @@ func TestRandomizedSettingsDoNotSplitTestCases(t *testing.T) {
 
 func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 	b := reportstest.NewBuilder(t)
-	r := reports.Run{History: &b.History, Results: []checkers.Result{
+	r := reports.Run{History: &b.History, Results: []checking.Result{
 		{Checker: "state", Why: "no states were compared"}, {Checker: "progress", Why: "n2 ended"}, {Checker: "stats", Why: "no grant"},
 	}}
 	require.Equal(t, "stats: no grant", r.Sentence())

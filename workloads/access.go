@@ -10,7 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Guarded is the client interface of the workload access. Each user may read one resource of its own, or may not.
@@ -32,6 +34,13 @@ type access struct {
 	admitted atomic.Int64 // how many users there were up to the last one that got its permission
 }
 
+var _ interface {
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	target.CheckerSelector
+} = (*access)(nil)
+
 const (
 	accessPeriod, accessBurst = 4 * time.Second, 500 * time.Millisecond
 	// Each burst adds newUsers users, and also changes those of the previous burst. Reads go to the last readUsers.
@@ -43,45 +52,45 @@ const (
 	allowed    = `"allowed"`
 )
 
-func accessEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func accessEntry() workload.Entry {
+	return workload.Entry{
 		About: "clients create users, grant and revoke their permissions, and try them at each member; needs --auth",
-		New: func(*flag.FlagSet) func(uint64) (harness.Workload, error) {
-			return func(uint64) (harness.Workload, error) { return NewAccess(), nil }
+		New: func(*flag.FlagSet) func(uint64) (workload.Workload, error) {
+			return func(uint64) (workload.Workload, error) { return NewAccess(), nil }
 		},
 	}
 }
 
 // NewAccess returns the workload access.
-func NewAccess() harness.Workload { return &access{} }
+func NewAccess() workload.Workload { return &access{} }
 
-func (*access) Needs() []harness.Capability { return []harness.Capability{harness.AccessControl} }
+func (*access) Needs() []capability.Name { return []capability.Name{capability.AccessControl} }
 
-// Operations implements [harness.Operator].
-func (*access) Operations() []harness.Operation {
-	return []harness.Operation{{F: write}, {F: read, ReadOnly: true}}
+// Operations implements [workload.OperationLister].
+func (*access) Operations() []workload.Operation {
+	return []workload.Operation{{F: write}, {F: read, ReadOnly: true}}
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*access) Checkers() []string { return []string{"linear"} }
 
-// LeastRate implements [harness.Paced]. It is low because logins are slow by design.
+// LeastRate implements [workload.MinRateReporter]. It is low because logins are slow by design.
 func (*access) LeastRate() float64 { return 10 }
 
-func (w *access) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *access) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	users := newUsers * (1 + int(t.Elapsed/accessPeriod))
 	recent := func(n int) string { return userPrefix + strconv.Itoa(users-1-r.IntN(min(n, users))) }
 	switch change := r.IntN(changeEvery) == 0; {
 	case change && int(w.admitted.Load()) <= users-newUsers:
-		return harness.Call{F: write, Key: recent(newUsers), Value: json.RawMessage(allowed)}
+		return workload.Call{F: write, Key: recent(newUsers), Value: json.RawMessage(allowed)}
 	case !change || t.Elapsed%accessPeriod >= accessBurst:
-		return harness.Call{F: read, Key: recent(readUsers), ReadOnly: true}
+		return workload.Call{F: read, Key: recent(readUsers), ReadOnly: true}
 	}
-	return harness.Call{F: write, Key: recent(2 * newUsers), Value: json.RawMessage([]string{allowed, null}[r.IntN(2)])}
+	return workload.Call{F: write, Key: recent(2 * newUsers), Value: json.RawMessage([]string{allowed, null}[r.IntN(2)])}
 }
 
-// Final implements [harness.Finalizer].
-func (w *access) Final(int) []harness.Call {
+// Final implements [workload.Finalizer].
+func (w *access) Final(int) []workload.Call {
 	var keys []string
 	for _, user := range finalSample(max(int(w.users.Load())-1, 0), 2*readUsers) {
 		keys = append(keys, userPrefix+strconv.Itoa(user))
@@ -89,11 +98,11 @@ func (w *access) Final(int) []harness.Call {
 	return readsOf(keys)
 }
 
-func (w *access) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
+func (w *access) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
 	client, ok := c.(Guarded)
 	user, err := strconv.Atoi(call.Key[len(userPrefix):])
 	if !ok || err != nil { // nothing was sent
-		return harness.Answer{}, fmt.Errorf("a %T has no user %s: %w", c, call.Key, harness.ErrNotApplied)
+		return workload.Answer{}, fmt.Errorf("a %T has no user %s: %w", c, call.Key, target.ErrNotApplied)
 	}
 	if call.F == write {
 		raise(&w.users, user+1)
@@ -101,16 +110,16 @@ func (w *access) Invoke(ctx context.Context, c harness.Client, call harness.Call
 		if err = client.Permit(ctx, user, grant); err == nil && grant {
 			raise(&w.admitted, user+1)
 		}
-		return harness.Answer{Value: call.Value}, err
+		return workload.Answer{Value: call.Value}, err
 	}
 	may, err := client.Try(ctx, user)
 	switch {
 	case err != nil:
-		return harness.Answer{}, err
+		return workload.Answer{}, err
 	case may:
-		return harness.Answer{Value: json.RawMessage(allowed)}, nil
+		return workload.Answer{Value: json.RawMessage(allowed)}, nil
 	}
-	return harness.Answer{Value: json.RawMessage(null)}, nil
+	return workload.Answer{Value: json.RawMessage(null)}, nil
 }
 
 // raise sets a counter to n, unless it is higher.

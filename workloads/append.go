@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // listObject is a key that transactions append numbers to: Elle's workload list-append.
@@ -16,20 +18,28 @@ type listObject struct{}
 // lists is the workload append.
 type lists struct{ transactions }
 
-func appendEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+var _ interface {
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	workload.Transactional
+	target.CheckerSelector
+} = (*lists)(nil)
+
+func appendEntry() workload.Entry {
+	return workload.Entry{
 		About: "transactions that append to and read lists, across several keys",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("lists", 4, "lists in use at a time")
 			length := flags.Int("list-length", 48, "approximate length at which a list is replaced by a new one")
-			return func(uint64) (harness.Workload, error) { return NewAppend(*keys, *length) }
+			return func(uint64) (workload.Workload, error) { return NewAppend(*keys, *length) }
 		},
 	}
 }
 
 // NewAppend returns the workload append. It uses the given number of lists at a time, and replaces each at about the
 // given length.
-func NewAppend(keys, length int) (harness.Workload, error) {
+func NewAppend(keys, length int) (workload.Workload, error) {
 	if keys < 1 || length < 1 {
 		return nil, fmt.Errorf("the number of lists and their length must be at least 1, got %d and %d", keys, length)
 	}
@@ -39,7 +49,7 @@ func NewAppend(keys, length int) (harness.Workload, error) {
 	return &lists{transactions{listObject{}, keys, length}}, nil
 }
 
-func (*lists) Needs() []harness.Capability { return []harness.Capability{harness.Txn} }
+func (*lists) Needs() []capability.Name { return []capability.Name{capability.Txn} }
 
 // appendOp is Jepsen's name for the operation that appends to a list.
 const appendOp = "append"

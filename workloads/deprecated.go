@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Options configure a workload of [All].
@@ -21,11 +21,11 @@ type Options struct {
 
 // Entry is a workload of [All].
 //
-// Deprecated: Use [harness.WorkloadEntry].
+// Deprecated: Use [workload.Entry].
 type Entry struct {
 	About    string
 	Checkers []string
-	New      func(Options) (harness.Workload, error)
+	New      func(Options) (workload.Workload, error)
 }
 
 // All has the workloads that [New] knows: register, the only one that [Options] can describe.
@@ -35,7 +35,7 @@ var All = map[string]Entry{
 	"register": {
 		About:    registerEntry().About,
 		Checkers: new(register).Checkers(),
-		New: func(o Options) (harness.Workload, error) {
+		New: func(o Options) (workload.Workload, error) {
 			return NewRegister(RegisterOptions{Keys: o.Keys, OpsPerKey: o.OpsPerKey, Mix: o.Mix, Seed: o.Seed})
 		},
 	},
@@ -44,7 +44,7 @@ var All = map[string]Entry{
 // New returns a workload of [All] by its name.
 //
 // Deprecated: Use [NewRegister].
-func New(name string, o Options) (harness.Workload, error) {
+func New(name string, o Options) (workload.Workload, error) {
 	entry, ok := All[name]
 	if !ok {
 		return nil, fmt.Errorf("unknown workload %q; choose from %s", name, strings.Join(slices.Sorted(maps.Keys(All)), ", "))

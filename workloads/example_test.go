@@ -5,7 +5,7 @@ import (
 	"log"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -17,6 +17,6 @@ func ExampleWithoutCAS() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(options.Mix, slices.Contains(w.Needs(), harness.CAS))
+	fmt.Println(options.Mix, slices.Contains(w.Needs(), capability.CAS))
 	// Output: read=50,write=50 false
 }

@@ -9,13 +9,15 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
-// Store is the client interface of the workload kv. A [harness.Refusal] error is a definite answer: the store changed
+// Store is the client interface of the workload kv. A [target.Refusal] error is a definite answer: the store changed
 // nothing, and gave a reason.
 type Store interface {
 	// Do executes one operation. A watch lasts until ctx ends, and returns the events received by then.
@@ -33,6 +35,15 @@ type storeMix struct {
 	newest atomic.Int64
 }
 
+var _ interface {
+	workload.Avoider
+	workload.CanaryReader
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	target.CheckerSelector
+} = (*storeMix)(nil)
+
 // Operations of kv.
 const (
 	put        = "put"
@@ -44,18 +55,18 @@ const (
 	timeToLive = "ttl"
 )
 
-func kvEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func kvEntry() workload.Entry {
+	return workload.Entry{
 		About: "etcd's key-value API on a few keys: transactions, ranges, past revisions, leases, compaction, watches",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("keys", 10, "keys in use at a time")
-			return func(seed uint64) (harness.Workload, error) { return NewKV(*keys, seed) }
+			return func(seed uint64) (workload.Workload, error) { return NewKV(*keys, seed) }
 		},
 	}
 }
 
 // NewKV returns the workload kv on the given number of keys. The seed determines how the operation mix varies.
-func NewKV(keys int, seed uint64) (harness.Workload, error) {
+func NewKV(keys int, seed uint64) (workload.Workload, error) {
 	if err := checkKeys(keys, "keys"); err != nil {
 		return nil, err
 	}
@@ -66,22 +77,22 @@ func NewKV(keys int, seed uint64) (harness.Workload, error) {
 	return w, nil
 }
 
-// Operations implements [harness.Operator].
-func (*storeMix) Operations() []harness.Operation {
-	return []harness.Operation{
+// Operations implements [workload.OperationLister].
+func (*storeMix) Operations() []workload.Operation {
+	return []workload.Operation{
 		{F: put}, {F: remove}, {F: list, ReadOnly: true}, {F: txn}, {F: grant}, {F: keepAlive}, {F: revoke}, {F: compact},
 		{F: timeToLive, ReadOnly: true}, {F: watch, ReadOnly: true, Lasting: true},
 	}
 }
 
-func (*storeMix) Needs() []harness.Capability {
-	return []harness.Capability{harness.MVCC, harness.Lease}
+func (*storeMix) Needs() []capability.Name {
+	return []capability.Name{capability.MVCC, capability.Lease}
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*storeMix) Checkers() []string { return []string{"kv", "watch"} }
 
-// LeastRate implements [harness.Paced]. It is low because operations are large, and many are refused.
+// LeastRate implements [workload.MinRateReporter]. It is low because operations are large, and many are refused.
 func (*storeMix) LeastRate() float64 { return 10 }
 
 // revisionBesideWrites is the trigger of transactions that both write and read at a given revision.
@@ -90,14 +101,14 @@ const revisionBesideWrites = "revision-in-writing-txn"
 // keyModifiedTwice names transactions whose taken branch modifies a key twice. The workload never sends them.
 const keyModifiedTwice = "key-modified-twice"
 
-// Avoid implements [harness.Avoider].
+// Avoid implements [workload.Avoider].
 func (w *storeMix) Avoid(trigger string) bool {
 	w.avoiding = w.avoiding || trigger == revisionBesideWrites
 	return trigger == revisionBesideWrites || trigger == keyModifiedTwice
 }
 
-func callOf(op mvcc.Op) harness.Call {
-	return harness.Call{F: nameOf(op), Value: mustJSON(op), ReadOnly: op.ReadOnly()}
+func callOf(op mvcc.Op) workload.Call {
+	return workload.Call{F: nameOf(op), Value: mustJSON(op), ReadOnly: op.ReadOnly()}
 }
 
 // nameOf returns the name of an operation. A transaction that needs no quorum counts as a range, because checkers take
@@ -126,7 +137,7 @@ func nameOf(op mvcc.Op) string {
 	return compact
 }
 
-func readAll() harness.Call { return callOf(mvcc.Op{Range: &mvcc.Range{Span: kvgen.All()}}) }
+func readAll() workload.Call { return callOf(mvcc.Op{Range: &mvcc.Range{Span: kvgen.All()}}) }
 
 // watchers is the number of clients per watching client.
 const watchers = 3
@@ -136,11 +147,20 @@ type kvGenerator struct {
 	*storeMix
 	opMix
 	*kvgen.Source
-	last   *harness.Outcome // outcome of this client's last call, or nil
+	last   *workload.Outcome // outcome of this client's last call, or nil
 	lastOp mvcc.Op
 }
 
-func (w *storeMix) newGenerator(r *rand.Rand, t harness.Turn) kvGenerator {
+var _ interface {
+	workload.Avoider
+	workload.CanaryReader
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	target.CheckerSelector
+} = kvGenerator{}
+
+func (w *storeMix) newGenerator(r *rand.Rand, t workload.Turn) kvGenerator {
 	d := kvGenerator{storeMix: w, opMix: w.mixes[int(t.Elapsed/periodLength)%periods], last: t.Last}
 	d.Source = &kvgen.Source{Fields: kvgen.Fields{
 		Rand: r, Keys: w.keys, Alone: t.Alone, Unique: strconv.Itoa(uniqueValue(t)), Kept: d.kept,
@@ -161,14 +181,14 @@ func (w *storeMix) newGenerator(r *rand.Rand, t harness.Turn) kvGenerator {
 	return d
 }
 
-func (w *storeMix) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *storeMix) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	d := w.newGenerator(r, t)
 	// A failed watch is usually retried, so that it reaches a member just as that member comes back.
 	if d.lastOp.Watch != nil && t.Last.Kind != history.OK && len(d.lastOp.Flaws()) == 0 {
 		switch n := d.IntN(4); {
-		case n > 1: // from the same revision
+		case n > 1: // repeat the watch, from the same revision
 			return t.Last.Call
-		case n == 1: // from a revision that other clients have seen since
+		case n == 1: // start a new watch, whose revision may be newer
 			return d.watch()
 		}
 	}
@@ -182,20 +202,22 @@ func (w *storeMix) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return callOf(op)
 }
 
-// CanaryRead implements [harness.CanaryReader].
-func (*storeMix) CanaryRead(*rand.Rand, harness.Turn) harness.Call { return readAll() }
+// CanaryRead implements [workload.CanaryReader].
+func (*storeMix) CanaryRead(*rand.Rand, workload.Turn) workload.Call { return readAll() }
 
-// Final implements [harness.Finalizer].
-func (*storeMix) Final(int) []harness.Call { return []harness.Call{readAll()} }
+// Final implements [workload.Finalizer].
+func (*storeMix) Final(int) []workload.Call { return []workload.Call{readAll()} }
 
-func (w *storeMix) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
+func (w *storeMix) Invoke(
+	ctx context.Context, c target.Client, call workload.Call,
+) (answer workload.Answer, err error) {
 	store, ok := c.(Store)
 	if !ok {
-		return answer, fmt.Errorf("a %T is not a store with revisions: %w", c, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("a %T is not a store with revisions: %w", c, target.ErrNotApplied) // nothing was sent
 	}
 	var op mvcc.Op
 	if err := json.Unmarshal(call.Value, &op); err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	r, at, err := store.Do(ctx, op)
 	answer.Stamp = at

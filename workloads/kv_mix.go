@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
@@ -101,7 +101,7 @@ func (d kvGenerator) atEdge(edge int64) mvcc.Op {
 // lost returns the lease that this client's last call found missing, or 0. Real clients then request a new lease.
 // Without that, most calls with leases would be refused and test little.
 func (d kvGenerator) lost() int64 {
-	var refusal harness.Refusal
+	var refusal target.Refusal
 	switch op := d.lastOp; {
 	case d.last == nil || !errors.As(d.last.Err, &refusal):
 	case op.Put != nil && refusal.Reason == history.NoLease:

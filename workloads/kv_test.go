@@ -12,9 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // memory is an in-memory store with revisions, whose watches get no events.
@@ -31,7 +32,7 @@ func (m *memory) Do(_ context.Context, op mvcc.Op) (mvcc.Result, history.Stamp, 
 	}
 	r, err := m.Apply(op)
 	if errors.Is(err, mvcc.ErrNoKey) {
-		err = harness.Refusal{Reason: history.NoKey}
+		err = target.Refusal{Reason: history.NoKey}
 	}
 	return r, history.Stamp{Revision: uint64(m.Revision)}, err
 }
@@ -48,7 +49,7 @@ func (m *memory) ReadAll(_ context.Context, keys []string) (all []mvcc.KV, _ his
 func (m *memory) WriteAll(_ context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
 	for _, kv := range read {
 		if now, _ := m.Get(kv.Key); now.Mod != kv.Mod {
-			return history.Stamp{}, harness.Refusal{Reason: history.Conflict}
+			return history.Stamp{}, target.Refusal{Reason: history.Conflict}
 		}
 	}
 	for key, value := range values {
@@ -60,14 +61,14 @@ func (m *memory) WriteAll(_ context.Context, read []mvcc.KV, values map[string]s
 }
 
 // played makes a workload's calls sequentially, and returns how often each operation succeeded.
-func played(t *testing.T, w harness.Workload, calls int) (done map[string]int, all []harness.Call) {
+func played(t *testing.T, w workload.Workload, calls int) (done map[string]int, all []workload.Call) {
 	r := rand.New(rand.NewPCG(1, 2))
 	c := &memory{mvcc.Store{Revision: 1}}
-	last := map[int]*harness.Outcome{}
+	last := map[int]*workload.Outcome{}
 	seen := map[string]json.RawMessage{}
 	done = map[string]int{}
 	for n := range calls {
-		turn := harness.Turn{
+		turn := workload.Turn{
 			Worker: n % 7, Rank: n % 7, Seq: n / 7, Calls: n, Elapsed: time.Duration(n) * time.Millisecond, Last: last[n%7],
 			Seen: func(key string) (json.RawMessage, bool) { v, ok := seen[key]; return v, ok },
 		}
@@ -75,22 +76,22 @@ func played(t *testing.T, w harness.Workload, calls int) (done map[string]int, a
 		call := w.Next(rand.New(rand.NewPCG(seed, 1)), turn)
 		require.Equal(t, call, w.Next(rand.New(rand.NewPCG(seed, 1)), turn), "Next is pure")
 		answer, err := w.Invoke(t.Context(), c, call)
-		if refusal := (harness.Refusal{}); errors.As(err, &refusal) {
+		if refusal := (target.Refusal{}); errors.As(err, &refusal) {
 			continue
 		}
 		require.NoError(t, err)
 		require.True(t, len(answer.Value) == 0 || json.Valid(answer.Value))
 		done[call.F]++
 		seen[call.Key] = answer.Value
-		last[n%7] = &harness.Outcome{Call: call, Kind: history.OK, Answer: answer}
+		last[n%7] = &workload.Outcome{Call: call, Kind: history.OK, Answer: answer}
 		all = append(all, call)
 	}
-	for _, call := range w.(harness.Finalizer).Final(calls) {
+	for _, call := range w.(workload.Finalizer).Final(calls) {
 		require.True(t, call.ReadOnly)
 		_, err := w.Invoke(t.Context(), c, call)
 		require.NoError(t, err)
 	}
-	for _, o := range w.(harness.Operator).Operations() {
+	for _, o := range w.(workload.OperationLister).Operations() {
 		require.Positive(t, done[o.F], "%s never came", o.F)
 	}
 	return done, all
@@ -102,7 +103,7 @@ func TestKVVariesItsOperationMix(t *testing.T) {
 		w, err := NewKV(6, seed)
 		require.NoError(t, err)
 		r := rand.New(rand.NewPCG(3, 4))
-		turn := harness.Turn{Elapsed: elapsed, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		turn := workload.Turn{Elapsed: elapsed, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 		for range 2000 {
 			if w.Next(r, turn).F == remove {
 				n++
@@ -173,8 +174,8 @@ func TestKVMixesAll(t *testing.T) {
 	}
 	_, err = NewKV(0, 1)
 	require.ErrorContains(t, err, "keys must be at least 1, and at most 1000000, got 0")
-	_, err = w.Invoke(t.Context(), noKV{}, harness.Call{})
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	_, err = w.Invoke(t.Context(), noKV{}, workload.Call{})
+	require.ErrorIs(t, err, target.ErrNotApplied)
 }
 
 // Beside other workloads, no request covers one of their keys or leases. Alone, some cover the whole key space.
@@ -207,7 +208,7 @@ func TestKVKeepsToItsKeys(t *testing.T) {
 		w, err := NewKV(6, 1)
 		require.NoError(t, err)
 		r, foreign := rand.New(rand.NewPCG(1, 2)), false
-		turn := harness.Turn{Alone: alone, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		turn := workload.Turn{Alone: alone, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 		for turn.Rank = range 5000 {
 			var op mvcc.Op
 			require.NoError(t, json.Unmarshal(w.Next(r, turn).Value, &op))
@@ -226,11 +227,11 @@ func TestKVKeepsLeasesInUse(t *testing.T) {
 		w, err := NewKV(3, seed)
 		require.NoError(t, err)
 		r := rand.New(rand.NewPCG(seed, 1))
-		turn := harness.Turn{Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		turn := workload.Turn{Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 		there, grantedIn, found := map[int64]bool{}, map[int]bool{}, map[bool]int{}
 		for n := range perSecond * seconds {
 			turn.Elapsed = time.Duration(n) * time.Second / perSecond
-			turn.Last = &harness.Outcome{Call: w.Next(r, turn), Kind: history.OK}
+			turn.Last = &workload.Outcome{Call: w.Next(r, turn), Kind: history.OK}
 			var op mvcc.Op
 			require.NoError(t, json.Unmarshal(turn.Last.Call.Value, &op))
 			switch {
@@ -239,8 +240,9 @@ func TestKVKeepsLeasesInUse(t *testing.T) {
 			case op.Revoke != nil:
 				delete(there, op.Revoke.ID)
 			case op.Put != nil && op.Put.Lease > 0:
-				if found[there[op.Put.Lease]]++; !there[op.Put.Lease] {
-					turn.Last.Kind, turn.Last.Err = history.Fail, harness.Refusal{Reason: history.NoLease}
+				found[there[op.Put.Lease]]++
+				if !there[op.Put.Lease] {
+					turn.Last.Kind, turn.Last.Err = history.Fail, target.Refusal{Reason: history.NoLease}
 				}
 			}
 		}

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads/internal/kvgen"
 )
 
 // watch resumes this client's last watch, or starts one at the current, a past or a future revision.
-func (d kvGenerator) watch() harness.Call {
+func (d kvGenerator) watch() workload.Call {
 	w := d.WatchOf(d.span())
 	if d.IntN(2) == 0 {
 		w.Span = kvgen.All()
@@ -43,7 +43,7 @@ func (d kvGenerator) watch() harness.Call {
 }
 
 // lasting returns a watch call with a random duration between least and most seconds.
-func (d kvGenerator) lasting(w mvcc.Watch, least, most float64) harness.Call {
+func (d kvGenerator) lasting(w mvcc.Watch, least, most float64) workload.Call {
 	call := callOf(mvcc.Op{Watch: &w})
 	call.Timeout, call.Lasting = time.Duration(between(d.Rand, least, most)*float64(time.Second)), true
 	return call

@@ -9,11 +9,13 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
-// Leaser is the client interface of the workload lease. A [harness.Refusal] error proves that nothing changed:
+// Leaser is the client interface of the workload lease. A [target.Refusal] error proves that nothing changed:
 // [history.Taken] means that another lease holds the key, and [history.Gone] that the lease has ended.
 type Leaser interface {
 	// Read returns the value of a key, or nil if there is none.
@@ -33,6 +35,14 @@ type leases struct {
 	ttl  time.Duration
 }
 
+var _ interface {
+	workload.Finalizer
+	workload.LeaseReporter
+	workload.OperationLister
+	workload.Settler
+	target.CheckerSelector
+} = (*leases)(nil)
+
 // Operations of leases.
 const (
 	grant     = "grant"
@@ -40,19 +50,19 @@ const (
 	revoke    = "revoke"
 )
 
-func leaseEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func leaseEntry() workload.Entry {
+	return workload.Entry{
 		About: "keys attached to leases that are renewed, revoked, or left to expire",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("leases", 40, "number of keys attached to leases")
 			ttl := flags.Duration("lease-ttl", 2*time.Second, "time after which a lease expires unless it is renewed")
-			return func(uint64) (harness.Workload, error) { return NewLeases(*keys, *ttl) }
+			return func(uint64) (workload.Workload, error) { return NewLeases(*keys, *ttl) }
 		},
 	}
 }
 
 // NewLeases returns the workload lease on the given number of keys. ttl must be whole seconds.
-func NewLeases(keys int, ttl time.Duration) (harness.Workload, error) {
+func NewLeases(keys int, ttl time.Duration) (workload.Workload, error) {
 	if err := checkKeys(keys, "keys with leases"); err != nil {
 		return nil, err
 	}
@@ -62,45 +72,45 @@ func NewLeases(keys int, ttl time.Duration) (harness.Workload, error) {
 	return &leases{keys, ttl}, nil
 }
 
-// Operations implements [harness.Operator].
-func (*leases) Operations() []harness.Operation {
-	return []harness.Operation{{F: grant}, {F: keepAlive}, {F: revoke}, {F: read, ReadOnly: true}}
+// Operations implements [workload.OperationLister].
+func (*leases) Operations() []workload.Operation {
+	return []workload.Operation{{F: grant}, {F: keepAlive}, {F: revoke}, {F: read, ReadOnly: true}}
 }
 
-func (*leases) Needs() []harness.Capability { return []harness.Capability{harness.Lease} }
+func (*leases) Needs() []capability.Name { return []capability.Name{capability.Lease} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*leases) Checkers() []string { return []string{"lease"} }
 
 // Lease returns the TTL, so that faults can outlast it.
 func (w *leases) Lease() time.Duration { return w.ttl }
 
-// cycleTTLs is the length of a cycle, in TTLs. Some of the leases are kept alive, during half of each cycle.
+// cycleTTLs is a period, in TTLs. Two leases in three get keep-alives for half of each period, and none for the rest.
 const cycleTTLs = 6
 
-func (w *leases) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *leases) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	key := w.key(r.IntN(w.keys))
 	held, known := heldBy(t, key)
 	chance := r.IntN(100)
 	if !known {
 		if chance < 30 {
 			value := uint64(uniqueValue(t))
-			return harness.Call{F: grant, Key: key, Value: number(value)}
+			return workload.Call{F: grant, Key: key, Value: number(value)}
 		}
-		return harness.Call{F: read, Key: key, ReadOnly: true}
+		return workload.Call{F: read, Key: key, ReadOnly: true}
 	}
 	phase := uint64(t.Elapsed/w.ttl) + held
 	switch kept := held%3 > 0 && phase%cycleTTLs < cycleTTLs/2; {
 	case chance < 12 && held%3 == 2 && !kept:
-		return harness.Call{F: revoke, Key: key, Value: number(held)}
+		return workload.Call{F: revoke, Key: key, Value: number(held)}
 	case chance < 15 && kept:
-		return harness.Call{F: keepAlive, Key: key, Value: number(held)}
+		return workload.Call{F: keepAlive, Key: key, Value: number(held)}
 	}
-	return harness.Call{F: read, Key: key, ReadOnly: true}
+	return workload.Call{F: read, Key: key, ReadOnly: true}
 }
 
 // heldBy returns the value of a key, which identifies its lease. ok is false if the key is not known to be set.
-func heldBy(t harness.Turn, key string) (value uint64, ok bool) {
+func heldBy(t workload.Turn, key string) (value uint64, ok bool) {
 	seen, _ := t.Seen(key) // the result of a read, a grant or a keep-alive
 	if value, err := strconv.ParseUint(string(seen), 10, 64); err == nil {
 		return value, true
@@ -113,15 +123,15 @@ func number(n uint64) json.RawMessage { return json.RawMessage(strconv.FormatUin
 
 func (w *leases) key(i int) string { return fmt.Sprintf("lease-%d", i+1) }
 
-// Final implements [harness.Finalizer].
-func (w *leases) Final(int) (reads []harness.Call) {
+// Final implements [workload.Finalizer].
+func (w *leases) Final(int) (reads []workload.Call) {
 	for i := range w.keys {
-		reads = append(reads, harness.Call{F: read, Key: w.key(i), ReadOnly: true})
+		reads = append(reads, workload.Call{F: read, Key: w.key(i), ReadOnly: true})
 	}
 	return reads
 }
 
-// Settle implements [harness.Settling]. It waits slightly longer than the checker allows a lease to last.
+// Settle implements [workload.Settler]. It waits slightly longer than the checker allows a lease to last.
 func (w *leases) Settle() time.Duration { return history.LeaseOver(w.ttl) + 500*time.Millisecond }
 
 // granted is the result of a grant or a keep-alive.
@@ -130,21 +140,22 @@ type granted struct {
 	TTL   int64  `json:"ttl_ms"`
 }
 
-func (w *leases) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
+func (w *leases) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
 	l, ok := c.(Leaser)
 	if !ok {
-		return answer, fmt.Errorf("a %T has no leases: %w", c, harness.ErrNotApplied)
+		return answer, fmt.Errorf("a %T has no leases: %w", c, target.ErrNotApplied)
 	}
 	if call.F == read {
 		var value *string
-		if value, answer.Stamp, err = l.Read(ctx, call.Key); err == nil {
+		value, answer.Stamp, err = l.Read(ctx, call.Key)
+		if err == nil {
 			answer.Value, err = recorded(value)
 		}
 		return answer, err
 	}
 	value, err := strconv.ParseUint(string(call.Value), 10, 64)
 	if err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	var ttl time.Duration
 	switch call.F {
@@ -155,7 +166,7 @@ func (w *leases) Invoke(ctx context.Context, c harness.Client, call harness.Call
 	case revoke:
 		return answer, l.Revoke(ctx, call.Key, value)
 	default:
-		return answer, fmt.Errorf("lease has no operation %q: %w", call.F, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("lease has no operation %q: %w", call.F, target.ErrNotApplied) // nothing was sent
 	}
 	if err != nil {
 		return answer, err

@@ -11,11 +11,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
-func someLeases(t *testing.T) harness.Workload {
+func someLeases(t *testing.T) workload.Workload {
 	w, err := NewLeases(3, 2*time.Second)
 	require.NoError(t, err)
 	return w
@@ -30,10 +32,10 @@ func TestOptionsOfLeases(t *testing.T) {
 		require.Error(t, err)
 	}
 	w := someLeases(t)
-	require.Equal(t, []harness.Capability{harness.Lease}, w.Needs())
-	require.Equal(t, []string{"lease"}, w.(harness.Judged).Checkers())
-	require.Len(t, w.(harness.Finalizer).Final(100), 3)
-	require.Greater(t, w.(harness.Settling).Settle(), history.LeaseOver(2*time.Second))
+	require.Equal(t, []capability.Name{capability.Lease}, w.Needs())
+	require.Equal(t, []string{"lease"}, w.(target.CheckerSelector).Checkers())
+	require.Len(t, w.(workload.Finalizer).Final(100), 3)
+	require.Greater(t, w.(workload.Settler).Settle(), history.LeaseOver(2*time.Second))
 }
 
 // Some leases are left to expire and some are kept alive for a while, of which some are then revoked. Each is granted
@@ -44,7 +46,7 @@ func TestLeaseLifecycles(t *testing.T) {
 	values := map[string]bool{}
 	for worker := range 10 {
 		for seq := range 50 {
-			c := w.Next(r, harness.Turn{Worker: worker, Seq: seq, Seen: unseen})
+			c := w.Next(r, workload.Turn{Worker: worker, Seq: seq, Seen: unseen})
 			require.Contains(t, []string{grant, read}, c.F)
 			if c.F == grant {
 				require.False(t, values[string(c.Value)])
@@ -58,7 +60,7 @@ func TestLeaseLifecycles(t *testing.T) {
 		all = map[string]int{}
 		for _, form := range []string{"%d", `{"lease":%d,"ttl_ms":2000}`} {
 			for range 1000 {
-				c := w.Next(r, harness.Turn{Seen: seen(fmt.Sprintf(form, held)), Elapsed: time.Duration(phase) * 2 * time.Second})
+				c := w.Next(r, workload.Turn{Seen: seen(fmt.Sprintf(form, held)), Elapsed: time.Duration(phase) * 2 * time.Second})
 				require.Contains(t, []string{"lease-1", "lease-2", "lease-3"}, c.Key)
 				if c.F != read {
 					require.Equal(t, fmt.Sprint(held), string(c.Value))
@@ -104,7 +106,7 @@ func (l leaser) Revoke(context.Context, string, uint64) error { return l.err }
 func TestInvokeLeases(t *testing.T) {
 	w, seven := someLeases(t), "7"
 	answer := func(l leaser, f, value string) (string, error) {
-		a, err := w.Invoke(t.Context(), l, harness.Call{F: f, Key: "lease-1", Value: json.RawMessage(value)})
+		a, err := w.Invoke(t.Context(), l, workload.Call{F: f, Key: "lease-1", Value: json.RawMessage(value)})
 		return string(a.Value), err
 	}
 	for f, want := range map[string]string{
@@ -113,19 +115,19 @@ func TestInvokeLeases(t *testing.T) {
 		got, err := answer(leaser{value: &seven}, f, "5")
 		require.NoError(t, err)
 		require.Equal(t, want, got)
-		got, err = answer(leaser{err: harness.Refusal{Reason: history.Gone}}, f, "5")
-		require.ErrorIs(t, err, harness.ErrNotApplied)
+		got, err = answer(leaser{err: target.Refusal{Reason: history.Gone}}, f, "5")
+		require.ErrorIs(t, err, target.ErrNotApplied)
 		require.Empty(t, got)
 		_, err = answer(leaser{err: errors.New("who knows")}, f, "5")
-		require.NotErrorIs(t, err, harness.ErrNotApplied)
+		require.NotErrorIs(t, err, target.ErrNotApplied)
 	}
 	got, err := answer(leaser{}, read, "")
 	require.NoError(t, err)
 	require.Equal(t, "null", got)
 	for _, bad := range []string{"burn", grant} {
 		_, err = answer(leaser{}, bad, map[string]string{"burn": "5", grant: `"x"`}[bad])
-		require.ErrorIs(t, err, harness.ErrNotApplied)
+		require.ErrorIs(t, err, target.ErrNotApplied)
 	}
-	_, err = w.Invoke(t.Context(), nil, harness.Call{F: grant, Value: json.RawMessage("5")})
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	_, err = w.Invoke(t.Context(), nil, workload.Call{F: grant, Value: json.RawMessage("5")})
+	require.ErrorIs(t, err, target.ErrNotApplied)
 }

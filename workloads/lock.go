@@ -13,7 +13,11 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
 	"github.com/sunder-dev/sunder/workloads/holder"
@@ -26,6 +30,18 @@ type tenures struct {
 	words        tenureWords
 	hostedTarget string // see Host
 }
+
+var _ interface {
+	workload.Finalizer
+	workload.HolderReporter
+	workload.Hosted
+	workload.LeaseReporter
+	workload.MinRateReporter
+	workload.OperationLister
+	harness.CompanionStarter
+	harness.ProgramChecker
+	target.CheckerSelector
+} = (*tenures)(nil)
 
 // tenureWords are the names in which the workloads lock and election differ.
 type tenureWords struct {
@@ -60,18 +76,18 @@ func DefaultTenures() TenureOptions {
 	return TenureOptions{Names: 4, Holders: 5, Writes: 8, TTL: 2 * time.Second, Fencing: true, Recipe: holder.Own}
 }
 
-func lockEntry() harness.WorkloadEntry {
+func lockEntry() workload.Entry {
 	return tenureEntry(lockWords, "clients acquire locks, write to a guarded resource, and release them")
 }
 
-func electionEntry() harness.WorkloadEntry {
+func electionEntry() workload.Entry {
 	return tenureEntry(electionWords, "clients campaign for leadership, write while they lead, and resign")
 }
 
-func tenureEntry(words tenureWords, about string) harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func tenureEntry(words tenureWords, about string) workload.Entry {
+	return workload.Entry{
 		About: about,
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			o := DefaultTenures()
 			flags.IntVar(&o.Names, words.name+"s", o.Names, "number of "+words.name+"s")
 			flags.IntVar(&o.Holders, "holders", o.Holders, "number of processes that the clients run in")
@@ -82,18 +98,18 @@ func tenureEntry(words tenureWords, about string) harness.WorkloadEntry {
 			flags.StringVar((*string)(&o.Recipe), "recipe", string(o.Recipe),
 				"lock implementation: own (the target's locks), lease (a lease record in a key, as in Kubernetes), "+
 					"or client-go (the same, with leaseTransitions as the fencing token)")
-			return func(uint64) (harness.Workload, error) { return newTenures(o, words) }
+			return func(uint64) (workload.Workload, error) { return newTenures(o, words) }
 		},
 	}
 }
 
 // NewLock returns the workload lock. Its clients are processes of the running program: see [ServeIfNode].
-func NewLock(o TenureOptions) (harness.Workload, error) { return newTenures(o, lockWords) }
+func NewLock(o TenureOptions) (workload.Workload, error) { return newTenures(o, lockWords) }
 
 // NewElection returns the workload election. Its clients are processes of the running program: see [ServeIfNode].
-func NewElection(o TenureOptions) (harness.Workload, error) { return newTenures(o, electionWords) }
+func NewElection(o TenureOptions) (workload.Workload, error) { return newTenures(o, electionWords) }
 
-func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
+func newTenures(o TenureOptions, words tenureWords) (workload.Workload, error) {
 	if err := cmp.Or(checkKeys(o.Names, words.name+"s"), harness.CheckSize(0, o.Holders)); err != nil {
 		return nil, err
 	}
@@ -111,19 +127,19 @@ func newTenures(o TenureOptions, words tenureWords) (harness.Workload, error) {
 	return &tenures{TenureOptions: o, words: words}, nil
 }
 
-// Operations implements [harness.Operator].
-func (w *tenures) Operations() []harness.Operation {
-	return []harness.Operation{{F: w.words.take}, {F: write}, {F: w.words.end}}
+// Operations implements [workload.OperationLister].
+func (w *tenures) Operations() []workload.Operation {
+	return []workload.Operation{{F: w.words.take}, {F: write}, {F: w.words.end}}
 }
 
-func (w *tenures) Needs() []harness.Capability {
+func (w *tenures) Needs() []capability.Name {
 	if w.Recipe != holder.Own {
-		return []harness.Capability{harness.KV, harness.CAS}
+		return []capability.Name{capability.KV, capability.CAS}
 	}
-	return []harness.Capability{harness.Lock}
+	return []capability.Name{capability.Lock}
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (w *tenures) Checkers() []string {
 	if w.Fencing {
 		return []string{"fencing"}
@@ -131,34 +147,34 @@ func (w *tenures) Checkers() []string {
 	return []string{"mutex"}
 }
 
-// LeastRate implements [harness.Paced]. It is low because most clients are waiting for a lock.
+// LeastRate implements [workload.MinRateReporter]. It is low because most clients are waiting for a lock.
 func (w *tenures) LeastRate() float64 { return 2 }
 
-// Lease implements [harness.Holding].
+// Lease implements [workload.HolderReporter].
 func (w *tenures) Lease() time.Duration { return w.TTL }
 
-// Holds implements [harness.Holding].
-func (w *tenures) Holds(o harness.Outcome) bool {
+// Holds implements [workload.HolderReporter].
+func (w *tenures) Holds(o workload.Outcome) bool {
 	return o.Kind == history.OK && (o.Call.F == w.words.take || o.Call.F == write)
 }
 
-func (w *tenures) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *tenures) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if t.Last == nil || !w.Holds(*t.Last) {
-		return harness.Call{F: w.words.take, Key: w.name(r.IntN(w.Names)), Timeout: w.patience() + answerTime}
+		return workload.Call{F: w.words.take, Key: w.name(r.IntN(w.Names)), Timeout: w.patience() + answerTime}
 	}
 	key := t.Last.Call.Key
 	if t.Last.Call.F == write && r.IntN(w.Writes) == 0 {
-		return harness.Call{F: w.words.end, Key: key}
+		return workload.Call{F: w.words.end, Key: key}
 	}
 	value := strconv.Itoa(uniqueValue(t))
 	// A paused holder still sends this write when it resumes, however late that is: nothing can cancel it.
-	return harness.Call{F: write, Key: key, Value: json.RawMessage(value), Timeout: w.patience() + answerTime}
+	return workload.Call{F: write, Key: key, Value: json.RawMessage(value), Timeout: w.patience() + answerTime}
 }
 
-// Final implements [harness.Finalizer]. Once all clients have released their locks, each lock must be available.
-func (w *tenures) Final(int) (calls []harness.Call) {
+// Final implements [workload.Finalizer]. Once all clients have released their locks, each lock must be available.
+func (w *tenures) Final(int) (calls []workload.Call) {
 	for i := range w.Names {
-		calls = append(calls, harness.Call{F: w.words.take, Key: w.name(i), Timeout: w.patience() + answerTime})
+		calls = append(calls, workload.Call{F: w.words.take, Key: w.name(i), Timeout: w.patience() + answerTime})
 	}
 	return calls
 }
@@ -176,10 +192,10 @@ type taken struct {
 	Token uint64 `json:"token"`
 }
 
-func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
+func (w *tenures) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
 	asked, ok := c.(*holder.Client)
 	if !ok {
-		return harness.Answer{}, fmt.Errorf("a %T is not a holder client: %w", c, harness.ErrNotApplied)
+		return workload.Answer{}, fmt.Errorf("a %T is not a holder client: %w", c, target.ErrNotApplied)
 	}
 	what := holder.Call{F: call.F, Process: call.Process, Lock: call.Key, Timeout: w.patience()}
 	switch call.F {
@@ -189,14 +205,14 @@ func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Cal
 		what.F = holder.Release
 	case write:
 		if err := json.Unmarshal(call.Value, &what.Value); err != nil {
-			return harness.Answer{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+			return workload.Answer{}, fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 		}
 	}
 	reply, err := asked.Call(ctx, what)
 	if err != nil {
-		return harness.Answer{}, err
+		return workload.Answer{}, err
 	}
-	answer := harness.Answer{Value: call.Value}
+	answer := workload.Answer{Value: call.Value}
 	if call.F == w.words.take {
 		answer.Value = mustJSON(taken{reply.Token})
 	}
@@ -206,32 +222,32 @@ func (w *tenures) Invoke(ctx context.Context, c harness.Client, call harness.Cal
 	case holder.NotDone:
 		// This is definite: the holder did not send the call or gave it up, so no client believes that it holds the
 		// lock.
-		return harness.Answer{}, fmt.Errorf("%s: %w", reply.Err, harness.ErrNotApplied)
+		return workload.Answer{}, fmt.Errorf("%s: %w", reply.Err, target.ErrNotApplied)
 	case holder.Refused:
-		return harness.Answer{}, harness.Refusal{Reason: history.Stale}
+		return workload.Answer{}, target.Refusal{Reason: history.Stale}
 	}
-	return harness.Answer{}, errors.New(reply.Err)
+	return workload.Answer{}, errors.New(reply.Err)
 }
 
 const guardName = "guard"
 
-// Companions implements [harness.Accompanied].
-func (w *tenures) Companions(t *harness.Test) []harness.Companion {
+// Companions implements [harness.CompanionStarter].
+func (w *tenures) Companions(t *harness.Test) []workload.Companion {
 	port := t.Target.Ports()[0]
-	target, env := cmp.Or(w.hostedTarget, t.About.Target), w.companionEnv(t)
-	all := []harness.Companion{{
+	targetName, env := cmp.Or(w.hostedTarget, t.About.Target), w.companionEnv(t)
+	all := []workload.Companion{{
 		Name: guardName,
-		Spec: func(p harness.Placement) harness.NodeSpec {
+		Spec: func(p node.Placement) node.Spec {
 			config := guard.Config{Listen: addressOf(p, guardName, port), Fencing: w.Fencing}
 			return companionSpec(p, w.companionEnv(t), guardCommand, config)
 		},
-		Ready: func(ctx context.Context, n harness.Node) error { return endpoint.Ready(ctx, n.Addr(port)) },
+		Ready: func(ctx context.Context, n node.Node) error { return endpoint.Ready(ctx, n.Addr(port)) },
 	}}
 	var flags map[string]string
-	if f, ok := t.Target.(interface{ ClientFlags() map[string]string }); ok {
+	if f, ok := t.Target.(target.ClientFlagger); ok {
 		flags = f.ClientFlags()
 	}
-	if e, ok := t.Target.(interface{ ClientEnv() []string }); ok {
+	if e, ok := t.Target.(target.CredentialProvider); ok {
 		env = slices.Concat(env, e.ClientEnv())
 	}
 	var names []string
@@ -240,16 +256,17 @@ func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 	}
 	for i := range w.Holders {
 		name := fmt.Sprintf("c%d", i+1)
-		all = append(all, harness.Companion{
+		all = append(all, workload.Companion{
 			Name: name,
-			Spec: func(p harness.Placement) harness.NodeSpec {
+			Spec: func(p node.Placement) node.Spec {
 				return companionSpec(p, env, holderCommand, holder.Config{
-					Listen: addressOf(p, name, port), Guard: addressOf(p, guardName, port), Target: target, Options: t.About.Options,
+					Listen: addressOf(p, name, port), Guard: addressOf(p, guardName, port), Target: targetName,
+					Options: t.About.Options,
 					Members: rotated(p.Members, i), Locks: names, Recipe: w.Recipe, Prepares: i == 0, TTL: w.TTL, Flags: flags,
 				})
 			},
-			Ready: func(ctx context.Context, n harness.Node) error { return endpoint.Ready(ctx, n.Addr(port)) },
-			Dial: func(_ context.Context, n harness.Node) (harness.Client, error) {
+			Ready: func(ctx context.Context, n node.Node) error { return endpoint.Ready(ctx, n.Addr(port)) },
+			Dial: func(_ context.Context, n node.Node) (target.Client, error) {
 				return holder.Dial(n.Addr(port)), nil
 			},
 		})
@@ -258,19 +275,19 @@ func (w *tenures) Companions(t *harness.Test) []harness.Companion {
 }
 
 // rotated returns members rotated left, so that holders prefer different members.
-func rotated(members []harness.Member, by int) []harness.Member {
+func rotated(members []node.Member, by int) []node.Member {
 	by %= max(1, len(members))
 	return slices.Concat(members[by:], members[:by])
 }
 
 // companionSpec starts the running program with a command and a JSON configuration; see [ServeIfNode].
-func companionSpec(p harness.Placement, env []string, command string, config any) harness.NodeSpec {
-	return harness.NodeSpec{
+func companionSpec(p node.Placement, env []string, command string, config any) node.Spec {
+	return node.Spec{
 		Name: p.Node, Self: true, Command: []string{command, string(mustJSON(config))}, Env: env, DataDir: p.DataDir,
 	}
 }
 
-func addressOf(p harness.Placement, companion, port string) string {
+func addressOf(p node.Placement, companion, port string) string {
 	for _, c := range p.Companions {
 		if c.Name == companion {
 			return c.Addr[port]
@@ -279,7 +296,7 @@ func addressOf(p harness.Placement, companion, port string) string {
 	return ""
 }
 
-// Heed implements [harness.Accompanied].
+// Heed implements [harness.CompanionStarter].
 func (w *tenures) Heed(line []byte, at func(monotonic int64) time.Duration) (string, json.RawMessage, bool) {
 	var said struct {
 		Guarded *history.Guarded `json:"guarded"`

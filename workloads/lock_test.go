@@ -10,8 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads/holder"
 )
 
@@ -32,12 +36,12 @@ func TestTenureOptions(t *testing.T) {
 
 // A client acquires, writes a few times and releases, and starts over after any error.
 func TestTenuresTakeTurns(t *testing.T) {
-	for _, make := range []func(TenureOptions) (harness.Workload, error){NewLock, NewElection} {
+	for _, make := range []func(TenureOptions) (workload.Workload, error){NewLock, NewElection} {
 		w, err := make(DefaultTenures())
 		require.NoError(t, err)
 		take, end := w.(*tenures).words.take, w.(*tenures).words.end
 		r := rand.New(rand.NewPCG(1, 1))
-		turn := harness.Turn{Worker: 3}
+		turn := workload.Turn{Worker: 3}
 		writes, tenures, values := 0, 0, map[string]bool{}
 		for turn.Seq = range 2000 {
 			call := w.Next(r, turn)
@@ -56,13 +60,13 @@ func TestTenuresTakeTurns(t *testing.T) {
 				require.Equal(t, write, last, "who takes it uses it")
 				tenures++
 			}
-			turn.Last = &harness.Outcome{Call: call, Kind: []history.Kind{
+			turn.Last = &workload.Outcome{Call: call, Kind: []history.Kind{
 				history.OK, history.OK, history.OK, history.OK, history.OK, history.OK, history.OK, history.Fail, history.Info,
 			}[r.IntN(9)]}
 		}
 		require.Greater(t, tenures, 20)
 		require.Greater(t, writes, 5*tenures)
-		ops := w.(harness.Operator).Operations()
+		ops := w.(workload.OperationLister).Operations()
 		require.Equal(t, []string{take, write, end}, []string{ops[0].F, ops[1].F, ops[2].F})
 	}
 }
@@ -71,26 +75,26 @@ func TestTenuresNeedAndAreJudged(t *testing.T) {
 	o := DefaultTenures()
 	w, err := NewLock(o)
 	require.NoError(t, err)
-	require.Equal(t, []harness.Capability{harness.Lock}, w.Needs())
-	require.Equal(t, []string{"fencing"}, w.(harness.Judged).Checkers())
+	require.Equal(t, []capability.Name{capability.Lock}, w.Needs())
+	require.Equal(t, []string{"fencing"}, w.(target.CheckerSelector).Checkers())
 	o.Recipe, o.Fencing = holder.Lease, false
 	w, err = NewLock(o)
 	require.NoError(t, err)
-	require.Equal(t, []harness.Capability{harness.KV, harness.CAS}, w.Needs())
-	require.Equal(t, []string{"mutex"}, w.(harness.Judged).Checkers())
+	require.Equal(t, []capability.Name{capability.KV, capability.CAS}, w.Needs())
+	require.Equal(t, []string{"mutex"}, w.(target.CheckerSelector).Checkers())
 }
 
 func TestCompanionsOfLocks(t *testing.T) {
 	w, err := NewLock(DefaultTenures())
 	require.NoError(t, err)
-	all := w.(harness.Accompanied).Companions(&harness.Test{
+	all := w.(harness.CompanionStarter).Companions(&harness.Test{
 		Target: harnesstest.New(harnesstest.Mistakes{}), About: history.Test{Target: "raft@v1"},
 	})
 	var names []string
-	place := harness.Placement{Members: []harness.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
+	place := node.Placement{Members: []node.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
 	for _, c := range all {
 		names = append(names, c.Name)
-		place.Companions = append(place.Companions, harness.Member{Name: c.Name, Addr: map[string]string{"peer": c.Name + ":1"}})
+		place.Companions = append(place.Companions, node.Member{Name: c.Name, Addr: map[string]string{"peer": c.Name + ":1"}})
 		require.Equal(t, c.Name == "guard", c.Dial == nil)
 	}
 	require.Equal(t, []string{"guard", "c1", "c2", "c3", "c4", "c5"}, names)
@@ -112,7 +116,7 @@ func TestCompanionOutputBecomesNotes(t *testing.T) {
 	w, err := NewLock(DefaultTenures())
 	require.NoError(t, err)
 	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - 100) }
-	heed := w.(harness.Accompanied).Heed
+	heed := w.(harness.CompanionStarter).Heed
 	f, note, ok := heed([]byte(`{"lost":{"process":3,"lock":"lock-1","token":7,"monotonic_ns":350}}`), at)
 	require.True(t, ok)
 	require.Equal(t, history.FLost, f)

@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // KV is the client interface of the workload register.
@@ -22,7 +25,7 @@ type KV interface {
 	// Read returns the value of a key, or nil if there is none.
 	Read(ctx context.Context, key string) (*string, history.Stamp, error)
 	Write(ctx context.Context, key, value string) (history.Stamp, error)
-	// CompareAndSet sets a key if it holds old. A [harness.Refusal] with [history.Mismatch] proves that it holds
+	// CompareAndSet sets a key if it holds old. A [target.Refusal] with [history.Mismatch] proves that it holds
 	// another value, or none.
 	CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error)
 }
@@ -42,6 +45,17 @@ type register struct {
 	// readsMore turns half of the other calls into reads.
 	readsMore bool
 }
+
+var _ interface {
+	workload.CanaryReader
+	workload.Enumerable
+	workload.FallbackProvider
+	workload.Finalizer
+	workload.OperationLister
+	workload.ReadBooster
+	workload.Relaxable
+	target.CheckerSelector
+} = (*register)(nil)
 
 // Contention exposes races, but hides other bugs: a lost write is overwritten before it is read, and few
 // compare-and-sets succeed. With Vary, one call in coldEvery therefore goes to one of many cold keys.
@@ -83,17 +97,17 @@ func DefaultRegister() RegisterOptions {
 func WithoutCAS() Mix { return Mix{read: 50, write: 50} }
 
 // OptionsWithout returns the options that let the workload run on a target without the missing capabilities, or nil.
-func (*register) OptionsWithout(missing []harness.Capability) map[string]string {
-	if !slices.Equal(missing, []harness.Capability{harness.CAS}) {
+func (*register) OptionsWithout(missing []capability.Name) map[string]string {
+	if !slices.Equal(missing, []capability.Name{capability.CAS}) {
 		return nil
 	}
 	return map[string]string{"mix": WithoutCAS().String()}
 }
 
-func registerEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func registerEntry() workload.Entry {
+	return workload.Entry{
 		About: "reads, writes and compare-and-sets on many keys, with several clients per key",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			o := DefaultRegister()
 			flags.IntVar(&o.Keys, "keys", o.Keys, "keys in use at a time")
 			flags.IntVar(&o.OpsPerKey, "ops-per-key", o.OpsPerKey,
@@ -101,7 +115,7 @@ func registerEntry() harness.WorkloadEntry {
 			flags.BoolVar(&o.Vary, "vary", o.Vary,
 				"every few seconds, randomize the number of keys and (unless given) the mix; add rarely used keys")
 			flags.Var(&o.Mix, "mix", "relative `weights` of the operations read, write and cas")
-			return func(seed uint64) (harness.Workload, error) {
+			return func(seed uint64) (workload.Workload, error) {
 				o.Seed = seed
 				return NewRegister(o)
 			}
@@ -110,7 +124,7 @@ func registerEntry() harness.WorkloadEntry {
 }
 
 // NewRegister returns the workload register.
-func NewRegister(o RegisterOptions) (harness.Workload, error) {
+func NewRegister(o RegisterOptions) (workload.Workload, error) {
 	if err := checkKeys(o.Keys, "keys"); err != nil {
 		return nil, err
 	}
@@ -159,22 +173,22 @@ func (w *register) now(elapsed time.Duration) shift {
 	return w.shifts[int(elapsed/periodLength)%periods]
 }
 
-// Operations implements [harness.Operator].
-func (w *register) Operations() (all []harness.Operation) {
+// Operations implements [workload.OperationLister].
+func (w *register) Operations() (all []workload.Operation) {
 	for _, f := range w.mix.names {
-		all = append(all, harness.Operation{F: f, ReadOnly: f == read})
+		all = append(all, workload.Operation{F: f, ReadOnly: f == read})
 	}
 	return all
 }
 
-func (w *register) Needs() []harness.Capability {
+func (w *register) Needs() []capability.Name {
 	if slices.Contains(w.mix.names, cas) {
-		return []harness.Capability{harness.KV, harness.CAS}
+		return []capability.Name{capability.KV, capability.CAS}
 	}
-	return []harness.Capability{harness.KV}
+	return []capability.Name{capability.KV}
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (w *register) Checkers() []string {
 	if w.checkers != nil {
 		return w.checkers
@@ -184,7 +198,7 @@ func (w *register) Checkers() []string {
 
 // ReadingMore returns a workload with more reads than writes, unless the user chose the mix. A write that takes effect
 // twice shows only if its value is read both times.
-func (w *register) ReadingMore() harness.Workload {
+func (w *register) ReadingMore() workload.Workload {
 	reading := *w
 	reading.readsMore = maps.Equal(w.Mix, DefaultRegister().Mix) || maps.Equal(w.Mix, WithoutCAS())
 	return &reading
@@ -194,13 +208,13 @@ func (w *register) ReadingMore() harness.Workload {
 // it. One call in briefEvery therefore goes to a key that is retired after a few calls.
 const briefEvery, briefLife, finalBriefKeys = 2, 8, 2000
 
-// ForPromise implements [harness.Relaxable].
-func (w *register) ForPromise(promise string, convergence time.Duration) harness.Workload {
+// ForPromise implements [workload.Relaxable].
+func (w *register) ForPromise(promise string, convergence time.Duration) workload.Workload {
 	relaxed := *w
 	switch promise {
-	case harness.Sequential:
+	case target.Sequential:
 		relaxed.checkers = []string{"sequential", "eventual"}
-	case harness.Eventual:
+	case target.Eventual:
 		relaxed.checkers = []string{"eventual"}
 	default:
 		return nil
@@ -215,13 +229,25 @@ type settlingRegister struct {
 	convergence time.Duration
 }
 
-// ReadingMore keeps the workload as it is, because the embedded method would drop the wait.
-func (w settlingRegister) ReadingMore() harness.Workload { return w }
+var _ interface {
+	workload.CanaryReader
+	workload.Enumerable
+	workload.FallbackProvider
+	workload.Finalizer
+	workload.OperationLister
+	workload.ReadBooster
+	workload.Relaxable
+	workload.Settler
+	target.CheckerSelector
+} = settlingRegister{}
 
-// Settle implements [harness.Settling].
+// ReadingMore keeps the workload as it is, because the embedded method would drop the wait.
+func (w settlingRegister) ReadingMore() workload.Workload { return w }
+
+// Settle implements [workload.Settler].
 func (w settlingRegister) Settle() time.Duration { return w.convergence }
 
-func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *register) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	now := w.now(t.Elapsed)
 	slot := r.IntN(now.keys)
 	f := now.mix.pick(r.IntN(now.mix.total()))
@@ -238,21 +264,21 @@ func (w *register) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	value := strconv.Itoa(uniqueValue(t))
 	switch f {
 	case write:
-		return harness.Call{F: write, Key: key, Value: json.RawMessage(value)}
+		return workload.Call{F: write, Key: key, Value: json.RawMessage(value)}
 	case cas:
 		switch old, ok := t.Seen(key); {
 		case ok && string(old) != null:
-			return harness.Call{F: cas, Key: key, Value: json.RawMessage("[" + string(old) + "," + value + "]")}
+			return workload.Call{F: cas, Key: key, Value: json.RawMessage("[" + string(old) + "," + value + "]")}
 		case ok && !w.mix.has(write): // without writes, the key would never get a value to compare
-			return harness.Call{F: write, Key: key, Value: json.RawMessage(value)}
+			return workload.Call{F: write, Key: key, Value: json.RawMessage(value)}
 		}
 	}
-	return harness.Call{F: read, Key: key, ReadOnly: true}
+	return workload.Call{F: read, Key: key, ReadOnly: true}
 }
 
-// CanaryRead implements [harness.CanaryReader].
-func (w *register) CanaryRead(r *rand.Rand, t harness.Turn) harness.Call {
-	return harness.Call{F: read, Key: w.hot.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
+// CanaryRead implements [workload.CanaryReader].
+func (w *register) CanaryRead(r *rand.Rand, t workload.Turn) workload.Call {
+	return workload.Call{F: read, Key: w.hot.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
 }
 
 const (
@@ -261,26 +287,26 @@ const (
 )
 
 // uniqueValue returns a positive number that no other call of the run gets.
-func uniqueValue(t harness.Turn) int { return t.Seq*maxWorkers + t.Worker + 1 }
+func uniqueValue(t workload.Turn) int { return t.Seq*maxWorkers + t.Worker + 1 }
 
 // finalKeys and finalColdKeys limit the final reads. A run of one minute uses about this many keys.
 const finalKeys, finalColdKeys = 600, 200
 
-// ReadAll implements [harness.Enumerable].
-func (w *register) ReadAll(calls int) []harness.Call {
+// ReadAll implements [workload.Enumerable].
+func (w *register) ReadAll(calls int) []workload.Call {
 	return readsOf(slices.Concat(w.hot.lastKeys(calls, harness.MaxKeys), w.cold.lastKeys(calls, harness.MaxKeys)))
 }
 
-// Final implements [harness.Finalizer]. It reads the current keys and a sample of the retired ones.
-func (w *register) Final(calls int) []harness.Call {
+// Final implements [workload.Finalizer]. It reads the current keys and a sample of the retired ones.
+func (w *register) Final(calls int) []workload.Call {
 	return readsOf(slices.Concat(
 		w.hot.lastKeys(calls, finalKeys), w.cold.lastKeys(calls, finalColdKeys), w.brief.lastKeys(calls, finalBriefKeys),
 	))
 }
 
-func readsOf(keys []string) (reads []harness.Call) {
+func readsOf(keys []string) (reads []workload.Call) {
 	for _, key := range keys {
-		reads = append(reads, harness.Call{F: read, Key: key, ReadOnly: true})
+		reads = append(reads, workload.Call{F: read, Key: key, ReadOnly: true})
 	}
 	return reads
 }
@@ -297,30 +323,34 @@ func bounded(value string) string {
 
 var errNoKV = errors.New("the target's client cannot read, write and compare-and-set")
 
-func (w *register) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
+func (w *register) Invoke(
+	ctx context.Context, c target.Client, call workload.Call,
+) (answer workload.Answer, err error) {
 	kv, ok := c.(KV)
 	if !ok {
-		return answer, fmt.Errorf("%w: %w", errNoKV, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", errNoKV, target.ErrNotApplied) // nothing was sent
 	}
 	switch call.F {
 	case read:
 		var value *string
-		if value, answer.Stamp, err = kv.Read(ctx, call.Key); err == nil {
+		value, answer.Stamp, err = kv.Read(ctx, call.Key)
+		if err == nil {
 			answer.Value, err = recorded(value)
 		}
 		return answer, err
 	case write:
-		if answer.Stamp, err = kv.Write(ctx, call.Key, string(call.Value)); err == nil {
+		answer.Stamp, err = kv.Write(ctx, call.Key, string(call.Value))
+		if err == nil {
 			answer.Value = call.Value
 		}
 		return answer, err
 	case cas:
 		var values [2]json.Number
 		if err := json.Unmarshal(call.Value, &values); err != nil {
-			return answer, fmt.Errorf("cas %s: %w: %w", call.Value, err, harness.ErrNotApplied) // nothing was sent
+			return answer, fmt.Errorf("cas %s: %w: %w", call.Value, err, target.ErrNotApplied) // nothing was sent
 		}
 		answer.Stamp, err = kv.CompareAndSet(ctx, call.Key, string(values[0]), string(values[1]))
-		var refusal harness.Refusal
+		var refusal target.Refusal
 		switch {
 		case err == nil:
 			answer.Value = json.RawMessage(values[1])
@@ -329,7 +359,7 @@ func (w *register) Invoke(ctx context.Context, c harness.Client, call harness.Ca
 		}
 		return answer, err
 	}
-	return answer, fmt.Errorf("register has no operation %q: %w", call.F, harness.ErrNotApplied) // nothing was sent
+	return answer, fmt.Errorf("register has no operation %q: %w", call.F, target.ErrNotApplied) // nothing was sent
 }
 
 // recorded encodes a value for the history. Targets may return anything, so a value that is not a number becomes a

@@ -12,8 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 var options = RegisterOptions{Keys: 4, OpsPerKey: 100, Mix: Mix{"read": 2, "write": 1, "cas": 1}, Seed: 7}
@@ -33,12 +34,12 @@ func seen(v string) func(string) (json.RawMessage, bool) {
 func TestNextIsPure(t *testing.T) {
 	w := aRegister(t)
 	rapid.Check(t, func(t *rapid.T) {
-		turn := harness.Turn{
+		turn := workload.Turn{
 			Worker: rapid.IntRange(0, 20).Draw(t, "worker"), Seq: rapid.IntRange(0, 1000).Draw(t, "seq"),
 			Calls: rapid.IntRange(0, 100_000).Draw(t, "calls"), Seen: seen("5"),
 		}
 		s := rapid.Uint64().Draw(t, "seed")
-		next := func() harness.Call { return w.Next(rand.New(rand.NewPCG(s, 1)), turn) }
+		next := func() workload.Call { return w.Next(rand.New(rand.NewPCG(s, 1)), turn) }
 		first, again := next(), next()
 		require.Equal(t, first, again)
 	})
@@ -52,7 +53,7 @@ func TestValuesAreUnique(t *testing.T) {
 	counts := map[string]int{}
 	for worker := range 20 {
 		for seq := range 500 {
-			call := w.Next(r, harness.Turn{Worker: worker, Seq: seq, Calls: seq * 20, Seen: seen("3")})
+			call := w.Next(r, workload.Turn{Worker: worker, Seq: seq, Calls: seq * 20, Seen: seen("3")})
 			counts[call.F]++
 			value := string(call.Value)
 			switch call.F {
@@ -128,12 +129,12 @@ func TestColdKeys(t *testing.T) {
 		w, err := NewRegister(o)
 		require.NoError(t, err)
 		final := map[string]bool{}
-		for _, call := range w.(harness.Finalizer).Final(calls) {
+		for _, call := range w.(workload.Finalizer).Final(calls) {
 			final[call.Key] = true
 		}
 		r, cold, keys := rand.New(rand.NewPCG(1, 1)), 0, map[string]bool{}
 		for n := range calls {
-			key := w.Next(r, harness.Turn{Calls: n, Seen: unseen}).Key
+			key := w.Next(r, workload.Turn{Calls: n, Seen: unseen}).Key
 			require.True(t, final[key], "%s is not read at the end", key)
 			if strings.HasPrefix(key, "c") {
 				cold, keys[key] = cold+1, true
@@ -154,9 +155,9 @@ func TestCASNeedsAValueToCompare(t *testing.T) {
 		options.Mix = c.mix
 		w, err := NewRegister(options)
 		require.NoError(t, err)
-		require.Equal(t, read, w.Next(r, harness.Turn{Seen: unseen}).F)
-		require.Equal(t, c.empty, w.Next(r, harness.Turn{Seen: seen("null")}).F, "somebody must write")
-		require.Equal(t, cas, w.Next(r, harness.Turn{Seen: seen("1")}).F)
+		require.Equal(t, read, w.Next(r, workload.Turn{Seen: unseen}).F)
+		require.Equal(t, c.empty, w.Next(r, workload.Turn{Seen: seen("null")}).F, "somebody must write")
+		require.Equal(t, cas, w.Next(r, workload.Turn{Seen: seen("1")}).F)
 	}
 	options.Mix = Mix{"read": 1}
 	_, err := NewRegister(options)
@@ -185,7 +186,7 @@ func (c *kv) Write(_ context.Context, key, value string) (history.Stamp, error) 
 
 func (c *kv) CompareAndSet(_ context.Context, key, old, value string) (history.Stamp, error) {
 	if now := c.values[key]; now != old {
-		return history.Stamp{Version: 9}, harness.Refusal{Reason: history.Mismatch, Found: &now, Known: true}
+		return history.Stamp{Version: 9}, target.Refusal{Reason: history.Mismatch, Found: &now, Known: true}
 	}
 	c.values[key] = value
 	return history.Stamp{Version: 9}, c.err
@@ -195,7 +196,7 @@ func TestInvoke(t *testing.T) {
 	w := aRegister(t)
 	c := &kv{values: map[string]string{}}
 	invoke := func(f, value string) (string, error) {
-		answer, err := w.Invoke(t.Context(), c, harness.Call{F: f, Key: "k", Value: json.RawMessage(value)})
+		answer, err := w.Invoke(t.Context(), c, workload.Call{F: f, Key: "k", Value: json.RawMessage(value)})
 		if err == nil && string(answer.Value) != null {
 			require.Equal(t, map[string]uint64{read: 7, write: 8, cas: 9}[f], answer.Stamp.Version, "what the target says of the place is passed on")
 		}
@@ -209,7 +210,7 @@ func TestInvoke(t *testing.T) {
 		{write, "3", "3", nil},
 		{read, "", "3", nil},
 		{cas, "[3,4]", "4", nil},
-		{cas, "[3,5]", "4", harness.ErrNotApplied}, // the value found
+		{cas, "[3,5]", "4", target.ErrNotApplied}, // the value found
 		{read, "", "4", nil},
 	} {
 		got, err := invoke(step.f, step.value)
@@ -231,13 +232,13 @@ func TestInvoke(t *testing.T) {
 	c.err = errors.New("lost")
 	_, err = invoke(write, "9")
 	require.ErrorIs(t, err, c.err)
-	require.NotErrorIs(t, err, harness.ErrNotApplied, "an error is a maybe")
+	require.NotErrorIs(t, err, target.ErrNotApplied, "an error is a maybe")
 }
 
 func TestInvokeNeedsAKV(t *testing.T) {
-	_, err := aRegister(t).Invoke(t.Context(), noKV{}, harness.Call{F: read})
-	require.ErrorIs(t, err, harness.ErrNotApplied)
-	require.ErrorContains(t, err, "cannot read, write")
+	_, err := aRegister(t).Invoke(t.Context(), noKV{}, workload.Call{F: read})
+	require.ErrorIs(t, err, target.ErrNotApplied)
+	require.ErrorIs(t, err, errNoKV)
 }
 
 type noKV struct{}
@@ -262,6 +263,6 @@ func TestOptionsAreValidated(t *testing.T) {
 func ExampleNewRegister() {
 	w, _ := NewRegister(RegisterOptions{Keys: 1, OpsPerKey: 100, Mix: Mix{"write": 1}})
 	r := rand.New(rand.NewPCG(1, 2))
-	fmt.Printf("%s\n", w.Next(r, harness.Turn{Worker: 2, Seq: 1}).Value)
+	fmt.Printf("%s\n", w.Next(r, workload.Turn{Worker: 2, Seq: 1}).Value)
 	// Output: 10003
 }

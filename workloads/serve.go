@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/guard"
 	"github.com/sunder-dev/sunder/workloads/holder"
 )
@@ -33,9 +35,9 @@ var servesCompanions atomic.Bool
 //
 // The function newTarget creates the target whose locks a companion takes. Its argument is the name of the test's
 // target, About.Target, which defaults to the target's Name method or its type, such as "raft.Target".
-func ServeIfNode(newTarget func(name string) (harness.Target, error)) {
+func ServeIfNode(newTarget func(name string) (target.Target, error)) {
 	servesCompanions.Store(true)
-	if len(os.Args) != 3 || os.Getenv(harness.WatchdogEnv) == "" {
+	if len(os.Args) != 3 || os.Getenv(node.WatchdogEnv) == "" {
 		return
 	}
 	var err error
@@ -59,14 +61,14 @@ func serveGuard(config []byte) error {
 	if err := json.Unmarshal(config, &c); err != nil {
 		return fmt.Errorf("config: %w", err)
 	}
-	ctx, err := harness.Watchdog(context.Background())
+	ctx, err := node.Watchdog(context.Background())
 	if err != nil {
 		return err
 	}
 	return guard.Serve(ctx, c, os.Stdout)
 }
 
-func serveHolder(config []byte, newTarget func(name string) (harness.Target, error)) error {
+func serveHolder(config []byte, newTarget func(name string) (target.Target, error)) error {
 	var c holder.Config
 	if err := json.Unmarshal(config, &c); err != nil {
 		return fmt.Errorf("config: %w", err)
@@ -75,15 +77,12 @@ func serveHolder(config []byte, newTarget func(name string) (harness.Target, err
 	if err != nil {
 		return fmt.Errorf("target %s: %w", c.Target, err)
 	}
-	ctx, err := harness.Watchdog(context.Background())
+	ctx, err := node.Watchdog(context.Background())
 	if err != nil {
 		return err
 	}
 	return holder.Run(ctx, c, target, os.Stdout)
 }
-
-// selfServing is a target whose package calls [ServeIfNode] in a process with a certain environment.
-type selfServing interface{ CompanionEnv() []string }
 
 // Host tells the workload that the running program serves the companions without [ServeIfNode], and finds the target by
 // this name, which may be the path of a target description.
@@ -91,7 +90,7 @@ func (w *tenures) Host(target string) { w.hostedTarget = target }
 
 // companionEnv returns the environment of a test's companions; nil if the target does not serve them itself.
 func (w *tenures) companionEnv(t *harness.Test) []string {
-	if s, ok := t.Target.(selfServing); ok && w.hostedTarget == "" {
+	if s, ok := t.Target.(target.CompanionHost); ok && w.hostedTarget == "" {
 		return s.CompanionEnv()
 	}
 	return nil
@@ -132,7 +131,8 @@ func ignoresCompanionCommands() (bool, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	probe := exec.CommandContext(ctx, program, guardCommand, "{")
-	probe.Env = append(os.Environ(), probeEnv+"=1", harness.WatchdogEnv+"=0") // standard input, which is at EOF
+	// Use descriptor 0 as the watchdog. It is at EOF, so the probe exits.
+	probe.Env = append(os.Environ(), probeEnv+"=1", node.WatchdogEnv+"=0")
 	if err = probe.Run(); errors.As(err, new(*exec.ExitError)) {
 		return false, nil
 	}

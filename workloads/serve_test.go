@@ -8,8 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/workloads"
 	"github.com/sunder-dev/sunder/workloads/holder"
@@ -18,7 +19,7 @@ import (
 // A user would do this in TestMain.
 func init() {
 	raft.ServeIfNode()
-	workloads.ServeIfNode(func(name string) (harness.Target, error) {
+	workloads.ServeIfNode(func(name string) (target.Target, error) {
 		if name != "raft.Target" {
 			return nil, fmt.Errorf("unknown target %q", name)
 		}
@@ -37,6 +38,6 @@ func TestElectionsUnderGoTest(t *testing.T) {
 		Target: target, Workload: w, Nodes: 1, Clients: 2, Lanes: sunder.NoFaults(), TimeLimit: time.Second, Dir: t.TempDir(),
 	})
 	require.NoError(t, err, "the run ends early unless every companion is ready and has reached the cluster")
-	require.NotEqual(t, checkers.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
+	require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
 	t.Log(o.Verdict, o.Summary.Why)
 }

@@ -10,83 +10,93 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // sets is Jepsen's workload set: clients add unique elements and read the whole set. An added element must appear in
 // every later read.
 type sets struct{ size int }
 
+var _ interface {
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	target.CheckerSelector
+} = (*sets)(nil)
+
 const (
 	add       = "add"
 	setPrefix = "set-" // followed by a number
 )
 
-func setEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func setEntry() workload.Entry {
+	return workload.Entry{
 		About: "clients add unique elements to a set and read the whole set",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			size := flags.Int("set-size", 200, "number of calls after which a set is replaced by a new one")
-			return func(uint64) (harness.Workload, error) { return NewSet(*size) }
+			return func(uint64) (workload.Workload, error) { return NewSet(*size) }
 		},
 	}
 }
 
 // NewSet returns the workload set. Each set is replaced by a new one after size calls.
-func NewSet(size int) (harness.Workload, error) {
+func NewSet(size int) (workload.Workload, error) {
 	if size < 1 {
 		return nil, fmt.Errorf("the number of calls per set must be at least 1, got %d", size)
 	}
 	return &sets{size}, nil
 }
 
-// Operations implements [harness.Operator].
-func (*sets) Operations() []harness.Operation {
-	return []harness.Operation{{F: add}, {F: read, ReadOnly: true}}
+// Operations implements [workload.OperationLister].
+func (*sets) Operations() []workload.Operation {
+	return []workload.Operation{{F: add}, {F: read, ReadOnly: true}}
 }
 
-func (*sets) Needs() []harness.Capability { return []harness.Capability{harness.Txn} }
+func (*sets) Needs() []capability.Name { return []capability.Name{capability.Txn} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*sets) Checkers() []string { return []string{"set"} }
 
-// LeastRate implements [harness.Paced]. It is low because clients conflict.
+// LeastRate implements [workload.MinRateReporter]. It is low because clients conflict.
 func (*sets) LeastRate() float64 { return 10 }
 
 func (w *sets) name(calls int) string { return setPrefix + strconv.Itoa(calls/w.size) }
 
-func (w *sets) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *sets) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	key := w.name(t.Calls)
 	if r.IntN(2) == 0 {
-		return harness.Call{F: read, Key: key, ReadOnly: true}
+		return workload.Call{F: read, Key: key, ReadOnly: true}
 	}
-	return harness.Call{F: add, Key: key, Value: number(uint64(uniqueValue(t)))}
+	return workload.Call{F: add, Key: key, Value: number(uint64(uniqueValue(t)))}
 }
 
 // lastSets limits the final reads.
 const lastSets = 200
 
-// Final implements [harness.Finalizer].
-func (w *sets) Final(calls int) (reads []harness.Call) {
+// Final implements [workload.Finalizer].
+func (w *sets) Final(calls int) (reads []workload.Call) {
 	for _, i := range finalSample(calls/w.size, lastSets) {
-		reads = append(reads, harness.Call{F: read, Key: w.name(i * w.size), ReadOnly: true})
+		reads = append(reads, workload.Call{F: read, Key: w.name(i * w.size), ReadOnly: true})
 	}
 	return reads
 }
 
-func (w *sets) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
+func (w *sets) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
 	if system, ok := c.(TransactingClient); ok {
 		return w.transact(ctx, system, call)
 	}
 	store, ok := c.(Transactor)
 	if !ok {
-		return answer, fmt.Errorf("a %T has no transactions: %w", c, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("a %T has no transactions: %w", c, target.ErrNotApplied) // nothing was sent
 	}
 	for range attempts {
 		held, at, err := store.ReadAll(ctx, []string{call.Key})
-		if answer.Stamp = at; err != nil {
-			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
+		answer.Stamp = at
+		if err != nil {
+			return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // only a read was sent
 		}
 		if call.F == read {
 			answer.Value, err = json.Marshal(listOf(held[0].Value))
@@ -97,21 +107,21 @@ func (w *sets) Invoke(ctx context.Context, c harness.Client, call harness.Call) 
 			all = held[0].Value + " " + all
 		}
 		answer.Stamp, err = store.WriteAll(ctx, held, map[string]string{call.Key: all})
-		if refusal, refused := errors.AsType[harness.Refusal](err); !refused || refusal.Reason == history.OverLimit {
+		if refusal, refused := errors.AsType[target.Refusal](err); !refused || refusal.Reason == history.OverLimit {
 			answer.Value = call.Value
 			return answer, err
 		}
 	}
-	return harness.Answer{Stamp: answer.Stamp}, harness.Refusal{Reason: history.Conflict}
+	return workload.Answer{Stamp: answer.Stamp}, target.Refusal{Reason: history.Conflict}
 }
 
 // transact adds to or reads a set that is stored as one of the system's lists.
 func (*sets) transact(
-	ctx context.Context, system TransactingClient, call harness.Call,
-) (answer harness.Answer, err error) {
+	ctx context.Context, system TransactingClient, call workload.Call,
+) (answer workload.Answer, err error) {
 	key, err := strconv.Atoi(strings.TrimPrefix(call.Key, setPrefix))
 	if err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	op := micro{f: readOp, key: key}
 	if call.F == add {
@@ -125,7 +135,8 @@ func (*sets) transact(
 	if err := json.Unmarshal(answer.Value, &done); err != nil || len(done) != 1 {
 		return answer, fmt.Errorf("the answer to %s: %s", call.F, answer.Value) // it may have taken effect
 	}
-	if answer.Value = done[0].value; string(answer.Value) == null {
+	answer.Value = done[0].value
+	if string(answer.Value) == null {
 		answer.Value = json.RawMessage("[]") // there is no such list yet
 	}
 	return answer, nil

@@ -7,17 +7,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 func TestSet(t *testing.T) {
 	s, err := NewSet(100)
 	require.NoError(t, err)
 	played(t, s, 2000)
-	_, err = s.Invoke(t.Context(), noKV{}, harness.Call{})
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	_, err = s.Invoke(t.Context(), noKV{}, workload.Call{})
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	_, err = NewSet(0)
 	require.Error(t, err)
 }
@@ -35,7 +36,7 @@ func (*refusing) ReadAll(_ context.Context, keys []string) ([]mvcc.KV, history.S
 
 func (r *refusing) WriteAll(context.Context, []mvcc.KV, map[string]string) (history.Stamp, error) {
 	r.writes++
-	return history.Stamp{}, harness.Refusal{Reason: r.reason}
+	return history.Stamp{}, target.Refusal{Reason: r.reason}
 }
 
 // An add is repeated after a conflict. A write over the run's limit is not, and keeps its reason.
@@ -44,8 +45,8 @@ func TestRefusedAdds(t *testing.T) {
 	require.NoError(t, err)
 	for reason, writes := range map[string]int{history.Conflict: attempts, history.OverLimit: 1} {
 		store := &refusing{reason: reason}
-		_, err := s.Invoke(t.Context(), store, harness.Call{F: add, Key: "set-1", Value: json.RawMessage("7")})
-		require.Equal(t, harness.Refusal{Reason: reason}, err)
+		_, err := s.Invoke(t.Context(), store, workload.Call{F: add, Key: "set-1", Value: json.RawMessage("7")})
+		require.Equal(t, target.Refusal{Reason: reason}, err)
 		require.Equal(t, writes, store.writes, reason)
 	}
 }
@@ -55,14 +56,14 @@ func TestSetOfASystemsLists(t *testing.T) {
 	s, err := NewSet(100)
 	require.NoError(t, err)
 	for _, c := range []struct {
-		call harness.Call
+		call workload.Call
 		says string
 		want string
 	}{
-		{harness.Call{F: add, Key: "set-3", Value: json.RawMessage("7")}, `[["append",3,7]]`, "7"},
-		{harness.Call{F: read, Key: "set-3"}, `[["r",3,[7,8]]]`, "[7,8]"},
-		{harness.Call{F: read, Key: "set-3"}, `[["r",3,null]]`, "[]"},
-		{harness.Call{F: read, Key: "set-3"}, `[["r",4,[7]]]`, ""},
+		{workload.Call{F: add, Key: "set-3", Value: json.RawMessage("7")}, `[["append",3,7]]`, "7"},
+		{workload.Call{F: read, Key: "set-3"}, `[["r",3,[7,8]]]`, "[7,8]"},
+		{workload.Call{F: read, Key: "set-3"}, `[["r",3,null]]`, "[]"},
+		{workload.Call{F: read, Key: "set-3"}, `[["r",4,[7]]]`, ""},
 	} {
 		answer, err := s.Invoke(t.Context(), says{c.says, nil}, c.call)
 		if c.want == "" {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // The load changes every periodLength, and repeats after the given number of periods.
@@ -15,7 +15,7 @@ const (
 )
 
 type loadPeriod struct {
-	harness.Load
+	workload.Load
 	// If every is set, the load is nearly idle for the last fraction idle of each such interval.
 	every time.Duration
 	idle  float64
@@ -24,7 +24,7 @@ type loadPeriod struct {
 // Tides returns a variable load that changes at random every five seconds: from a trickle to saturation, from a few
 // clients to all, spread over the nodes or sent to one, and with occasional idle spells. No single load exposes all
 // bugs.
-func Tides(seed uint64, clients int) harness.Tide {
+func Tides(seed uint64, clients int) workload.VariableLoad {
 	r := rand.New(rand.NewPCG(seed, 0x71de))
 	var chosen [periods]loadPeriod
 	for i := range chosen {
@@ -41,9 +41,9 @@ func Tides(seed uint64, clients int) harness.Tide {
 			t.Rate = max(t.Rate, 500)
 		}
 		if i > 0 { // the baseline must cover all nodes
-			t.Crowd, t.Node = []harness.Crowd{
-				harness.Spread, harness.Spread, harness.Spread, harness.Spread, harness.Spread, harness.Spread,
-				harness.AtLeader, harness.AtOne,
+			t.Crowd, t.Node = []workload.Routing{
+				workload.Spread, workload.Spread, workload.Spread, workload.Spread, workload.Spread, workload.Spread,
+				workload.AtLeader, workload.AtOne,
 			}[r.IntN(8)], r.IntN(60)
 		}
 		if i > 0 && r.IntN(5) == 0 {
@@ -52,10 +52,10 @@ func Tides(seed uint64, clients int) harness.Tide {
 		t.Clients = min(t.Clients, clients)
 		chosen[i] = t
 	}
-	return func(elapsed time.Duration) harness.Load {
+	return func(elapsed time.Duration) workload.Load {
 		t := &chosen[int(elapsed/periodLength)%periods]
 		if t.every > 0 && elapsed%t.every > time.Duration((1-t.idle)*float64(t.every)) {
-			return harness.Load{Rate: 2, Clients: 1, Crowd: t.Crowd, Node: t.Node}
+			return workload.Load{Rate: 2, Clients: 1, Crowd: t.Crowd, Node: t.Node}
 		}
 		return t.Load
 	}

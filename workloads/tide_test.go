@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 func TestVariableLoad(t *testing.T) {
 	load, same, other := Tides(7, 40), Tides(7, 40), Tides(8, 40)
-	loads, crowds, differs, full, trickle, idle := map[float64]bool{}, map[harness.Crowd]bool{}, false, false, false, false
+	loads, crowds, differs, full, trickle, idle := map[float64]bool{}, map[workload.Routing]bool{}, false, false, false, false
 	for at := time.Duration(0); at < 5*time.Minute; at += 50 * time.Millisecond {
 		now := load(at)
 		require.Equal(t, now, same(at))

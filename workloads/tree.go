@@ -10,9 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // TreeStore is the client interface of the workload tree.
@@ -25,11 +27,17 @@ type TreeStore interface {
 // on to a new tree. That bounds the concurrency and the indeterminate calls that the checker has to order.
 type trees struct{}
 
-func treeEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+var _ interface {
+	workload.Finalizer
+	workload.OperationLister
+	target.CheckerSelector
+} = trees{}
+
+func treeEntry() workload.Entry {
+	return workload.Entry{
 		About: "Consul's key-value API on small trees of keys: transactions, listings, sessions, blocking queries",
-		New: func(*flag.FlagSet) func(uint64) (harness.Workload, error) {
-			return func(uint64) (harness.Workload, error) { return trees{}, nil }
+		New: func(*flag.FlagSet) func(uint64) (workload.Workload, error) {
+			return func(uint64) (workload.Workload, error) { return trees{}, nil }
 		},
 	}
 }
@@ -53,14 +61,14 @@ var (
 	treePrefixes = []string{"", "", "a", "d/"}
 )
 
-func (trees) Needs() []harness.Capability { return []harness.Capability{harness.KVTree} }
+func (trees) Needs() []capability.Name { return []capability.Name{capability.KVTree} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (trees) Checkers() []string { return []string{"tree"} }
 
-// Operations implements [harness.Operator].
-func (trees) Operations() []harness.Operation {
-	return []harness.Operation{
+// Operations implements [workload.OperationLister].
+func (trees) Operations() []workload.Operation {
+	return []workload.Operation{
 		{F: kvtree.FRead, ReadOnly: true}, {F: kvtree.FWrite}, {F: kvtree.FTxn}, {F: kvtree.FSession},
 		{F: kvtree.FWait, ReadOnly: true, Lasting: true},
 	}
@@ -68,7 +76,7 @@ func (trees) Operations() []harness.Operation {
 
 func treeRoot(team, generation int) string { return fmt.Sprintf("t%d.%d/", team, generation) }
 
-func (trees) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (trees) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	g := treeGenerator{r: r, turn: t, root: treeRoot(t.Worker/treeTeam, t.Calls/treeCalls)}
 	g.known = g.seen("")
 	if t.Last != nil && kvtree.Root(t.Last.Call.Key) == g.root {
@@ -84,16 +92,16 @@ func (trees) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return call
 }
 
-// Final implements [harness.Finalizer].
-func (trees) Final(calls int) (last []harness.Call) {
+// Final implements [workload.Finalizer].
+func (trees) Final(calls int) (last []workload.Call) {
 	for _, generation := range finalSample(calls/treeCalls, treeFinals) {
 		last = append(last, treeCall(treeRoot(0, generation), kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.GetTree}}}))
 	}
 	return last
 }
 
-func treeCall(root string, r kvtree.Request) harness.Call {
-	call := harness.Call{F: kvtree.FWrite, Key: root + r.Ops[0].Key, Value: mustJSON(r), ReadOnly: !r.Writes()}
+func treeCall(root string, r kvtree.Request) workload.Call {
+	call := workload.Call{F: kvtree.FWrite, Key: root + r.Ops[0].Key, Value: mustJSON(r), ReadOnly: !r.Writes()}
 	switch verb := r.Ops[0].Verb; {
 	case r.After > 0:
 		call.F, call.Lasting, call.Timeout = kvtree.FWait, true, time.Duration(r.Patience)*time.Millisecond+waitMargin
@@ -107,32 +115,32 @@ func treeCall(root string, r kvtree.Request) harness.Call {
 	return call
 }
 
-func (trees) Invoke(ctx context.Context, c harness.Client, call harness.Call) (harness.Answer, error) {
+func (trees) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
 	store, ok := c.(TreeStore)
 	if !ok {
-		return harness.Answer{}, fmt.Errorf("a %T has no trees of keys: %w", c, harness.ErrNotApplied) // nothing was sent
+		return workload.Answer{}, fmt.Errorf("a %T has no trees of keys: %w", c, target.ErrNotApplied) // nothing was sent
 	}
 	var r kvtree.Request
 	if err := json.Unmarshal(call.Value, &r); err != nil {
-		return harness.Answer{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return workload.Answer{}, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	a, err := store.Tree(ctx, kvtree.Root(call.Key), r)
 	if err != nil {
-		return harness.Answer{}, err
+		return workload.Answer{}, err
 	}
 	for i := range a.Entries {
 		a.Entries[i].Value = bounded(a.Entries[i].Value)
 	}
 	value, err := json.Marshal(a)
 	if err == nil && a.Refused() {
-		err = harness.Refusal{Reason: history.Conflict}
+		err = target.Refusal{Reason: history.Conflict}
 	}
-	return harness.Answer{Value: value}, err
+	return workload.Answer{Value: value}, err
 }
 
 type treeGenerator struct {
 	r    *rand.Rand
-	turn harness.Turn
+	turn workload.Turn
 	root string
 	// known is a recent answer. Conditions are taken from it, so that they often hold.
 	known  kvtree.Answer

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
@@ -18,7 +18,7 @@ func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
 	verbs := map[bool][]kvtree.Verb{}
 	flaws, operations := map[kvtree.Flaw]bool{}, map[string]bool{}
 	for range 3000 {
-		call := trees{}.Next(r, harness.Turn{Worker: 7, Calls: treeCalls})
+		call := trees{}.Next(r, workload.Turn{Worker: 7, Calls: treeCalls})
 		var request kvtree.Request
 		require.NoError(t, json.Unmarshal(call.Value, &request))
 		require.Equal(t, "t1.1/", kvtree.Root(call.Key))
@@ -40,6 +40,6 @@ func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
 func TestTreeOnlyReadsAfterAnError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 50 {
-		require.True(t, trees{}.Next(r, harness.Turn{Last: &harness.Outcome{Kind: history.Info, Err: errors.New("timeout")}}).ReadOnly)
+		require.True(t, trees{}.Next(r, workload.Turn{Last: &workload.Outcome{Kind: history.Info, Err: errors.New("timeout")}}).ReadOnly)
 	}
 }

@@ -8,9 +8,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Transactor is the client interface of the workloads append, wr and set. They build optimistic transactions from it:
@@ -19,7 +20,7 @@ import (
 type Transactor interface {
 	// ReadAll reads keys atomically, and returns them in the same order. A missing key has revision 0.
 	ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error)
-	// WriteAll sets keys if all keys in read still have the same revisions. A [harness.Refusal] with [history.Conflict]
+	// WriteAll sets keys if all keys in read still have the same revisions. A [target.Refusal] with [history.Conflict]
 	// proves that one had changed, and that nothing was set.
 	WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error)
 }
@@ -55,16 +56,16 @@ type object interface {
 // transaction is Jepsen's name for the operation of these workloads.
 const transaction = "txn"
 
-// Operations implements [harness.Operator].
-func (*transactions) Operations() []harness.Operation { return []harness.Operation{{F: transaction}} }
+// Operations implements [workload.OperationLister].
+func (*transactions) Operations() []workload.Operation { return []workload.Operation{{F: transaction}} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*transactions) Checkers() []string { return []string{"cycles"} }
 
-// Isolates implements [harness.Isolating].
+// Isolates implements [workload.Transactional].
 func (*transactions) Isolates() bool { return true }
 
-// LeastRate implements [harness.Paced]. It is low because transactions conflict.
+// LeastRate implements [workload.MinRateReporter]. It is low because transactions conflict.
 func (*transactions) LeastRate() float64 { return 10 }
 
 // micro is one operation of a transaction, as Jepsen writes it: ["append",3,7], ["w",3,7], ["r",4,[1,2]].
@@ -98,7 +99,7 @@ const maxMicroOps = 4
 // generation returns how often the keys have been replaced after a number of calls, assuming one write per call.
 func (w *transactions) generation(calls int) int { return calls / (w.keys * w.writes) }
 
-func (w *transactions) Next(r *rand.Rand, t harness.Turn) harness.Call {
+func (w *transactions) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	var ops []micro
 	reads := r.IntN(3) == 0
 	for i := range 1 + r.IntN(maxMicroOps) {
@@ -111,16 +112,16 @@ func (w *transactions) Next(r *rand.Rand, t harness.Turn) harness.Call {
 	return callTxn(ops)
 }
 
-func callTxn(ops []micro) harness.Call {
-	return harness.Call{F: transaction, Value: mustJSON(ops),
+func callTxn(ops []micro) workload.Call {
+	return workload.Call{F: transaction, Value: mustJSON(ops),
 		ReadOnly: !slices.ContainsFunc(ops, func(m micro) bool { return m.f != readOp })}
 }
 
 // lastGenerations limits the generations of keys that the final reads cover.
 const lastGenerations = 200
 
-// Final implements [harness.Finalizer].
-func (w *transactions) Final(calls int) (all []harness.Call) {
+// Final implements [workload.Finalizer].
+func (w *transactions) Final(calls int) (all []workload.Call) {
 	for _, g := range finalSample(w.generation(calls), lastGenerations) {
 		var ops []micro
 		for i := range w.keys {
@@ -135,22 +136,22 @@ func (w *transactions) Final(calls int) (all []harness.Call) {
 const attempts = 4
 
 func (w *transactions) Invoke(
-	ctx context.Context, c harness.Client, call harness.Call,
-) (answer harness.Answer, err error) {
+	ctx context.Context, c target.Client, call workload.Call,
+) (answer workload.Answer, err error) {
 	if system, ok := c.(TransactingClient); ok {
 		return execute(ctx, system, call)
 	}
 	store, ok := c.(Transactor)
 	if !ok {
-		return answer, fmt.Errorf("a %T has no transactions: %w", c, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("a %T has no transactions: %w", c, target.ErrNotApplied) // nothing was sent
 	}
 	var ops []micro
 	if err := json.Unmarshal(call.Value, &ops); err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	for range attempts {
 		answer, err = w.try(ctx, store, ops)
-		if refusal := (harness.Refusal{}); !errors.As(err, &refusal) {
+		if refusal := (target.Refusal{}); !errors.As(err, &refusal) {
 			break
 		}
 	}
@@ -159,9 +160,10 @@ func (w *transactions) Invoke(
 
 // execute sends a whole transaction to the system. The response must have the same operations. The results of reads are
 // recorded unchecked, for the checker to judge.
-func execute(ctx context.Context, system TransactingClient, call harness.Call) (answer harness.Answer, err error) {
+func execute(ctx context.Context, system TransactingClient, call workload.Call) (answer workload.Answer, err error) {
 	text, at, err := system.Transact(ctx, string(call.Value))
-	if answer.Stamp = at; err != nil {
+	answer.Stamp = at
+	if err != nil {
 		return answer, err
 	}
 	var asked, done []micro
@@ -179,7 +181,7 @@ func execute(ctx context.Context, system TransactingClient, call harness.Call) (
 
 // try makes one attempt at an optimistic transaction: it reads all keys, applies the operations locally, and writes the
 // changes if no key has changed meanwhile.
-func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (answer harness.Answer, err error) {
+func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (answer workload.Answer, err error) {
 	var keys []string
 	for _, m := range ops {
 		if name := w.store(m.key); !slices.Contains(keys, name) {
@@ -188,7 +190,7 @@ func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (
 	}
 	read, at, err := store.ReadAll(ctx, keys)
 	if err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // only a read was sent
 	}
 	held := map[string]string{}
 	for _, kv := range read {
@@ -204,14 +206,15 @@ func (w *transactions) try(ctx context.Context, store Transactor, ops []micro) (
 		}
 		var value int
 		if err := json.Unmarshal(m.value, &value); err != nil {
-			return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
+			return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // only a read was sent
 		}
 		held[name] = w.after(held[name], value)
 		set[name] = held[name]
 	}
-	if answer.Stamp = at; len(set) > 0 {
+	answer.Stamp = at
+	if len(set) > 0 {
 		if answer.Stamp, err = store.WriteAll(ctx, read, set); err != nil {
-			return harness.Answer{Stamp: answer.Stamp}, err
+			return workload.Answer{Stamp: answer.Stamp}, err
 		}
 	}
 	answer.Value, err = json.Marshal(done)

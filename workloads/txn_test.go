@@ -8,9 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // says is a system that gives the same answer to every transaction.
@@ -31,7 +32,7 @@ func TestTransactions(t *testing.T) {
 	require.NoError(t, err)
 	registers, err := NewWR(2)
 	require.NoError(t, err)
-	for _, w := range []harness.Workload{lists, registers} {
+	for _, w := range []workload.Workload{lists, registers} {
 		_, calls := played(t, w, 4000)
 		keys, values := map[int]bool{}, map[string]bool{}
 		for _, call := range calls {
@@ -51,8 +52,8 @@ func TestTransactions(t *testing.T) {
 			}
 		}
 		require.Greater(t, len(keys), 50, "keys are retired")
-		_, err := w.Invoke(t.Context(), noKV{}, harness.Call{})
-		require.ErrorIs(t, err, harness.ErrNotApplied)
+		_, err := w.Invoke(t.Context(), noKV{}, workload.Call{})
+		require.ErrorIs(t, err, target.ErrNotApplied)
 	}
 	_, err = NewAppend(0, 1)
 	require.Error(t, err)
@@ -68,7 +69,7 @@ func TestTransactionsOfAStore(t *testing.T) {
 	registers, err := NewWR(2)
 	require.NoError(t, err)
 	for _, one := range []struct {
-		w         harness.Workload
+		w         workload.Workload
 		txn, want string
 	}{
 		{lists, `[["append",3,7],["r",3,null],["r",4,null],["append",3,8]]`, `[["append",3,7],["r",3,[7]],["r",4,[]],["append",3,8]]`},
@@ -76,13 +77,13 @@ func TestTransactionsOfAStore(t *testing.T) {
 		{registers, `[["r",3,null],["w",3,7],["r",3,null],["r",4,null]]`, `[["r",3,null],["w",3,7],["r",3,7],["r",4,null]]`},
 		{registers, `[["r",3,null]]`, `[["r",3,7]]`},
 	} {
-		answer, err := one.w.Invoke(t.Context(), c, harness.Call{F: transaction, Value: json.RawMessage(one.txn)})
+		answer, err := one.w.Invoke(t.Context(), c, workload.Call{F: transaction, Value: json.RawMessage(one.txn)})
 		require.NoError(t, err)
 		require.JSONEq(t, one.want, string(answer.Value))
 	}
 	_, err = c.Apply(mvcc.Op{Put: &mvcc.Put{Key: "list-4", Value: "1 <b>"}})
 	require.NoError(t, err)
-	answer, err := lists.Invoke(t.Context(), c, harness.Call{F: transaction, Value: json.RawMessage(`[["r",4,null]]`)})
+	answer, err := lists.Invoke(t.Context(), c, workload.Call{F: transaction, Value: json.RawMessage(`[["r",4,null]]`)})
 	require.NoError(t, err)
 	require.JSONEq(t, `[["r",4,[1,"<b>"]]]`, string(answer.Value))
 }
@@ -91,7 +92,7 @@ func TestTransactionsOfAStore(t *testing.T) {
 func TestTransactionsOfTheSystem(t *testing.T) {
 	w, err := NewAppend(4, 48)
 	require.NoError(t, err)
-	call := harness.Call{F: transaction, Value: json.RawMessage(`[["append",3,7],["r",4,null]]`)}
+	call := workload.Call{F: transaction, Value: json.RawMessage(`[["append",3,7],["r",4,null]]`)}
 	answer, err := w.Invoke(t.Context(), says{`[["append", 3, 7], ["r", 4, [1, 2]]]`, nil}, call)
 	require.NoError(t, err)
 	require.JSONEq(t, `[["append",3,7],["r",4,[1,2]]]`, string(answer.Value))
@@ -103,7 +104,7 @@ func TestTransactionsOfTheSystem(t *testing.T) {
 	} {
 		_, err := w.Invoke(t.Context(), says{text, nil}, call)
 		require.ErrorContains(t, err, want)
-		require.NotErrorIs(t, err, harness.ErrNotApplied, "it may have been made")
+		require.NotErrorIs(t, err, target.ErrNotApplied, "it may have been made")
 	}
 	lost := errors.New("lost")
 	_, err = w.Invoke(t.Context(), says{"", lost}, call)

@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Waiter is the client interface of the workload wait, in addition to [KV].
@@ -31,21 +33,32 @@ type ValueWaiter interface {
 // blocking queries and ZooKeeper's watches. Their reads must be linearizable too, and they must miss no change.
 type waits struct{ register }
 
+var _ interface {
+	workload.CanaryReader
+	workload.Enumerable
+	workload.FallbackProvider
+	workload.Finalizer
+	workload.OperationLister
+	workload.ReadBooster
+	workload.Relaxable
+	target.CheckerSelector
+} = (*waits)(nil)
+
 // await is the operation of a client that waits for a change.
 const await = "await"
 
-func waitEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+func waitEntry() workload.Entry {
+	return workload.Entry{
 		About: "clients wait for keys to change, by blocking queries or watches, while others write to them",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("keys", DefaultRegister().Keys, "keys in use at a time")
-			return func(seed uint64) (harness.Workload, error) { return NewWait(*keys, seed) }
+			return func(seed uint64) (workload.Workload, error) { return NewWait(*keys, seed) }
 		},
 	}
 }
 
 // NewWait returns the workload wait, with the given number of keys in use at a time.
-func NewWait(keys int, seed uint64) (harness.Workload, error) {
+func NewWait(keys int, seed uint64) (workload.Workload, error) {
 	o := DefaultRegister()
 	o.Keys, o.Seed = keys, seed
 	w, err := NewRegister(o)
@@ -57,17 +70,17 @@ func NewWait(keys int, seed uint64) (harness.Workload, error) {
 	return &waits{own}, nil
 }
 
-// ReadAll implements [harness.Enumerable] with no keys: a restore is checked through the workload register.
-func (*waits) ReadAll(int) []harness.Call { return nil }
+// ReadAll implements [workload.Enumerable] with no keys: a restore is checked through the workload register.
+func (*waits) ReadAll(int) []workload.Call { return nil }
 
-func (w *waits) Needs() []harness.Capability { return append(w.register.Needs(), harness.Await) }
+func (w *waits) Needs() []capability.Name { return append(w.register.Needs(), capability.Await) }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (w *waits) Checkers() []string { return append(w.register.Checkers(), "wakeup") }
 
-// Operations implements [harness.Operator].
-func (w *waits) Operations() []harness.Operation {
-	return append(w.register.Operations(), harness.Operation{F: await, ReadOnly: true, Lasting: true})
+// Operations implements [workload.OperationLister].
+func (w *waits) Operations() []workload.Operation {
+	return append(w.register.Operations(), workload.Operation{F: await, ReadOnly: true, Lasting: true})
 }
 
 // waiters is the number of clients per waiting client.
@@ -79,34 +92,34 @@ const (
 	waitMargin          = time.Second
 )
 
-// Next implements [harness.Workload]. A waiting client alternates between reading a key and waiting for it to change.
-func (w *waits) Next(r *rand.Rand, t harness.Turn) harness.Call {
+// Next implements [workload.Workload]. A waiting client alternates between reading a key and waiting for it to change.
+func (w *waits) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	last := t.Last
 	switch {
 	case t.Rank%waiters != waiters-1: // the first client never waits, so that a single client writes
 		return w.register.Next(r, t)
 	case last != nil && last.Kind == history.OK && last.Call.F == await:
-		return harness.Call{F: read, Key: last.Call.Key, ReadOnly: true}
+		return workload.Call{F: read, Key: last.Call.Key, ReadOnly: true}
 	case last == nil || last.Kind != history.OK || last.Answer.Stamp.Version == 0 || r.IntN(8) == 0:
-		return harness.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
+		return workload.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
 	}
 	patience := shortWait + time.Duration(r.Int64N(int64(longWait-shortWait))) // only a long wait can show a miss
 	value := mustJSON(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})
-	return harness.Call{F: await, Key: last.Call.Key, Value: value, ReadOnly: true, Lasting: true,
+	return workload.Call{F: await, Key: last.Call.Key, Value: value, ReadOnly: true, Lasting: true,
 		Timeout: patience + waitMargin}
 }
 
-func (w *waits) Invoke(ctx context.Context, c harness.Client, call harness.Call) (answer harness.Answer, err error) {
+func (w *waits) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
 	if call.F != await {
 		return w.register.Invoke(ctx, c, call)
 	}
 	store, ok := c.(Waiter)
 	if !ok {
-		return answer, fmt.Errorf("a %T cannot wait for changes: %w", c, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("a %T cannot wait for changes: %w", c, target.ErrNotApplied) // nothing was sent
 	}
 	var a history.Awaited
 	if err := json.Unmarshal(call.Value, &a); err != nil {
-		return answer, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	woken, err := awaitChange(ctx, store, call.Key, a)
 	if err != nil {

@@ -15,11 +15,12 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // Default returns the built-in workloads by name.
-func Default() map[string]harness.WorkloadEntry {
-	return map[string]harness.WorkloadEntry{
+func Default() map[string]workload.Entry {
+	return map[string]workload.Entry{
 		"access":   accessEntry(),
 		"register": registerEntry(),
 		"lock":     lockEntry(),

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
 // registerObject is a key that transactions write numbers to: Elle's workload rw-register.
@@ -15,12 +17,20 @@ type registerObject struct{}
 // registers is the workload wr.
 type registers struct{ transactions }
 
-func wrEntry() harness.WorkloadEntry {
-	return harness.WorkloadEntry{
+var _ interface {
+	workload.Finalizer
+	workload.MinRateReporter
+	workload.OperationLister
+	workload.Transactional
+	target.CheckerSelector
+} = (*registers)(nil)
+
+func wrEntry() workload.Entry {
+	return workload.Entry{
 		About: "transactions that read and write registers, across several keys",
-		New: func(flags *flag.FlagSet) func(seed uint64) (harness.Workload, error) {
+		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("registers", 4, "registers in use at a time")
-			return func(uint64) (harness.Workload, error) { return NewWR(*keys) }
+			return func(uint64) (workload.Workload, error) { return NewWR(*keys) }
 		},
 	}
 }
@@ -29,14 +39,14 @@ func wrEntry() harness.WorkloadEntry {
 const registerWrites = 64
 
 // NewWR returns the workload wr, with the given number of registers in use at a time.
-func NewWR(keys int) (harness.Workload, error) {
+func NewWR(keys int) (workload.Workload, error) {
 	if err := checkKeys(keys, "registers"); err != nil {
 		return nil, err
 	}
 	return &registers{transactions{registerObject{}, keys, registerWrites}}, nil
 }
 
-func (*registers) Needs() []harness.Capability { return []harness.Capability{harness.TxnRegister} }
+func (*registers) Needs() []capability.Name { return []capability.Name{capability.TxnRegister} }
 
 func (registerObject) write() string { return "w" }
 

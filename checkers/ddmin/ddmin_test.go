@@ -58,7 +58,8 @@ func TestMinimizeCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	tries := 0
 	got := Minimize(ctx, 100, func(keep []int) bool {
-		if tries++; tries == 1 {
+		tries++
+		if tries == 1 {
 			cancel()
 			return slices.Contains(keep, 99)
 		}

@@ -23,7 +23,8 @@ func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint3
 			time = step.Call
 		}
 		// The earliest time at which it can take effect after its predecessors.
-		if time = max(time, step.Call); step.Return < time {
+		time = max(time, step.Call)
+		if step.Return < time {
 			return fmt.Errorf("position %d of the order: operation %d ended before an earlier one in the order began", place, i)
 		}
 		if step.Client != 0 {
@@ -33,7 +34,8 @@ func (r *Register[V]) Replay(n int, operation func(i int) Step[V], order []uint3
 			last[step.Client] = i
 		}
 		var ok bool
-		if now, ok = r.after(now, &step); !ok {
+		now, ok = r.after(now, &step)
+		if !ok {
 			return fmt.Errorf("position %d of the order: operation %d is illegal for a register", place, i)
 		}
 	}

@@ -24,7 +24,7 @@ var (
 )
 
 // bruteForce tries all orders.
-func bruteForce(ops []Op, now held) bool {
+func bruteForce(ops []Op, now content) bool {
 	if len(ops) == 0 {
 		return true
 	}
@@ -174,7 +174,7 @@ func forAll(t *testing.T, n int, test func(seed uint64) error) {
 	wait.Wait()
 }
 
-func byBruteForce(ops []Op) porcupine.CheckResult { return decided(bruteForce(ops, held{})) }
+func byBruteForce(ops []Op) porcupine.CheckResult { return decided(bruteForce(ops, content{})) }
 
 func byPorcupine(ops []Op) porcupine.CheckResult {
 	return decider{ctx: context.Background()}.search(ops).Result

@@ -79,7 +79,8 @@ func manyClients(clients, n, values int, infoRate float64) (ops []Op) {
 				o.Value = state
 			}
 		}
-		if o.Return = now; o.Action == Write && r.Float64() < infoRate {
+		o.Return = now
+		if o.Action == Write && r.Float64() < infoRate {
 			o.Return = Never
 		}
 		open = append(open[:i], open[i+1:]...)

@@ -9,6 +9,12 @@ import (
 
 // config is a state of the search. Every operation that returned before the p-th return is linearized. Of the
 // operations that are open at that return, mask marks the slots of those that are linearized too.
+//
+// The rest of a linearization depends only on the register's content and on the operations that remain, and not on the
+// order of the earlier ones. A configuration determines both, so the search need not visit one twice.
+//
+// Only operations that are open at the p-th return can come next: any other was called after that return, and must
+// follow its operation. Every path thus respects real time, and a path past the last return is a linearization.
 type config[M mask] struct {
 	mask  M
 	p     uint32
@@ -20,12 +26,16 @@ type config[M mask] struct {
 // compact searches for a linearization as porcupine does (Wing and Gong, 1993; Lowe, 2017), but its configurations hold
 // only what the rest of the search depends on. These rules prune it, and each keeps a legal order if one exists:
 //
-//   - A legal read is linearized at once: waiting cannot help it.
-//   - Among equal open operations, the one that returns first goes first: they are interchangeable.
+//   - A legal read is linearized at once. It changes nothing, and all that must precede it is linearized, so a legal
+//     order that has it later stays legal if it moves here.
+//   - Among equal open operations, the one that returns first goes first. Swapping two of them changes no result, and
+//     gives the later place to the one that is open for longer.
 //   - An indeterminate operation is used only directly before one that would be illegal without it. Any other use can
 //     move to the end, where it is not observed.
-//   - Among equal indeterminate operations, the one that was called first is used first.
-//   - A configuration is dropped if the same one was reached with fewer indeterminate operations.
+//   - Among equal indeterminate operations, the one that was called first is used first. None of them returns, so
+//     they are interchangeable once called.
+//   - A configuration is dropped if the same one was reached with fewer indeterminate operations. These need never
+//     take effect, so having more of them left rules out no order.
 //   - Indeterminate operations are not used up if later reads need them ([demand]).
 //   - A value is not overwritten if it must still be observed and cannot be written again.
 //   - A write that nothing observes is placed only when it returns ([canHide]).
@@ -42,7 +52,7 @@ func (d decider) compact(ops []Op) Decision {
 	if hasVersions(ops) {
 		values, _, _, _ = d.explore(withoutVersions(ops))
 	}
-	out.name(values)
+	out.setCause(values)
 	return out
 }
 
@@ -72,7 +82,7 @@ func exploreWith[M mask](
 	d decider, plan *plan,
 ) (result porcupine.CheckResult, order []uint32, why string, limited bool) {
 	s := newExplorer[M](d, plan)
-	root := config[M]{state: s.states.id(held{})}
+	root := config[M]{state: s.states.id(content{})}
 	for v := range s.demand.visits {
 		if s.unmet(Value(v), &root, Absent, 0) {
 			return porcupine.Illegal, nil, "", false
@@ -94,7 +104,7 @@ func exploreWith[M mask](
 			continue
 		}
 		if s.seen.full() || n%1024 == 1 {
-			s.spent()
+			s.overBudget()
 		}
 		if s.why == "" && s.fresh(&c) && !s.hopeless(&c) {
 			s.stack[top].entered = true
@@ -155,8 +165,8 @@ func newExplorer[M mask](d decider, p *plan) *explorer[M] {
 	return s
 }
 
-// spent reports whether the budget is exhausted, and records why.
-func (s *explorer[M]) spent() bool {
+// overBudget reports whether the budget is exhausted, and records why.
+func (s *explorer[M]) overBudget() bool {
 	switch {
 	case s.why != "":
 	case s.ctx.Err() != nil:
@@ -309,7 +319,7 @@ func (s *explorer[M]) rank(c *config[M], f *frame[M]) int {
 }
 
 // push adds the configuration after an operation, unless the operation overwrites a value that is still needed.
-func (s *explorer[M]) push(c *config[M], before, after held, used uint32, slot uint16) {
+func (s *explorer[M]) push(c *config[M], before, after content, used uint32, slot uint16) {
 	if before.value != after.value && s.needed(c, before.value, slot) {
 		return
 	}
@@ -340,7 +350,7 @@ func (s *explorer[M]) needed(c *config[M], v Value, slot uint16) bool {
 }
 
 // bridge pushes every way in which indeterminate operations can make the illegal operation o legal.
-func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
+func (s *explorer[M]) bridge(c *config[M], now content, o *Op, slot uint16) {
 	if o.Action == Differ {
 		for _, t := range s.spoilers {
 			d := &s.pending[t]
@@ -360,7 +370,7 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	if s.needed(c, now.value, slot) {
 		return
 	}
-	s.lead(c, now, want, func() {
+	s.eachChainTo(c, now, want, func() {
 		first := now
 		for _, t := range slices.Backward(s.chain) {
 			first, _ = first.step(&s.pending[t].op) // legal by construction
@@ -379,11 +389,12 @@ func (s *explorer[M]) bridge(c *config[M], now held, o *Op, slot uint16) {
 	})
 }
 
-// lead calls found for each chain of indeterminate operations that installs want. A chain is a sequence of
+// eachChainTo calls found for each chain of indeterminate operations that installs want. A chain is a sequence of
 // compare-and-sets that starts from a write or from the current value. Chains that repeat a value are skipped, because
 // they are no better than shorter ones.
-func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
-	if s.tried++; s.tried%1024 == 0 && s.spent() || s.why != "" {
+func (s *explorer[M]) eachChainTo(c *config[M], now content, want Value, found func()) {
+	s.tried++
+	if s.tried%1024 == 0 && s.overBudget() || s.why != "" {
 		return // the number of chains can be exponential
 	}
 	s.onPath[want] = true
@@ -396,7 +407,7 @@ func (s *explorer[M]) lead(c *config[M], now held, want Value, found func()) {
 		case o.Action == Write || now.value == o.Old:
 			found()
 		case !s.onPath[o.Old]:
-			s.lead(c, now, o.Old, found)
+			s.eachChainTo(c, now, o.Old, found)
 		}
 		s.chain = s.chain[:len(s.chain)-1]
 	}

@@ -10,14 +10,15 @@ import (
 // two operations observe it, and a third one, strictly between them, shows another value. Only a limited number of
 // indeterminate operations can install a value, so the search can prune states that have used too many.
 type demand struct {
-	visits [][]uint32 // by value: returns of the observers that each need a separate install, the last one first
-	makers [][]uint32 // by value: returns of the completed operations that install it, in order
+	// Both fields are indexed by value, and identify operations by their positions in plan.returns.
+	visits   [][]uint32 // the observers that each need a separate install, the last one first
+	installs [][]uint32 // the completed operations that install the value, in order
 }
 
-// elsewhere summarizes the operations that returned before some time and that show the register's value. call is the
+// latestCalls summarizes the operations that returned before some time and that show the register's value. call is the
 // latest call time among them, and value is the value which that operation shows. otherCall is the latest call time
 // among those that show a different value.
-type elsewhere struct {
+type latestCalls struct {
 	call, otherCall int64
 	value           Value
 }
@@ -25,7 +26,7 @@ type elsewhere struct {
 // anyValue differs from every value. It stands for a compare-and-set that shows two different values.
 const anyValue = Value(math.MaxUint32)
 
-func (e *elsewhere) take(call int64, v Value) {
+func (e *latestCalls) take(call int64, v Value) {
 	switch {
 	case call > e.call && v == e.value:
 		e.call = call
@@ -37,8 +38,8 @@ func (e *elsewhere) take(call int64, v Value) {
 	}
 }
 
-// than returns the latest call of an operation that shows a value other than v.
-func (e *elsewhere) than(v Value) int64 {
+// otherThan returns the latest call of an operation that shows a value other than v.
+func (e *latestCalls) otherThan(v Value) int64 {
 	if e.value == v {
 		return e.otherCall
 	}
@@ -46,9 +47,9 @@ func (e *elsewhere) than(v Value) int64 {
 }
 
 func newDemand(p *plan) demand {
-	d := demand{visits: make([][]uint32, len(p.makers)), makers: make([][]uint32, len(p.makers))}
-	before := make([]elsewhere, len(p.returns)+1) // by return
-	before[0] = elsewhere{call: earliest, otherCall: earliest, value: anyValue}
+	d := demand{visits: make([][]uint32, len(p.makers)), installs: make([][]uint32, len(p.makers))}
+	before := make([]latestCalls, len(p.returns)+1) // by return
+	before[0] = latestCalls{call: earliest, otherCall: earliest, value: anyValue}
 	for r, op := range p.returns {
 		o := &p.ops[op]
 		now := before[r]
@@ -64,7 +65,7 @@ func newDemand(p *plan) demand {
 		}
 		before[r+1] = now
 		if installs {
-			d.makers[left] = append(d.makers[left], uint32(r))
+			d.installs[left] = append(d.installs[left], uint32(r))
 		}
 	}
 	for v := range d.visits {
@@ -81,7 +82,7 @@ func newDemand(p *plan) demand {
 			d.visits[v] = append(d.visits[v], r)
 			earlier, _ := slices.BinarySearchFunc(p.returns, o.Call,
 				func(op int32, t int64) int { return cmp.Compare(p.ops[op].Return, t) })
-			bound = before[earlier].than(Value(v))
+			bound = before[earlier].otherThan(Value(v))
 		}
 	}
 	return d
@@ -107,9 +108,9 @@ func (s *explorer[M]) unmet(v Value, c *config[M], holds Value, used uint32) boo
 	if holds == v {
 		wanted--
 	}
-	makers := s.demand.makers[v]
-	passed, _ := slices.BinarySearch(makers, c.p)
-	wanted -= len(makers) - passed
+	installs := s.demand.installs[v]
+	passed, _ := slices.BinarySearch(installs, c.p)
+	wanted -= len(installs) - passed
 	for _, t := range s.makers[v] {
 		if wanted <= 0 {
 			return false

@@ -32,7 +32,8 @@ func (p Proof) Alternatives(ctx context.Context, ops []Op, d Decision, limits Li
 		known[at] = finding(last, v)
 		switch (decider{ctx: ctx, limits: limits}).auto(known).Result {
 		case porcupine.Ok:
-			if legal = append(legal, v); len(legal) == maxAlternatives {
+			legal = append(legal, v)
+			if len(legal) == maxAlternatives {
 				return legal, false
 			}
 		case porcupine.Illegal:
@@ -93,7 +94,7 @@ func (p Proof) Order(ctx context.Context) []uint32 {
 		}
 	}
 	s.done = make([]bool, len(s.ops))
-	if !s.explain(held{}) {
+	if !s.explain(content{}) {
 		return nil
 	}
 	return s.order
@@ -108,7 +109,7 @@ type ordering struct {
 	dead  map[string]bool // states known to be dead ends
 }
 
-func (s *ordering) explain(now held) bool {
+func (s *ordering) explain(now content) bool {
 	first, left := int64(Never), false // the earliest return among the remaining completed operations
 	for i, o := range s.ops {
 		if !s.done[i] && !o.indeterminate() {

@@ -43,7 +43,7 @@ func TestExplanationsAgreeWithBruteForce(t *testing.T) {
 				continue // the explanation does not claim to cover this value
 			}
 			known[at] = finding(last, Value(v))
-			if want := bruteForce(known, held{}); want != slices.Contains(legal, Value(v)) {
+			if want := bruteForce(known, content{}); want != slices.Contains(legal, Value(v)) {
 				return fmt.Errorf("value %d instead of that of operation %d: legal %t, but the alternatives are %v of\n%s", v, p.Last, want, legal, textOf(ops))
 			}
 		}
@@ -68,7 +68,7 @@ func explains(p Proof, order []uint32) error {
 			return fmt.Errorf("%d is missing", o.ID)
 		}
 	}
-	var now held
+	var now content
 	for i, id := range order {
 		o := byID[id]
 		for _, later := range order[i+1:] {
@@ -77,7 +77,8 @@ func explains(p Proof, order []uint32) error {
 			}
 		}
 		var ok bool
-		if now, ok = now.step(&o); !ok || id == p.Last {
+		now, ok = now.step(&o)
+		if !ok || id == p.Last {
 			return fmt.Errorf("%d cannot come there", id)
 		}
 	}

@@ -27,7 +27,7 @@ type plan struct {
 	lastNeed []uint32   // by group: the last return that may need it
 
 	producers  []int32  // by value: how often it can be installed, counting the initial value
-	observed   []uint32 // returns of observers, grouped by value
+	observed   []uint32 // the observers' positions in returns, grouped by value
 	observedAt []int32  // by value: where its observers start in observed
 }
 
@@ -342,5 +342,5 @@ func (p *plan) needs(lastDifference uint32) {
 	}
 }
 
-// observersOf returns the sorted returns of the completed operations that observed a value.
+// observersOf returns the completed operations that observed a value, as sorted positions in p.returns.
 func (p *plan) observersOf(v Value) []uint32 { return p.observed[p.observedAt[v]:p.observedAt[v+1]] }

@@ -11,15 +11,15 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// held is the content of a register. If exact is set, low is its version. Otherwise the version is greater than low.
-type held struct {
+// content is the content of a register. If exact is set, low is its version. Otherwise the version is greater than low.
+type content struct {
 	value Value
 	low   uint64
 	exact bool
 }
 
 // step returns the content of the register after an operation, or false if the operation is illegal.
-func (h held) step(o *Op) (held, bool) {
+func (h content) step(o *Op) (content, bool) {
 	switch o.Action {
 	case Differ:
 		return h, h.value != o.Old
@@ -32,7 +32,7 @@ func (h held) step(o *Op) (held, bool) {
 		case h.exact:
 			return h, o.Version == h.low
 		default:
-			return held{h.value, o.Version, true}, o.Version > h.low
+			return content{h.value, o.Version, true}, o.Version > h.low
 		}
 	case Swap:
 		if h.value != o.Old {
@@ -40,9 +40,9 @@ func (h held) step(o *Op) (held, bool) {
 		}
 	}
 	if o.Version == 0 {
-		return held{o.Value, h.low, false}, true
+		return content{o.Value, h.low, false}, true
 	}
-	return held{o.Value, o.Version, true}, o.Version > h.low
+	return content{o.Value, o.Version, true}, o.Version > h.low
 }
 
 // search decides with porcupine, which must place every operation. An indeterminate write that had no effect can go
@@ -65,7 +65,7 @@ func (d decider) search(ops []Op) Decision {
 				values = porcupine.Unknown
 			}
 		}
-		out.name(values)
+		out.setCause(values)
 	}
 	return out
 }
@@ -144,12 +144,12 @@ func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, 
 		calls[i] = porcupine.Operation{ClientId: i, Input: &ops[i], Call: ops[i].Call, Return: ops[i].Return}
 	}
 	model := porcupine.Model{
-		Init: func() interface{} { return held{} },
+		Init: func() interface{} { return content{} },
 		Step: func(state, input, _ interface{}) (bool, interface{}) {
 			if w.broke.Load() {
 				return false, state
 			}
-			now, o := state.(held), input.(*Op)
+			now, o := state.(content), input.(*Op)
 			after, ok := now.step(o)
 			if !ok && o.Action == Swap && o.indeterminate() {
 				return true, now
@@ -172,7 +172,7 @@ func (w *watcher) search(ops []Op, witness bool) (result porcupine.CheckResult, 
 
 // applied removes from porcupine's order the indeterminate compare-and-sets that had no effect.
 func applied(ops []Op, order []int) (rest []uint32) {
-	now := held{}
+	now := content{}
 	for _, i := range order {
 		after, ok := now.step(&ops[i])
 		if ok {

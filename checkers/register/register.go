@@ -56,7 +56,8 @@ type Op struct {
 	// ID identifies the operation for the caller.
 	ID     uint32
 	Action Action
-	// Client, unless it is 0, orders operations that touch: of two with the same Client, the lower ID comes first.
+	// Client breaks ties. If one operation returns at the instant at which another is called, and both have the same
+	// nonzero Client, the lower ID comes first.
 	Client uint16
 }
 
@@ -120,8 +121,8 @@ type Decision struct {
 	stretch []Op
 }
 
-// name sets ByVersion and ByValue of an illegal history from the result for its values alone.
-func (d *Decision) name(values porcupine.CheckResult) {
+// setCause sets ByVersion and ByValue of an illegal history from the result for its values alone.
+func (d *Decision) setCause(values porcupine.CheckResult) {
 	d.ByVersion, d.ByValue = values == porcupine.Ok, values == porcupine.Illegal
 }
 
@@ -182,7 +183,7 @@ func (d decider) auto(ops []Op) Decision {
 	if rest := withoutDifferences(ops); len(rest) < len(ops) {
 		if out, ok := d.unique(rest, versioned); ok && out.Result == porcupine.Illegal {
 			if out.ByVersion {
-				out.name(d.compact(withoutVersions(ops)).Result)
+				out.setCause(d.compact(withoutVersions(ops)).Result)
 			}
 			return out
 		}

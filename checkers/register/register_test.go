@@ -120,7 +120,7 @@ func TestBudgets(t *testing.T) {
 		}
 	}
 	d := Decide(t.Context(), hard, Compact, Limits{Configs: 100})
-	require.Equal(t, "out of its configurations", d.Why)
+	require.Equal(t, outOfConfigs, d.Why)
 	require.True(t, d.Limited)
 	ctx, stop := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer stop()

@@ -111,15 +111,15 @@ func (l *leastUses[M]) add(c *config[M], u *uses) bool {
 
 // states interns the contents of the register.
 type states struct {
-	list []held
-	ids  map[held]uint32
+	list []content
+	ids  map[content]uint32
 }
 
-func newStates() *states { return &states{ids: make(map[held]uint32)} }
+func newStates() *states { return &states{ids: make(map[content]uint32)} }
 
 func (s *states) bytes() int64 { return int64(len(s.list)) * 80 }
 
-func (s *states) id(h held) uint32 {
+func (s *states) id(h content) uint32 {
 	id, ok := s.ids[h]
 	if !ok {
 		id = uint32(len(s.list))

@@ -29,21 +29,26 @@ const (
 // value. It returns false if that is not so, or if the history has a Differ.
 //
 // It is the zone test of Gibbons and Korach (SIAM J. Comput. 26, 1997), extended to compare-and-sets and indeterminate
-// operations. In a legal order, the operations on a value are its write, its reads, and at most one compare-and-set,
-// which links it to the next value. So a legal order is a sequence of whole chains, called blocks. A block is
-// consistent if no operation on a later value returned before one on an earlier value was called. Block A must precede
-// block B if an operation of A returned before one of B was called. If this relation has a cycle, it has one of length
-// two.
+// operations:
 //
-// An indeterminate operation counts if its value was observed, as do its predecessors in the chain. The others can be
-// dropped: in a legal order, anything between such an operation and the next write would observe its value.
+//  1. An indeterminate operation took effect if its value was observed, as did those that it built on. The others can
+//     be dropped: in a legal order, anything between such an operation and the next write would observe its value.
+//  2. A value never returns once it is replaced. In a legal order, its write, its reads, and at most one
+//     compare-and-set that replaces it are therefore consecutive. Compare-and-sets link values into chains, called
+//     blocks, and a legal order is a sequence of whole blocks.
+//  3. The order within a block is fixed, except among the reads of one value. It respects real time unless an operation
+//     returned before an earlier one was called ([graph.block]).
+//  4. Block A must precede block B exactly if an operation of A returned before one of B was called, that is, if A's
+//     first return is before B's last call. The blocks have an order unless this relation has a cycle.
+//  5. In a cycle, let A be the block with the earliest first return, and Z the one before it. Z's last call is after
+//     the first return of its own predecessor, and so after A's. A must therefore precede Z too.
 //
-// docs/checking.md has the full argument.
+// It is thus enough to look for two blocks that must each precede the other, which [zones.overlap] does by sorting.
 func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
 	s := scratches.Get().(*scratch)
 	defer scratches.Put(s)
 	g := graph{ops: ops, clusters: zeroed(&s.clusters, values(ops)), versioned: versioned, scratch: s}
-	if !g.produce() {
+	if !g.findWriters() {
 		return Decision{}, false
 	}
 	zones, conflict := g.arrange()
@@ -59,11 +64,11 @@ func (d decider) unique(ops []Op, versioned bool) (Decision, bool) {
 	case versioned:
 		out.ByValue = true
 		plain := graph{ops: ops, clusters: g.clusters, scratch: s}
-		plain.produce()
+		plain.findWriters()
 		if _, values := plain.arrange(); values != nil {
 			out.conflict = values
 		} else {
-			out.name(porcupine.Ok)
+			out.setCause(porcupine.Ok)
 		}
 	default:
 		out.ByValue = true
@@ -126,8 +131,8 @@ func (g *graph) arrange() (*zones, []Value) {
 	return zones, nil
 }
 
-// produce finds the write of each value. It returns false if that is not unique.
-func (g *graph) produce() bool {
+// findWriters finds the write of each value. It returns false if that is not unique.
+func (g *graph) findWriters() bool {
 	for v := range g.clusters {
 		g.clusters[v] = cluster{firstReturn: Never, lastCall: earliest, producer: unwritten}
 	}
@@ -170,7 +175,7 @@ func (g *graph) observe() (bad []Value) {
 		switch {
 		case o.Action == Read:
 			c := &g.clusters[o.Value]
-			if !g.take(o.Value) {
+			if !g.markEffective(o.Value) {
 				return g.ancestors(o.Value)
 			}
 			c.firstReturn, c.lastCall = min(c.firstReturn, o.Return), max(c.lastCall, o.Call)
@@ -189,8 +194,8 @@ func (g *graph) observe() (bad []Value) {
 	return nil
 }
 
-// take marks an observed value and its predecessors as effective. It returns false if that is impossible.
-func (g *graph) take(v Value) bool {
+// markEffective marks an observed value and its predecessors as effective. It returns false if that is impossible.
+func (g *graph) markEffective(v Value) bool {
 	for {
 		c := &g.clusters[v]
 		if c.effective {
@@ -205,7 +210,7 @@ func (g *graph) take(v Value) bool {
 		if o.Action != Swap {
 			return true
 		}
-		if !g.glue(o) {
+		if !g.chain(o) {
 			return false
 		}
 		v = o.Old
@@ -213,10 +218,10 @@ func (g *graph) take(v Value) bool {
 }
 
 // link chains a compare-and-set's new value to its old value, and marks the old value as effective.
-func (g *graph) link(o *Op) bool { return g.glue(o) && g.take(o.Old) }
+func (g *graph) link(o *Op) bool { return g.chain(o) && g.markEffective(o.Old) }
 
-// glue only chains the two values. It returns false if another compare-and-set has replaced the old value.
-func (g *graph) glue(o *Op) bool {
+// chain only chains the two values. It returns false if another compare-and-set has replaced the old value.
+func (g *graph) chain(o *Op) bool {
 	from := &g.clusters[o.Old]
 	if from.next != Absent {
 		return false
@@ -235,7 +240,8 @@ func (g *graph) ancestors(v Value) []Value {
 			return list
 		}
 		maker := &g.ops[p]
-		if v = maker.Old; slices.Contains(list, v) {
+		v = maker.Old
+		if slices.Contains(list, v) {
 			return list
 		}
 		list = append(list, v)

@@ -1,8 +1,14 @@
 package register
 
-// Versions order the blocks, so whatever must precede a block must also precede all blocks with higher versions.
-// Propagating the last calls along that order makes the test for cycles of length two complete again
-// (docs/checking.md).
+// Versions add a second order of the blocks, so a cycle may mix steps by version with steps by real time. The zone test
+// still decides, after one pass over the blocks that have versions:
+//
+//  1. Every write increases the version, so the ranges of versions of two blocks must not overlap.
+//  2. Whatever must precede a block must also precede all blocks with higher versions. Each block therefore takes the
+//     latest last call among the blocks up to it. If its first return is before the last call of a lower block, real
+//     time contradicts the versions.
+//  3. A step by real time, followed by any steps by version, is now a single step by real time. Versions alone have no
+//     cycle, so every cycle becomes one of real time, which [zones.overlap] finds.
 
 // rangedZone is a block with its first and last known version, or 0 if it has none.
 type rangedZone struct {

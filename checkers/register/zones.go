@@ -34,6 +34,10 @@ func (z *zones) add(one zone) {
 // overlap finds two zones that must each precede the other: two forward zones that overlap, or a backward zone within a
 // forward one. If there are none, it leaves the forward zones sorted by start and the backward zones by end, for
 // [zones.merged].
+//
+// A and B must each precede the other if A.first < B.last and B.first < A.last. Two backward zones cannot: with last <=
+// first in both, that would give A.first < A.first. Among forward zones sorted by start, any overlap implies one
+// between neighbors. Without one, they are sorted by end too, so each backward zone needs only one comparison.
 func (z *zones) overlap() (a, b zone, found bool) {
 	forward, backward := z.all[:z.left], z.all[z.right:]
 	slices.Reverse(backward) // restore insertion order, which the stable sort keeps for ties
@@ -56,9 +60,13 @@ func (z *zones) overlap() (a, b zone, found bool) {
 // merged yields the zones in a legal order, after [zones.overlap] has sorted them: each backward zone follows the
 // forward zones that begin before it ends. It also yields the number of forward zones so far.
 //
-// A block must precede another if its first return is before the other's last call. Forward zones do not overlap, so
-// they are ordered. Two backward zones may come in either order. A backward zone that ends after a forward one has
-// begun does not lie within it, so it begins after the forward one has ended.
+// The order is legal if no zone B comes after a zone A although B.first < A.last. There are four cases:
+//
+//   - Both are forward. They are sorted and do not overlap, so A.last <= B.first.
+//   - Both are backward. They are sorted by last call, so A.last <= B.last <= B.first.
+//   - Only A is backward. The merge puts B after it only if A.last <= B.first.
+//   - Only B is backward. The merge puts it after A only if A.first < B.last. With B.first < A.last, it would lie
+//     within A, which overlap has ruled out.
 func (z *zones) merged() func(yield func(forwardBefore int, one *zone) bool) {
 	return func(yield func(int, *zone) bool) {
 		forward, n := z.all[:z.left], 0

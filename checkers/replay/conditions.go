@@ -17,8 +17,8 @@ type conditions struct {
 	// shared says that other workloads make revisions too.
 	shared     bool
 	othersMade map[int64]bool // some of those revisions
-	// otherLimits says that the store may not have the default limits on the size of requests.
-	otherLimits bool
+	// mayHaveCustomLimits says that the store may not have the default limits on the size of requests.
+	mayHaveCustomLimits bool
 }
 
 type autoCompaction int
@@ -32,12 +32,12 @@ const (
 func conditionsOf(n *history.Notes) conditions {
 	return conditions{
 		test: n.Test, faults: n.Faults, excuses: excuse.ForNotes(n), autoCompaction: autoCompactionOf(n.Test),
-		shared: n.Test != nil && len(n.Test.Workloads) > 1, otherLimits: otherLimits(n.Test),
+		shared: n.Test != nil && len(n.Test.Workloads) > 1, mayHaveCustomLimits: mayHaveCustomLimits(n.Test),
 	}
 }
 
-// otherLimits reports whether a run may have request limits other than etcd's defaults.
-func otherLimits(t *history.Test) bool {
+// mayHaveCustomLimits reports whether a run may have request limits other than etcd's defaults.
+func mayHaveCustomLimits(t *history.Test) bool {
 	if t == nil {
 		return false
 	}

@@ -28,7 +28,8 @@ func (w *world) compare(c Call, want mvcc.Result) string {
 				Why: fmt.Sprintf(format, c.Node, op, seconds(c.End), why),
 			})
 		}
-		if got = withLeases(*op.Range, got, want); want.Differs(op, got) == "" {
+		got = withLeases(*op.Range, got, want)
+		if want.Differs(op, got) == "" {
 			note(keysOnlyWithoutLease, "%s omitted a key's lease from the keys-only answer to \"%s\" at %s (etcd#22209): %s")
 			return got
 		}

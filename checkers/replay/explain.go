@@ -75,7 +75,8 @@ func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found
 	}
 	for _, w := range worlds {
 		more, err := p.pastOf(w, p.mergedAt).check(ctx)
-		if more = certain.with(more...); slices.Equal(more, certain) || err != nil {
+		more = certain.with(more...)
+		if slices.Equal(more, certain) || err != nil {
 			return w, certain, err
 		}
 		if best == nil || more.weight() < found.weight() {
@@ -88,7 +89,8 @@ func (p *plan) explain(ctx context.Context, worlds []*world) (best *world, found
 // weight ranks explanations. One that needs only known bugs is better (lower) than any other.
 func (all findings) weight() (n int) {
 	for _, f := range all {
-		if n++; !f.Mild && f.Variant != earlyInHandover {
+		n++
+		if !f.Mild && f.Variant != earlyInHandover {
 			n += 100
 		}
 	}

@@ -3,6 +3,7 @@ package replay
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,7 +51,7 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 	revived := leased(accepted(revoke, 3, 2*s), accepted(keepAlive, 0, 3*s))
 	compacted := written(refusal(readAt(2), history.Compacted, 3*s))
 	election := handover(2*s, 7*s)
-	fault := func(at time.Duration, took history.Takes) conditions {
+	fault := func(at time.Duration, took history.Impact) conditions {
 		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Healed: at, Took: took}}}
 	}
 	// Indeterminate grants, each of which can explain one revoke.
@@ -65,38 +66,38 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 		name  string
 		calls []Call
 		run   conditions
-		why   string
+		want  string
 	}{
-		{name: "never granted", calls: []Call{accepted(attach, 2, s)}, why: "lease 1 had not been granted"},
+		{name: "never granted", calls: []Call{accepted(attach, 2, s)}, want: "wrong-lease-state 1s; not been granted"},
 		{name: "an indeterminate grant", calls: []Call{indeterminate(grant, 0), accepted(attach, 2, s)}},
 		{name: "many indeterminate grants", calls: regranted(2*fewGrants, 2*fewGrants)},
-		{name: "one too few of them", calls: regranted(2*fewGrants, 2*fewGrants+1), why: "lease 1 had ended"},
-		{name: "renewed after a revoke", calls: revived, why: `lease 1 had ended: n1 accepted "revoke lease 1" at 2.001 s`},
+		{name: "one too few of them", calls: regranted(2*fewGrants, 2*fewGrants+1), want: "wrong-lease-state 8s 9s; had ended"},
+		{name: "renewed after a revoke", calls: revived, want: "wrong-lease-state 2s 3s; had ended"},
 		{name: "renewed by a deposed leader", calls: revived, run: election},
-		{name: "gone after a renewal", calls: vanished, why: "2.999 s early: revision 3 deleted the keys of lease 1"},
-		{name: "gone after an election", calls: vanished, run: election, why: "a deposed leader"},
-		{name: "gone under a clock fault", calls: vanished, run: fault(5*s, history.Takes{Clock: []string{"n1"}})},
-		{name: "gone after a clock fault was healed", calls: vanished, run: fault(3*s, history.Takes{Clock: []string{"n1"}}), why: "lease 1"},
-		{name: "gone before a clock fault", calls: vanished, run: fault(7*s, history.Takes{Clock: []string{"n1"}}), why: "early"},
-		{name: "not found", calls: leased(refusal(keepAlive, history.Gone, 3*s)), why: "reported missing 1.999 s early"},
+		{name: "gone after a renewal", calls: vanished, want: "early-expiry 4s 6s; 2.999 s"},
+		{name: "gone after an election", calls: vanished, run: election, want: "early-expiry-in-handover 4s 6s"},
+		{name: "gone under a clock fault", calls: vanished, run: fault(5*s, history.Impact{Clock: []string{"n1"}})},
+		{name: "gone after a clock fault was healed", calls: vanished, run: fault(3*s, history.Impact{Clock: []string{"n1"}}), want: "wrong-lease-state 4s"},
+		{name: "gone before a clock fault", calls: vanished, run: fault(7*s, history.Impact{Clock: []string{"n1"}}), want: "early-expiry 4s 6s"},
+		{name: "not found", calls: leased(refusal(keepAlive, history.Gone, 3*s)), want: "early-expiry 0s 3s; 1.999 s"},
 		{name: "not found by a deposed leader", calls: leased(refusal(keepAlive, history.Gone, 3*s)), run: election},
-		{name: "a revoke goes through the log", calls: leased(refusal(revoke, history.NoLease, 3*s)), run: election, why: "early"},
+		{name: "a revoke goes through the log", calls: leased(refusal(revoke, history.NoLease, 3*s)), run: election, want: "early-expiry 0s 3s"},
 		{name: "not found, and its key stays", calls: leased(refusal(attach, history.NoLease, 8*s), put("b", "1", 3, 9*s)),
-			why: "lease 1 still existed"},
-		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, why: "calls cannot have reached"},
-		{name: "no key", calls: written(refusal(keep, history.NoKey, 2*s)), why: "key a existed from revision 2"},
+			want: "wrong-lease-state 0s 8s; still existed"},
+		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, want: "revision-unexplained 0s"},
+		{name: "no key", calls: written(refusal(keep, history.NoKey, 2*s)), want: "refused-no-key 0s 2s"},
 		{name: "no key after a change that no answer shows", calls: written(
 			indeterminate(mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "a"}}}, s), refusal(keep, history.NoKey, 2*s))},
 		{name: "no key after an expiry that no answer shows", calls: leased(refusal(keep, history.NoKey, 6*s))},
-		{name: "a reason that does not apply", calls: written(refusal(readAt(2), history.NoLease, 2*s)), why: "needs no lease"},
+		{name: "a reason that does not apply", calls: written(refusal(readAt(2), history.NoLease, 2*s)), want: "refused-no-lease 2s"},
 		{name: "an error that is no refusal", calls: written(refusal(readAt(2), "connection refused", 2*s))},
-		{name: "compacted by nothing", calls: compacted, why: "no client or fault can have compacted the store to revision 3"},
-		{name: "compacted by a fault", calls: compacted, run: fault(2*s, history.Takes{Past: true})},
-		{name: "compacted before the fault", calls: compacted, run: fault(4*s, history.Takes{Past: true}), why: "no client"},
+		{name: "compacted by nothing", calls: compacted, want: "refused-compacted 3s; to revision 3"},
+		{name: "compacted by a fault", calls: compacted, run: fault(2*s, history.Impact{Past: true})},
+		{name: "compacted before the fault", calls: compacted, run: fault(4*s, history.Impact{Past: true}), want: "refused-compacted 3s"},
 		{name: "compacted automatically", calls: compacted, run: conditions{autoCompaction: autoCompactionOn}},
 		{name: "perhaps compacted automatically", calls: compacted, run: conditions{autoCompaction: autoCompactionUnknown}},
 		{name: "an automatic compaction is undone", calls: append(slices.Clone(compacted), accepted(readAt(2), 3, 4*s)),
-			run: conditions{autoCompaction: autoCompactionOn}, why: "already compacted to revision 3"},
+			run: conditions{autoCompaction: autoCompactionOn}, want: "compaction-ignored 3s 4s; to revision 3"},
 		{name: "a member that lags serves the past",
 			calls: written(accepted(mvcc.Op{Compact: 3}, 3, 2*s), accepted(serializable, 3, 3*s))},
 	} {
@@ -106,12 +107,12 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 			}
 			r := replay(t.Context(), c.calls, c.run)
 			require.Empty(t, r.Undecided)
-			if c.why == "" {
+			if c.want == "" {
 				require.Nil(t, r.Found)
 				return
 			}
 			require.NotNil(t, r.Found)
-			require.Contains(t, r.Found.Why, c.why)
+			requireFinding(t, c.want, r.Found)
 			require.Subset(t, c.calls, r.Found.Calls)
 		})
 	}
@@ -184,4 +185,20 @@ func TestRenewalAfterRevocation(t *testing.T) {
 		require.Equal(t, c.legal, r.Found == nil, name)
 		require.Equal(t, c.legal, r.Excused[excuse.FastKeepAlive.Name] == 1, name)
 	}
+}
+
+// requireFinding compares the variant of a finding, and the time at which each call of its proof began. A fact that
+// only the sentence has may follow after "; ".
+func requireFinding(t *testing.T, want string, f *Finding) {
+	t.Helper()
+	text := f.Variant
+	if f.Stale {
+		text += "stale"
+	}
+	for _, c := range f.Calls {
+		text += " " + c.Begin.String()
+	}
+	fields, fact, _ := strings.Cut(want, "; ")
+	require.Equal(t, fields, text, f.Why)
+	require.Contains(t, f.Why, fact)
 }

@@ -65,7 +65,7 @@ func (p *plan) evidence() *evidence {
 			continue
 		}
 		e.gaps[at]++
-		if len(p.hints[at])+len(p.told[at]) == 0 {
+		if len(p.hints[at])+len(p.watchEvents[at]) == 0 {
 			e.blind[at]++
 		}
 	}
@@ -91,7 +91,7 @@ func (p *plan) addFact(f fact) {
 
 // addAnswer adds the facts of an acknowledged call.
 func (p *plan) addAnswer(c *Call) {
-	before := stateSlot(c.state())
+	before := stateSlot(c.readRevision())
 	if c.Op.Changes(c.Result) {
 		before = stateSlot(c.Revision - 1)
 	}

@@ -3,7 +3,30 @@ package replay
 import (
 	"cmp"
 	"slices"
+	"time"
 )
+
+// Finding is a contradiction.
+type Finding struct {
+	// Why describes the contradiction.
+	Why string
+	// Calls prove it, with the culprit last.
+	Calls []Call
+	// At is when the wrong answer arrived, if that was before the end of its call. Otherwise it is 0.
+	At time.Duration
+	// Since and Until bound the time for which a silent watch lacked an event that its member had.
+	Since, Until time.Duration
+	// Stale marks a read from an older revision than one that was returned before the read began.
+	Stale bool
+	// Variant names the kind of contradiction, in words joined by hyphens. It may be empty.
+	Variant string
+	// Passed reports that the check continued, so this finding hides no other.
+	Passed bool
+	// Mild marks a known wrong answer to one kind of request, which need not end a run.
+	Mild bool
+	// Guarantee is the one that a watch broke.
+	Guarantee Guarantee
+}
 
 // The variants of findings about answers. They are part of signatures, and must not change.
 const (

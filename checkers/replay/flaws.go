@@ -20,7 +20,7 @@ var flawReasons = []string{
 // was refused for a flaw which it does not have.
 func checkRequests(calls []Call, run conditions) (found findings) {
 	configurable := func(reason string) bool {
-		return run.otherLimits && (reason == mvcc.TooManyOps || reason == mvcc.TooLarge)
+		return run.mayHaveCustomLimits && (reason == mvcc.TooManyOps || reason == mvcc.TooLarge)
 	}
 	for _, c := range calls {
 		switch {

@@ -78,14 +78,14 @@ func newForeign(p *plan) *foreign {
 }
 
 func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
-	if len(p.hints[at]) > 0 || trusting && len(p.told[at]) > 0 {
+	if len(p.hints[at]) > 0 || trusting && len(p.watchEvents[at]) > 0 {
 		return p.guess(at, w, trusting)
 	}
 	store := *w.store
 	store.Revision = at
 	next = []*world{{
 		store: &store, used: w.used, deviations: w.deviations,
-		last: &made{Change{Revision: at, By: Call{Index: -1}}, w.last},
+		last: &changeList{Change{Revision: at, By: Call{Index: -1}}, w.last},
 	}}
 	// A beam needs only one world that fits all answers, so it may rely on every watch and on the other workloads.
 	beam := p.width > 0
@@ -101,14 +101,14 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 // older modification revision.
 func (f *foreign) refutes(c Change) bool {
 	i, _ := slices.BinarySearchFunc(f.wholes, c.Revision, func(read *Call, at int64) int {
-		return cmp.Compare(read.state(), at)
+		return cmp.Compare(read.readRevision(), at)
 	})
 	return i < len(f.wholes) && slices.ContainsFunc(f.wholes[i].Result.KVs, func(kv mvcc.KV) bool {
 		return kv.Mod < c.Revision && slices.ContainsFunc(c.Events, func(e mvcc.Event) bool { return e.Key == kv.Key })
 	})
 }
 
-// unseen reports whether some watch would have received an event of a change that none has received.
+// unseen takes a change that no watch has received, and reports whether some watch should have received it.
 func (f *foreign) unseen(c Change) bool {
 	return slices.ContainsFunc(f.spans, func(s watchedSpan) bool {
 		return s.from <= c.Revision && c.Revision < s.until &&

@@ -9,6 +9,18 @@ import (
 
 // guess returns the successors of w in which an indeterminate call, or the end of a lease, made revision at. If
 // trusting is set, they must also match the events that watches received.
+//
+// The successors must include the true one, so a candidate is left out only for one of these reasons:
+//
+//   - It began too late, or its lease cannot have ended yet. The revision existed when an answer first showed it or a
+//     later one.
+//   - The world has used it for an earlier revision. A call takes effect at most once.
+//   - It changes nothing in this state, and so makes no revision.
+//   - An answer shows a key that was last modified at this revision, and the candidate does not write it so.
+//   - A similar candidate stands for it ([manyGuesses]). That successor forgets the written values and marks no call as
+//     used, so it fits whatever any of the group would fit.
+//
+// A beam leaves out more, which is why it cannot prove a violation.
 func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	fits := func(one *world) bool {
 		for _, kv := range p.hints[at] {
@@ -19,7 +31,7 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 		if !trusting {
 			return true
 		}
-		for key, e := range p.told[at] {
+		for key, e := range p.watchEvents[at] {
 			now, ok := one.store.Get(key)
 			if e.Deleted == ok || ok && !now.Is(e.KV) {
 				return false
@@ -30,14 +42,14 @@ func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
 	next = slices.DeleteFunc(p.candidates(at, w, trusting), func(one *world) bool { return !fits(one) })
 	seen := map[int64]bool{}
 	for _, kv := range w.store.Leased() {
-		if seen[kv.Lease] || !p.over(kv.Lease, at) {
+		if seen[kv.Lease] || !p.mayHaveEnded(kv.Lease, at) {
 			continue
 		}
 		seen[kv.Lease] = true
 		after := *w.store // a shallow copy suffices: the store is copy-on-write
 		one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
 		one.store.End(kv.Lease)
-		one.note(w.store, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
+		one.recordChange(w.store, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
 		if fits(one) {
 			next = append(next, one)
 		}
@@ -52,9 +64,9 @@ const manyGuesses = 16
 
 // candidates returns the successors of w in which an indeterminate call made revision at.
 func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
-	able := p.able(at, w, trusting)
+	able := p.possibleMakers(at, w, trusting)
 	same := map[string]int{} // by shape: the number of candidates
-	if p.width != 1 && len(able) >= manyGuesses && len(p.hints[at])+len(p.told[at]) == 0 {
+	if p.width != 1 && len(able) >= manyGuesses && len(p.hints[at])+len(p.watchEvents[at]) == 0 {
 		for _, place := range able {
 			same[p.shapes[place]]++
 		}
@@ -68,10 +80,13 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 			same[p.shapes[place]] = -1
 		}
 		c := p.calls[p.indeterminate[place]]
-		for _, told := range outcomes(c.Op, w.store) {
+		results, ok := outcomes(c.Op, w.store)
+		p.tooManyOutcomes = p.tooManyOutcomes || !ok
+		for _, told := range results {
 			after := *w.store // a shallow copy suffices: the store is copy-on-write
 			var err error
-			if c.Result, err = after.ApplyAs(c.Op, told); err != nil || after.Revision != at {
+			c.Result, err = after.ApplyAs(c.Op, told)
+			if err != nil || after.Revision != at {
 				continue
 			}
 			one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
@@ -80,19 +95,41 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 			} else {
 				one.used = w.used.with(place)
 			}
-			one.note(w.store, c)
+			one.recordChange(w.store, c)
 			next = append(next, one)
 		}
 	}
 	return next
 }
 
-// outcomes returns the results to try for comparisons with unknown values: all fail, or all succeed.
-func outcomes(op mvcc.Op, state *mvcc.Store) []mvcc.Result {
+// outcomes returns one result for each path that an operation can take through its nested transactions. There are
+// several only if it compares unknown values. Their number can be exponential, so it gives up beyond [maxWorlds].
+func outcomes(op mvcc.Op, state *mvcc.Store) (all []mvcc.Result, ok bool) {
 	if !comparesUnknown(op, state) {
-		return []mvcc.Result{{}}
+		return []mvcc.Result{{}}, true
 	}
-	return []mvcc.Result{{}, holding(op)}
+	for _, told := range []mvcc.Result{{}, {Succeeded: true}} {
+		got, err := state.ApplyAs(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}}, told) // changes nothing
+		if err != nil || got.Succeeded != told.Succeeded {
+			continue // the known values rule this branch out
+		}
+		paths := []mvcc.Result{told}
+		for _, inner := range branch(op.Txn, told) {
+			results, ok := outcomes(inner, state) // nested comparisons also see the state before the call
+			if !ok || len(all)+len(paths)*len(results) > maxWorlds {
+				return nil, false
+			}
+			var longer []mvcc.Result
+			for _, path := range paths {
+				for _, r := range results {
+					longer = append(longer, mvcc.Result{Succeeded: told.Succeeded, All: append(slices.Clip(path.All), r)})
+				}
+			}
+			paths = longer
+		}
+		all = append(all, paths...)
+	}
+	return all, true
 }
 
 func comparesUnknown(op mvcc.Op, state *mvcc.Store) bool {
@@ -113,18 +150,18 @@ func comparesUnknown(op mvcc.Op, state *mvcc.Store) bool {
 	})
 }
 
-// able returns the indeterminate calls that may have made revision at, as indices into p.indeterminate. A beam gets
-// only the most recent ones, the newest first: a call that takes effect usually does so soon.
-func (p *plan) able(at int64, w *world, trusting bool) (able []int) {
+// possibleMakers returns the indeterminate calls that may have made revision at, as indices into p.indeterminate. A
+// beam gets only the most recent ones, the newest first: a call that takes effect usually does so soon.
+func (p *plan) possibleMakers(at int64, w *world, trusting bool) (able []int) {
 	invoked := p.invokedBy(at)
 	unable := func(place int) bool {
 		op := p.calls[p.indeterminate[place]].Op
-		return place >= invoked || w.used.has(place) || op.Revoke != nil || !p.may(op, at, trusting)
+		return place >= invoked || w.used.has(place) || op.Revoke != nil || !p.fitsHints(op, at, trusting)
 	}
 	if kv, ok := p.shownAt(at, trusting); ok {
 		return slices.DeleteFunc(p.writersOf(kv), unable)
 	}
-	limited := p.width > 0 && len(p.told[at]) == 0
+	limited := p.width > 0 && len(p.watchEvents[at]) == 0
 	for place := invoked - 1; place >= 0 && (!limited || len(able) < p.guesses); place-- {
 		if !unable(place) && !p.reserved[place] {
 			able = append(able, place)
@@ -141,7 +178,7 @@ func (p *plan) shownAt(at int64, trusting bool) (kv mvcc.KV, ok bool) {
 	if hints := p.hints[at]; len(hints) > 0 {
 		return hints[0], true
 	}
-	for _, e := range p.told[at] {
+	for _, e := range p.watchEvents[at] {
 		if trusting && !e.Deleted && (!ok || e.Key < kv.Key) {
 			kv, ok = e.KV, true
 		}
@@ -166,18 +203,6 @@ func (p *plan) writersOf(kv mvcc.KV) []int {
 	places := slices.Concat(p.writers[[2]string{kv.Key, kv.Value}], p.writers[[2]string{kv.Key, mvcc.UnknownValue}])
 	slices.Sort(places)
 	return slices.Compact(places)
-}
-
-// holding returns the result of a transaction whose comparisons all succeed.
-func holding(op mvcc.Op) (r mvcc.Result) {
-	if op.Txn == nil {
-		return r
-	}
-	r.Succeeded = true
-	for _, inner := range op.Txn.Then {
-		r.All = append(r.All, holding(inner))
-	}
-	return r
 }
 
 // shapeOf encodes an operation without the values that it writes.
@@ -205,9 +230,9 @@ func valueless(op mvcc.Op) mvcc.Op {
 	return op
 }
 
-// may is a quick test whether an operation is consistent with the hints and events of a revision.
-func (p *plan) may(op mvcc.Op, at int64, trusting bool) bool {
-	for _, e := range p.told[at] {
+// fitsHints is a quick test whether an operation is consistent with the hints and events of a revision.
+func (p *plan) fitsHints(op mvcc.Op, at int64, trusting bool) bool {
+	for _, e := range p.watchEvents[at] {
 		if trusting && !e.Deleted && !sets(op, e.KV) {
 			return false
 		}
@@ -244,9 +269,9 @@ func sets(op mvcc.Op, kv mvcc.KV) bool {
 	return false
 }
 
-// over reports whether a lease can have been revoked or have expired by a revision.
-func (p *plan) over(lease, at int64) bool {
-	if out, ok := p.leases[lease]; ok && out < p.known[at] {
+// mayHaveEnded reports whether a lease can have been revoked or have expired by a revision.
+func (p *plan) mayHaveEnded(lease, at int64) bool {
+	if out, ok := p.leases[lease]; ok && out <= p.firstShown[at] {
 		return true
 	}
 	for _, i := range p.revokes[at] {
@@ -256,6 +281,6 @@ func (p *plan) over(lease, at int64) bool {
 	}
 	return slices.ContainsFunc(p.indeterminate, func(i int) bool {
 		c := p.calls[i]
-		return c.Op.Revoke != nil && c.Op.Revoke.ID == lease && c.Begin < p.known[at]
+		return c.Op.Revoke != nil && c.Op.Revoke.ID == lease && c.Begin <= p.firstShown[at]
 	})
 }

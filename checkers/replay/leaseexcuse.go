@@ -11,7 +11,7 @@ import (
 // promise set the TTL, and the lease had ended by the time gone.
 func (s *past) attribute(f *Finding, l *leaseLog, promise *Call, alive, gone time.Duration) {
 	renewal := func(c *Call) excuse.Renewal { return excuse.Renewal{Node: c.Node, Sent: c.Begin, Answered: c.End} }
-	e := excuse.Expiry{Promise: renewal(promise), TTL: s.ttl(s.shortest[l.id]), Alive: alive, Gone: gone}
+	e := excuse.Expiry{Promise: renewal(promise), TTL: s.ttl(s.minTTL[l.id]), Alive: alive, Gone: gone}
 	for _, step := range slices.Concat(l.steps, l.grants) {
 		if step.kind == stepGranted || step.kind == stepRenewed {
 			e.Renewals = append(e.Renewals, renewal(step.call))

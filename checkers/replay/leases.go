@@ -82,7 +82,8 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		for again := true; again; {
 			stuck, err := searchLease(ctx, s.timeline, all[id])
-			if undecided = cmp.Or(undecided, err); stuck == nil {
+			undecided = cmp.Or(undecided, err)
+			if stuck == nil {
 				break
 			}
 			if s.antedateFastRenewals(all[id], stuck.step.last.at) {
@@ -121,7 +122,8 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 			return
 		}
 		delete(attached, key)
-		if keys[id]--; keys[id] == 0 {
+		keys[id]--
+		if keys[id] == 0 {
 			run := &all[id].held[len(all[id].held)-1]
 			run.to, run.deleted = revision-1, ended[revision] == id
 		}
@@ -139,7 +141,8 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 		}
 		if c.By.Index < 0 && c.By.Op.Revoke != nil {
 			id := c.By.Op.Revoke.ID
-			if ended[c.Revision] = id; keys[id] == 0 { // an ambiguous change hides when its keys were attached
+			ended[c.Revision] = id
+			if keys[id] == 0 { // an ambiguous change hides when its keys were attached
 				l := all.of(id)
 				l.held = append(l.held, heldRun{from: c.Revision - 1, to: c.Revision - 1, deleted: true})
 			}
@@ -148,7 +151,8 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 			all.add(id, step)
 		}
 		for _, e := range c.Events {
-			if detach(e.Key, c.Revision); e.Lease == 0 {
+			detach(e.Key, c.Revision)
+			if e.Lease == 0 {
 				continue
 			}
 			if keys[e.Lease] == 0 {
@@ -194,7 +198,8 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 			l.grants = append(l.grants, step)
 		}
 	case c.Op.Revoke != nil && ok:
-		if step.kind = stepRevoked; ended[c.Revision] == c.Op.Revoke.ID {
+		step.kind = stepRevoked
+		if ended[c.Revision] == c.Op.Revoke.ID {
 			step.first.slot = changeSlot(c.Revision)
 		}
 		all.add(c.Op.Revoke.ID, step)
@@ -204,7 +209,7 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 	case c.Op.KeepAlive != nil && ok:
 		step.kind, step.expiry = stepRenewed, s.expiry(*c, c.Result.TTL)
 		if stale { // the answer may be about an earlier lease with this ID and a longer TTL
-			step.kind, step.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.shortest[c.Op.KeepAlive.ID]))
+			step.kind, step.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.minTTL[c.Op.KeepAlive.ID]))
 		}
 		all.add(c.Op.KeepAlive.ID, step)
 	case c.Op.TimeToLive != nil && ok && !stale:
@@ -248,7 +253,8 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 		if culprit.Index < 0 {
 			what = fmt.Sprintf("revision %d deleted the keys of lease %d", revision, id)
 		}
-		if culprit = s.firstToShow(revision); culprit.ordered() {
+		culprit = s.firstToShow(revision)
+		if culprit.ordered() {
 			what += " by " + seconds(culprit.End)
 		}
 	}
@@ -278,7 +284,7 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 // firstToShow returns the first answer at or after a revision or, failing that, a watch that received it.
 func (s *past) firstToShow(revision int64) (shown Call) {
 	for _, c := range s.calls {
-		if c.ordered() && c.Revision >= revision && c.End == s.known[revision] {
+		if c.ordered() && c.Revision >= revision && c.End == s.firstShown[revision] {
 			return c
 		}
 		if c.Result.Watched != nil && slices.ContainsFunc(c.Result.Watched.Batches, func(b mvcc.Batch) bool {

@@ -58,15 +58,18 @@ func searchLease(ctx context.Context, t *timeline, l *leaseLog) (*deadEnd, error
 			return nil, fmt.Errorf("there was no time to order the calls on lease %d: %w", l.id, err)
 		}
 		top := stack[len(stack)-1]
-		if stack = stack[:len(stack)-1]; top.tried == 0 {
-			if top.state = s.settle(top.state); len(top.state.pending) == 0 {
+		stack = stack[:len(stack)-1]
+		if top.tried == 0 {
+			top.state = s.settle(top.state)
+			if len(top.state.pending) == 0 {
 				return nil, nil
 			}
 			key := top.state.key()
 			if s.visited[key] {
 				continue
 			}
-			if size += len(key); size > maxLeaseSearch+64*len(l.steps) {
+			size += len(key)
+			if size > maxLeaseSearch+64*len(l.steps) {
 				return nil, fmt.Errorf("the concurrent calls on lease %d have too many orders to try", l.id)
 			}
 			s.visited[key] = true
@@ -180,7 +183,8 @@ func (s *leaseSearch) end(state leaseState, step leaseStep) (next []leaseState) 
 	if state.revokes < len(s.revokes) { // they differ only in when they begin, so the first is the best
 		revoked := expired
 		revoked.point = s.endPoint(point{max(state.at, s.revokes[state.revokes].first.at), state.slot})
-		if revoked.revokes++; revoked.point != expired.point {
+		revoked.revokes++
+		if revoked.point != expired.point {
 			next = append(next, revoked)
 		}
 	}

@@ -59,7 +59,8 @@ func (g *generator) upTo(d time.Duration) time.Duration { return 1 + time.Durati
 
 func (g *generator) call(c Call) {
 	c.End, c.Kind = g.now+g.upTo(300*time.Millisecond), history.OK
-	switch g.store, c.Result, c.Err = g.store.do(c); {
+	g.store, c.Result, c.Err = g.store.do(c)
+	switch {
 	case c.Err != "":
 		c.Kind, c.Result = history.Fail, mvcc.Result{}
 	case c.Op.KeepAlive == nil:
@@ -179,7 +180,8 @@ func (g *generator) mutate() {
 		g.mutateRequest(&c.Op)
 	case how == 2 || c.Kind == history.Info:
 		shift := g.upTo(g.calls[final].Begin-time.Second) - c.Begin
-		if c.Begin += shift; c.Kind != history.Info {
+		c.Begin += shift
+		if c.Kind != history.Info {
 			c.End += shift
 		}
 	case how == 3 && !c.Op.ReadOnly():
@@ -198,7 +200,8 @@ func (g *generator) mutate() {
 			lax.leases = map[int64]referenceLease{1: {ttl: 1}, 2: {ttl: 1}}
 		}
 		lax, c.Result, _ = lax.do(*c)
-		if c.Kind, c.Err, c.Revision = history.OK, "", lax.revision(); c.Op.KeepAlive != nil {
+		c.Kind, c.Err, c.Revision = history.OK, "", lax.revision()
+		if c.Op.KeepAlive != nil {
 			c.Revision = 0
 		}
 	case how == 6 && c.Revision > 0:

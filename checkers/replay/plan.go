@@ -32,17 +32,19 @@ type plan struct {
 	writers  map[[2]string][]int
 	reserved map[int]bool // see [plan.reservations]; only a beam uses it
 	byKey    *evidence    // see [plan.evidence]
-	// hints and told describe revisions that no acknowledged call made. hints holds the keys that, according to
-	// answers, were last modified at such a revision. told holds the events that watches received for it.
-	hints map[int64][]mvcc.KV
-	told  map[int64]map[string]mvcc.Event
-	// known holds, for each revision, the time at which an answer first showed that revision or a later one.
-	known      []time.Duration
-	leases     map[int64]time.Duration // by ID: the earliest possible expiry
-	keys       []string                // all keys that any call puts
-	shortest   map[int64]int64         // by lease: the least TTL of its grants
-	unrecorded markLimits              // from compactions that no client requested
-	foreign    *foreign                // nil unless the store is shared
+	// hints and watchEvents describe revisions that no acknowledged call made. hints holds the keys that, according to
+	// answers, were last modified at such a revision. watchEvents holds the events that watches received for it.
+	hints       map[int64][]mvcc.KV
+	watchEvents map[int64]map[string]mvcc.Event
+	// firstShown holds, for each revision, the time at which an answer first showed that revision or a later one.
+	firstShown []time.Duration
+	// tooManyOutcomes says that a guess has left out a call, because [outcomes] gave up. The true world may be lost.
+	tooManyOutcomes bool
+	leases          map[int64]time.Duration // by ID: the earliest possible expiry
+	keys            []string                // all keys that any call puts
+	minTTL          map[int64]int64         // by lease: the least TTL of its grants
+	unrecorded      markLimits              // from compactions that no client requested
+	foreign         *foreign                // nil unless the store is shared
 
 	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
 	ambiguous  map[int64]ambiguity
@@ -52,9 +54,9 @@ type plan struct {
 
 func newPlan(calls []Call, run conditions) *plan {
 	p := &plan{
-		conditions: run, last: firstRevision, shortest: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
+		conditions: run, last: firstRevision, minTTL: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
 		calls: calls, made: map[int64][]int{}, revokes: map[int64][]int{}, grants: map[int64][]int{},
-		hints: map[int64][]mvcc.KV{}, told: map[int64]map[string]mvcc.Event{}, leases: map[int64]time.Duration{},
+		hints: map[int64][]mvcc.KV{}, watchEvents: map[int64]map[string]mvcc.Event{}, leases: map[int64]time.Duration{},
 	}
 	for i, c := range calls {
 		p.keys = append(p.keys, keysOf(c.Op)...)
@@ -66,8 +68,8 @@ func newPlan(calls []Call, run conditions) *plan {
 				p.last = max(p.last, c.Revision)
 			}
 			ttl := c.grantedTTL()
-			if least, ok := p.shortest[c.Op.Grant.ID]; !ok || ttl < least {
-				p.shortest[c.Op.Grant.ID] = ttl
+			if least, ok := p.minTTL[c.Op.Grant.ID]; !ok || ttl < least {
+				p.minTTL[c.Op.Grant.ID] = ttl
 			}
 			over := run.expiry(c, ttl)
 			if before, ok := p.leases[c.Op.Grant.ID]; !ok || over < before {
@@ -93,28 +95,30 @@ func newPlan(calls []Call, run conditions) *plan {
 	}
 	p.indexWriters()
 	p.keys = slices.Compact(slices.Sorted(slices.Values(p.keys)))
-	slices.SortStableFunc(p.reads, func(a, b int) int { return cmp.Compare(calls[a].state(), calls[b].state()) })
+	slices.SortStableFunc(p.reads, func(a, b int) int {
+		return cmp.Compare(calls[a].readRevision(), calls[b].readRevision())
+	})
 	for _, c := range calls {
 		p.collect(c)
 	}
-	p.known = make([]time.Duration, p.last+2)
-	for i := range p.known {
-		p.known[i] = history.Never
+	p.firstShown = make([]time.Duration, p.last+2)
+	for i := range p.firstShown {
+		p.firstShown[i] = history.Never
 	}
 	for _, c := range calls {
 		if c.ordered() {
-			p.known[c.Revision] = min(p.known[c.Revision], c.End)
+			p.firstShown[c.Revision] = min(p.firstShown[c.Revision], c.End)
 		}
 	}
-	earliest(p.known)
+	suffixMinima(p.firstShown)
 	if run.shared {
 		p.foreign = newForeign(p)
 	}
 	return p
 }
 
-// earliest replaces each time by the minimum of itself and all later entries.
-func earliest(times []time.Duration) {
+// suffixMinima replaces each time by the minimum of itself and all later entries.
+func suffixMinima(times []time.Duration) {
 	for i := len(times) - 2; i >= 0; i-- {
 		times[i] = min(times[i], times[i+1])
 	}
@@ -134,10 +138,10 @@ func (p *plan) collect(c Call) {
 			if len(p.made[e.Mod]) > 0 {
 				continue
 			}
-			if p.told[e.Mod] == nil {
-				p.told[e.Mod] = map[string]mvcc.Event{}
+			if p.watchEvents[e.Mod] == nil {
+				p.watchEvents[e.Mod] = map[string]mvcc.Event{}
 			}
-			p.told[e.Mod][e.Key] = e
+			p.watchEvents[e.Mod][e.Key] = e
 			p.last = max(p.last, e.Mod)
 		}
 	}
@@ -168,7 +172,7 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 		return nil, &Finding{Variant: revisionMadeTwice, Calls: []Call{a, b}, Why: fmt.Sprintf(
 			"revision %d was created twice: by %s at %s, and by %s at %s", at, a.Op, a.Node, b.Op, b.Node)}
 	} else if len(by) == 1 {
-		return p.acknowledged(p.calls[by[0]], worlds)
+		return p.applyAcknowledged(p.calls[by[0]], worlds)
 	}
 	guess := p.guess
 	if p.shared {
@@ -181,15 +185,17 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 				return nil, nil
 			}
 			next = append(next, guess(at, w, trusting)...)
-			if several = several || len(next) > 1; len(next) > 2*maxWorlds { // many may be in the same state
-				if next = p.merged(at, next); len(next) > maxWorlds {
+			several = several || len(next) > 1
+			if len(next) > 2*maxWorlds { // many may be in the same state
+				next = p.merged(at, next)
+				if len(next) > maxWorlds {
 					break // too many even after merging
 				}
 			}
 		}
 		if len(next) > 0 {
 			for _, w := range next {
-				w.last.Unsure = w.last.Unsure || several || unknown(w.last.Events)
+				w.last.Unsure = w.last.Unsure || several || hasUnknownValue(w.last.Events)
 			}
 			return next, nil
 		}
@@ -197,9 +203,9 @@ func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*wor
 	return nil, p.unexplainedRevision(at)
 }
 
-// disagree marks the worlds' last change as unsure if its events differ between them. The call that made the change is
-// then known, but the state that it was applied to is not.
-func disagree(worlds []*world) {
+// markUnsure marks the worlds' last change as unsure if its events differ between them. The call that made the change
+// is then known, but the state that it was applied to is not.
+func markUnsure(worlds []*world) {
 	if len(worlds) < 2 || !slices.ContainsFunc(worlds[1:], func(w *world) bool {
 		return !slices.EqualFunc(w.last.Events, worlds[0].last.Events, mvcc.Event.Equal)
 	}) {
@@ -218,13 +224,13 @@ func disagree(worlds []*world) {
 	}
 }
 
-func unknown(events mvcc.Events) bool {
+func hasUnknownValue(events mvcc.Events) bool {
 	return slices.ContainsFunc(events, func(e mvcc.Event) bool { return e.Value == mvcc.UnknownValue })
 }
 
-// acknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If no world
-// matches, it keeps those in which only the results of ranges are wrong.
-func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
+// applyAcknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If no
+// world matches, it keeps those in which only the results of ranges are wrong.
+func (p *plan) applyAcknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
 	var misread []*world
 	var read *Finding
 	for _, w := range worlds {
@@ -232,7 +238,8 @@ func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Find
 		case why == "":
 			next = append(next, w)
 		case wrote:
-			if misread = append(misread, w); read == nil {
+			misread = append(misread, w)
+			if read == nil {
 				read = p.contradiction(c, w, why)
 			}
 		case found == nil:
@@ -247,7 +254,7 @@ func (p *plan) acknowledged(c Call, worlds []*world) (next []*world, found *Find
 		p.passRead(read)
 		next = misread
 	}
-	disagree(next)
+	markUnsure(next)
 	return next, nil
 }
 
@@ -262,8 +269,9 @@ func (w *world) apply(c Call) (why string, wrote bool) {
 	case w.store.Revision != c.Revision:
 		return "it changes nothing, but claims to have created that revision", false
 	}
-	w.note(before, c)
-	if why = w.compare(c, want); why == "" {
+	w.recordChange(before, c)
+	why = w.compare(c, want)
+	if why == "" {
 		return "", true
 	}
 	writes := mapRanges(c.Op, c.Result, want, func(_ mvcc.Op, _, want mvcc.Result) mvcc.Result { return want })
@@ -294,12 +302,12 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 		return worlds, &Finding{Variant: revisionWentBack, Calls: []Call{c}, Why: fmt.Sprintf(
 			"%s claims to have created revision %d, which is the revision of an empty store (%s)", c.Node, at, c.Op)}
 	}
-	fit, lasting := p.ended(at, worlds)
+	fit, lasting := p.checkEndedLeases(at, worlds)
 	if lasting != nil {
 		return worlds, lasting
 	}
 	worlds = fit
-	for len(p.reads) > 0 && p.calls[p.reads[0]].state() <= at {
+	for len(p.reads) > 0 && p.calls[p.reads[0]].readRevision() <= at {
 		c := p.calls[p.reads[0]]
 		p.reads = p.reads[1:]
 		var found *Finding
@@ -313,7 +321,8 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 				why = w.compare(c, want)
 			}
 			if why != "" && found == nil {
-				if found = p.contradiction(c, w, why); err != nil || store.Revision != w.store.Revision {
+				found = p.contradiction(c, w, why)
+				if err != nil || store.Revision != w.store.Revision {
 					found.Variant = wrongWrite // it should have changed something
 				}
 			}
@@ -331,8 +340,9 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 	return worlds, nil
 }
 
-// ended keeps the worlds in which no key is attached to a lease that was revoked, or granted anew, at this revision.
-func (p *plan) ended(at int64, worlds []*world) ([]*world, *Finding) {
+// checkEndedLeases keeps the worlds in which no key is attached to a lease that was revoked, or granted anew, at this
+// revision.
+func (p *plan) checkEndedLeases(at int64, worlds []*world) ([]*world, *Finding) {
 	for _, i := range slices.Concat(p.revokes[at], p.grants[at]) {
 		c := p.calls[i]
 		lease, did := c.Op.Revoke, "revoked"
@@ -365,15 +375,15 @@ func (p *plan) passRead(f *Finding) {
 	p.wrongReads = p.wrongReads.with(f)
 }
 
-// recent limits how many changes are searched for context after the first wrong read, because many more may follow.
-const recent = 100
+// maxContext limits how many changes are searched for context after the first wrong read, because many more may follow.
+const maxContext = 100
 
 // contradiction returns the finding for an answer that does not match the state, with the last relevant changes.
 func (p *plan) contradiction(c Call, w *world, why string) *Finding {
 	f := &Finding{
 		Variant: wrongRead, Why: fmt.Sprintf("%s answered \"%s\" wrongly at %s: %s", c.Node, c.Op, seconds(c.End), why),
 	}
-	for m, n := w.last, 0; m != nil && len(f.Calls) < 2 && (p.wrongReads == nil || n < recent); m, n = m.before, n+1 {
+	for m, n := w.last, 0; m != nil && len(f.Calls) < 2 && (p.wrongReads == nil || n < maxContext); m, n = m.before, n+1 {
 		if m.By.Index >= 0 && m.By.Index != c.Index && touches(c.Op, m.Events) {
 			f.Calls = append(f.Calls, m.By)
 		}

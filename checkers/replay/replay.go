@@ -5,6 +5,18 @@
 // A revision that no acknowledged call made comes from an indeterminate write, or from the end of a lease. Later
 // answers and watches show which. Until then, the replay keeps every consistent explanation, called a world.
 //
+// The replay maintains this invariant: if the store is correct, one of the worlds at revision r has its state at r.
+//
+//  1. At revision 1, the store and the only world are empty.
+//  2. Exactly one change makes each revision. If an acknowledged call made it, every world applies that call. Otherwise
+//     each world branches, for each indeterminate write and each end of a lease that can have made it (guess.go). One
+//     branch is the true one.
+//  3. A world is dropped if it contradicts an answer at its revision, which the true world never does.
+//
+// So if no world is left, the store is wrong. The order of revisions must also respect real time, which needs no worlds
+// (realtime.go). If there are too many worlds, the replay merges them (world.go), follows only some (beam.go), or skips
+// ahead (skip.go). Each of these says what it can still prove.
+//
 // Refusals and keep-alives carry no revision, and leases and the compaction mark change without making one. They are
 // checked after the replay, against its changes and their possible times.
 //
@@ -14,9 +26,7 @@ package replay
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"math/bits"
 	"slices"
 	"time"
 
@@ -24,43 +34,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
-
-// Call is one client operation on the store.
-type Call struct {
-	Index      int // of its invocation
-	Process    int
-	Node       string
-	Begin, End time.Duration // End is [history.Never] if the call is indeterminate
-	Kind       history.Kind
-	Op         mvcc.Op
-	Result     mvcc.Result
-	Revision   int64 // the store's revision in the answer, or 0
-	Err        string
-
-	reached *mvcc.Txn // see [Call.attempted]
-}
-
-// Finding is a contradiction.
-type Finding struct {
-	// Why describes the contradiction.
-	Why string
-	// Calls prove it, with the culprit last.
-	Calls []Call
-	// At is when the wrong answer arrived, if that was before the end of its call. Otherwise it is 0.
-	At time.Duration
-	// Since and Until bound the time for which a silent watch lacked an event that its member had.
-	Since, Until time.Duration
-	// Stale marks a read from an older revision than one that was returned before the read began.
-	Stale bool
-	// Variant names the kind of contradiction, in words joined by hyphens. It may be empty.
-	Variant string
-	// Passed reports that the check continued, so this finding hides no other.
-	Passed bool
-	// Mild marks a known wrong answer to one kind of request, which need not end a run.
-	Mild bool
-	// Guarantee is the one that a watch broke.
-	Guarantee Guarantee
-}
 
 // Change is the effect of one revision.
 type Change struct {
@@ -145,7 +118,8 @@ func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *
 	defer func() { r.Excused = run.excuses.Take() }()
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
-	if r.Found = implausibleRevision(calls, run.shared); r.Found != nil {
+	r.Found = implausibleRevision(calls, run.shared)
+	if r.Found != nil {
 		r.Findings = findings{r.Found}
 		return r
 	}
@@ -182,28 +156,6 @@ func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *
 	return r
 }
 
-// pastReads turns each range of a past revision that a transaction executed into a separate call. That call takes
-// effect in the state just before the transaction.
-func pastReads(calls []Call) (reads []Call) {
-	for _, c := range calls {
-		if c.Op.Txn == nil || !c.ordered() {
-			continue
-		}
-		eachExecuted(c.Op, c.Result, func(op mvcc.Op, r mvcc.Result) {
-			if op.Range == nil || op.Range.Revision <= 0 {
-				return
-			}
-			read, q := c, *op.Range
-			q.Serializable = c.serializable()
-			if read.Op, read.Result = (mvcc.Op{Range: &q}), r; c.Op.Changes(c.Result) {
-				read.Revision--
-			}
-			reads = append(reads, read)
-		})
-	}
-	return reads
-}
-
 // implausibleRevision looks for a revision far beyond the number of calls, each of which makes at most one. That
 // protects the replay's tables, which are indexed by revision. A small excess is left to the replay, which explains it
 // better.
@@ -232,260 +184,6 @@ func implausibleRevision(calls []Call, shared bool) *Finding {
 	return nil
 }
 
-func callsOf(h *history.History) (calls []Call, err error) {
-	n := 0
-	for range h.Calls() {
-		n++
-	}
-	calls = slices.Grow(calls, n)
-	for c := range h.Calls() {
-		one := Call{
-			Index: c.Index(), Node: c.Node(), Begin: c.Begin(), End: c.End(), Kind: c.Kind(),
-			Revision: int64(c.Stamp().Revision), Process: h.Event(c.Index()).Process,
-		}
-		if one.Kind == history.Fail {
-			one.Err = c.Err()
-		}
-		if err := json.Unmarshal(c.Asked().Text(), &one.Op); err != nil {
-			return nil, fmt.Errorf("event %d: the request of %s: %w", c.Index(), c.F(), err)
-		}
-		if one.Kind == history.OK {
-			if err := json.Unmarshal(c.Answer().Text(), &one.Result); err != nil {
-				return nil, fmt.Errorf("event %d: the answer to %s: %w", c.Index(), c.F(), err)
-			}
-		}
-		if grant := one.Op.Grant; grant != nil && grant.ID == 0 {
-			grant.ID = one.Result.Lease
-		}
-		calls = append(calls, one)
-	}
-	return calls, nil
-}
-
-// ordered reports whether a call's answer has a place in the order of revisions.
-func (c Call) ordered() bool {
-	return c.Kind == history.OK && c.Revision > 0 &&
-		(c.Op.Put != nil || c.Op.Delete != nil || c.Op.Txn != nil || c.Op.Range != nil || c.Op.Revoke != nil ||
-			c.Op.Grant != nil || c.Op.Compact > 0)
-}
-
-// serializable reports whether a call asked only for the local state of one member.
-func (c Call) serializable() bool { return c.Op.Serializable() }
-
-// ahead reports whether a range was refused for a future revision. If another member had reached that revision earlier,
-// the refusal was stale.
-func (c Call) ahead() bool {
-	return c.Kind == history.Fail && c.Err == history.FutureRevision && c.Op.Range != nil && c.Op.Range.Revision > 0
-}
-
-// state returns the revision that a call read.
-func (c Call) state() int64 {
-	if c.Op.Range != nil && c.Op.Range.Revision > 0 {
-		return c.Op.Range.Revision
-	}
-	return c.Revision
-}
-
-// checkRealTime looks for a violation of real-time order: a call whose answer is older than one that was returned
-// before the call began.
-func checkRealTime(calls []Call) (found findings) {
-	var byEnd, byBegin []int
-	for i, c := range calls {
-		switch {
-		case c.serializable():
-		case c.ordered():
-			byEnd, byBegin = append(byEnd, i), append(byBegin, i)
-		case c.ahead():
-			byBegin = append(byBegin, i)
-		}
-	}
-	slices.SortFunc(byEnd, func(a, b int) int { return cmp.Compare(calls[a].End, calls[b].End) })
-	slices.SortFunc(byBegin, func(a, b int) int { return cmp.Or(cmp.Compare(calls[a].Begin, calls[b].Begin), a-b) })
-	for _, c := range calls {
-		if c.ordered() && c.state() > c.Revision {
-			found = found.with(&Finding{Variant: futureRead, Calls: []Call{c}, Why: fmt.Sprintf(
-				"%s answered %s although the newest revision was %d", c.Node, c.Op, c.Revision)})
-		}
-	}
-	newest := -1 // the completed call with the highest revision
-	next := 0
-	own := map[int]int{} // by process: its newest answer, which precedes its next call even at equal times
-	for _, i := range byBegin {
-		c := calls[i]
-		for ; next < len(byEnd) && calls[byEnd[next]].End < c.Begin; next++ {
-			if newest < 0 || calls[byEnd[next]].Revision > calls[newest].Revision {
-				newest = byEnd[next]
-			}
-		}
-		before := newest
-		if last, ok := own[c.Process]; ok && calls[last].End <= c.Begin && calls[last].Index < c.Index &&
-			(before < 0 || calls[last].Revision > calls[before].Revision) {
-			before = last
-		}
-		if last, ok := own[c.Process]; c.ordered() && (!ok || c.Revision > calls[last].Revision) {
-			own[c.Process] = i
-		}
-		if before < 0 {
-			continue
-		}
-		seen := calls[before]
-		switch made := c.Op.Changes(c.Result); {
-		case c.ahead() && c.Op.Range.Revision > seen.Revision:
-		case c.ahead():
-			found = found.with(&Finding{Variant: refusedAs + hyphenated(c.Err), Why: fmt.Sprintf(
-				"%s said at %s that revision %d was in the future (%s), but %s had answered from revision %d by %s",
-				c.Node, seconds(c.End), c.Op.Range.Revision, c.Op, seen.Node, seen.Revision, seconds(seen.End)),
-				Calls: []Call{seen, c}})
-		case c.Revision < seen.Revision:
-			f := &Finding{Stale: !made, Why: fmt.Sprintf(
-				"%s answered from revision %d at %s (%s), but %s had answered from revision %d by %s",
-				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: []Call{seen, c}}
-			if made {
-				f.Variant = revisionWentBack
-			}
-			found = found.with(f)
-		case made && c.Revision == seen.Revision:
-			found = found.with(&Finding{Variant: revisionWentBack, Why: fmt.Sprintf(
-				"%s created revision %d at %s (%s), but %s had answered from it by %s, before the change was requested",
-				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: []Call{seen, c}})
-		}
-	}
-	return found
-}
-
-func seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
-
-// world is one possible explanation of all revisions so far.
-type world struct {
-	store      *mvcc.Store
-	last       *made
-	used       bitSet   // indeterminate writes that took effect
-	deviations findings // known bugs that the answers so far need in this world
-}
-
-// changes returns the world's changes, the oldest first.
-func (w *world) changes() (all []Change) {
-	all = slices.Grow(all, int(w.store.Revision-firstRevision))
-	for m := w.last; m != nil; m = m.before {
-		all = append(all, m.Change)
-	}
-	slices.Reverse(all)
-	return all
-}
-
-// bitSet is an immutable bit set of indices into plan.indeterminate.
-type bitSet []uint64
-
-func (p bitSet) has(i int) bool { return i/64 < len(p) && p[i/64]>>(i%64)&1 == 1 }
-
-func (p bitSet) with(i int) bitSet {
-	more := make(bitSet, max(len(p), i/64+1))
-	copy(more, p)
-	more[i/64] |= 1 << (i % 64)
-	return more
-}
-
-// and returns the intersection.
-func (p bitSet) and(other bitSet) bitSet {
-	both := slices.Clone(p[:min(len(p), len(other))])
-	for i := range both {
-		both[i] &= other[i]
-	}
-	return both
-}
-
-func (p bitSet) count() (n int) {
-	for _, word := range p {
-		n += bits.OnesCount64(word)
-	}
-	return n
-}
-
-// made is a linked list of changes, the newest first. Worlds share their common prefix.
-type made struct {
-	Change
-	before *made
-}
-
-// note records the change that led from the state before to the world's current state.
-func (w *world) note(before *mvcc.Store, by Call) {
-	keys := w.store.DifferentKeys(before)
-	events := eventsOf(lookUp(before, keys), lookUp(w.store, keys), w.store.Revision)
-	change := Change{Revision: w.store.Revision, By: by, Events: events}
-	w.last = &made{change, w.last}
-}
-
-// lookUp returns those of the keys that a store has.
-func lookUp(s *mvcc.Store, keys []string) (kvs mvcc.KVs) {
-	for _, key := range keys {
-		if kv, ok := s.Get(key); ok {
-			kvs = append(kvs, kv)
-		}
-	}
-	return kvs
-}
-
-// eventsOf returns the difference between two states, by key.
-func eventsOf(before, after []mvcc.KV, at int64) (events mvcc.Events) {
-	for len(before) > 0 || len(after) > 0 {
-		switch {
-		case len(after) == 0 || len(before) > 0 && before[0].Key < after[0].Key:
-			old := before[0]
-			events = append(events, mvcc.Event{KV: mvcc.KV{Key: old.Key, Mod: at}, Deleted: true, Prev: &old})
-			before = before[1:]
-		case len(before) == 0 || after[0].Key < before[0].Key:
-			events = append(events, mvcc.Event{KV: after[0]})
-			after = after[1:]
-		default:
-			if after[0].Mod == at {
-				old := before[0]
-				events = append(events, mvcc.Event{KV: after[0], Prev: &old})
-			}
-			before, after = before[1:], after[1:]
-		}
-	}
-	return events
-}
-
-// merged merges worlds that are in the same state. An indeterminate write that only some of them used stays available,
-// because correct answers could otherwise be reported as wrong.
-func (p *plan) merged(at int64, worlds []*world) (left []*world) {
-	if len(worlds) < mergedFrom {
-		return worlds
-	}
-	p.mergedAt = at
-	same := map[string]*world{}
-	for _, w := range worlds {
-		var differences mvcc.KVs
-		for _, key := range w.store.DifferentKeys(worlds[0].store) {
-			kv, _ := w.store.Get(key)
-			kv.Key = key // even if it is missing
-			differences = append(differences, kv)
-		}
-		state, _ := differences.MarshalJSON() // cannot fail
-		first, ok := same[string(state)]
-		if !ok {
-			same[string(state)] = w
-			left = append(left, w)
-			continue
-		}
-		first.used, first.deviations = first.used.and(w.used), first.deviations.common(w.deviations)
-	}
-	return left
-}
-
-// agreed reports whether all worlds are in the same state, and returns the indeterminate writes that all have used.
-func agreed(worlds []*world) (used bitSet, same bool) {
-	used = worlds[0].used
-	for _, w := range worlds[1:] {
-		if len(w.store.DifferentKeys(worlds[0].store)) > 0 {
-			return nil, false
-		}
-		used = used.and(w.used)
-	}
-	return used, true
-}
-
 // run replays the changes from the first revision on. It returns the surviving worlds, and the finding that stopped it,
 // if any.
 func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Finding) {
@@ -504,6 +202,10 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 		if ctx.Err() != nil { // the step was not finished
 			r.Undecided = fmt.Sprintf("there was no time to look beyond revision %d of %d", at-1, p.last)
 			break
+		}
+		if p.tooManyOutcomes {
+			r.Undecided = fmt.Sprintf("at revision %d, an indeterminate transaction has more than %d outcomes", at, maxWorlds)
+			return worlds, nil
 		}
 		if at > firstRevision {
 			if found != nil {
@@ -536,13 +238,14 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 			at, worlds = after.store.Revision, []*world{after}
 		}
 		r.Worlds = max(r.Worlds, len(worlds))
-		if worlds, found = p.checkReads(at, worlds); found != nil {
+		worlds, found = p.checkReads(at, worlds)
+		if found != nil {
 			break
 		}
 		if p.mergedAt < at { // the reads may have resolved the ambiguity
 			p.noteAmbiguity(at, worlds)
 		}
-		if used, same := agreed(worlds); same {
+		if used, same := commonState(worlds); same {
 			sure = &world{store: worlds[0].store.Clone(), last: worlds[0].last, used: used, deviations: worlds[0].deviations}
 			for _, w := range worlds[1:] {
 				sure.deviations = sure.deviations.common(w.deviations)

@@ -243,7 +243,7 @@ func TestKeysOutliveALease(t *testing.T) {
 			continue // no lease had keys when it was revoked
 		}
 		found++
-		require.Contains(t, r.Found.Why, "still exists")
+		require.Equal(t, keyOutlivedLease, r.Found.Variant)
 		require.GreaterOrEqual(t, len(r.Found.Calls), 2, "who put it there, and who ended the lease")
 	}
 	require.Greater(t, found, 40)
@@ -267,7 +267,7 @@ func oracle(calls []Call) bool {
 		return first
 	}
 	if countMakers(calls, firstRevision) > 0 ||
-		slices.ContainsFunc(calls, func(c Call) bool { return c.ordered() && c.state() > c.Revision }) {
+		slices.ContainsFunc(calls, func(c Call) bool { return c.ordered() && c.readRevision() > c.Revision }) {
 		return false
 	}
 	for _, a := range calls { // real time
@@ -281,7 +281,7 @@ func oracle(calls []Call) bool {
 	var try func(at int64, s *mvcc.Store, used map[int]bool) bool
 	try = func(at int64, s *mvcc.Store, used map[int]bool) bool {
 		for _, c := range calls {
-			if c.ordered() && !c.Op.Changes(c.Result) && c.state() == at {
+			if c.ordered() && !c.Op.Changes(c.Result) && c.readRevision() == at {
 				if want, err := s.Clone().Apply(c.Op); err != nil || want.Differs(c.Op, c.Result) != "" {
 					return false
 				}
@@ -301,7 +301,7 @@ func oracle(calls []Call) bool {
 			}
 		}
 		for i, c := range calls {
-			if c.Kind != history.Info || used[i] || c.Begin >= known(at+1) {
+			if c.Kind != history.Info || used[i] || c.Begin > known(at+1) {
 				continue
 			}
 			next := s.Clone()
@@ -457,39 +457,39 @@ func TestSmallHistories(t *testing.T) {
 	leased.Op.Put.Lease = 1
 	held := read("a", "1", 2, 2, 9*s)
 	held.Result.KVs[0].Lease = 1
-	bent := []history.Fault{{Began: s, Took: history.Takes{Clock: []string{"n1"}}}}
+	bent := []history.Fault{{Began: s, Took: history.Impact{Clock: []string{"n1"}}}}
 	for _, c := range []struct {
 		name   string
 		calls  []Call
 		faults []history.Fault
-		why    string
+		want   string
 	}{
 		{name: "a comparison with one of 15 values", calls: amidDoubts(15)},
 		{name: "a comparison with one of 16 values", calls: amidDoubts(16)},
 		{name: "a revision to come", calls: []Call{put("a", "1", 2, s), later(3, 2*s)}},
 		{name: "a revision that was there is said to come", calls: []Call{put("a", "1", 2, s), later(2, 2*s)},
-			why: "n2 said at 2.001 s that revision 2 was in the future"},
+			want: "refused-future-revision 1s 2s"},
 		{name: "... while it was made", calls: []Call{put("a", "1", 2, s), later(2, s)}},
 		{name: "a transaction that asks nobody", calls: []Call{put("a", "1", 2, 0), put("a", "2", 3, s), asked()}},
 		{name: "a transaction that reads", calls: []Call{put("a", "1", 2, 0), put("a", "2", 3, s),
-			asked(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}}})}, why: "n2 answered from revision 2"},
+			asked(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}}})}, want: "stale 1s 2s"},
 		{name: "a lease that runs out in time", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s)}},
 		{name: "a lease that runs out too soon", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)},
-			why: "nothing explains revision 3"},
+			want: "revision-unexplained 2s"},
 		{name: "... by a clock that is fast", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 2*s)}, faults: bent},
 		{name: "a lease that is granted again", calls: []Call{grant(1, 0), leased, read("a", "", 0, 3, 6*s), grant(3, 7*s)}},
 		{name: "a lease that ran out, and its key is there", calls: []Call{grant(1, 0), leased, grant(2, 7*s), held},
-			why: "granted a new lease 1 by 7.001 s, but a key that was attached to it still exists"},
+			want: "key-outlived-lease 7s"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := replay(t.Context(), c.calls, conditions{faults: c.faults})
 			require.Empty(t, r.Undecided)
-			if c.why == "" {
+			if c.want == "" {
 				require.Nil(t, r.Found, "%+v", r.Found)
 				return
 			}
 			require.NotNil(t, r.Found)
-			require.Contains(t, r.Found.Why, c.why)
+			requireFinding(t, c.want, r.Found)
 			require.NotEmpty(t, r.Found.Calls)
 		})
 	}

@@ -12,22 +12,26 @@ import (
 // skip resumes the replay at the next read of all keys, after too many consecutive indeterminate writes. It returns
 // nil if there is no such read. It returns a finding instead if an answer on the way is wrong in every order of those
 // writes. The absence of a finding proves nothing, so the skipped revisions stay undecided.
+//
+// A read of all keys is the state of a correct store at its revision, so the replay can start again from it with one
+// world. That world counts as used only the writes that all worlds had used when they last agreed, so it excludes no
+// true future.
 func (p *plan) skip(ctx context.Context, at int64, sure *world) (*world, *Finding) {
-	i := slices.IndexFunc(p.reads, func(i int) bool { return p.calls[i].state() >= at && p.hasAll(p.calls[i]) })
+	i := slices.IndexFunc(p.reads, func(i int) bool { return p.calls[i].readRevision() >= at && p.hasAll(p.calls[i]) })
 	if i < 0 {
 		return nil, p.checkKeys(ctx, sure, p.last)
 	}
 	whole := p.calls[p.reads[i]]
-	if found := p.checkKeys(ctx, sure, whole.state()); found != nil {
+	if found := p.checkKeys(ctx, sure, whole.readRevision()); found != nil {
 		return nil, found
 	}
-	for p.calls[p.reads[0]].state() < whole.state() {
+	for p.calls[p.reads[0]].readRevision() < whole.readRevision() {
 		p.reads = p.reads[1:]
 	}
-	w := &world{store: mvcc.Holding(whole.state(), whole.Result.KVs), last: sure.last, used: sure.used}
-	w.deviations, p.mergedAt = sure.deviations, whole.state()
-	for r := sure.store.Revision + 1; r <= whole.state(); r++ {
-		w.last = &made{Change{Revision: r, By: Call{Index: -1}, Unsure: true}, w.last}
+	w := &world{store: mvcc.Holding(whole.readRevision(), whole.Result.KVs), last: sure.last, used: sure.used}
+	w.deviations, p.mergedAt = sure.deviations, whole.readRevision()
+	for r := sure.store.Revision + 1; r <= whole.readRevision(); r++ {
+		w.last = &changeList{Change{Revision: r, By: Call{Index: -1}, Unsure: true}, w.last}
 		p.ambiguous[r] = ambiguity{all: true}
 	}
 	return w, nil
@@ -139,7 +143,10 @@ func (p *plan) mayVanish(kv mvcc.KV, from, to int64) bool {
 		}))
 }
 
-// invokedBy returns the number of indeterminate writes that were invoked early enough to have made a revision.
+// invokedBy returns the number of indeterminate writes that were invoked early enough to have made a revision. One
+// that begins at the instant of the first answer with that revision is concurrent with it, and counts.
 func (p *plan) invokedBy(at int64) int {
-	return sort.Search(len(p.indeterminate), func(i int) bool { return p.calls[p.indeterminate[i]].Begin >= p.known[at] })
+	return sort.Search(len(p.indeterminate), func(i int) bool {
+		return p.calls[p.indeterminate[i]].Begin > p.firstShown[at]
+	})
 }

@@ -38,7 +38,7 @@ type timeline struct {
 
 // newTimeline takes the bounds from the answers, and from the indeterminate calls that made the given changes.
 func newTimeline(p *plan, changes []Change) *timeline {
-	t := &timeline{notBefore: make([]time.Duration, len(p.known)), notAfter: p.known}
+	t := &timeline{notBefore: make([]time.Duration, len(p.firstShown)), notAfter: p.firstShown}
 	raise := func(revision int64, at time.Duration) { t.notBefore[revision] = max(t.notBefore[revision], at) }
 	for _, c := range p.calls {
 		switch {

@@ -88,7 +88,8 @@ func (w *watched) check() (*Finding, Guarantee) {
 	w.next = cmp.Or(asked.From, sent.Created+1)
 	for i, b := range sent.Batches {
 		w.later = sent.Batches[i+1:]
-		if w.at = 0; b.After > 0 {
+		w.at = 0
+		if b.After > 0 {
 			w.at = w.call.Begin + b.After
 		}
 		if !w.begun && asked.From == 0 && len(b.Events) > 0 {
@@ -233,7 +234,8 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 			w.next-1)
 	}
 	if e, c, ok := w.missed(at); ok {
-		if w.as(w.gap(e.Mod, at)); w.last == 0 {
+		w.as(w.gap(e.Mod, at))
+		if w.last == 0 {
 			return w.broke(Resumable, c, "received revision %d first, and missed the event \"%s\"", at, e)
 		}
 		return w.broke(Reliable, c, "received revision %d after revision %d, and missed the event \"%s\"", at, w.last, e)
@@ -402,7 +404,7 @@ func (r *Replay) shownBy(node string, revision int64) time.Duration {
 			r.shown[c.Node] = times
 		}
 		for _, times := range r.shown {
-			earliest(times)
+			suffixMinima(times)
 		}
 	}
 	if times := r.shown[node]; revision < int64(len(times)) {

@@ -146,7 +146,7 @@ func TestGuarantees(t *testing.T) {
 			if found == nil {
 				require.Positive(t, events)
 			} else {
-				require.Contains(t, found.Why, "a watch of key")
+				require.Equal(t, c.want, found.Guarantee)
 				require.NotEmpty(t, found.Calls)
 			}
 		})
@@ -216,7 +216,7 @@ func TestCompactedPreviousValues(t *testing.T) {
 	_, broken, _ = replayOf(t, append(calls, compaction)).Watches()
 	require.Equal(t, PrevKV, broken, "it was still there")
 
-	byNemesis := history.Fault{Began: s.now, InForce: s.now + 1, Healing: s.now + 1, Took: history.Takes{Past: true}}
+	byNemesis := history.Fault{Began: s.now, InForce: s.now + 1, Healing: s.now + 1, Took: history.Impact{Past: true}}
 	found, _, _ = replay(t.Context(), calls, conditions{faults: []history.Fault{byNemesis}}).Watches()
 	require.Nil(t, found)
 	calls[len(calls)-1].Result.Watched = &mvcc.Watched{Created: 1, Compacted: 9}
@@ -240,7 +240,7 @@ func TestSilentWatch(t *testing.T) {
 		}}}}},
 	}
 	at := func(from, to time.Duration, node string) history.Fault {
-		return history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Took: history.Takes{Down: []string{node}}}
+		return history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Took: history.Impact{Down: []string{node}}}
 	}
 	for _, c := range []struct {
 		name   string
@@ -277,7 +277,7 @@ func TestSilentWatch(t *testing.T) {
 			require.Nil(t, found, "%+v", found)
 			require.Equal(t, c.silent, r.Silent != nil)
 			if c.silent {
-				require.Contains(t, r.Silent.Why, `did not receive the event "a = 2 (revision 3)"; n1 had shown it to others by 2.001 s`)
+				require.Equal(t, 2001*time.Millisecond, r.Silent.Since)
 			}
 		})
 	}

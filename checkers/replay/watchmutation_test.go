@@ -75,7 +75,8 @@ func (g *generator) watch() (mvcc.Watch, mvcc.Watched) {
 		if i+1 < len(due) && g.IntN(3) == 0 {
 			continue
 		}
-		if sent.Batches, b.Events = append(sent.Batches, b), nil; !b.Fragment && g.IntN(3) == 0 {
+		sent.Batches, b.Events = append(sent.Batches, b), nil
+		if !b.Fragment && g.IntN(3) == 0 {
 			sent.Batches = append(sent.Batches, mvcc.Batch{Revision: e.Mod})
 		}
 	}
@@ -134,7 +135,8 @@ func TestWatchMutations(t *testing.T) {
 			legal, r := g.store.legalStream(w, sent), g.replay(t)
 			require.True(t, legal || mutated, "seed %d", seed)
 			found, _, _ := r.Watches()
-			if found = cmp.Or(found, r.Early, r.Found); legal != (found == nil) {
+			found = cmp.Or(found, r.Early, r.Found)
+			if legal != (found == nil) {
 				why := cmp.Or(found, &Finding{Why: "nothing"}).Why
 				t.Fatalf("seed %d: legal: %t; found %s%s", seed, legal, why, describeCalls(g.calls))
 			}

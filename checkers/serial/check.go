@@ -45,14 +45,16 @@ func Check(ctx context.Context, t *Transactions) (*Finding, error) {
 }
 
 func (a *analysis) check() *Finding {
-	if (readChecker{a}).checkReads(); a.budget.Err() != nil {
+	(readChecker{a}).checkReads()
+	if a.budget.Err() != nil {
 		return nil
 	}
 	if f := a.first(Garbage, Duplicate); f != nil {
 		return f
 	}
 	a.orderVersions()
-	if a.graph = a.buildGraph(); a.graph == nil {
+	a.graph = a.buildGraph()
+	if a.graph == nil {
 		return a.first(Torn, G1a, G1b, IncompatibleOrder, FutureRead, Internal, LostUpdate)
 	}
 	cyclic := len(a.components(a.view(a.level))) > 0
@@ -93,8 +95,8 @@ func (a *analysis) first(anomalies ...Anomaly) *Finding {
 	return nil
 }
 
-// filled returns n copies of none.
-func filled(n int) []int32 {
+// noneSlice returns n copies of none.
+func noneSlice(n int) []int32 {
 	s := make([]int32, n)
 	for i := range s {
 		s[i] = none

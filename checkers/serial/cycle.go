@@ -15,6 +15,9 @@ type step struct {
 const cycleEffort = 1 << 22
 
 // shortCycle returns a short cycle of the view, or nil if it has none.
+//
+// Every cycle lies within one strongly connected component, and every node of such a component is on a cycle. The first
+// search therefore finds one. The others only look for a better one, so [cycleEffort] cannot change the verdict.
 func (a *analysis) shortCycle(v view) (best []step) {
 	components := a.components(v)
 	const bytesPerNode = 24
@@ -23,7 +26,7 @@ func (a *analysis) shortCycle(v view) (best []step) {
 		return nil
 	}
 	slices.SortStableFunc(components, func(x, y []int32) int { return cmp.Compare(len(x), len(y)) })
-	w := &walker{view: v, component: filled(v.size()), parent: filled(v.size()), arc: make([]int32, v.size())}
+	w := &walker{view: v, component: noneSlice(v.size()), parent: noneSlice(v.size()), arc: make([]int32, v.size())}
 	for id, nodes := range components {
 		for _, x := range nodes {
 			w.component[x] = int32(id)
@@ -111,7 +114,7 @@ func (w *walker) cycleThrough(start int32, limit int) []step {
 			expand(reached[i], true)
 		}
 		if w.parent[start] != none {
-			return simple(w.path(start))
+			return simpleCycle(w.path(start))
 		}
 		layer = reached[first:]
 	}
@@ -134,23 +137,27 @@ func (w *walker) path(start int32) (cycle []step) {
 				cycle = append(cycle, step{x >> w.shift, edge{arrival.to, arrival.version, e.kind}})
 			}
 		}
-		if y = x; y == start {
+		y = x
+		if y == start {
 			slices.Reverse(cycle)
 			return cycle
 		}
 	}
 }
 
-// simple shortens a cycle that visits a transaction twice, once by its snapshot and once by its commit. Of the two
+// simpleCycle shortens a cycle that visits a transaction twice, once by its snapshot and once by its commit. Of the two
 // loops that meet there, at least one has no adjacent rw edges.
-func simple(cycle []step) []step {
+//
+// The whole cycle has none, so a loop can have them only where it is closed. If both loops did, all four edges at the
+// transaction would be rw edges, and adjacent in the whole cycle too.
+func simpleCycle(cycle []step) []step {
 	seen := make(map[int32]int, len(cycle))
 	for j, s := range cycle {
 		if i, ok := seen[s.from]; ok {
 			if inner := cycle[i:j]; !adjacentRW(inner) {
 				return inner
 			}
-			return simple(slices.Concat(cycle[:i], cycle[j:]))
+			return simpleCycle(slices.Concat(cycle[:i], cycle[j:]))
 		}
 		seen[s.from] = j
 	}

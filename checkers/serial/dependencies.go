@@ -12,14 +12,29 @@ type builder struct {
 	*analysis
 	emit func(from int32, e edge)
 
-	// The chains of key k are chains[firstChain[k]:firstChain[k+1]]. The hub of a chain leads to that chain and to all
-	// later ones of its key.
+	// The chains of key k are chains[firstChain[k]:firstChain[k+1]]. Each chain has an extra vertex, its hub. An edge to
+	// it stands for edges to this chain and the key's later chains.
 	firstChain []int32
 	// known is, by key, the last version that follows the initial one without a gap.
 	known []int32
 }
 
 // buildGraph returns the dependency graph of the committed transactions, or nil if the budget is exceeded.
+//
+// A cycle proves a violation, by this argument:
+//
+//  1. Each value is written to a key once, so a read identifies the transaction that wrote it. The writer precedes the
+//     reader (wr).
+//  2. Reads also order some versions. A list shows the order of its elements. A transaction that reads a register and
+//     then writes it puts its version directly after the one that it read.
+//  3. If version v precedes version w, the writer of v precedes the writer of w (ww). So does each reader of v, which
+//     would otherwise have seen w or a later version (rw).
+//  4. A serial execution that explains the history must follow all these edges, and no order follows a cycle. Weaker
+//     models forbid only some cycles; see [view].
+//
+// The graph has only edges that hold in every such execution. It omits transactions that may not have committed, and an
+// edge that rests on an assumption carries it in its [kind], so that models without that assumption ignore it. The
+// absence of a cycle is therefore not yet a pass; see [analysis.checkOpenOrders].
 func (a *analysis) buildGraph() *graph {
 	const edgeBytes, nodeBytes = 12, 4
 	nodes := 2*len(a.All) + 2*len(a.chains)
@@ -48,7 +63,8 @@ func (a *analysis) buildGraph() *graph {
 		g.start[from]--
 		g.edges[g.start[from]] = e
 	}
-	if b.addAll(); a.budget.Err() != nil {
+	b.addAll()
+	if a.budget.Err() != nil {
 		return nil
 	}
 	return g
@@ -99,6 +115,11 @@ func (b *builder) addWriteEdges() {
 	}
 }
 
+// addReadEdges adds the edges of reads.
+//
+// A reader precedes the writers of all later versions, but one rw edge to the next version is enough: the later writers
+// follow from there. After the last version whose position is known, any chain of the key may come next, so the reader
+// gets an edge to all of them.
 func (b *builder) addReadEdges() {
 	for i, x := range b.All {
 		if !b.budget.Step(len(x.ops)) {
@@ -172,9 +193,15 @@ func (b *builder) addAfter(c *chain, to int32, basis kind, version int32) {
 	}
 }
 
-// orderByClock orders the chains of one register. Chain A precedes chain B if a transaction that used A ended before
-// one that used B began. The chains are sorted by that begin time, so the successors of A form a suffix of the list,
-// excluding A itself.
+// orderByClock orders the chains of one register by real time.
+//
+//  1. Chains do not interleave: the register holds all versions of one before any version of another.
+//  2. If a transaction that used chain A ended before one that used chain B began, the register held a version of A
+//     before one of B. All of A then precedes all of B.
+//  3. Such a pair exists exactly if A's first end is before B's last begin. The chains are sorted by their last begin,
+//     so the successors of A are a suffix of the list, without A itself.
+//
+// One hub stands for the part of the suffix after A. The part before A needs direct edges, because its hubs lead to A.
 func (b *builder) orderByClock(first, end int32) {
 	contradiction := false
 	for i := first; i < end && b.budget.Step(1); i++ {
@@ -195,8 +222,9 @@ func (b *builder) orderByClock(first, end int32) {
 	}
 }
 
-// addTimeEdges adds the process and real-time edges. The time hub of a transaction leads to it and to all that began
-// later.
+// addTimeEdges adds the process and real-time edges. Transactions are sorted by begin, so those that began after one
+// ended are a suffix of the list. Each transaction has a time hub, and an edge to it stands for edges to the suffix
+// that starts there. An indeterminate transaction has no end, so no real-time edge leaves it.
 func (b *builder) addTimeEdges() {
 	for n, x := range b.All {
 		if !b.budget.Step(1) {

@@ -31,7 +31,8 @@ func FuzzTransactions(f *testing.F) {
 				return "", false
 			}
 			found, err := Check(t.Context(), txns)
-			if require.NoError(t, err); found == nil {
+			require.NoError(t, err)
+			if found == nil {
 				return "", true
 			}
 			return found.Anomaly, true

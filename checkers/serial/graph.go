@@ -41,8 +41,16 @@ type graph struct {
 // view presents the dependency graph for one model. The view has a cycle exactly if the dependency graph has a cycle
 // that the model forbids.
 //
-// For snapshot isolation it splits node n into its snapshot 2n and its commit 2n+1. An rw edge leads from a snapshot to
-// a commit, and every other edge from a commit to a snapshot, so no path has two rw edges in a row.
+// For most models, it only hides the kinds of edges that the model ignores. Snapshot isolation allows a cycle with two
+// rw edges in a row, as in write skew. Its view splits node n into two events, the snapshot 2n and the commit 2n+1:
+//
+//  1. A transaction takes its snapshot before it commits.
+//  2. An rw edge says that the source missed the target's write. It leads from a snapshot to a commit.
+//  3. Every other edge says that the source was visible to the target. It leads from a commit to a snapshot.
+//
+// Each arc means "happened before", so a cycle is impossible in a correct system. An rw edge ends at a commit, which no
+// rw edge leaves. All other pairs of edges connect, directly or through step 1. The cycles of the view are therefore
+// those without two rw edges in a row.
 type view struct {
 	*graph
 	allowed kind
@@ -135,7 +143,8 @@ func (a *analysis) components(v view) (all [][]int32) {
 					visit(to) // the arc is looked at again afterwards
 					continue
 				}
-				if f.arc++; to != none {
+				f.arc++
+				if to != none {
 					low[f.node] = min(low[f.node], low[to])
 				}
 				continue

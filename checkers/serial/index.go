@@ -17,7 +17,7 @@ type versionIndex struct {
 func (x *versionIndex) slot(versions []version, value canonical.ID) *int32 {
 	if 4*(x.used+1) > 3*len(x.slots) {
 		old := x.slots
-		x.slots = filled(max(4, 4*len(old)))
+		x.slots = noneSlice(max(4, 4*len(old)))
 		for _, v := range old {
 			if v != none {
 				*x.probe(versions, versions[v].value) = v

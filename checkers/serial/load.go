@@ -269,7 +269,8 @@ func (l *loader) completion(n int32, parsed []microOp) error {
 
 func (l *loader) readRegister(o *op, text []byte) error {
 	value, err := l.values.ID(text)
-	if o.version = l.keys[o.key].initial; value != l.initial {
+	o.version = l.keys[o.key].initial
+	if value != l.initial {
 		o.version = l.version(o.key, value)
 	}
 	return err
@@ -292,7 +293,8 @@ func (l *loader) readList(n int32, o *op, text []byte) error {
 			return err
 		}
 		if known := l.lists[o.list].elements; int(o.length) < len(known) {
-			if o.version = known[o.length]; l.versions[o.version].value == value {
+			o.version = known[o.length]
+			if l.versions[o.version].value == value {
 				continue
 			}
 			l.budget.Reserve(keyBytes + int(o.length)*elementBytes)

@@ -77,7 +77,7 @@ func TestReadUncommitted(t *testing.T) {
 	aborted, open := done("a 1 1, a 1 3", 0, 9), done("a 1 1, a 1 3", 0, 9)
 	aborted.kind, open.kind = history.Fail, history.Info
 	for name, c := range map[string]struct {
-		writer made
+		writer txnSpec
 		legal  bool
 	}{
 		"a write cycle":               {done("a 1 1, a 1 3", 0, 9), false},

@@ -55,12 +55,14 @@ func simulate(r *rand.Rand, txns, clients int, snapshots bool) simHistory {
 		case 1:
 			c.snapshot, c.phase = state, 2
 		case 2:
-			if c.phase = 3; !snapshots {
+			c.phase = 3
+			if !snapshots {
 				c.snapshot = state
 			}
 			h.commit(r, x, c.snapshot, &state)
 		default:
-			if x.end, c.phase, open = now, 0, open-1; r.IntN(8) == 0 {
+			x.end, c.phase, open = now, 0, open-1
+			if r.IntN(8) == 0 {
 				x.kind, c.process = history.Info, c.process+clients
 			}
 		}
@@ -222,7 +224,8 @@ func TestMutationsAgreeWithOracle(t *testing.T) {
 					slices.ContainsFunc(f.Violates, func(m Model) bool { return legal[m] })) {
 				t.Fatalf("seed %d, %s: the oracle says %v, the checker %+v, of %+v", seed, model, legal, f, sim)
 			}
-			if outcomes[fmt.Sprint(f == nil)]++; f != nil {
+			outcomes[fmt.Sprint(f == nil)]++
+			if f != nil {
 				anomalies[f.Anomaly]++
 			}
 		}

@@ -12,6 +12,10 @@ import (
 
 // checkOpenOrders decides whether the chains of each key can be ordered without a forbidden cycle. The known
 // dependencies alone have no such cycle. If the budget ends first, it records the number of chains in loose.
+//
+// The graph has no edges between chains whose order the history does not show. Yet the store wrote them in some order,
+// which adds ww and rw edges, and every order may close a different cycle. The model holds exactly if one order closes
+// none, which [search] decides. A key with a single chain leaves no choice.
 func (a *analysis) checkOpenOrders() *Finding {
 	var open []int32
 	for i, c := range a.chains {

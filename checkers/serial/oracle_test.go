@@ -93,7 +93,8 @@ func (h simHistory) legal(r rules) bool {
 				if x.kind == history.Fail || !h.mayBegin(e, n, r) || !h.readsFit(e, x, r) {
 					continue
 				}
-				if next.begun |= 1 << n; r.snapshots {
+				next.begun |= 1 << n
+				if r.snapshots {
 					if try(next) {
 						return true
 					}

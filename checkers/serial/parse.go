@@ -52,7 +52,8 @@ func (t *Transactions) parse(text []byte, ops []microOp) ([]microOp, error) {
 			return nil, err
 		}
 		if s.More() {
-			if m.value = s.Value(); s.More() {
+			m.value = s.Value()
+			if s.More() {
 				return nil, errForm
 			}
 		} else if m.f != opRead {

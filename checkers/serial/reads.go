@@ -21,11 +21,11 @@ func (a readChecker) record(anomaly Anomaly, i isolation, why string, txns ...in
 
 // checkReads records the anomalies, and determines which transactions committed.
 func (a readChecker) checkReads() {
-	a.committed, a.replacedBy = make([]bool, len(a.All)), filled(len(a.versions))
+	a.committed, a.replacedBy = make([]bool, len(a.All)), noneSlice(len(a.versions))
 	for n, x := range a.All {
 		a.committed[n] = x.Kind == history.OK
 	}
-	lastList := filled(len(a.versions))
+	lastList := noneSlice(len(a.versions))
 	for i := range a.lists {
 		if !a.budget.Step(len(a.lists[i].elements)) {
 			return
@@ -82,8 +82,8 @@ func (a readChecker) checkList(id int32, lastList []int32) {
 			continue
 		}
 		if lastList[v] == id && a.wants(Duplicate, uncommitted) {
-			a.record(Duplicate, uncommitted, fmt.Sprintf("%s is in key %s twice", a.versionText(v), a.keyText(l.key)),
-				ver.writer, l.reader)
+			a.record(Duplicate, uncommitted, fmt.Sprintf("%s is in key %s twice",
+				a.versionText(v), a.keyText(l.key)), ver.writer, l.reader)
 		}
 		lastList[v] = id
 		if weakest := a.weakestWith(ver.writer); ver.previous != none && lastList[ver.previous] != id &&
@@ -95,7 +95,8 @@ func (a readChecker) checkList(id int32, lastList []int32) {
 	}
 }
 
-// weakestWith returns the weakest isolation under which transaction n must have committed.
+// weakestWith returns the weakest isolation under which an observed transaction n must have committed. If it
+// was not acknowledged, that follows only where dirty reads are forbidden.
 func (t *Transactions) weakestWith(n int32) isolation {
 	if t.All[n].Kind == history.OK {
 		return uncommitted

@@ -85,7 +85,7 @@ func (a *analysis) searchOrder(l level, chains []int32, effort int) (*search, ou
 	if !s.reserve(s.view.size()*bytesPerNode + len(s.view.edges)*bytesPerEdge + len(chains)*bytesPerChain) {
 		return s, gaveUp
 	}
-	s.holder = filled(2 * len(a.keys))
+	s.holder = noneSlice(2 * len(a.keys))
 	s.addHolds(chains)
 	s.sortNodes()
 	return s, s.run(effort)

@@ -11,7 +11,7 @@ import (
 
 // crowd returns serializable transactions of blind writes on some keys, of which about clients are open at once. If
 // stale is set, some read-only transactions are reported long after they ran.
-func crowd(n, keys, clients int, stale bool) (txns []made) {
+func crowd(n, keys, clients int, stale bool) (txns []txnSpec) {
 	r := rand.New(rand.NewPCG(uint64(n), uint64(clients)))
 	held := make([]string, keys)
 	for i := range n {
@@ -37,7 +37,7 @@ func crowd(n, keys, clients int, stale bool) (txns []made) {
 
 func TestCrowdsAreDecided(t *testing.T) {
 	const n = 3000
-	var planted []made // they have no order, but no single cycle shows it
+	var planted []txnSpec // they have no order, but no single cycle shows it
 	for _, ops := range []string{
 		"w 1 1, w 3 1", "w 1 2, w 4 1", "w 2 1, w 5 1", "w 2 2, w 6 1",
 		"g 1 1, g 5 1, g 6 1", "g 1 2, g 5 1, g 6 1", "g 2 1, g 3 1, g 4 1", "g 2 2, g 3 1, g 4 1",
@@ -54,7 +54,7 @@ func TestCrowdsAreDecided(t *testing.T) {
 	for _, size := range []struct{ keys, clients int }{{8, 10}, {3, 200}, {30, 50}, {30, 200}, {100, 50}} {
 		for _, model := range []Model{SnapshotIsolation, Serializable, StrongSnapshotIsolation, StrictSerializable} {
 			t.Run(fmt.Sprint(model, size), func(t *testing.T) {
-				check := func(all []made) *Finding {
+				check := func(all []txnSpec) *Finding {
 					txns, err := Load(t.Context(), historyOf(t, all...), Options{Model: model})
 					require.NoError(t, err)
 					f, err := Check(t.Context(), txns)

@@ -15,21 +15,21 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// made is a synthetic transaction: its text, including read results, and its times. Without an end it is indeterminate.
-type made struct {
+// txnSpec is a synthetic transaction: its text, including read results, and its times. Without an end it is indeterminate.
+type txnSpec struct {
 	text       string
 	begin, end int
 	kind       history.Kind
 	revision   int
 }
 
-func done(text string, begin, end int) made {
-	return made{text: text, begin: begin, end: end, kind: history.OK}
+func done(text string, begin, end int) txnSpec {
+	return txnSpec{text: text, begin: begin, end: end, kind: history.OK}
 }
 
 // historyOf builds a history. The text "a 1 7, r 1 5 7" appends 7 to key 1 and reads it as [5 7]. For registers, "w 1
 // 7, g 1 7" writes 7 and reads it.
-func historyOf(t testing.TB, all ...made) *history.History {
+func historyOf(t testing.TB, all ...txnSpec) *history.History {
 	var events []history.Event
 	for p, m := range all {
 		var ops []string
@@ -61,7 +61,7 @@ func historyOf(t testing.TB, all ...made) *history.History {
 	return h
 }
 
-func find(t testing.TB, all ...made) *Finding {
+func find(t testing.TB, all ...txnSpec) *Finding {
 	txns, err := Read(historyOf(t, all...))
 	require.NoError(t, err)
 	f, err := Check(t.Context(), txns)
@@ -70,42 +70,42 @@ func find(t testing.TB, all ...made) *Finding {
 }
 
 func TestAnomalies(t *testing.T) {
-	failed := func(m made) made { m.kind = history.Fail; return m }
-	doubt := func(m made) made { m.kind = history.Info; return m }
+	failed := func(m txnSpec) txnSpec { m.kind = history.Fail; return m }
+	doubt := func(m txnSpec) txnSpec { m.kind = history.Info; return m }
 	for _, c := range []struct {
 		name string
-		txns []made
+		txns []txnSpec
 		want Anomaly
 		why  string
 	}{
-		{"one after the other", []made{done("a 1 1", 0, 1), done("r 1 1, a 1 2", 2, 3), done("r 1 1 2", 4, 5)}, "", ""},
-		{"at once", []made{done("a 1 1, a 2 1", 0, 9), done("r 1, r 2", 1, 8)}, "", ""},
-		{"in doubt, and seen", []made{doubt(done("a 1 1", 0, 0)), done("r 1 1", 5, 6)}, "", ""},
-		{"in doubt, and not seen", []made{doubt(done("a 1 1", 0, 0)), done("r 1", 5, 6)}, "", ""},
-		{"nobody appended it", []made{done("a 1 1", 0, 1), done("r 1 1 9", 2, 3)}, Garbage, "9 was read in key 1, but no transaction appended it"},
-		{"twice", []made{done("a 1 1", 0, 1), done("r 1 1 1", 2, 3)}, Duplicate, "1 is in key 1 twice"},
-		{"its own later append", []made{done("r 1 1, a 1 1", 0, 1)}, FutureRead, "before it appended that value itself"},
-		{"equal numbers", []made{done("a 1 50", 0, 1), done("r 1.0 5e1", 2, 3)}, "", ""},
-		{"a retry of a failed append", []made{failed(done("a 1 1", 0, 1)), done("a 1 1", 2, 3), done("r 1 1", 4, 5)}, "", ""},
-		{"lost, and never read", []made{done("r 1, a 1 1", 0, 9), done("r 1, a 1 2", 0, 9)}, LostUpdate, "both appended"},
-		{"a long fork", []made{done("a 1 1", 0, 9), done("a 2 1", 0, 9), done("r 1 1, r 2", 0, 9), done("r 1, r 2 1", 0, 9)}, GNonadjacent, "without 1"},
-		{"appends in reverse", []made{done("a 1 1, a 1 2", 0, 1), done("r 1 2 1", 2, 3)}, Torn, "appended 1 and then 2"},
-		{"two pasts", []made{done("a 1 1", 0, 9), done("a 1 2", 0, 9), done("r 1 1 2", 10, 11), done("r 1 2", 10, 11)}, IncompatibleOrder,
+		{"one after the other", []txnSpec{done("a 1 1", 0, 1), done("r 1 1, a 1 2", 2, 3), done("r 1 1 2", 4, 5)}, "", ""},
+		{"at once", []txnSpec{done("a 1 1, a 2 1", 0, 9), done("r 1, r 2", 1, 8)}, "", ""},
+		{"in doubt, and seen", []txnSpec{doubt(done("a 1 1", 0, 0)), done("r 1 1", 5, 6)}, "", ""},
+		{"in doubt, and not seen", []txnSpec{doubt(done("a 1 1", 0, 0)), done("r 1", 5, 6)}, "", ""},
+		{"nobody appended it", []txnSpec{done("a 1 1", 0, 1), done("r 1 1 9", 2, 3)}, Garbage, "9 was read in key 1, but no transaction appended it"},
+		{"twice", []txnSpec{done("a 1 1", 0, 1), done("r 1 1 1", 2, 3)}, Duplicate, "1 is in key 1 twice"},
+		{"its own later append", []txnSpec{done("r 1 1, a 1 1", 0, 1)}, FutureRead, "before it appended that value itself"},
+		{"equal numbers", []txnSpec{done("a 1 50", 0, 1), done("r 1.0 5e1", 2, 3)}, "", ""},
+		{"a retry of a failed append", []txnSpec{failed(done("a 1 1", 0, 1)), done("a 1 1", 2, 3), done("r 1 1", 4, 5)}, "", ""},
+		{"lost, and never read", []txnSpec{done("r 1, a 1 1", 0, 9), done("r 1, a 1 2", 0, 9)}, LostUpdate, "both appended"},
+		{"a long fork", []txnSpec{done("a 1 1", 0, 9), done("a 2 1", 0, 9), done("r 1 1, r 2", 0, 9), done("r 1, r 2 1", 0, 9)}, GNonadjacent, "without 1"},
+		{"appends in reverse", []txnSpec{done("a 1 1, a 1 2", 0, 1), done("r 1 2 1", 2, 3)}, Torn, "appended 1 and then 2"},
+		{"two pasts", []txnSpec{done("a 1 1", 0, 9), done("a 1 2", 0, 9), done("r 1 1 2", 10, 11), done("r 1 2", 10, 11)}, IncompatibleOrder,
 			"1 was read as [1 2] and as [2]"},
-		{"of one that failed", []made{failed(done("a 1 1", 0, 1)), done("r 1 1", 2, 3)}, G1a, "had failed"},
-		{"half done", []made{done("a 1 1, a 1 2", 0, 9), done("r 1 1", 1, 8), done("r 1 1 2", 10, 11)}, G1b, "in the middle of a transaction"},
-		{"interleaved", []made{done("a 1 1, a 1 2", 0, 9), done("a 1 3", 0, 9), done("r 1 1 3 2", 10, 11)}, G0, "T2 appended 3 to key 1 after T1"},
-		{"half of it lost", []made{done("a 1 1, a 1 2", 0, 9), done("a 1 3", 0, 9), done("r 1 1 3", 10, 11)}, G0, "T2 appended 3 to key 1 after T1"},
-		{"not its own", []made{done("a 1 1, r 1", 0, 1)}, Internal, "must have ended with [1]"},
-		{"another one in between", []made{done("r 1, r 1 2", 0, 9), done("a 1 2", 0, 9)}, Internal, "a transaction read key 1 as [2]"},
-		{"writes in a circle", []made{done("a 1 1, a 2 1", 0, 9), done("a 1 2, a 2 2", 0, 9), done("r 1 1 2, r 2 2 1", 10, 11)}, G0, "T1 appended"},
-		{"reads in a circle", []made{done("a 1 1, r 2 1", 0, 9), done("a 2 1, r 1 1", 0, 9)}, G1c, "which T"},
-		{"lost", []made{done("r 1, a 1 1", 0, 9), done("r 1, a 1 2", 0, 9), done("r 1 1 2", 10, 11)}, LostUpdate, "both appended"},
-		{"a skewed read", []made{done("a 1 1, a 2 1", 0, 9), done("r 1 1, r 2", 0, 9), done("r 2 1", 10, 11)}, GSingle, "without 1"},
-		{"a skewed write", []made{done("r 1, a 2 1", 0, 9), done("r 2, a 1 1", 0, 9), done("r 1 1, r 2 1", 10, 11)}, G2, "without 1"},
-		{"one that was never read", []made{done("a 1 1", 0, 9), done("r 1, r 2 2", 0, 9), done("a 2 2, r 1 1", 0, 9)}, GSingle, "without 1"},
-		{"the last one, lost", []made{done("a 1 1", 0, 1), done("r 1", 2, 3)}, RealTime, "without 1"},
-		{"stale", []made{done("a 1 1", 0, 1), done("r 1", 2, 3), done("r 1 1", 4, 5)}, RealTime, "had ended at"},
+		{"of one that failed", []txnSpec{failed(done("a 1 1", 0, 1)), done("r 1 1", 2, 3)}, G1a, "had failed"},
+		{"half done", []txnSpec{done("a 1 1, a 1 2", 0, 9), done("r 1 1", 1, 8), done("r 1 1 2", 10, 11)}, G1b, "in the middle of a transaction"},
+		{"interleaved", []txnSpec{done("a 1 1, a 1 2", 0, 9), done("a 1 3", 0, 9), done("r 1 1 3 2", 10, 11)}, G0, "T2 appended 3 to key 1 after T1"},
+		{"half of it lost", []txnSpec{done("a 1 1, a 1 2", 0, 9), done("a 1 3", 0, 9), done("r 1 1 3", 10, 11)}, G0, "T2 appended 3 to key 1 after T1"},
+		{"not its own", []txnSpec{done("a 1 1, r 1", 0, 1)}, Internal, "must have ended with [1]"},
+		{"another one in between", []txnSpec{done("r 1, r 1 2", 0, 9), done("a 1 2", 0, 9)}, Internal, "a transaction read key 1 as [2]"},
+		{"writes in a circle", []txnSpec{done("a 1 1, a 2 1", 0, 9), done("a 1 2, a 2 2", 0, 9), done("r 1 1 2, r 2 2 1", 10, 11)}, G0, "T1 appended"},
+		{"reads in a circle", []txnSpec{done("a 1 1, r 2 1", 0, 9), done("a 2 1, r 1 1", 0, 9)}, G1c, "which T"},
+		{"lost", []txnSpec{done("r 1, a 1 1", 0, 9), done("r 1, a 1 2", 0, 9), done("r 1 1 2", 10, 11)}, LostUpdate, "both appended"},
+		{"a skewed read", []txnSpec{done("a 1 1, a 2 1", 0, 9), done("r 1 1, r 2", 0, 9), done("r 2 1", 10, 11)}, GSingle, "without 1"},
+		{"a skewed write", []txnSpec{done("r 1, a 2 1", 0, 9), done("r 2, a 1 1", 0, 9), done("r 1 1, r 2 1", 10, 11)}, G2, "without 1"},
+		{"one that was never read", []txnSpec{done("a 1 1", 0, 9), done("r 1, r 2 2", 0, 9), done("a 2 2, r 1 1", 0, 9)}, GSingle, "without 1"},
+		{"the last one, lost", []txnSpec{done("a 1 1", 0, 1), done("r 1", 2, 3)}, RealTime, "without 1"},
+		{"stale", []txnSpec{done("a 1 1", 0, 1), done("r 1", 2, 3), done("r 1 1", 4, 5)}, RealTime, "had ended at"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := find(t, c.txns...)

@@ -62,7 +62,7 @@ func (s *search) sortNodes() {
 			}
 		}
 	})
-	s.order, s.position = make([]int32, 0, v.size()), filled(v.size())
+	s.order, s.position = make([]int32, 0, v.size()), noneSlice(v.size())
 	s.into, s.visited = make([][]*constraint, v.size()), make([]bool, v.size())
 	byEnd := make([]int32, len(s.All))
 	for n := range byEnd {

@@ -59,7 +59,7 @@ type key struct {
 // list represents a group of reads of a key that are prefixes of each other. It stores the longest.
 type list struct {
 	key, reader int32
-	elements    []int32 // versions
+	elements    []int32 // the version ID of each element
 }
 
 // Transactions are the transactions of a history.

@@ -22,7 +22,7 @@ const chainBytes = 128
 
 // orderVersions derives what reads show about the order of each key's versions.
 func (a *analysis) orderVersions() {
-	a.next, a.chainOf = filled(len(a.versions)), filled(len(a.versions))
+	a.next, a.chainOf = noneSlice(len(a.versions)), noneSlice(len(a.versions))
 	follows := make([]bool, len(a.versions))
 	if a.registers {
 		a.linkRegisters(follows)
@@ -72,7 +72,7 @@ const maxWriterOps = 64
 func (a *analysis) orderByReads() {
 	const pairBytes = 64
 	a.readOrders = map[chainPair]readOrder{}
-	used := filled(len(a.keys)) // the chain that the transaction uses
+	used := noneSlice(len(a.keys)) // the chain that the transaction uses
 	for i, x := range a.All {
 		for _, o := range x.ops {
 			if o.version != none && a.chainOf[o.version] != none {
@@ -139,7 +139,8 @@ func (a *analysis) addReaders() {
 				continue
 			}
 			c := &a.chains[a.chainOf[v]]
-			if c.latest = max(c.latest, n); x.End < a.All[c.earliest].End {
+			c.latest = max(c.latest, n)
+			if x.End < a.All[c.earliest].End {
 				c.earliest = n
 			}
 			if v == c.tail && (len(c.readers) == 0 || c.readers[len(c.readers)-1] != n) {

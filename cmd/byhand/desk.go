@@ -17,12 +17,15 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // Desk executes commands on a running cluster.
 type Desk struct {
-	Hands    *harness.Hands
+	Hands    *harness.Interactive
 	Families nemesis.Families
 	Nodes    []string
 	Dir      string // of the run
@@ -68,10 +71,10 @@ type Node struct {
 
 // Fault is an active fault.
 type Fault struct {
-	ID    int            `json:"id"`
-	Name  string         `json:"name"`
-	Nodes []string       `json:"nodes,omitempty"`
-	Cut   []harness.Link `json:"cut,omitempty"`
+	ID    int         `json:"id"`
+	Name  string      `json:"name"`
+	Nodes []string    `json:"nodes,omitempty"`
+	Cut   []node.Link `json:"cut,omitempty"`
 	// Since is when it took effect, on the same clock as Elapsed.
 	Since time.Duration `json:"since_ns"`
 }
@@ -106,11 +109,11 @@ func (d *Desk) State() (State, error) {
 	return s, nil
 }
 
-func faultOf(f harness.Standing) Fault {
+func faultOf(f fault.Active) Fault {
 	out := Fault{ID: f.ID, Name: f.Fault.Name(), Nodes: f.Fault.Nodes, Since: f.Since}
-	for _, deed := range f.Fault.Deeds {
-		if deed.Kind == "cut" || deed.Kind == "hold" {
-			out.Cut = append(out.Cut, deed.Links...)
+	for _, action := range f.Fault.Deeds {
+		if action.Kind == "cut" || action.Kind == "hold" {
+			out.Cut = append(out.Cut, action.Links...)
 		}
 	}
 	return out
@@ -157,7 +160,7 @@ func (d *Desk) Do(ctx context.Context, line string, w io.Writer) error {
 	case "status":
 		return d.status(w)
 	case "wait":
-		return wait(ctx, rest)
+		return waitCommand(ctx, rest)
 	case "heal":
 		return d.heal(rest, w)
 	case "down", "exit", "quit":
@@ -170,20 +173,16 @@ func (d *Desk) Do(ctx context.Context, line string, w io.Writer) error {
 	}
 }
 
-func wait(ctx context.Context, words []string) error {
+func waitCommand(ctx context.Context, words []string) error {
 	if len(words) != 1 {
 		return errors.New("give a duration, as in: wait 3s")
 	}
-	long, err := time.ParseDuration(words[0])
+	duration, err := time.ParseDuration(words[0])
 	if err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(long):
-		return nil
-	}
+	wait.Sleep(ctx, duration)
+	return ctx.Err()
 }
 
 // inject executes commands such as "kill leader for 3s" and "cut n1 n2".
@@ -191,16 +190,17 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	var hold time.Duration
 	if n := len(words); n > 2 && words[n-2] == "for" {
 		var err error
-		if hold, err = time.ParseDuration(words[n-1]); err != nil || hold <= 0 {
+		hold, err = time.ParseDuration(words[n-1])
+		if err != nil || hold <= 0 {
 			return fmt.Errorf("for %s: use a duration such as 500ms or 3s", words[n-1])
 		}
 		words = words[:n-2]
 	}
-	lane, err := d.lane(words)
+	stream, err := d.stream(words)
 	if err != nil {
 		return err
 	}
-	asked, err := d.Hands.Inject(lane, hold)
+	asked, err := d.Hands.Inject(stream, hold)
 	if err != nil {
 		return fmt.Errorf("%s: %w", strings.Join(words, " "), err)
 	}
@@ -211,8 +211,8 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	return nil
 }
 
-// lane parses a command into a fault stream.
-func (d *Desk) lane(words []string) (harness.Lane, error) {
+// stream parses a command into a fault stream.
+func (d *Desk) stream(words []string) (fault.Stream, error) {
 	if words[0] == "cut" {
 		links, err := d.links(words[1:])
 		return nemesis.CutLinks(links...), err
@@ -220,12 +220,12 @@ func (d *Desk) lane(words []string) (harness.Lane, error) {
 	aim := ""
 	switch {
 	case len(words) > 2:
-		return harness.Lane{}, fmt.Errorf("unknown command %q; 'help' shows the commands", strings.Join(words, " "))
+		return fault.Stream{}, fmt.Errorf("unknown command %q; 'help' shows the commands", strings.Join(words, " "))
 	case len(words) == 2:
 		aim = words[1]
 		for name := range strings.SplitSeq(aim, ",") {
 			if _, err := strconv.Atoi(strings.TrimPrefix(name, "n")); err == nil && !slices.Contains(d.Nodes, name) {
-				return harness.Lane{}, fmt.Errorf("there is no node %s; nodes are %s", name, strings.Join(d.Nodes, ", "))
+				return fault.Stream{}, fmt.Errorf("there is no node %s; nodes are %s", name, strings.Join(d.Nodes, ", "))
 			}
 		}
 	}
@@ -233,8 +233,8 @@ func (d *Desk) lane(words []string) (harness.Lane, error) {
 }
 
 // links parses "n1 n2" as both directions, or a list of one-way links such as "n1>n2".
-func (d *Desk) links(words []string) (links []harness.Link, err error) {
-	node := func(name string) string {
+func (d *Desk) links(words []string) (links []node.Link, err error) {
+	nodeOf := func(name string) string {
 		if !slices.Contains(d.Nodes, name) {
 			err = errors.Join(err, fmt.Errorf("there is no node %q; nodes are %s", name, strings.Join(d.Nodes, ", ")))
 		}
@@ -248,7 +248,7 @@ func (d *Desk) links(words []string) (links []harness.Link, err error) {
 		if !ok || from == to {
 			return nil, errors.New("name the links, as in: cut n1 n2, or cut n1>n2")
 		}
-		links = append(links, harness.Link{From: node(from), To: node(to)})
+		links = append(links, node.Link{From: nodeOf(from), To: nodeOf(to)})
 	}
 	if len(links) == 0 {
 		return nil, errors.New("name the links, as in: cut n1 n2, or cut n1>n2")

@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -29,7 +30,7 @@ func up(t *testing.T) *Desk {
 	require.NoError(t, err)
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	desk := &Desk{
-		Hands: harness.NewHands(), Families: nemesis.Default(), Nodes: harness.NodeNames(5), Dir: t.TempDir(),
+		Hands: harness.NewInteractive(), Families: nemesis.Default(), Nodes: node.Names(5), Dir: t.TempDir(),
 	}
 	test := &harness.Test{
 		Target: fake, Fleet: fake, Workload: workload, Nodes: 5, Clients: 4, Rate: 50, Hands: desk.Hands, Progress: desk.See,
@@ -41,7 +42,7 @@ func up(t *testing.T) *Desk {
 	<-desk.Hands.Ready()
 	t.Cleanup(func() {
 		if err := desk.Hands.End(); err != nil {
-			require.ErrorIs(t, err, harness.ErrIdleHands)
+			require.ErrorIs(t, err, harness.ErrNotRunning)
 		}
 		require.NoError(t, <-ended)
 	})
@@ -162,9 +163,9 @@ func TestALongPath(t *testing.T) {
 	require.NoError(t, err)
 	ended := make(chan error)
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { ended <- (&Desk{Hands: harness.NewHands()}).Serve(ctx, l) }()
+	go func() { ended <- (&Desk{Hands: harness.NewInteractive()}).Serve(ctx, l) }()
 	_, err = Remote{dir}.State(t.Context())
-	require.EqualError(t, err, harness.ErrIdleHands.Error())
+	require.EqualError(t, err, harness.ErrNotRunning.Error())
 	cancel()
 	require.NoError(t, <-ended)
 	require.NoFileExists(t, filepath.Join(dir, SocketFile))

@@ -4,7 +4,6 @@
 package child
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -32,13 +32,13 @@ type Ended struct {
 
 // Says returns the verdict in the results of the run, and whether the exit code agrees with it. The exit code alone
 // is not enough, because a crash may end with the same code.
-func (e Ended) Says() (v checkers.Verdict, same bool) {
+func (e Ended) Says() (v checking.Verdict, same bool) {
 	if e.Summary == nil {
-		return checkers.Unknown, false
+		return checking.Unknown, false
 	}
-	codes := map[checkers.Verdict]int{checkers.Valid: Valid, checkers.Invalid: Invalid, checkers.Unknown: Unknown}
+	codes := map[checking.Verdict]int{checking.Valid: Valid, checking.Invalid: Invalid, checking.Unknown: Unknown}
 	code := codes[e.Summary.Verdict]
-	return e.Summary.Verdict, e.Code == code || e.Code == Interrupted && e.Summary.Verdict == checkers.Invalid
+	return e.Summary.Verdict, e.Code == code || e.Code == Interrupted && e.Summary.Verdict == checking.Invalid
 }
 
 // OwnFlagsEnv tells a process that its command line is complete, so that it ignores sunder.yaml.
@@ -49,9 +49,9 @@ const OwnFlagsEnv = "SUNDER_OWN_FLAGS"
 // interrupt would end it at once. It has a process group of its own so that an interrupt from the terminal does not
 // reach it as well.
 func Run(ctx context.Context, program, out string, args []string) (end Ended, err error) {
-	var stdout, stderr bytes.Buffer
+	stdout, stderr := &foreign.Tail{Limit: 4 << 10}, &foreign.Tail{Limit: 4 << 10}
 	child := exec.CommandContext(ctx, program, append([]string{"run", "--quiet", "--out", out}, args...)...)
-	child.Stdout, child.Stderr = &tail{w: &stdout}, &tail{w: &stderr}
+	child.Stdout, child.Stderr = stdout, stderr
 	child.Env = append(os.Environ(), OwnFlagsEnv+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
@@ -61,9 +61,8 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 	}
 	err = child.Wait()
 	end.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
-	end.Stderr = strings.TrimSpace(stderr.String())
-	last := strings.TrimSpace(stdout.String())
-	if last = last[strings.LastIndexByte(last, '\n')+1:]; filepath.Base(last) == reports.HTMLFile {
+	end.Stderr = stderr.Raw()
+	if last := stdout.LastLine(); filepath.Base(last) == reports.HTMLFile {
 		end.Dir = filepath.Base(filepath.Dir(last))
 		if s, err := reports.ReadSummary(filepath.Join(out, end.Dir)); err == nil {
 			end.Summary, end.Trouble = &s, reports.Trouble(filepath.Join(out, end.Dir))
@@ -71,21 +70,11 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 			end.Stderr += "\n" + err.Error()
 		}
 	}
-	if end.Code = child.ProcessState.ExitCode(); end.Code < 0 { // it was killed
+	end.Code = child.ProcessState.ExitCode()
+	if end.Code < 0 { // it was killed
 		return end, fmt.Errorf("%w: %s", err, end.Stderr)
 	}
 	return end, nil
-}
-
-// tail keeps the last 4 KiB that are written to it.
-type tail struct{ w *bytes.Buffer }
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.w.Write(p)
-	if extra := t.w.Len() - 4<<10; extra > 0 {
-		t.w.Next(extra)
-	}
-	return len(p), nil
 }
 
 // CommandLine returns the shell command for a run with these arguments.
@@ -98,11 +87,4 @@ func CommandLine(args []string) string {
 }
 
 // Quote makes a word safe for a shell.
-func Quote(word string) string {
-	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
-		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./=,:@+%", r)
-	}) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func Quote(word string) string { return foreign.Quote(word) }

@@ -4,7 +4,6 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,18 +11,20 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
-	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/attach"
-	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A deployment is a cluster that runs without sunder, with a key of another user.
@@ -129,9 +130,9 @@ func TestAttach(t *testing.T) {
 	}
 }
 
-func (d deployment) test(t *testing.T, target string) {
-	file := d.launch(t, target)
-	dir, flags := filepath.Dir(file), "--target "+target+" --attach "+file
+func (d deployment) test(t *testing.T, targetName string) {
+	file := d.launch(t, targetName)
+	dir, flags := filepath.Dir(file), "--target "+targetName+" --attach "+file
 	untouched := func(t *testing.T) {
 		require.Equal(t, "foreign\n", shell(t, "cd %s\n%s", dir, d.keys))
 		shell(t, "cd %s; for n in n1 n2 n3; do ./control paused $n && exit 1; ./control down $n && exit 1; done; true", dir)
@@ -159,23 +160,36 @@ func (d deployment) test(t *testing.T, target string) {
 		require.Contains(t, stdout+stderr, "allow_majority")
 		untouched(t)
 	})
-	t.Run("a killed run is healed", func(t *testing.T) {
-		out := t.TempDir()
+	// pausing starts a run, and returns once it has paused a member.
+	pausing := func(t *testing.T) (run *exec.Cmd, out string) {
+		out = t.TempDir()
 		args := append(strings.Fields("run --time-limit 10m --nemesis pause@one=5m/1s "+flags), "-o", out)
-		ctx, kill := context.WithCancel(t.Context())
-		defer kill()
-		run := exec.CommandContext(ctx, os.Args[0], args...)
+		run = exec.CommandContext(t.Context(), os.Args[0], args...)
 		require.NoError(t, run.Start())
 		require.Eventually(t, func() bool {
 			text, _ := os.ReadFile(filepath.Join(out, "latest", history.File)) // it appears with the run
 			return bytes.Contains(text, []byte(`"process":-1,"kind":"ok"`))
 		}, 30*time.Second, 20*time.Millisecond, "the fault is confirmed")
+		return run, out
+	}
+	t.Run("a hang-up undoes the fault", func(t *testing.T) {
+		allowHangUps(t)
+		run, _ := pausing(t)
+		require.NoError(t, run.Process.Signal(syscall.SIGHUP))
+		require.Error(t, run.Wait())
+		require.Equal(t, child.Interrupted, run.ProcessState.ExitCode())
+		_, stdout, _ := typed(t, "heal", file)
+		require.Equal(t, "there is nothing to undo\n", stdout)
+		untouched(t)
+	})
+	t.Run("a killed run is healed", func(t *testing.T) {
+		run, out := pausing(t)
 		second := append(strings.Fields("run "+flags), "-o", t.TempDir())
 		code, _, stderr := typed(t, second...)
 		require.Equal(t, child.Error, code, stderr)
 		require.Contains(t, stderr, "is using the cluster")
 
-		kill()
+		require.NoError(t, run.Process.Kill())
 		require.Error(t, run.Wait())
 		code, _, stderr = typed(t, second...)
 		require.Equal(t, child.Error, code, stderr)
@@ -192,19 +206,14 @@ func (d deployment) test(t *testing.T, target string) {
 		untouched(t)
 	})
 	t.Run("conformance", func(t *testing.T) {
-		fleettest.Test(t, fleettest.Config{New: func() (harness.Fleet, harness.Target, error) {
-			flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-			options := newEntryOptions(Default(), flags)
-			require.NoError(t, flags.Set("attach", file))
-			system, err := options.targets[target](harness.TargetConfig{Version: Default().Targets[target].Version})
+		fleettest.Test(t, fleettest.Config{New: func() (node.Fleet, target.Target, error) {
+			run := &runFlags{app: app{Catalogue: Default()}}
+			require.NoError(t, run.newRun(run).ParseFlags(strings.Fields(flags)))
+			p, err := run.plan()
 			require.NoError(t, err)
-			t.Cleanup(func() { require.NoError(t, closeTarget(system)) })
-			o, tenant := options.fleets[attach.Name].(*attach.Options), spec.Target{Name: target, Target: system}
-			_, err = o.Implied(false, 0)
-			require.NoError(t, err)
-			require.NoError(t, o.Restrict(&spec.Spec{Profile: spec.ProfileFixed}, &tenant, &history.Test{}))
-			f, _, err := o.Open(t.Context(), harness.FleetConfig{Dir: t.TempDir()})
-			return f, tenant.Target, err
+			t.Cleanup(func() { require.NoError(t, targetset.Close(p.Test.Target)) })
+			f, _, err := run.spec.Parts.FleetOptions[attach.Name].Open(t.Context(), provider.Config{Dir: t.TempDir()})
+			return f, p.Test.Target, err
 		}})
 		untouched(t)
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -20,7 +21,7 @@ func TestParseShard(t *testing.T) {
 		"1/4": 1, "4/4": 4, "0+1/4": 1, "3+1/4": 4,
 		"0/4": 0, "5/4": 0, "4+1/4": 0, "-1+1/4": 0, "0+2/4": 0, "+1/4x": 0, "0+1/4x": 0, "$(INDEX)+1/4": 0,
 	} {
-		i, n, err := parseShard(text)
+		i, n, err := cmdline.ParseShard(text)
 		if want == 0 {
 			require.ErrorContains(t, err, "--shard must be", text)
 			continue
@@ -135,9 +136,9 @@ func TestMergeOfIncompleteAttempts(t *testing.T) {
 
 func TestScoreOfAttempts(t *testing.T) {
 	flags := []string{"--bugs", "stale-read", "--seeds", "1", "--control-runs", "1", "--profile", "swarm"}
-	f := scoreFlags{app: app{Catalogue: Default()}}
-	require.NoError(t, f.command().ParseFlags(flags))
-	plan, _, err := f.plan()
+	f := app{Catalogue: Default()}.scoreFlags()
+	require.NoError(t, f.Command().ParseFlags(flags))
+	plan, _, err := f.Plan()
 	require.NoError(t, err)
 	require.Len(t, plan, 2)
 
@@ -176,9 +177,9 @@ func TestScoreOfAttempts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			parts := t.TempDir()
 			for i, statuses := range c.attempts {
-				s := score.Score{Started: time.Unix(int64(i), 0), Limit: time.Minute, Target: "raft", Profiles: f.profiles}
+				s := score.Score{Started: time.Unix(int64(i), 0), Limit: time.Minute, Target: "raft", Profiles: []string{"swarm"}}
 				for j, status := range statuses {
-					r := plannedRun(plan[j])
+					r := score.Run{Profile: plan[j].Profile, Bug: plan[j].Bug, HeldOut: plan[j].HeldOut, Seed: plan[j].Seed}
 					r.Status, r.After = status, time.Second
 					s.Add(r)
 				}

@@ -13,8 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -28,14 +30,14 @@ var (
 func TestEveryBugHasAReproductionCommand(t *testing.T) {
 	a := app{Catalogue: Default()}
 	named := map[string]bool{}
-	for _, b := range a.planted() {
+	for _, b := range a.targets().Bugs() {
 		require.False(t, named[b.Name], "%s twice", b.Name)
 		named[b.Name] = true
-		require.NoError(t, a.try(b.args()), b.Name)
+		require.NoError(t, a.try(b.Args()), b.Name)
 		require.NotEmpty(t, b.Layer)
 		require.NotEmpty(t, b.Source)
 		require.NotEmpty(t, b.About)
-		for _, checker := range finders(b.Bug) {
+		for _, checker := range targetset.Finders(b.Bug) {
 			_, _, err := a.Checkers.Find(checker)
 			require.NoError(t, err, b.Name)
 		}
@@ -50,13 +52,13 @@ func TestEveryBugIsFound(t *testing.T) {
 	if *bugSeeds == 0 {
 		t.Skip("needs -bugs.seeds: make bugs")
 	}
-	for _, bug := range (app{Catalogue: Default()}).reproducible() {
+	for _, bug := range (app{Catalogue: Default()}).targets().Reproducible() {
 		t.Run(bug.Name, func(t *testing.T) {
 			var took []time.Duration
 			runs := 0
 			for runs < *bugSeeds || len(took) == 0 && runs < leastSeeds {
 				runs++
-				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(runs)}, bug.args()...)
+				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(runs)}, bug.Args()...)
 				code, stdout, stderr := typed(t, args...)
 				if code == child.Unknown {
 					t.Logf("seed %d: not found\n%s", runs, stdout)
@@ -66,8 +68,8 @@ func TestEveryBugIsFound(t *testing.T) {
 				at, by, why := firstFinding(t, lastLine(stdout))
 				t.Logf("seed %d: found at %v by %v: %s", runs, at.Round(time.Millisecond), by, why)
 				took = append(took, at)
-				if !slices.ContainsFunc(by, func(name string) bool { return slices.Contains(finders(bug.Bug), name) }) {
-					t.Errorf("seed %d: found by %v, not by %v", runs, by, finders(bug.Bug))
+				if !slices.ContainsFunc(by, func(name string) bool { return slices.Contains(targetset.Finders(bug.Bug), name) }) {
+					t.Errorf("seed %d: found by %v, not by %v", runs, by, targetset.Finders(bug.Bug))
 				}
 			}
 			require.NotEmpty(t, took, "not found in %d runs", runs)
@@ -83,15 +85,15 @@ func firstFinding(t *testing.T, report string) (at time.Duration, by []string, w
 	t.Helper()
 	page, err := os.ReadFile(report)
 	require.NoError(t, err)
-	h, dir, err := open(filepath.Dir(report), formatAuto, os.Stderr)
+	h, dir, err := input.Open(filepath.Dir(report), input.Auto, os.Stderr)
 	require.NoError(t, err)
 	b, err := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
 	require.NoError(t, err)
-	var found struct{ Results []checkers.Result }
+	var found struct{ Results []checking.Result }
 	require.NoError(t, json.Unmarshal(b, &found))
 	at = history.Never
 	for _, r := range found.Results {
-		if r.Verdict != checkers.Invalid {
+		if r.Verdict != checking.Invalid {
 			continue
 		}
 		by = append(by, r.Checker)
@@ -110,11 +112,11 @@ func firstFinding(t *testing.T, report string) (at time.Duration, by []string, w
 
 // completeAt returns when the evidence of a finding was complete: at the impossible answer on the first key, or at the
 // last event that the finding cites.
-func completeAt(h *history.History, r checkers.Result) time.Duration {
+func completeAt(h *history.History, r checking.Result) time.Duration {
 	at := history.Never
 	for _, a := range r.Attach {
-		var line checkers.Timeline
-		if a.Kind != checkers.KindTimeline || json.Unmarshal(a.Data, &line) != nil {
+		var line checking.Timeline
+		if a.Kind != checking.KindTimeline || json.Unmarshal(a.Data, &line) != nil {
 			continue
 		}
 		for _, o := range line.Ops {

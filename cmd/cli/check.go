@@ -16,7 +16,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -26,9 +30,9 @@ import (
 )
 
 func newCheckCommand(a app) *cobra.Command {
-	check := checkFlags{}
-	from := formatAuto
-	var format outputFormat
+	check := checkflags.Flags{}
+	from := input.Auto
+	var format cmdline.Format
 	var only []string
 	var verbose bool
 	var initial, workload string
@@ -46,36 +50,37 @@ The report directory of one of etcd's robustness tests is read as well.`,
   sunder check store/latest/history.edn --initial 0   # registers start at 0
   sunder check list-append.edn --consistency-model snapshot-isolation
   sunder check history.jsonl --checker linear --engine porcupine`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range only {
 				if _, _, err := a.Checkers.Find(name); err != nil {
 					family, _, _ := strings.Cut(name, ":")
-					return usage(cmd, fmt.Errorf("--checker: %w%s", err, suggest.DidYouMean(family, sorted(a.Checkers))))
+					return cmdline.Usage(cmd, fmt.Errorf("--checker: %w%s", err, suggest.DidYouMean(family, sorted(a.Checkers))))
 				}
 			}
 			h, _, err := openUntilInterrupted(cmd, args[0], from)
 			if err != nil {
 				return err
 			}
-			if h, err = viewOf(h, workload); err != nil {
-				return usage(cmd, err)
+			if h, err = input.ViewOf(h, workload); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
 			if len(only) == 0 {
 				only = checkers.ForHistory(h)
 			}
-			if err := check.appliesTo(only); err != nil {
-				return usage(cmd, err)
+			if err := check.AppliesTo(only); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
-			o := check.options(cmd.ErrOrStderr())
-			if o.Initial = json.RawMessage(initial); initial != "" && !json.Valid(o.Initial) {
-				return usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
+			o := check.Options(cmd.ErrOrStderr())
+			o.Initial = json.RawMessage(initial)
+			if initial != "" && !json.Valid(o.Initial) {
+				return cmdline.Usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
 			}
-			results, err := a.recheck(cmd, h, only, o, &check.accept)
+			results, err := a.recheck(cmd, h, only, o, &check.Accept)
 			if err != nil {
 				return err
 			}
-			if format == printedJSON {
+			if format == cmdline.JSON {
 				return printJSON(cmd, h, results)
 			}
 			return printResults(cmd, h, results, verbose)
@@ -86,15 +91,15 @@ The report directory of one of etcd's robustness tests is read as well.`,
 		"checkers to run: "+names(a.Checkers)+" (default: those that the history names)")
 	flags.StringVar(&initial, "initial", "", "initial value of registers, as JSON (default null)")
 	flags.StringVar(&workload, "workload", "", "check only this workload of a run that has several")
-	flags.Var(&from, "input", "format of the history: "+formatNames())
+	flags.Var(&from, "input", "format of the history: "+input.FormatNames())
 	checkFormat{&format, &from}.add(cmd.Flags())
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
-	check.add(cmd.Flags())
+	check.Add(cmd.Flags())
 	return cmd
 }
 
 func newReportCommand(a app) *cobra.Command {
-	check := checkFlags{}
+	check := checkflags.Flags{}
 	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "report DIR",
@@ -103,27 +108,28 @@ func newReportCommand(a app) *cobra.Command {
 For a directory that contains runs or suites, only rewrite the index.`,
 		Example: `  sunder report runs/latest
   sunder report runs     # writes runs/index.html`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if hasRuns(args[0]) {
 				cmd.Flags().Visit(func(f *pflag.Flag) {
-					warn(cmd.ErrOrStderr(), "--"+f.Name, []string{"it has no effect on an index; name one run to check it again"})
+					console.Warn(cmd.ErrOrStderr(), "--"+f.Name,
+						[]string{"it has no effect on an index; name one run to check it again"})
 				})
 				if err := index.Write(args[0]); err != nil {
-					return usage(cmd, err)
+					return cmdline.Usage(cmd, err)
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), filepath.Join(args[0], reports.IndexFile))
 				return nil
 			}
-			h, dir, err := openUntilInterrupted(cmd, args[0], formatSunder)
+			h, dir, err := openUntilInterrupted(cmd, args[0], input.Sunder)
 			if err != nil {
 				return err
 			}
 			names := checkers.ForHistory(h)
-			if err := check.appliesTo(names); err != nil {
-				return usage(cmd, err)
+			if err := check.AppliesTo(names); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
-			results, err := a.recheck(cmd, h, names, check.options(cmd.ErrOrStderr()), &check.accept)
+			results, err := a.recheck(cmd, h, names, check.Options(cmd.ErrOrStderr()), &check.Accept)
 			if err != nil {
 				return err
 			}
@@ -149,7 +155,7 @@ For a directory that contains runs or suites, only rewrite the index.`,
 		},
 	}
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
-	check.add(cmd.Flags())
+	check.Add(cmd.Flags())
 	return cmd
 }
 
@@ -157,7 +163,7 @@ For a directory that contains runs or suites, only rewrite the index.`,
 const readGrace = time.Second
 
 // openUntilInterrupted reads a history. A read from a pipe cannot be cancelled, so a signal abandons it.
-func openUntilInterrupted(cmd *cobra.Command, path string, from inputFormat) (*history.History, string, error) {
+func openUntilInterrupted(cmd *cobra.Command, path string, from input.Format) (*history.History, string, error) {
 	var h *history.History
 	var dir string
 	var warnings strings.Builder
@@ -169,9 +175,9 @@ func openUntilInterrupted(cmd *cobra.Command, path string, from inputFormat) (*h
 			}
 		}()
 		var err error
-		h, dir, err = open(path, from, &warnings)
+		h, dir, err = input.Open(path, from, &warnings)
 		if err != nil {
-			err = usage(cmd, err)
+			err = cmdline.Usage(cmd, err)
 		}
 		done <- err
 	}()
@@ -206,11 +212,11 @@ func exists(path string) bool {
 
 // recheck checks a recorded history. It first completes the description of the test, as a run with these options does.
 func (a app) recheck(
-	cmd *cobra.Command, h *history.History, names []string, o checkers.Options, accept *acceptFlag,
-) ([]checkers.Result, error) {
+	cmd *cobra.Command, h *history.History, names []string, o checking.Options, accept *checkflags.Accept,
+) ([]checking.Result, error) {
 	if t := h.Notes().Test; t != nil {
 		if t.Hazards == nil { // the release that recorded it may not have known them
-			t.Hazards = a.hazardsOf(*t)
+			t.Hazards = a.targets().HazardsOf(*t)
 		}
 		if o.ConsistencyModel != "" {
 			t.ConsistencyModel = string(o.ConsistencyModel)
@@ -219,56 +225,39 @@ func (a app) recheck(
 			t.Promise = string(o.ConsistencyModel)
 		}
 	}
-	accept.warnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
+	accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
 		return nil, err
 	}
-	accept.warnOfUnused(cmd.ErrOrStderr(), a.Checkers, results)
+	accept.WarnOfUnused(cmd.ErrOrStderr(), a.Checkers, results)
 	return results, nil
 }
 
 // printResults prints the summary of a check. A verdict other than valid is returned as the error.
-func printResults(cmd *cobra.Command, h *history.History, results []checkers.Result, verbose bool) error {
-	out, verdict := console.New(cmd.OutOrStdout()), checkers.Worst(results)
+func printResults(cmd *cobra.Command, h *history.History, results []checking.Result, verbose bool) error {
+	out, verdict := console.New(cmd.OutOrStdout()), checking.Worst(results)
 	out.Summary(console.Summary{History: h, Results: results, Story: story.Of(h, results), Verbose: verbose})
 	out.Verdict(h, verdict)
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}
-	if verdict != checkers.Valid {
+	if verdict != checking.Valid {
 		return verdictError(verdict)
 	}
 	return nil
 }
 
-func printJSON(cmd *cobra.Command, h *history.History, results []checkers.Result) error {
-	verdict := checkers.Worst(results)
+func printJSON(cmd *cobra.Command, h *history.History, results []checking.Result) error {
+	verdict := checking.Worst(results)
 	err := console.WriteJSON(cmd.OutOrStdout(), struct {
-		Verdict     checkers.Verdict    `json:"verdict"`
+		Verdict     checking.Verdict    `json:"verdict"`
 		Coverage    reports.Coverage    `json:"coverage"`
 		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`
-		Results     []checkers.Result   `json:"results"`
+		Results     []checking.Result   `json:"results"`
 	}{verdict, reports.CoverageOf(h), reports.APICoverageOf(h), results})
-	if err = errors.Join(err, cmd.Context().Err()); err != nil || verdict == checkers.Valid {
+	if err = errors.Join(err, cmd.Context().Err()); err != nil || verdict == checking.Valid {
 		return err
 	}
 	return verdictError(verdict)
-}
-
-// viewOf returns the part of a history that belongs to a workload, or all of it if no workload is named.
-func viewOf(h *history.History, workload string) (*history.History, error) {
-	if workload == "" {
-		return h, nil
-	}
-	for _, view := range h.ByWorkload() {
-		if t, _ := view.Test(); t.Workload == workload {
-			return view, nil
-		}
-	}
-	t, _ := h.Test()
-	if t.Workload == "" {
-		return nil, errors.New("--workload: the history does not say which workloads it has")
-	}
-	return nil, fmt.Errorf("--workload: the history has no workload %q; it has %q", workload, t.Workload)
 }

@@ -17,11 +17,14 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/attach"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/daemons"
+	"github.com/sunder-dev/sunder/cmd/internal/scorecmd"
+	"github.com/sunder-dev/sunder/cmd/internal/setup"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 )
 
@@ -29,7 +32,7 @@ import (
 // once. A hang-up or a closed output also ends it gracefully.
 func Main(c Catalogue) {
 	netns.Arrive()
-	os.Exit(Execute(untilSignal(), c, os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(Execute(cmdline.UntilSignal(), c, os.Args[1:], os.Stdout, os.Stderr))
 }
 
 // Execute runs one command with a catalogue, and returns its exit code.
@@ -46,8 +49,8 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
 	var verdict verdictError
-	var usage usageError
-	var exit exitCode
+	var usage cmdline.UsageError
+	var exit cmdline.ExitCode
 	switch {
 	case err == nil:
 		return child.Valid
@@ -57,12 +60,12 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		return verdict.code()
 	case errors.As(err, &usage):
 		printError(stderr, err)
-		fmt.Fprintf(stderr, "See '%s --help'.\n", usage.command)
+		fmt.Fprintf(stderr, "See '%s --help'.\n", usage.Command)
 		return child.Usage
 	case errors.Is(err, attach.ErrUnfinished): // an interrupt must not hide it
 		printError(stderr, err)
 		return child.Error
-	case errors.Is(err, syscall.EPIPE) && isClosed(stdout): // as in 'sunder export | head'
+	case errors.Is(err, syscall.EPIPE) && cmdline.IsClosed(stdout): // as in 'sunder export | head'
 		return child.Interrupted
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintln(stderr, "sunder: interrupted")
@@ -82,26 +85,16 @@ func printError(w io.Writer, err error) {
 }
 
 // verdictError turns a verdict into an exit code. It is not printed, because the verdict already was.
-type verdictError checkers.Verdict
+type verdictError checking.Verdict
 
-func (v verdictError) Error() string { return checkers.Verdict(v).String() }
+func (v verdictError) Error() string { return checking.Verdict(v).String() }
 
 func (v verdictError) code() int {
-	if checkers.Verdict(v) == checkers.Invalid {
+	if checking.Verdict(v) == checking.Invalid {
 		return child.Invalid
 	}
 	return child.Unknown
 }
-
-type usageError struct {
-	command string
-	err     error
-}
-
-func (e usageError) Error() string { return e.err.Error() }
-func (e usageError) Unwrap() error { return e.err }
-
-func usage(cmd *cobra.Command, err error) error { return usageError{cmd.CommandPath(), err} }
 
 // app holds what all commands share.
 type app struct {
@@ -109,36 +102,30 @@ type app struct {
 	args []string // of the whole command line
 }
 
-// commandGroups returns the visible commands, in the order of the main help.
-func (a app) commandGroups() []commandGroup {
-	return []commandGroup{
-		{"Run tests", []*cobra.Command{
-			newRunCommand(a), newFailoverCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a),
-			withoutDefaults(newInitCommand()),
-		}},
-		{"Inject faults interactively", []*cobra.Command{
-			newUpCommand(a), withoutDefaults(newDoCommand()), withoutDefaults(newDownCommand()),
-		}},
-		{"Examine results", []*cobra.Command{
-			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newCompareCommand(a),
-			newExportCommand(), newMergeCommand(), newScoreCommand(a),
-		}},
-		{"Set up this machine", []*cobra.Command{
-			newDoctorCommand(a), newBuildCommand(a), newImagesCommand(a), newCleanCommand(a),
-			withoutDefaults(newHealCommand(a)), withoutDefaults(newVersionCommand()),
-		}},
-	}
+func (a app) scoreFlags() *scorecmd.Flags {
+	return &scorecmd.Flags{Set: a.targets(), Try: a.try, Prepare: a.prepare}
 }
 
-// internalCommands returns the commands that sunder itself starts, as nodes and helper processes of a run.
-func (a app) internalCommands() []*cobra.Command {
-	all := []*cobra.Command{newMaelstromdCommand(), newHolderdCommand(a), newGuarddCommand(), newAgentCommand()}
-	each(a.Targets, func(_ string, e harness.TargetEntry) {
-		if e.Role != nil {
-			all = append(all, newRoleCommand(*e.Role))
-		}
-	})
-	return all
+// commandGroups returns the visible commands, in the order of the main help.
+func (a app) commandGroups() []cmdline.Group {
+	return []cmdline.Group{
+		{Title: "Run tests", Commands: []*cobra.Command{
+			newRunCommand(a), newFailoverCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a),
+			cmdline.WithoutDefaults(newInitCommand()),
+		}},
+		{Title: "Inject faults interactively", Commands: []*cobra.Command{
+			newUpCommand(a), cmdline.WithoutDefaults(newDoCommand()), cmdline.WithoutDefaults(newDownCommand()),
+		}},
+		{Title: "Examine results", Commands: []*cobra.Command{
+			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newCompareCommand(a),
+			newExportCommand(), newMergeCommand(), a.scoreFlags().Command(),
+		}},
+		{Title: "Set up this machine", Commands: []*cobra.Command{
+			newDoctorCommand(a), setup.BuildCommand(a.targets()), setup.ImagesCommand(a.targets()),
+			setup.CleanCommand(a.Fleets), cmdline.WithoutDefaults(newHealCommand(a)),
+			cmdline.WithoutDefaults(newVersionCommand()),
+		}},
+	}
 }
 
 func (a app) newRoot() *cobra.Command {
@@ -156,32 +143,32 @@ proved nothing), 254 usage error, 255 harness error, 130 interrupted.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Version:       sunder.BuildInfo()["sunder"],
-		Args:          subcommands,
+		Args:          cmdline.Subcommands,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 
-		PersistentPreRunE: a.applyDefaults,
+		PersistentPreRunE: cmdline.ApplyDefaults,
 	}
 	root.SetVersionTemplate("sunder {{.Version}}\n")
-	root.SetFlagErrorFunc(wrongFlag)
+	root.SetFlagErrorFunc(cmdline.WrongFlag)
 	groups := a.commandGroups()
 	root.SetUsageFunc(func(cmd *cobra.Command) error { // subcommands inherit it
 		if cmd == root {
-			fmt.Fprint(printUsage(cmd, groups), "\n'sunder COMMAND --help' describes a command.\n")
+			fmt.Fprint(cmdline.PrintUsage(cmd, groups), "\n'sunder COMMAND --help' describes a command.\n")
 		} else {
-			printSection(printUsage(cmd, nil), "Flags", flagRows(cmd.LocalFlags()))
+			cmdline.PrintSection(cmdline.PrintUsage(cmd, nil), "Flags", cmdline.FlagRows(cmd.LocalFlags()))
 		}
 		return nil
 	})
 	for _, g := range groups {
-		root.AddCommand(g.commands...)
+		root.AddCommand(g.Commands...)
 	}
-	for _, cmd := range a.internalCommands() {
+	for _, cmd := range daemons.Commands(a.targets()) {
 		cmd.Hidden = true
-		root.AddCommand(withoutDefaults(cmd))
+		root.AddCommand(cmdline.WithoutDefaults(cmd))
 	}
 	for _, cmd := range root.Commands() {
 		a.complete(cmd)
-		a.refuseSecondFiles(cmd.Flags())
+		cmdline.RefuseSecondFiles(cmd.Flags(), a.targets().IsFile)
 	}
 	return root
 }

@@ -91,7 +91,7 @@ func TestBadUsage(t *testing.T) {
 		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is not a signature`},
 		"twice":            {[]string{"run", "--target", "etcd@v3.6.16,v3.6.16"}, "names a version twice"},
 		"too far":          {[]string{"run", "--target", "etcd@v3.4.30,v3.6.16"}, "a cluster of v3.4.30 cannot run v3.6.16"},
-		"kept versions":    {[]string{"run", "--target", "etcd@v3.5.35,v3.6.16", "--fleet", "docker"}, "target etcd needs node.relaunch, which fleet docker does not have; use --fleet netns"},
+		"too few images":   {[]string{"run", "--target", "etcd@v3.5.35,v3.6.16", "--image", "127.0.0.1:1/etcd"}, "--image: give one for each version"},
 		"one version":      {[]string{"run", "--target", "etcd", "--nemesis", "version"}, "nemesis version needs version.mix, which target etcd does not have"},
 		"one site":         {[]string{"run", "--sites", "3"}, "there must be two or more sites with 3 nodes in total"},
 		"no such sites":    {[]string{"run", "--sites", "2,1", "--nodes", "5"}, "--sites adds up to 3 nodes, but --nodes is 5"},

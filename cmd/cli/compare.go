@@ -6,12 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 func newCompareCommand(a app) *cobra.Command {
-	var format outputFormat
+	var format cmdline.Format
 	cmd := &cobra.Command{
 		Use:   "compare RUN RUN",
 		Short: "Compare the verdicts, throughput and recovery of two runs",
@@ -20,13 +21,13 @@ standard deviations is marked. The standard deviation is estimated from other
 runs of the same test in the same parent directory.`,
 		Example: `  sunder compare runs/20261218T020859.418-raft-register-mix-3 runs/latest
   sunder compare runs/before runs/after --format json`,
-		Args: arguments(cobra.ExactArgs(2)),
+		Args: cmdline.Arguments(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			x, y, figures, err := reports.Compare(args[0], args[1])
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
-			if format == printedJSON {
+			if format == cmdline.JSON {
 				return console.WriteJSON(cmd.OutOrStdout(), struct {
 					A       reports.Summary  `json:"a"`
 					B       reports.Summary  `json:"b"`
@@ -37,7 +38,7 @@ runs of the same test in the same parent directory.`,
 			return nil
 		},
 	}
-	format.add(cmd.Flags())
+	format.Add(cmd.Flags())
 	return cmd
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -44,8 +44,8 @@ func TestCompare(t *testing.T) {
 		Figures []reports.Figure
 	}
 	require.NoError(t, json.Unmarshal([]byte(stdout), &document))
-	require.Equal(t, checkers.Valid, document.A.Verdict)
-	require.Equal(t, checkers.Invalid, document.B.Verdict)
+	require.Equal(t, checking.Valid, document.A.Verdict)
+	require.Equal(t, checking.Invalid, document.B.Verdict)
 	require.Contains(t, document.Figures, reports.Figure{Name: "faults", A: float64(a.Faults), B: float64(b.Faults), Runs: 2})
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -99,7 +99,7 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 	v.add("run --fleet", append(sorted(a.Fleets), spec.FleetAuto)...)
 	v.add("run --workload", sorted(a.Workloads)...)
 	v.add("run --profile", sorted(spec.Profiles)...)
-	for _, b := range a.planted() {
+	for _, b := range a.targets().Bugs() {
 		v.add("run --target "+b.Target+" --bug", b.Name)
 	}
 	for _, line := range compat.Lines(byhand.Commands) {
@@ -145,8 +145,10 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 		_, _, err := a.Checkers.Find(value)
 		return err
 	})
-	v.probe("score --bugs", []string{bugsAll, bugsTuned, bugsHeldOut}, func(value string) error {
-		_, err := (&scoreFlags{app: a, target: "raft", bugs: value}).choose()
+	v.probe("score --bugs", []string{"all", "tuned", "heldout"}, func(value string) error {
+		f := a.scoreFlags()
+		require.NoError(t, f.Command().Flags().Set("bugs", value))
+		_, _, err := f.Plan()
 		return err
 	})
 	return v.lines
@@ -164,12 +166,12 @@ func nemesisCandidates(a app) []string {
 			names = append(names, name+"@"+aim)
 		}
 	}
-	triggers := []harness.Event{
-		harness.LeaderElected, harness.LeaderElected + "/1s", harness.RoleChanged, harness.FollowerBehind + ":10",
-		harness.WriteAcknowledged, harness.WriteAcknowledged + ":cas", harness.FaultInForce + ":kill",
+	triggers := []fault.Event{
+		fault.LeaderElected, fault.LeaderElected + "/1s", fault.RoleChanged, fault.FollowerBehind + ":10",
+		fault.WriteAcknowledged, fault.WriteAcknowledged + ":cas", fault.InEffect + ":kill",
 	}
 	for _, step := range history.AllTold() {
-		triggers = append(triggers, harness.Logged+":"+harness.Event(step))
+		triggers = append(triggers, fault.Logged+":"+fault.Event(step))
 	}
 	for _, trigger := range triggers {
 		names = append(names, "kill=1s/2s/"+string(trigger))

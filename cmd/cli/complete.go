@@ -6,13 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
 // complete registers shell completions for the values of a command's flags.
 func (a app) complete(cmd *cobra.Command) {
 	var bugs []string
-	for _, b := range a.planted() {
+	for _, b := range a.targets().Bugs() {
 		bugs = append(bugs, b.Name+"\t"+b.About)
 	}
 	all := map[string][]string{
@@ -24,7 +25,7 @@ func (a app) complete(cmd *cobra.Command) {
 		"load":     {spec.LoadSteady, spec.LoadTides},
 		"bug":      bugs,
 		"checker":  sorted(a.Checkers),
-		"format":   {string(printedText), string(printedJSON)},
+		"format":   {string(cmdline.Text), string(cmdline.JSON)},
 	}
 	for name, values := range all {
 		if cmd.Flags().Lookup(name) == nil {

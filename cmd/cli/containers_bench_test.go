@@ -18,14 +18,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/targets/etcd"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // plain is a node in an ordinary container, without a pod, an agent or firewall rules.
 type plain struct {
-	harness.Node
+	node.Node
 	name, host string
 }
 
@@ -38,7 +40,7 @@ func plainAddr(host, port string) string {
 }
 
 // startPlain starts a cluster of etcd with docker run.
-func startPlain(b *testing.B, target *etcd.Target, image string, n int) []harness.Node {
+func startPlain(b *testing.B, target *etcd.Target, image string, n int) []node.Node {
 	docker := func(args ...string) {
 		out, err := exec.Command("docker", args...).CombinedOutput()
 		require.NoError(b, err, string(out))
@@ -46,15 +48,15 @@ func startPlain(b *testing.B, target *etcd.Target, image string, n int) []harnes
 	const network, subnet = "sunder-bench-plain", "10.199.77."
 	docker("network", "create", "--subnet", subnet+"0/24", network)
 	b.Cleanup(func() { docker("network", "rm", network) })
-	var members []harness.Member
-	for i, name := range harness.NodeNames(n) {
+	var members []node.Member
+	for i, name := range node.Names(n) {
 		host := fmt.Sprint(subnet, i+2)
-		members = append(members, harness.Member{Name: name, Addr: map[string]string{"peer": plainAddr(host, "peer"), "client": plainAddr(host, "client")}})
+		members = append(members, node.Member{Name: name, Addr: map[string]string{"peer": plainAddr(host, "peer"), "client": plainAddr(host, "client")}})
 	}
-	var nodes []harness.Node
+	var nodes []node.Node
 	for _, m := range members {
 		host, _, _ := net.SplitHostPort(m.Addr["client"])
-		spec := target.Spec(harness.Placement{Node: m.Name, Members: members, DataDir: "/data"})
+		spec := target.Spec(node.Placement{Node: m.Name, Members: members, DataDir: "/data"})
 		container := network + "-" + m.Name
 		docker(append([]string{"run", "-d", "--name", container, "--network", network, "--ip", host, "-v", container + ":/data", "--entrypoint", spec.Command[0], image}, spec.Command[1:]...)...)
 		b.Cleanup(func() { docker("rm", "-f", container); docker("volume", "rm", container) })
@@ -64,7 +66,7 @@ func startPlain(b *testing.B, target *etcd.Target, image string, n int) []harnes
 }
 
 // load runs unthrottled clients and returns the successful calls per second.
-func load(b *testing.B, target *etcd.Target, nodes []harness.Node, clients int, d time.Duration, round uint64) float64 {
+func load(b *testing.B, target *etcd.Target, nodes []node.Node, clients int, d time.Duration, round uint64) float64 {
 	o := workloads.DefaultRegister()
 	o.Seed = round
 	w, err := workloads.NewRegister(o)
@@ -84,7 +86,7 @@ func load(b *testing.B, target *etcd.Target, nodes []harness.Node, clients int, 
 			defer c.Close()
 			r := rand.New(rand.NewPCG(round, uint64(i)))
 			for seq := 0; ctx.Err() == nil; seq++ {
-				call := w.Next(r, harness.Turn{Worker: i, Rank: i, Seq: seq, Calls: int(ok.Load()), Seen: func(key string) (json.RawMessage, bool) {
+				call := w.Next(r, workload.Turn{Worker: i, Rank: i, Seq: seq, Calls: int(ok.Load()), Seen: func(key string) (json.RawMessage, bool) {
 					v, ok := seen.Load(key)
 					if !ok {
 						return nil, false
@@ -109,11 +111,11 @@ func BenchmarkPods(b *testing.B) {
 	require.NoError(b, err)
 	defer target.Close()
 	f, facts := openDocker(b, "etcd")
-	c := harness.NewCluster(target, f, harness.NodeNames(nodes), func(node string) { b.Errorf("%s ended", node) })
+	c := cluster.New(target, f, node.Names(nodes), func(node string) { b.Errorf("%s ended", node) })
 	defer c.Close()
 	require.NoError(b, c.Launch(b.Context(), 1, func(string) io.Writer { return io.Discard }))
 	require.NoError(b, c.Serving(b.Context()))
-	var inPods []harness.Node
+	var inPods []node.Node
 	for _, name := range c.Nodes() {
 		inPods = append(inPods, c.Node(name))
 	}

@@ -5,25 +5,32 @@ package cli
 import (
 	"context"
 	"io"
+	"math/rand/v2"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/etcd"
 )
 
 // aCluster launches a real etcd cluster and waits until it serves.
-func aCluster(t *testing.T, nodes int) (*harness.Cluster, *etcd.Target) {
+func aCluster(t *testing.T, nodes int) (*cluster.Cluster, *etcd.Target) {
 	target, err := etcd.New(etcd.DefaultVersion, false, nil)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, target.Close()) })
 	f, _ := openDocker(t, "etcd")
-	c := harness.NewCluster(target, f, harness.NodeNames(nodes), func(node string) { t.Errorf("%s ended by itself", node) })
+	c := cluster.New(target, f, node.Names(nodes), func(node string) { t.Errorf("%s ended by itself", node) })
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -36,7 +43,7 @@ func aCluster(t *testing.T, nodes int) (*harness.Cluster, *etcd.Target) {
 // a new leader and serves.
 func TestEtcdCutInTwo(t *testing.T) {
 	needContainers(t, "etcd")
-	c, target := aCluster(t, 5)
+	c, system := aCluster(t, 5)
 	old := c.View(t.Context()).Leaders[0]
 	others := slices.DeleteFunc(slices.Clone(c.Nodes()), func(n string) bool { return n == old })
 	minority, majority := []string{old, others[0]}, others[1:]
@@ -57,14 +64,14 @@ func TestEtcdCutInTwo(t *testing.T) {
 	require.Equal(t, before.Revision, before.Version)
 	require.NotZero(t, before.Term)
 
-	var links []harness.Link
+	var links []node.Link
 	for _, m := range minority {
 		for _, n := range majority {
-			links = append(links, harness.Link{From: m, To: n}.Both()...)
+			links = append(links, node.Link{From: m, To: n}.Both()...)
 		}
 	}
 	in := c.NewInjection()
-	require.NoError(t, in.Impair(t.Context(), harness.Impairment{Drop: true}, links...))
+	require.NoError(t, in.Impair(t.Context(), node.Impairment{Drop: true}, links...))
 
 	require.Eventually(t, func() bool {
 		_, err := at(majority[0], false).Write(within(time.Second), "k", "during")
@@ -75,7 +82,7 @@ func TestEtcdCutInTwo(t *testing.T) {
 	for _, n := range minority {
 		_, err := at(n, false).Write(within(2*time.Second), "k", "split")
 		require.Error(t, err, "%s must not serve writes", n)
-		require.NotErrorAs(t, err, new(harness.Refusal))
+		require.NotErrorAs(t, err, new(target.Refusal))
 		_, _, err = at(n, false).Read(within(2*time.Second), "k")
 		require.Error(t, err, "%s must not serve linearizable reads", n)
 		value, _, err := at(n, true).Read(within(2*time.Second), "k")
@@ -95,7 +102,7 @@ func TestEtcdCutInTwo(t *testing.T) {
 	hashes := map[string]bool{}
 	for _, n := range c.Nodes() {
 		require.Eventually(t, func() bool {
-			h, err := target.Hash(within(time.Second), c.Node(n), before.Revision)
+			h, err := system.Hash(within(time.Second), c.Node(n), before.Revision)
 			hashes[h.Sum] = true
 			return err == nil && h.Revision == before.Revision
 		}, 10*time.Second, 50*time.Millisecond)
@@ -113,6 +120,48 @@ func TestNetworkFaultsInContainers(t *testing.T) {
 	needContainers(t)
 	t.Parallel()
 	live(t, child.Valid, fastElections.run(t, "--fleet docker", "unplug leader", "loss:some one", "pause leader")...)
+}
+
+func TestUnsyncedWritesAreLostInContainers(t *testing.T) {
+	needContainers(t, "etcd")
+	t.Parallel()
+	faults := timetable{hold: time.Second, rest: 2 * time.Second, tail: slowElections.tail}
+	_, stderr := live(t, child.Invalid,
+		faults.run(t, "--fleet docker --target etcd --target-flag unsafe-no-fsync=true --recover-timeout 10s", "power:lost all")...)
+	require.Contains(t, stderr, "SYS_ADMIN")
+}
+
+func TestAnUpgradeAndARestoreInContainers(t *testing.T) {
+	needContainers(t, "etcd", "etcd@v3.6.16")
+	t.Parallel()
+	stdout, _ := live(t, child.Valid, append(strings.Fields("run --fleet docker --target etcd@v3.6.16,v3.7.5 --nodes 3 --seed 1 "+
+		"--time-limit 40s --workload register --restore --nemesis upgrade=1s/5s+partition,power@one"), "-o", t.TempDir())...)
+	require.Regexp(t, `upgrade +valid`, stdout)
+	require.Regexp(t, `restore +valid +3 members restored`, stdout)
+}
+
+// The moments lie between the creation of the first container and the first faults.
+func TestNothingOutlivesAKilledControllerInContainers(t *testing.T) {
+	needContainers(t, "etcd")
+	r := rand.New(rand.NewPCG(1, 1))
+	for i := range 5 {
+		out := t.TempDir()
+		run := exec.Command(os.Args[0], "run", "-o", out, "--fleet", "docker", "--target", "etcd", "--disk-faults", "--seed", strconv.Itoa(i))
+		require.NoError(t, run.Start())
+		var dirs []string
+		require.Eventually(t, func() bool {
+			dirs, _ = filepath.Glob(filepath.Join(out, "*-etcd-*")) // the pattern is valid
+			return len(dirs) > 0 && ours(t, filepath.Base(dirs[0])) != ""
+		}, time.Minute, 10*time.Millisecond)
+		time.Sleep(time.Duration(r.Int64N(int64(time.Second) << i)))
+		require.NoError(t, run.Process.Kill())
+		require.Error(t, run.Wait())
+
+		requireExit(t, child.Valid, "clean")
+		require.Empty(t, ours(t, filepath.Base(dirs[0])))
+		mounts, _ := os.ReadFile("/proc/self/mountinfo") // only Linux has it
+		require.NotContains(t, string(mounts), "/volumes/sunder-")
+	}
 }
 
 // Reads that are documented as possibly stale are caught and drawn in the report.

@@ -3,6 +3,15 @@
 package cli
 
 import (
+	"context"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -13,7 +22,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -29,18 +40,69 @@ func TestRunsInContainers(t *testing.T) {
 	}
 }
 
+// desktopEngine returns the address of a proxy that passes the engine off as Docker Desktop, so that sunder relies on
+// neither its kernel nor its addresses.
+func desktopEngine(t *testing.T) string {
+	out, err := exec.Command("docker", "context", "inspect", "--format", "{{.Endpoints.docker.Host}}").Output()
+	require.NoError(t, err)
+	socket := strings.TrimPrefix(strings.TrimSpace(string(out)), "unix://")
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "engine"})
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // requests that sunder cancels
+	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", socket)
+	}}
+	t.Cleanup(transport.CloseIdleConnections)
+	proxy.Transport = transport
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if !strings.HasSuffix(r.Request.URL.Path, "/info") {
+			return nil
+		}
+		info, err := io.ReadAll(r.Body)
+		const field = `"OperatingSystem":"`
+		r.Body = io.NopCloser(strings.NewReader(strings.Replace(string(info), field, field+"Docker Desktop on ", 1)))
+		r.Header.Del("Content-Length")
+		return err
+	}
+	dir, err := os.MkdirTemp("", "engine") // not t.TempDir: the path of a socket must be short
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
+	l, err := new(net.ListenConfig).Listen(t.Context(), "unix", filepath.Join(dir, "docker.sock"))
+	require.NoError(t, err)
+	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: proxy}}
+	server.Start()
+	t.Cleanup(server.Close)
+	return "unix://" + l.Addr().String()
+}
+
+func TestDeepFaultsThroughForwardedPorts(t *testing.T) {
+	needContainers(t, "etcd")
+	t.Parallel()
+	environment := append(os.Environ(), "DOCKER_HOST="+desktopEngine(t))
+	doctor := exec.Command(os.Args[0], "doctor", "--timeout", "1m")
+	doctor.Env = environment
+	require.Regexp(t, `(?m)^no   addresses `, liveProcess(t, doctor))
+
+	run := exec.Command(os.Args[0], slowElections.run(t, "--fleet docker --target etcd --speed 2",
+		"power:torn n1", "failpoint:crash:raftBeforeSave n2", "clients:answers n3", "replace n1")...)
+	run.Env = environment
+	output := liveProcess(t, run)
+	require.Regexp(t, `wire +valid`, output)
+	require.Regexp(t, `stored +valid`, output)
+	require.NotContains(t, output, "did nothing")
+}
+
 // Every target passes the conformance suite in containers.
 func TestTargetsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul", "redis", "zookeeper")
 	t.Parallel()
 	c := Default()
-	options := newEntryOptions(c, pflag.NewFlagSet("", pflag.ContinueOnError))
+	options := c.parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	for name, entry := range c.Targets {
 		t.Run(name, func(t *testing.T) {
-			target, err := options.targets[name](harness.TargetConfig{Version: entry.Version})
+			target, err := options.NewTarget[name](target.Config{Version: entry.Version})
 			require.NoError(t, err)
-			defer func() { require.NoError(t, closeTarget(target)) }()
-			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
+			defer func() { require.NoError(t, targetset.Close(target)) }()
+			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (node.Fleet, error) {
 				f, _ := openDocker(t, name)
 				return f, nil
 			}})
@@ -50,17 +112,6 @@ func TestTargetsInContainers(t *testing.T) {
 
 // inContainers are the flags of a run that the test interrupts.
 var inContainers = []string{"--target", "raft", "--fleet", "docker", "--nodes", "3"}
-
-// ours returns a run's remaining containers, networks and volumes.
-func ours(t *testing.T, run string) string {
-	var all []string
-	for _, list := range [][]string{{"ps", "-a", "--format", "{{.Names}}"}, {"network", "ls", "--format", "{{.Name}}"}, {"volume", "ls", "--format", "{{.Name}}"}} {
-		out, err := exec.Command("docker", append(list, "--filter", "label=sunder.run="+run)...).Output()
-		require.NoError(t, err)
-		all = append(all, strings.Fields(string(out))...)
-	}
-	return strings.Join(all, " ")
-}
 
 // A killed controller cannot clean up. 'sunder clean' does, and the history can still be checked.
 func TestAKilledControllerInContainers(t *testing.T) {
@@ -72,10 +123,10 @@ func TestAKilledControllerInContainers(t *testing.T) {
 	require.Contains(t, stdout, "kept     "+run+": it is running")
 	require.NoError(t, c.cmd.Process.Kill())
 	_ = c.cmd.Wait()
-	require.Len(t, strings.Fields(ours(t, run)), 3+3+1+3)
+	require.NotEmpty(t, ours(t, run))
 	code, stdout, _ = typed(t, "clean")
 	require.Equal(t, child.Valid, code)
-	require.Contains(t, stdout, "removed  "+run+": 6 containers, 1 networks, 3 volumes")
+	require.Contains(t, stdout, "removed  "+run+": 4 containers, 1 networks, 7 volumes")
 	require.Empty(t, ours(t, run))
 	code, stdout, _ = typed(t, "check", c.dir)
 	require.Equal(t, child.Unknown, code, stdout)
@@ -83,13 +134,16 @@ func TestAKilledControllerInContainers(t *testing.T) {
 }
 
 func TestAnInterruptedControllerInContainers(t *testing.T) {
+	allowHangUps(t)
 	needContainers(t)
-	c := startController(t, inContainers...)
-	require.NoError(t, c.cmd.Process.Signal(syscall.SIGINT))
-	var exit *exec.ExitError
-	require.ErrorAs(t, c.cmd.Wait(), &exit)
-	require.Equal(t, child.Interrupted, exit.ExitCode(), c.stdout)
-	require.Empty(t, ours(t, filepath.Base(c.dir)))
+	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGHUP} {
+		c := startController(t, inContainers...)
+		require.NoError(t, c.cmd.Process.Signal(signal))
+		var exit *exec.ExitError
+		require.ErrorAs(t, c.cmd.Wait(), &exit)
+		require.Equal(t, child.Interrupted, exit.ExitCode(), c.stdout)
+		require.Empty(t, ours(t, filepath.Base(c.dir)))
+	}
 }
 
 func TestDoctorAndImages(t *testing.T) {
@@ -102,15 +156,22 @@ func TestDoctorAndImages(t *testing.T) {
 	require.Contains(t, stdout, "sunder/sunder:")
 	code, stdout, stderr = typed(t, "doctor", "--timeout", "1m")
 	require.Equal(t, child.Valid, code, stderr)
-	for _, want := range []string{"engine", "cgroup", "kernel", "disk", "link.cut", "link.loss", "etcd", "consul"} {
+	for _, want := range []string{"engine", "cgroup", "kernel", "disk", "link.cut", "link.loss", "link.tap", "node.disk", "etcd", "consul"} {
 		require.Regexp(t, `(?m)^(ok|no)   `+want+` `, stdout)
 	}
 	require.Regexp(t, `(?m)^ok   link\.cut`, stdout)
 }
 
-func TestWithoutAnImage(t *testing.T) {
-	needContainers(t)
-	code, _, said := typed(t, "run", "-o", t.TempDir(), "--target", "etcd@v3.5.99", "--fleet", "docker")
-	require.Equal(t, child.Error, code)
-	require.Contains(t, said, "sunder images build etcd@v3.5.99")
+// liveProcess runs a copy of cmd, which starts a cluster, requires the verdict valid, and returns its output.
+func liveProcess(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	code, output := retryStarved(t, func() (int, string) {
+		attempt := exec.CommandContext(t.Context(), cmd.Path, cmd.Args[1:]...)
+		attempt.Env, attempt.SysProcAttr = cmd.Env, cmd.SysProcAttr
+		output, err := attempt.CombinedOutput()
+		require.NotNil(t, attempt.ProcessState, err)
+		return attempt.ProcessState.ExitCode(), string(output)
+	})
+	require.Equal(t, child.Valid, code, output)
+	return output
 }

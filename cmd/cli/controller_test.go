@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -96,7 +97,7 @@ func TestAnInterruptedController(t *testing.T) {
 	require.Equal(t, child.Interrupted, exit.ExitCode(), c.stdout)
 	require.Empty(t, c.nodes(t))
 	require.FileExists(t, lastLine(c.stdout.String()))
-	h, _, err := open(c.dir, formatAuto, os.Stderr)
+	h, _, err := input.Open(c.dir, input.Auto, os.Stderr)
 	require.NoError(t, err)
 	require.NoError(t, h.Notes().Err())
 	for _, f := range h.Notes().Faults {

@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 )
 
 // The defaults file supplies the flags that are not given. Errors in it are reported with line and column.
 func TestDefaultsOfADirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write := func(text string) { require.NoError(t, os.WriteFile(defaultsFile, []byte(text), 0o600)) }
+	write := func(text string) { require.NoError(t, os.WriteFile(cmdline.DefaultsFile, []byte(text), 0o600)) }
 	write("# ours\nrun:\n  nodes: 3\n  profile: fixed\n  nemesis: none\n  time-limit: 3s\n  rate: 300\n  bug: [stale-read, lease-read]\nserve: {port: 1}\n")
 	code, stdout, stderr := typed(t, "run", "--rate", "400", "--seed", "1")
 	require.NotEqual(t, child.Usage, code, stderr)

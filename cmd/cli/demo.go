@@ -10,6 +10,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
@@ -46,7 +47,7 @@ is one run of at most about a minute, with a report. Without a name, list them.`
 		Example: `  sunder demo
   sunder demo split-brain
   sunder demo two-holders`,
-		Args:      arguments(cobra.MaximumNArgs(1)),
+		Args:      cmdline.Arguments(cobra.MaximumNArgs(1)),
 		ValidArgs: names,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -63,7 +64,7 @@ is one run of at most about a minute, with a report. Without a name, list them.`
 					return a.show(cmd, d, out)
 				}
 			}
-			return usage(cmd, suggest.Unknown("demo", args[0], names))
+			return cmdline.Usage(cmd, suggest.Unknown("demo", args[0], names))
 		},
 	}
 	cmd.Flags().StringVarP(&out, "out", "o", sunder.DefaultOut, "`directory` for results")
@@ -77,7 +78,7 @@ func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	f := runFlags{app: a}
 	run := a.newRun(&f)
 	if err := run.ParseFlags(args); err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
 	f.args = append([]string{"run"}, args...) // an enclosed fleet starts the program again with these arguments
 	if err := os.Setenv(child.OwnFlagsEnv, "1"); err != nil {
@@ -88,7 +89,7 @@ func (a app) show(cmd *cobra.Command, d Demo, out string) error {
 	run.SetOut(cmd.OutOrStdout())
 	run.SetErr(cmd.ErrOrStderr())
 	err := f.run(run)
-	var exit exitCode // a run in an enclosed fleet returns its exit code as an error
+	var exit cmdline.ExitCode // a run in an enclosed fleet returns its exit code as an error
 	if err == nil || errors.As(err, &exit) && exit == child.Valid {
 		fmt.Fprintln(cmd.OutOrStdout())
 		console.New(cmd.OutOrStdout()).Linef("%s", d.Lesson)

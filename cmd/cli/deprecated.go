@@ -4,26 +4,29 @@ import (
 	"fmt"
 
 	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 )
 
 // checkFormat is --format of sunder check; it implements [pflag.Value]. It selects the output format, as in all
 // commands. It also accepts the names of input formats that it had before --input existed.
 type checkFormat struct {
-	*outputFormat
-	input *inputFormat
+	*cmdline.Format
+	from *input.Format
 }
 
 func (f checkFormat) add(flags *pflag.FlagSet) {
-	f.outputFormat.add(flags)
+	f.Format.Add(flags)
 	flags.Lookup("format").Value = f
 }
 
 func (f checkFormat) Set(name string) error {
-	switch inputFormat(name) {
-	case formatAuto, formatSunder, formatJepsen, formatLog:
-		return f.input.Set(name)
+	switch input.Format(name) {
+	case input.Auto, input.Sunder, input.Jepsen, input.Log:
+		return f.from.Set(name)
 	}
-	if err := f.outputFormat.Set(name); err != nil {
+	if err := f.Format.Set(name); err != nil {
 		return fmt.Errorf("%w; --input names the format of the history", err)
 	}
 	return nil

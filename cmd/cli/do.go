@@ -11,9 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/byhand"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -29,11 +31,11 @@ func newDoCommand() *cobra.Command {
   sunder do isolate leader for 3s
   sunder do cut n1 n2
   sunder do heal`,
-		Args: arguments(cobra.MinimumNArgs(1)),
+		Args: cmdline.Arguments(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := byhand.Remote{Dir: dir}.Do(cmd.Context(), strings.Join(args, " "))
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			fmt.Fprint(cmd.OutOrStdout(), text)
 			return nil
@@ -58,7 +60,7 @@ func newDownCommand() *cobra.Command {
 last line printed is the path of the report. The exit code follows the verdict.`,
 		Example: `  sunder down
   sunder down --run runs/20261128T010203.000-raft-register-none-7`,
-		Args: arguments(cobra.NoArgs),
+		Args: cmdline.Arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error { return down(cmd, dir) },
 	}
 	declareRun(cmd, &dir)
@@ -68,13 +70,13 @@ last line printed is the path of the report. The exit code follows the verdict.`
 func down(cmd *cobra.Command, dir string) error {
 	dir, err := filepath.EvalSymlinks(dir) // "latest" may point to another run by the time this one ends
 	if err != nil {
-		return usage(cmd, fmt.Errorf("%w: %w", byhand.ErrNotUp, err))
+		return cmdline.Usage(cmd, fmt.Errorf("%w: %w", byhand.ErrNotUp, err))
 	}
 	remote := byhand.Remote{Dir: dir}
 	if _, err := remote.Do(cmd.Context(), "down"); err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	if err := gone(cmd.Context(), remote); err != nil {
+	if err := awaitShutdown(cmd.Context(), remote); err != nil {
 		return err
 	}
 	summary, err := reports.ReadSummary(dir)
@@ -83,24 +85,19 @@ func down(cmd *cobra.Command, dir string) error {
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n%s\n", summary.Verdict, console.OneLine(summary.Why),
 		filepath.Join(dir, reports.HTMLFile))
-	if summary.Verdict != checkers.Valid {
+	if summary.Verdict != checking.Valid {
 		return verdictError(summary.Verdict)
 	}
 	return nil
 }
 
-// gone waits until the cluster has shut down.
-func gone(ctx context.Context, r byhand.Remote) error {
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if _, err := r.State(ctx); errors.Is(err, byhand.ErrNotUp) {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+// awaitShutdown waits until the cluster has shut down.
+func awaitShutdown(ctx context.Context, r byhand.Remote) error {
+	if !wait.Until(ctx, 100*time.Millisecond, func() bool {
+		_, err := r.State(ctx)
+		return errors.Is(err, byhand.ErrNotUp)
+	}) {
+		return ctx.Err()
 	}
+	return nil
 }

@@ -19,8 +19,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -68,9 +70,9 @@ func TestRunsInDocs(t *testing.T) {
 			understood(t, a, page, args)
 			switch {
 			case args[0] == "score":
-				f := scoreFlags{app: a}
-				require.NoError(t, f.command().ParseFlags(args[1:]), "%s: %s", page, line[0])
-				_, _, err := f.plan()
+				f := a.scoreFlags()
+				require.NoError(t, f.Command().ParseFlags(args[1:]), "%s: %s", page, line[0])
+				_, _, err := f.Plan()
 				require.NoError(t, err, "%s: %s", page, line[0])
 			case args[0] == "run" && !slices.Contains(args, "--schedule"): // the reader provides the schedule
 				runs++
@@ -88,7 +90,7 @@ func TestFilesInDocs(t *testing.T) {
 	schedule := func(path string) error { _, err := a.Nemeses.ReadSchedule(path); return err }
 	readers := map[string]func(path string) error{ // by a pattern that identifies the kind of file
 		`(?m)^runs:`:     func(path string) error { _, err := a.readSuite(path); return err },
-		`^findings:`:     new(acceptFlag).Set,
+		`^findings:`:     new(checkflags.Accept).Set,
 		`^faults:`:       schedule,
 		`^{"version": 1`: schedule,
 		`^{"at":`: func(path string) error {
@@ -114,7 +116,7 @@ func TestFilesInDocs(t *testing.T) {
 func TestFormatsPageIsComplete(t *testing.T) {
 	page := string(storedBytes(t, root, "docs", "formats.md"))
 	for _, stored := range []any{
-		history.Test{}, harness.Scheduled{}, checkers.Result{}, checkers.Finding{}, checkers.Availability{},
+		history.Test{}, fault.Scheduled{}, checking.Result{}, checking.Finding{}, liveness.Availability{},
 		reports.Summary{}, reports.Suite{}, reports.Outcome{},
 	} {
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(stored)) {
@@ -129,7 +131,7 @@ func TestFormatsPageIsComplete(t *testing.T) {
 func TestLinksInDocs(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	for _, page := range sourceFiles(t, `\.md$`) {
-		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
+		for _, m := range link.FindAllStringSubmatch(proseOf(t, page), -1) {
 			if path, anchor, _ := strings.Cut(m[1], "#"); !strings.Contains(path, "://") {
 				path = filepath.Join(filepath.Dir(page), cmp.Or(path, filepath.Base(page)))
 				assert.NoError(t, checkLink(t, path, anchor), "%s links to %s", page, m[1])
@@ -151,7 +153,7 @@ func TestDocPathsInSources(t *testing.T) {
 // The README links to every page of the manual.
 func TestReadmeListsAllPages(t *testing.T) {
 	for _, page := range sourceFiles(t, `^docs/(reference/)?[^/]+\.md$`) {
-		assert.Contains(t, prose(t, "README.md"), "]("+page+")")
+		assert.Contains(t, proseOf(t, "README.md"), "]("+page+")")
 	}
 }
 
@@ -162,8 +164,8 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	require.Error(t, checkLink(t, page+".missing", ""))
 }
 
-// prose returns a page without its code blocks.
-func prose(t *testing.T, page string) string {
+// proseOf returns a page without its code blocks.
+func proseOf(t *testing.T, page string) string {
 	return regexp.MustCompile("(?s)```.*?```").ReplaceAllString(string(storedBytes(t, page)), "")
 }
 
@@ -173,7 +175,7 @@ func checkLink(t *testing.T, path, anchor string) error {
 		return err
 	}
 	punctuation := regexp.MustCompile(`[^\pL\pN_ -]`)
-	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(prose(t, path), -1) {
+	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(proseOf(t, path), -1) {
 		if strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-") == anchor {
 			return nil
 		}

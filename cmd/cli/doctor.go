@@ -13,8 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 )
 
 // These keep the command under five seconds, including half a second to start the program.
@@ -24,7 +25,7 @@ const (
 )
 
 func newDoctorCommand(a app) *cobra.Command {
-	var format outputFormat
+	var format cmdline.Format
 	var timeout time.Duration
 	var target trialFlags
 	cmd := &cobra.Command{
@@ -44,13 +45,13 @@ the system does not survive a fault.`,
   sunder doctor --format json
   sunder doctor --timeout 1m     # on a busy machine
   sunder doctor --target mydb.yaml`,
-		Args: arguments(cobra.NoArgs),
+		Args: cmdline.Arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if timeout <= 0 {
-				return usage(cmd, fmt.Errorf("--timeout must be positive, got %s", timeout))
+				return cmdline.Usage(cmd, fmt.Errorf("--timeout must be positive, got %s", timeout))
 			}
 			if err := target.check(a.Catalogue, cmd.Flags()); err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			if target.target != "" {
 				if !cmd.Flags().Changed("timeout") {
@@ -60,12 +61,13 @@ the system does not survive a fault.`,
 			}
 			b := sunder.BuildInfo()
 			found, late, err := a.examine(cmd.Context(), timeout,
-				harness.Examination{Targets: a.Targets, Sunder: b["sunder"], Say: cmd.ErrOrStderr()})
+				provider.Examination{Targets: a.Targets, Sunder: b["sunder"], Say: cmd.ErrOrStderr()})
 			if err != nil {
 				return err
 			}
-			all := append([]harness.Finding{{What: "sunder", Has: b["sunder"] + ", " + b["go"] + ", " + b["os"]}}, found...)
-			if format == printedJSON {
+			all := append([]provider.Prerequisite{{What: "sunder", Has: b["sunder"] + ", " + b["go"] + ", " + b["os"]}},
+				found...)
+			if format == cmdline.JSON {
 				return errors.Join(console.WriteJSON(cmd.OutOrStdout(), all), cmd.Context().Err())
 			}
 			for _, f := range all {
@@ -77,7 +79,7 @@ the system does not survive a fault.`,
 			return cmd.Context().Err()
 		},
 	}
-	format.add(cmd.Flags())
+	format.Add(cmd.Flags())
 	cmd.Flags().DurationVar(&timeout, "timeout", doctorTimeout,
 		"how long to wait for the checks; with --target, for the start and each recovery, by default "+trialTimeout.String())
 	target.add(cmd.Flags())
@@ -87,19 +89,19 @@ the system does not survive a fault.`,
 // examine runs the checks of all fleets concurrently, so that a slow one does not use up the time of the others. It
 // returns the findings in the order of the fleets' names, and whether time ran out.
 func (a app) examine(
-	ctx context.Context, timeout time.Duration, e harness.Examination,
-) (all []harness.Finding, late bool, err error) {
+	ctx context.Context, timeout time.Duration, e provider.Examination,
+) (all []provider.Prerequisite, late bool, err error) {
 	waiting, stop := context.WithTimeout(context.WithoutCancel(ctx), timeout+doctorGrace)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	names := sorted(a.Fleets)
-	found := make([][]harness.Finding, len(names))
+	found := make([][]provider.Prerequisite, len(names))
 	var group errgroup.Group
 	for i, name := range names {
 		if examine := a.Fleets[name].Examine; examine != nil {
 			group.Go(func() (err error) {
-				found[i], err = awaitFindings(waiting, name, func() []harness.Finding { return examine(ctx, e) })
+				found[i], err = awaitFindings(waiting, name, func() []provider.Prerequisite { return examine(ctx, e) })
 				return err
 			})
 		}
@@ -109,8 +111,10 @@ func (a app) examine(
 }
 
 // awaitFindings runs the checks of one fleet, and abandons them when ctx ends.
-func awaitFindings(ctx context.Context, fleet string, examine func() []harness.Finding) ([]harness.Finding, error) {
-	found, crashed := make(chan []harness.Finding, 1), make(chan error, 1)
+func awaitFindings(
+	ctx context.Context, fleet string, examine func() []provider.Prerequisite,
+) ([]provider.Prerequisite, error) {
+	found, crashed := make(chan []provider.Prerequisite, 1), make(chan error, 1)
 	go func() {
 		defer func() {
 			if p := recover(); p != nil { // Go would exit with 2, which means unknown
@@ -125,11 +129,11 @@ func awaitFindings(ctx context.Context, fleet string, examine func() []harness.F
 	case err := <-crashed:
 		return nil, err
 	case <-ctx.Done():
-		return []harness.Finding{{What: fleet, Unknown: "the checks of this fleet did not finish in time"}}, nil
+		return []provider.Prerequisite{{What: fleet, Unknown: "the checks of this fleet did not finish in time"}}, nil
 	}
 }
 
-func printFinding(w io.Writer, f harness.Finding) {
+func printFinding(w io.Writer, f provider.Prerequisite) {
 	switch {
 	case f.Unknown != "":
 		fmt.Fprintf(w, "?    %-10s %s\n", f.What, f.Unknown)

@@ -17,8 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 )
 
 // hangingEngine points DOCKER_HOST at a socket that accepts connections and never answers.
@@ -45,14 +47,14 @@ func hangingEngine(t *testing.T) {
 }
 
 // examinedBy returns a fleet entry whose doctor checks call examine.
-func examinedBy(examine func() []harness.Finding) harness.FleetEntry {
+func examinedBy(examine func() []provider.Prerequisite) provider.Entry {
 	e := Default().Fleets["local"]
-	e.New = func(*flag.FlagSet) harness.FleetOptions { return availability{} }
-	e.Examine = func(context.Context, harness.Examination) []harness.Finding { return examine() }
+	e.New = func(*flag.FlagSet) provider.Options { return availability{} }
+	e.Examine = func(context.Context, provider.Examination) []provider.Prerequisite { return examine() }
 	return e
 }
 
-func doctorOf(t *testing.T, fleets map[string]harness.FleetEntry, args ...string) (code int, stdout, stderr string) {
+func doctorOf(t *testing.T, fleets map[string]provider.Entry, args ...string) (code int, stdout, stderr string) {
 	c := Default()
 	c.Fleets = fleets
 	var out, err bytes.Buffer
@@ -62,16 +64,16 @@ func doctorOf(t *testing.T, fleets map[string]harness.FleetEntry, args ...string
 
 func TestDoctorWithChecksThatHang(t *testing.T) {
 	hangingEngine(t)
-	fleets := map[string]harness.FleetEntry{
+	fleets := map[string]provider.Entry{
 		"docker": docker.Entry(),
-		"quick":  examinedBy(func() []harness.Finding { return []harness.Finding{{What: "quick", Has: "all"}} }),
+		"quick":  examinedBy(func() []provider.Prerequisite { return []provider.Prerequisite{{What: "quick", Has: "all"}} }),
 	}
 	code, stdout, _ := doctorOf(t, fleets, "--timeout", "50ms")
 	require.Equal(t, child.Valid, code)
 	require.Regexp(t, `(?m)^\?    (engine|docker) .* in time\nok   quick +all\n.*--timeout allows more time`, stdout)
 	require.NotRegexp(t, `(?m)^no `, stdout)
 
-	fleets["stuck"] = examinedBy(func() []harness.Finding { // it ignores its context
+	fleets["stuck"] = examinedBy(func() []provider.Prerequisite { // it ignores its context
 		<-t.Context().Done()
 		return nil
 	})
@@ -88,8 +90,8 @@ func TestDoctorWithChecksThatHang(t *testing.T) {
 func TestDoctorsExitCodes(t *testing.T) {
 	code, _, stderr := doctorOf(t, Default().Fleets, "--timeout", "0s")
 	require.Equal(t, child.Usage, code, stderr)
-	code, _, stderr = doctorOf(t, map[string]harness.FleetEntry{
-		"broken": examinedBy(func() []harness.Finding { panic("planted") }),
+	code, _, stderr = doctorOf(t, map[string]provider.Entry{
+		"broken": examinedBy(func() []provider.Prerequisite { panic("planted") }),
 	}, "--timeout", "1m")
 	require.Equal(t, child.Error, code)
 	require.Contains(t, stderr, "the checks of fleet broken crashed: planted")
@@ -97,21 +99,21 @@ func TestDoctorsExitCodes(t *testing.T) {
 
 // availability is a fleet that only says whether it is available.
 type availability struct {
-	harness.FleetOptions
+	provider.Options
 	err error
 }
 
-func (a availability) Available(context.Context, harness.FleetConfig) error { return a.err }
+func (a availability) Available(context.Context, provider.Config) error { return a.err }
 
 func TestAFleetWhoseCheckTimesOutIsNotRuledOut(t *testing.T) {
 	hangingEngine(t)
-	options := &entryOptions{fleets: map[string]harness.FleetOptions{
+	options := map[string]provider.Options{
 		"missing": availability{err: errors.New("not allowed")},
 		"docker":  docker.Entry().New(flag.NewFlagSet("", flag.ContinueOnError)),
 		"other":   availability{},
-	}}
-	p := &plan{test: &harness.Test{}, fleets: []string{"missing", "docker", "other"}}
-	require.NoError(t, p.settle(t.Context(), options, 50*time.Millisecond))
-	require.Equal(t, "docker", p.test.About.Fleet)
-	require.Equal(t, "missing is not available: not allowed; the check of docker timed out, so it is tried anyway", p.why)
+	}
+	p := &spec.Plan{Test: &harness.Test{}, Placement: spec.Placement{Fleets: []string{"missing", "docker", "other"}}}
+	require.NoError(t, p.Settle(t.Context(), options, 50*time.Millisecond))
+	require.Equal(t, "docker", p.Test.About.Fleet)
+	require.Equal(t, "missing is not available: not allowed; the check of docker timed out, so it is tried anyway", p.Why)
 }

@@ -15,11 +15,15 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/internal/trial"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // trialTimeout is the default time for a cluster to start, and to recover from a fault.
@@ -41,7 +45,7 @@ func (t *trialFlags) add(flags *pflag.FlagSet) {
 
 // check returns an error if the flags do not name a target file, but should.
 func (t *trialFlags) check(c Catalogue, flags *pflag.FlagSet) error {
-	if flags.Changed("target") && !c.described(t.target) {
+	if flags.Changed("target") && !c.targets().IsFile(t.target) {
 		return fmt.Errorf("--target: %q is not a target file, whose name ends in .yaml; 'sunder init' writes one", t.target)
 	}
 	for _, name := range []string{"fleet", "nodes", "target-flag"} {
@@ -53,7 +57,7 @@ func (t *trialFlags) check(c Catalogue, flags *pflag.FlagSet) error {
 }
 
 // plan plans a run with a light load, on the fleet that a default run would choose.
-func (t *trialFlags) plan(f *runFlags, timeout time.Duration) (*plan, error) {
+func (t *trialFlags) plan(f *runFlags, timeout time.Duration) (*spec.Plan, error) {
 	args := []string{
 		"--target", t.target, "--fleet", t.fleet, "--nodes", strconv.Itoa(t.nodes), "--profile", spec.ProfileFixed,
 		"--nemesis", sunder.DefaultNemesis, "--rate", "10", "--op-timeout", "2s", "--time-limit", "1h",
@@ -66,51 +70,52 @@ func (t *trialFlags) plan(f *runFlags, timeout time.Duration) (*plan, error) {
 	if err := run.ParseFlags(args); err != nil {
 		return nil, err
 	}
-	return f.plan(run.Flags())
+	return f.plan()
 }
 
 // run starts the target, and tries its operations and faults.
-func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, format outputFormat) error {
+func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, format cmdline.Format) error {
 	ctx, f := cmd.Context(), &runFlags{app: a}
 	p, err := t.plan(f, timeout)
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	defer func() { _ = closeTarget(p.test.Target) }() // idle connections
-	if err := p.settle(ctx, f.options, settleTimeout); err != nil {
+	defer func() { _ = targetset.Close(p.Test.Target) }() // idle connections
+	if err := p.Settle(ctx, f.spec.Parts.FleetOptions, spec.SettleTimeout); err != nil {
 		return err
 	}
-	test, fleet := *p.test, f.options.fleets[p.test.About.Fleet]
-	p.config.Say = cmd.ErrOrStderr()
-	if enclosed, ok := fleet.(harness.Enclosed); ok && !enclosed.Inside() {
+	test, fleet := *p.Test, f.spec.Parts.FleetOptions[p.Test.About.Fleet]
+	p.Config.Say = cmd.ErrOrStderr()
+	if enclosed, ok := fleet.(provider.Sandboxed); ok && !enclosed.Inside() {
 		args := append(slices.Clone(a.args), "--fleet", test.About.Fleet)
-		code, err := enclosed.Enter(ctx, p.config, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		code, err := enclosed.Enter(ctx, p.Config, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		if err != nil {
 			return fmt.Errorf("fleet %s: %w", test.About.Fleet, err)
 		}
-		return exitCode(code)
+		return cmdline.ExitCode(code)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Trying %s on %s (fleet %s).\n",
-		test.About.Target, console.Count(test.Nodes, "node"), test.About.Fleet)
+		test.About.Target, prose.Count(test.Nodes, "node"), test.About.Fleet)
 	if test.Dir, err = os.MkdirTemp("", "sunder-doctor-"); err != nil {
 		return err
 	}
-	p.config.Dir = test.Dir
-	if test.Fleet, _, err = fleet.Open(ctx, p.config); err != nil {
+	p.Config.Dir = test.Dir
+	if test.Fleet, _, err = fleet.Open(ctx, p.Config); err != nil {
 		return errors.Join(err, os.RemoveAll(test.Dir))
 	}
-	test.Lanes, test.Hands = sunder.NoFaults(), harness.NewHands()
+	test.Lanes, test.Hands = sunder.NoFaults(), harness.NewInteractive()
 	complete, err := sunder.WithDefaults(test)
 	if err != nil {
 		return errors.Join(err, test.Fleet.Close(), os.RemoveAll(test.Dir))
 	}
 	var steps []trial.Step
 	err = (&trial.Trial{Test: &complete, Families: a.Nemeses, Report: func(s trial.Step) {
-		if steps = append(steps, s); format != printedJSON {
+		steps = append(steps, s)
+		if format != cmdline.JSON {
 			printStep(cmd.OutOrStdout(), s)
 		}
 	}}).Run(ctx)
-	if format == printedJSON {
+	if format == cmdline.JSON {
 		err = errors.Join(err, console.WriteJSON(cmd.OutOrStdout(), append([]trial.Step{}, steps...)))
 	}
 	logs := filepath.Join(test.Dir, history.LogDir)
@@ -119,11 +124,11 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 		return fmt.Errorf("%w\nThe node logs are in %s. If the system is only slow, raise --timeout", err, logs)
 	case slices.ContainsFunc(steps, func(s trial.Step) bool { return s.Problem != "" && !s.Bug }):
 		fmt.Fprintf(cmd.ErrOrStderr(), "The target file does not work yet. The node logs are in %s.\n", logs)
-		return exitCode(child.Usage)
+		return cmdline.ExitCode(child.Usage)
 	case slices.ContainsFunc(steps, func(s trial.Step) bool { return s.Bug }):
 		fmt.Fprintf(cmd.ErrOrStderr(), "The target file works, but the system seems to have a bug. "+
 			"The node logs are in %s.\n", logs)
-		return exitCode(child.Invalid)
+		return cmdline.ExitCode(child.Invalid)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "The target file works. Next: sunder run --target %s\n", child.Quote(t.target))
 	return os.RemoveAll(test.Dir)

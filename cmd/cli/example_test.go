@@ -7,17 +7,17 @@ import (
 	"os"
 
 	"github.com/sunder-dev/sunder/cmd/cli"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // A custom binary adds its entries to the catalogue, and keeps all commands and flags.
 func ExampleMain() {
 	catalogue := cli.Default()
-	catalogue.Workloads["small-sets"] = harness.WorkloadEntry{
+	catalogue.Workloads["small-sets"] = workload.Entry{
 		About: "sets that are replaced after 10 calls",
-		New: func(*flag.FlagSet) func(seed uint64) (harness.Workload, error) {
-			return func(uint64) (harness.Workload, error) { return workloads.NewSet(10) }
+		New: func(*flag.FlagSet) func(seed uint64) (workload.Workload, error) {
+			return func(uint64) (workload.Workload, error) { return workloads.NewSet(10) }
 		},
 	}
 	cli.Main(catalogue)

@@ -8,7 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
@@ -27,17 +29,17 @@ which only sunder and checkers built on jepsen.independent understand.
 Transactions need no --key.`,
 		Example: `  sunder export runs/latest --key r1.0 -o history.edn
   elle-cli --model cas-register history.edn`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			h, _, err := open(args[0], formatAuto, cmd.ErrOrStderr())
+			h, _, err := input.Open(args[0], input.Auto, cmd.ErrOrStderr())
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
-			if h, err = viewOf(h, workload); err != nil {
-				return usage(cmd, err)
+			if h, err = input.ViewOf(h, workload); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
 			if t, _ := h.Test(); len(h.ByWorkload()) > 1 && !cmd.Flags().Changed("key") {
-				return usage(cmd, fmt.Errorf("the run has several workloads, %q: choose one with --workload", t.Workload))
+				return cmdline.Usage(cmd, fmt.Errorf("the run has several workloads, %q: choose one with --workload", t.Workload))
 			}
 			var only *string
 			if cmd.Flags().Changed("key") {
@@ -49,14 +51,14 @@ Transactions need no --key.`,
 			}
 			if out == "" {
 				if err := jepsen.WriteEDN(cmd.OutOrStdout(), h, only); err != nil {
-					return usage(cmd, err)
+					return cmdline.Usage(cmd, err)
 				}
 				return nil
 			}
 			// Convert in memory first, so that a failure leaves an existing file untouched.
 			var edn bytes.Buffer
 			if err := jepsen.WriteEDN(&edn, h, only); err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			return os.WriteFile(out, edn.Bytes(), 0o644)
 		},

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
@@ -17,6 +18,6 @@ and Consul keep their stock timeouts, unless you give your own, or other faults.
   sunder failover --target consul --server-config /etc/consul.d
   sunder failover --target etcd --threshold 'failover.max<3s'
   sunder failover --target etcd --nemesis failover:25    # 25 rounds`
-	setDefaults(cmd, map[string]string{"profile": spec.ProfileFailover})
+	cmdline.SetDefaults(cmd, map[string]string{"profile": spec.ProfileFailover})
 	return cmd
 }

@@ -7,7 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/consul"
 	"github.com/sunder-dev/sunder/targets/etcd"
 	"github.com/sunder-dev/sunder/targets/member"
@@ -24,7 +25,7 @@ func FuzzDetect(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		h, err := readHistory(bytes.NewReader(file), "file", formatAuto, io.Discard)
+		h, err := input.Read(bytes.NewReader(file), "file", input.Auto, io.Discard)
 		if err == nil {
 			require.NotNil(t, h)
 			return
@@ -45,23 +46,23 @@ func FuzzLogLine(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
-	targets := []harness.Witness{&etcd.Target{}, &consul.Target{}, &raft.Target{}, &member.Target{}, &zookeeper.Target{}}
+	targets := []target.ClaimParser{&etcd.Target{}, &consul.Target{}, &raft.Target{}, &member.Target{}, &zookeeper.Target{}}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		line := bytes.Clone(text)
-		what, ok := harness.Alarm(line)
+		what, ok := target.ParseAlarm(line)
 		require.Equal(t, ok, what != "")
-		for _, target := range targets {
-			_, claims := target.Claim(line)
-			if teller, ok := target.(harness.Teller); ok {
+		for _, system := range targets {
+			_, claims := system.Claim(line)
+			if teller, ok := system.(target.StepParser); ok {
 				if told, ok := teller.Tell(line); ok {
 					require.Contains(t, teller.Tells(), told.What)
 				}
 			}
-			if alarmer, ok := target.(harness.Alarmer); ok {
+			if alarmer, ok := system.(target.AlarmParser); ok {
 				what, ok := alarmer.Alarm(line)
 				require.Equal(t, ok, what != "")
 			}
-			if aliased, ok := target.(harness.Aliased); ok {
+			if aliased, ok := system.(target.AliasParser); ok {
 				alias, _ := aliased.Alias(line)
 				require.Contains(t, string(line), alias)
 			}

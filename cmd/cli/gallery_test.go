@@ -75,7 +75,8 @@ func takePicture(t *testing.T, class string, args []string, picture string) {
 		require.NoError(t, err)
 		summary, err := reports.ReadSummary(filepath.Dir(report))
 		require.NoError(t, err, stderr)
-		if found = append(found, "nothing"); summary.Story != nil {
+		found = append(found, "nothing")
+		if summary.Story != nil {
 			found[more] = string(summary.Story.Class)
 		}
 	}

@@ -10,9 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/internal/attach"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 func newHealCommand(a app) *cobra.Command {
@@ -25,22 +26,23 @@ it was killed or an undo command failed. Name the file of --attach, or the run's
 directory. Use the machine and the user of that run, which have its journal.`,
 		Example: `  sunder heal staging.yaml
   sunder heal runs/latest`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			file, err := attachFileOf(args[0])
 			if err == nil {
 				_, err = attach.Read(file)
 			}
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
-			done, err := attach.Heal(cmd.Context(), file, trustCheck, func(name string) (harness.Target, error) {
-				_, versions, entry, err := a.findTarget(name)
+			open := func(name string) (target.Target, error) {
+				_, versions, entry, err := a.targets().Find(name)
 				if err != nil {
 					return nil, err
 				}
-				return entry.New(flag.NewFlagSet("", flag.ContinueOnError))(harness.TargetConfig{Version: versions[0]})
-			})
+				return entry.New(flag.NewFlagSet("", flag.ContinueOnError))(target.Config{Version: versions[0]})
+			}
+			done, err := attach.Heal(cmd.Context(), file, trustCheck, cmd.ErrOrStderr(), open)
 			if done == nil && err == nil {
 				done = []string{"there is nothing to undo"}
 			}

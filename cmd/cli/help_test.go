@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 )
 
 // unwrapped joins the words of a text with single spaces.
@@ -47,7 +48,7 @@ func TestEveryCommandHasHelp(t *testing.T) {
 		help := requireExit(t, child.Valid, append(strings.Fields(c.CommandPath())[1:], "--help")...)
 		require.NotContains(t, help, "docs/")
 		if !c.Hidden && (!c.HasParent() || !c.Parent().Hidden) {
-			requireFits(t, help, 64, helpWidth)
+			requireFits(t, help, 64, cmdline.HelpWidth)
 		}
 		for _, below := range c.Commands() {
 			look(below)
@@ -78,7 +79,7 @@ func TestRunHelp(t *testing.T) {
 			require.NotContains(t, help, text, c.args)
 		}
 	}
-	requireFits(t, requireExit(t, child.Valid, "run", "--help"), 60, helpWidth)
+	requireFits(t, requireExit(t, child.Valid, "run", "--help"), 60, cmdline.HelpWidth)
 	require.Contains(t, unwrapped(requireExit(t, child.Valid, "up", "--help")), "duration of the load (default 12h)")
 }
 
@@ -88,7 +89,7 @@ func TestEveryRunFlagIsInAHelpGroup(t *testing.T) {
 		grouped = append(grouped, strings.Fields(g.flags)...)
 	}
 	a := app{Catalogue: Default()}
-	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
+	owners := a.parts(pflag.NewFlagSet("", pflag.ContinueOnError)).Owners
 	newUpCommand(a).Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && (owners[f.Name] == nil || slices.Contains(grouped, f.Name)) {
 			declared = append(declared, f.Name)

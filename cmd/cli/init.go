@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 )
 
 //go:embed init.yaml
@@ -24,21 +25,21 @@ func newInitCommand() *cobra.Command {
 it, and try it with 'sunder doctor --target FILE'. The default is target.yaml.
 An existing file is not overwritten.`,
 		Example: "  sunder init mydb.yaml",
-		Args:    arguments(cobra.MaximumNArgs(1)),
+		Args:    cmdline.Arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := append(args, "target.yaml")[0]
 			if ext := filepath.Ext(path); ext != ".yaml" && ext != ".yml" {
-				return usage(cmd, fmt.Errorf("the name of a target file must end in .yaml, got %q", path))
+				return cmdline.Usage(cmd, fmt.Errorf("the name of a target file must end in .yaml, got %q", path))
 			}
-			if filepath.Base(path) == defaultsFile {
-				return usage(cmd, fmt.Errorf("%s is for the defaults of flags; choose another name", defaultsFile))
+			if filepath.Base(path) == cmdline.DefaultsFile {
+				return cmdline.Usage(cmd, fmt.Errorf("%s is for the defaults of flags; choose another name", cmdline.DefaultsFile))
 			}
 			file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 			if errors.Is(err, fs.ErrExist) {
 				err = fmt.Errorf("%s already exists; choose another name", path)
 			}
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			_, err = file.Write(targetTemplate)
 			if err = errors.Join(err, file.Close()); err != nil {

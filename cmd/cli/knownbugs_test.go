@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 )
 
 func TestAcceptedFindings(t *testing.T) {
@@ -57,9 +58,9 @@ func TestDefaultWorkloads(t *testing.T) {
 		f := runFlags{app: app{Catalogue: Default()}}
 		cmd := f.newRun(&f)
 		require.NoError(t, cmd.ParseFlags(strings.Fields("--target etcd --speed 1 --seed 1 "+flags)))
-		p, err := f.plan(cmd.Flags())
+		p, err := f.plan()
 		require.NoError(t, err, flags)
-		require.Regexp(t, want, p.test.About.Workload, flags)
-		require.NoError(t, closeTarget(p.test.Target))
+		require.Regexp(t, want, p.Test.About.Workload, flags)
+		require.NoError(t, targetset.Close(p.Test.Target))
 	}
 }

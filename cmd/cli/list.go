@@ -12,17 +12,22 @@ import (
 	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // listParts are the parts of the catalogue that can be listed, in the order of the overview.
 var listParts = []string{
-	"targets", "fleets", "workloads", "nemeses", "profiles", "checkers", "suites", "bugs", "matrix",
+	"targets", "fleets", "workloads", "nemeses", "profiles", "checkers", "suites", "bugs", "matrix", "features",
 }
 
 // listed is an entry of the catalogue, as --format json prints it.
@@ -33,7 +38,7 @@ type listed struct {
 
 type listFlags struct {
 	app
-	format outputFormat
+	format cmdline.Format
 	only   spec.Combination // the filters; an empty field matches everything
 }
 
@@ -43,15 +48,15 @@ func newListCommand(a app) *cobra.Command {
 		Use:   "list [PART]",
 		Short: "List targets, workloads, faults, checkers and planted bugs",
 		Long: `List the names that the flags of other commands accept. With a PART, describe
-each entry of that part. The parts are:
-` + strings.Join(listParts, ", ") + ".",
+each entry of that part. The parts are: ` + strings.Join(listParts[:3], ", ") + ",\n" +
+			strings.Join(listParts[3:], ", ") + ".",
 		Example: `  sunder list
   sunder list nemeses
   sunder list bugs --target etcd     # with the command that reproduces each
   sunder list matrix --target etcd --workload kv
   sunder list bugs --format json`,
 		ValidArgs: listParts,
-		Args:      arguments(cobra.MaximumNArgs(1)),
+		Args:      cmdline.Arguments(cobra.MaximumNArgs(1)),
 		RunE:      func(cmd *cobra.Command, args []string) error { return f.run(cmd, strings.Join(args, "")) },
 	}
 	flags := cmd.Flags()
@@ -59,25 +64,25 @@ each entry of that part. The parts are:
 	flags.StringVar(&f.only.Workload, "workload", "", "limit the matrix to this workload")
 	flags.StringVar(&f.only.Nemesis, "nemesis", "", "limit the matrix to this fault family")
 	flags.StringVar(&f.only.Fleet, "fleet", "", "limit the matrix to this fleet")
-	f.format.add(flags)
+	f.format.Add(flags)
 	return cmd
 }
 
 func (f *listFlags) run(cmd *cobra.Command, part string) error {
 	if err := f.check(part); err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	if f.format == printedJSON {
+	if f.format == cmdline.JSON {
 		return f.printJSON(cmd, part)
 	}
-	p := helpPrinter(cmd.OutOrStdout())
+	p := cmdline.HelpPrinter(cmd.OutOrStdout())
 	switch part {
 	case "":
 		return f.printOverview(p)
 	case "bugs":
 		for _, b := range f.bugs() {
 			p.Item(b.Name+": ", fmt.Sprintf("%s (%s; %s)", b.About, b.Layer, b.Source))
-			fmt.Fprintf(p, "    %s\n", b.command()) // not wrapped, so that it can be copied
+			fmt.Fprintf(p, "    %s\n", b.Command()) // not wrapped, so that it can be copied
 		}
 		return nil
 	case "matrix":
@@ -128,18 +133,26 @@ func (f *listFlags) entries(part string) ([]listed, error) {
 	about := map[string]string{}
 	switch part {
 	case "targets":
-		each(f.Targets, func(name string, e harness.TargetEntry) { about[name] = e.About })
+		each(f.Targets, func(name string, e target.Entry) { about[name] = e.About })
+	case "features":
+		err := f.eachTarget(func(_ spec.Parts, t spec.Target) error {
+			about[t.Name] = strings.Join(targetset.Features(t.Target), ", ")
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
 	case "fleets":
-		each(f.Fleets, func(name string, e harness.FleetEntry) { about[name] = e.About })
+		each(f.Fleets, func(name string, e provider.Entry) { about[name] = e.About })
 	case "workloads":
-		each(f.Workloads, func(name string, e harness.WorkloadEntry) { about[name] = e.About })
+		each(f.Workloads, func(name string, e workload.Entry) { about[name] = e.About })
 	case "nemeses":
 		maps.Copy(about, nemesis.Directors())
 		each(f.Nemeses, func(name string, e nemesis.Family) { about[name] = e.About })
 	case "profiles":
 		each(spec.Profiles, func(name string, p spec.Profile) { about[name] = p.About })
 	case "checkers":
-		each(f.Checkers, func(name string, e checkers.Entry) { about[name] = e.About })
+		each(f.Checkers, func(name string, e checking.Entry) { about[name] = e.About })
 	case "suites":
 		for _, name := range f.suiteNames() {
 			s, err := f.readSuite(name)
@@ -154,8 +167,8 @@ func (f *listFlags) entries(part string) ([]listed, error) {
 	return all, nil
 }
 
-func (f *listFlags) bugs() []plantedBug {
-	return slices.DeleteFunc(f.planted(), func(b plantedBug) bool { return !matches(f.only.Target, b.Target) })
+func (f *listFlags) bugs() []targetset.Bug {
+	return slices.DeleteFunc(f.targets().Bugs(), func(b targetset.Bug) bool { return !matches(f.only.Target, b.Target) })
 }
 
 func (f *listFlags) cases() ([]spec.Combination, error) {
@@ -182,9 +195,11 @@ func (f *listFlags) printOverview(p console.Printer) error {
 		text := strings.Join(names, ", ")
 		switch part {
 		case "bugs":
-			text = console.Count(len(f.planted()), "bug") + " that --bug can plant in a target"
+			text = prose.Count(len(f.targets().Bugs()), "bug") + " that --bug can plant in a target"
 		case "matrix":
 			text = "the combinations of target, workload, fleet and fault that work"
+		case "features":
+			text = "the optional interfaces of package harness/target that each target implements"
 		}
 		rows = append(rows, console.Row{Name: part, Text: text})
 	}
@@ -206,7 +221,7 @@ func (f *listFlags) printJSON(cmd *cobra.Command, part string) (err error) {
 			for _, b := range f.bugs() {
 				bugs = append(bugs, map[string]string{
 					"name": b.Name, "about": b.About, "target": b.Target, "layer": b.Layer, "source": b.Source,
-					"property": b.Property, "command": b.command(),
+					"property": b.Property, "command": b.Command(),
 				})
 			}
 			document[name] = bugs
@@ -254,17 +269,25 @@ func each[E any](entries map[string]E, do func(name string, e E)) {
 
 // matrix returns every combination of target, workload, fault family and fleet, each with its default options.
 func (c Catalogue) matrix() (all []spec.Combination, err error) {
-	options := newEntryOptions(c, pflag.NewFlagSet("", pflag.ContinueOnError))
-	for _, name := range sorted(c.Targets) {
-		t, err := options.targets[name](harness.TargetConfig{Version: c.Targets[name].Version})
-		if err != nil {
-			return nil, fmt.Errorf("target %s: %w", name, err)
-		}
-		rows, err := options.parts(c).Matrix(spec.Target{Target: t, Name: name})
-		if err = errors.Join(err, closeTarget(t)); err != nil {
-			return nil, err
-		}
+	err = c.eachTarget(func(parts spec.Parts, t spec.Target) error {
+		rows, err := parts.Matrix(t)
 		all = append(all, rows...)
+		return err
+	})
+	return all, err
+}
+
+// eachTarget creates each target with its default options, and closes it after use.
+func (c Catalogue) eachTarget(use func(spec.Parts, spec.Target) error) error {
+	parts := c.parts(pflag.NewFlagSet("", pflag.ContinueOnError))
+	for _, name := range sorted(c.Targets) {
+		t, err := parts.NewTarget[name](target.Config{Version: c.Targets[name].Version})
+		if err != nil {
+			return fmt.Errorf("target %s: %w", name, err)
+		}
+		if err := errors.Join(use(parts, spec.Target{Target: t, Name: name}), targetset.Close(t)); err != nil {
+			return err
+		}
 	}
-	return all, nil
+	return nil
 }

@@ -10,13 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
 func TestListOverviewFitsOneScreen(t *testing.T) {
 	overview := requireExit(t, child.Valid, "list")
-	requireFits(t, overview, 24, helpWidth)
+	requireFits(t, overview, 24, cmdline.HelpWidth)
 	c := Default()
 	for _, name := range slices.Concat(listParts, sorted(c.Targets), sorted(c.Workloads), sorted(c.Nemeses), sorted(c.Checkers)) {
 		require.Contains(t, overview, " "+name)

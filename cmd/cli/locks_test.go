@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/reports"
@@ -58,7 +58,7 @@ func TestElections(t *testing.T) {
 	require.Contains(t, stdout, "campaign ")
 	require.Contains(t, stdout, "each time with a higher token")
 	var results struct {
-		Results []checkers.Result `json:"results"`
+		Results []checking.Result `json:"results"`
 	}
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(lastLine(stdout)), reports.ResultsFile))
 	require.NoError(t, err)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -22,21 +23,21 @@ If a shard was retried, give all its attempts. Each test gets the worst result
 that it had in any of them. The exit codes are those of 'sunder suite'.`,
 		Example: `  sunder merge all shard-1 shard-2 shard-3
   sunder merge all shards     # every directory in shards`,
-		Args: arguments(cobra.MinimumNArgs(2)),
+		Args: cmdline.Arguments(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, dirs := args[0], args[1:]
 			if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
-				return usage(cmd, fmt.Errorf("%s is not empty; the first argument must be a new directory", out))
+				return cmdline.Usage(cmd, fmt.Errorf("%s is not empty; the first argument must be a new directory", out))
 			}
 			parts, err := suite.ReadParts(dirs)
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			joined, err := suite.Merge(out, parts)
 			if err != nil {
 				return err
 			}
-			err = publish(cmd, out, joined, printedText)
+			err = publish(cmd, out, joined, cmdline.Text)
 			if verdict := verdictOf(joined); err == nil || joined.Worst() == reports.Failed {
 				if err != nil {
 					fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err)

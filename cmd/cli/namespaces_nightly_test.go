@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 )
 
 // Correct servers are valid under each kind of fault.
@@ -84,7 +85,7 @@ func TestDisksFailInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd")
 	// A leader whose disk fails is down, so the fault must outlast an election for any write to succeed.
 	stdout, _ := live(t, child.Valid, slowElections.run(t, "--target etcd --fleet netns", "disk-error:sync one", "disk-error:write leader", "disk-error:full one")...)
-	h, _, err := open(filepath.Dir(lastLine(stdout)), formatAuto, os.Stderr)
+	h, _, err := input.Open(filepath.Dir(lastLine(stdout)), input.Auto, os.Stderr)
 	require.NoError(t, err)
 	failed := 0
 	for _, f := range h.Notes().Faults {
@@ -110,7 +111,7 @@ func TestFailpointsInNamespaces(t *testing.T) {
 `), 0o644))
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--target", "etcd", "--nodes", "3",
 		"--rate", "400", "--schedule", schedule, "--time-limit", "21s", "--fleet", "netns", "--seed", "1")
-	h, _, err := open(filepath.Dir(lastLine(stdout)), formatAuto, os.Stderr)
+	h, _, err := input.Open(filepath.Dir(lastLine(stdout)), input.Auto, os.Stderr)
 	require.NoError(t, err)
 	var caught []map[string]string
 	for _, f := range h.Notes().Faults {

@@ -20,8 +20,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -66,14 +69,14 @@ func TestTargetsInNamespaces(t *testing.T) {
 		return
 	}
 	c := Default()
-	options := newEntryOptions(c, pflag.NewFlagSet("", pflag.ContinueOnError))
+	options := c.parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	for name, entry := range c.Targets {
 		t.Run(name, func(t *testing.T) {
-			target, err := options.targets[name](harness.TargetConfig{Version: entry.Version})
+			target, err := options.NewTarget[name](target.Config{Version: entry.Version})
 			require.NoError(t, err)
-			defer func() { require.NoError(t, closeTarget(target)) }()
-			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
-				f, _, err := options.fleets["netns"].Open(t.Context(), harness.FleetConfig{
+			defer func() { require.NoError(t, targetset.Close(target)) }()
+			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (node.Fleet, error) {
+				f, _, err := options.FleetOptions["netns"].Open(t.Context(), provider.Config{
 					Dir: t.TempDir(), Target: entry, Version: entry.Version, Sunder: "(test)", Say: io.Discard,
 				})
 				return f, err
@@ -162,18 +165,4 @@ func TestInteractiveClusterInNamespaces(t *testing.T) {
 		assert.NoError(c, err, string(answer))
 		assert.Contains(c, string(answer), `"leader":"n`)
 	}, 20*time.Second, 100*time.Millisecond)
-}
-
-// liveProcess runs a copy of cmd, which starts a cluster, requires the verdict valid, and returns its output.
-func liveProcess(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	code, output := retryStarved(t, func() (int, string) {
-		attempt := exec.CommandContext(t.Context(), cmd.Path, cmd.Args[1:]...)
-		attempt.Env, attempt.SysProcAttr = cmd.Env, cmd.SysProcAttr
-		output, err := attempt.CombinedOutput()
-		require.NotNil(t, attempt.ProcessState, err)
-		return attempt.ProcessState.ExitCode(), string(output)
-	})
-	require.Equal(t, child.Valid, code, output)
-	return output
 }

@@ -8,13 +8,16 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
@@ -36,20 +39,21 @@ func needContainers(t *testing.T, servers ...string) {
 	}
 	defer engine.Close()
 	for _, name := range servers {
-		entry := Default().Targets[name]
+		_, versions, entry, err := Default().targets().Find(name)
+		require.NoError(t, err)
 		if entry.Installed {
 			if _, err := entry.Files(); err != nil {
 				missing(t, "%v", err)
 			}
 			continue
 		}
-		image, built := docker.Images(entry, entry.Version)
+		image, built := docker.Images(entry, versions[0])
 		_, official, err := engine.HasImage(t.Context(), image)
 		require.NoError(t, err)
 		_, ours, err := engine.HasImage(t.Context(), built)
 		require.NoError(t, err)
 		if !official && !ours {
-			missing(t, "no image of %s: make images", name)
+			missing(t, "no image of %s: sunder images build %[1]s", name)
 		}
 	}
 }
@@ -57,17 +61,17 @@ func needContainers(t *testing.T, servers ...string) {
 // needNamespaces requires a working netns fleet and the targets' programs. See missing.
 func needNamespaces(t *testing.T, servers ...string) {
 	t.Helper()
-	options := newEntryOptions(Default(), pflag.NewFlagSet("", pflag.ContinueOnError))
-	if err := options.fleets["netns"].Available(t.Context(), harness.FleetConfig{}); err != nil {
+	options := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError))
+	if err := options.FleetOptions["netns"].Available(t.Context(), provider.Config{}); err != nil {
 		missing(t, "no netns fleet: %v", err)
 	}
 	for _, name := range servers {
-		_, versions, entry, err := Default().findTarget(name)
-		if errors.Is(err, errExampleNotInstalled) {
+		_, versions, entry, err := Default().targets().Find(name)
+		if errors.Is(err, targetset.ErrExampleNotInstalled) {
 			missing(t, "%v", err)
 		}
 		require.NoError(t, err)
-		if Default().described(name) {
+		if Default().targets().IsFile(name) {
 			continue
 		}
 		if entry.Installed {
@@ -93,10 +97,10 @@ func cached(t *testing.T, target string) string {
 }
 
 // openDocker opens a docker fleet for a target, as a run does.
-func openDocker(t testing.TB, target string) (harness.Fleet, map[string]string) {
-	options := newEntryOptions(Default(), pflag.NewFlagSet("", pflag.ContinueOnError))
+func openDocker(t testing.TB, target string) (node.Fleet, map[string]string) {
+	options := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	entry := Default().Targets[target]
-	f, facts, err := options.fleets["docker"].Open(t.Context(), harness.FleetConfig{
+	f, facts, err := options.FleetOptions["docker"].Open(t.Context(), provider.Config{
 		Dir: t.Name(), Target: entry, Version: entry.Version, Sunder: "(test)", Say: io.Discard,
 	})
 	require.NoError(t, err)
@@ -111,4 +115,15 @@ func needTools(t testing.TB, programs ...string) {
 			missing(t, "%v", err)
 		}
 	}
+}
+
+// ours returns a run's remaining containers, networks and volumes.
+func ours(t *testing.T, run string) string {
+	var all []string
+	for _, list := range [][]string{{"ps", "-a", "--format", "{{.Names}}"}, {"network", "ls", "--format", "{{.Name}}"}, {"volume", "ls", "--format", "{{.Name}}"}} {
+		out, err := exec.Command("docker", append(list, "--filter", "label=sunder.run="+run)...).Output()
+		require.NoError(t, err)
+		all = append(all, strings.Fields(string(out))...)
+	}
+	return strings.Join(all, " ")
 }

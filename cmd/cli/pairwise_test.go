@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -32,8 +34,9 @@ type combination map[string]string
 func combinationOf(t *testing.T, cell suite.Cell) combination {
 	f, test := planRun(t, cell.Args()...)
 	target, versions, _ := strings.Cut(cell.Target, "@")
-	c := combination{"target": target, "fleet": test.About.Fleet, "promise": string(f.check.model)}
-	if example, ok := strings.CutPrefix(target, examplePrefix); ok {
+	check := f.check.Options(io.Discard)
+	c := combination{"target": target, "fleet": test.About.Fleet, "promise": string(check.ConsistencyModel)}
+	if example, ok := strings.CutPrefix(target, targetset.ExamplePrefix); ok {
 		c["target"], c["promise"] = "file", strings.TrimPrefix(example, "store")
 	}
 	tls := cell.Flags["tls"] == "true"
@@ -43,7 +46,7 @@ func combinationOf(t *testing.T, cell suite.Cell) combination {
 	for name, on := range map[string]bool{
 		"config": len(test.About.Settings) > 0, "tls": tls, "speed": test.Speed > 1, "restore": test.Restore,
 		"upgrade":   strings.Contains(versions, ",") && strings.HasPrefix(cell.Nemesis, "upgrade"),
-		"threshold": len(f.check.thresholds) > 0, "accept": len(f.check.accept.findings) > 0,
+		"threshold": len(check.Thresholds) > 0, "accept": len(check.Accepted) > 0,
 	} {
 		if on {
 			c[name] = "on"
@@ -62,12 +65,12 @@ func (c combination) args() []string {
 	args := []string{"--profile=fixed", "--fleet=" + c["fleet"], "--nemesis=kill"}
 	switch promise := c["promise"]; {
 	case target == "file" && (promise == "sequential" || promise == "eventual"):
-		target = examplePrefix + promise
+		target = targetset.ExamplePrefix + promise
 	case promise != "":
 		args = append(args, "--workload=register,append", "--consistency-model="+promise)
 	}
 	if target == "file" {
-		target = examplePrefix + "store"
+		target = targetset.ExamplePrefix + "store"
 	}
 	if c["upgrade"] != "" {
 		target += map[string]string{"etcd": "@v3.6.16,v3.7.5", "consul": "@v1.20.6,v1.22.7", "nats": "@v2.12.1,v2.12.2"}[target]

@@ -8,19 +8,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/shrink"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 )
 
 // planned returns the plan of a run, and its flags as they are recorded.
-func planned(t *testing.T, args ...string) (*plan, map[string]string) {
+func planned(t *testing.T, args ...string) (*spec.Plan, map[string]string) {
 	f := runFlags{app: app{Catalogue: Default()}}
 	cmd := f.newRun(&f)
 	require.NoError(t, cmd.ParseFlags(args))
-	p, err := f.plan(cmd.Flags())
+	p, err := f.plan()
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = closeTarget(p.test.Target) })
-	return p, optionsOf(cmd.Flags())
+	t.Cleanup(func() { _ = targetset.Close(p.Test.Target) })
+	return p, p.Test.About.Options
 }
 
 // The recorded command contains the settings that the seed chose, and reproduces the same plan.
@@ -28,14 +30,14 @@ func TestRandomizedSettingsAreRecorded(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range 30 {
 		p, options := planned(t, "--seed", fmt.Sprint(seed))
-		drawn[p.drawnWords()] = true
-		again, theirs := planned(t, words(strings.TrimPrefix(p.test.About.Command, "sunder run "))...)
+		drawn[p.RandomizedFlags()] = true
+		again, theirs := planned(t, words(strings.TrimPrefix(p.Test.About.Command, "sunder run "))...)
 		delete(options, "profile")
 		delete(theirs, "profile")
 		require.Equal(t, options, theirs)
-		require.Equal(t, p.test.Nodes, again.test.Nodes)
-		require.Equal(t, p.test.About.Command, again.test.About.Command)
-		require.NotEmpty(t, p.fleets)
+		require.Equal(t, p.Test.Nodes, again.Test.Nodes)
+		require.Equal(t, p.Test.About.Command, again.Test.About.Command)
+		require.NotEmpty(t, p.Fleets)
 	}
 	require.Greater(t, len(drawn), 25)
 }
@@ -50,7 +52,7 @@ func TestRecordedFlagsAreAccepted(t *testing.T) {
 	}
 	for _, args := range runs {
 		p, options := planned(t, args...)
-		_, again := planned(t, words(strings.TrimPrefix(p.test.About.Command, "sunder run "))...)
+		_, again := planned(t, words(strings.TrimPrefix(p.Test.About.Command, "sunder run "))...)
 		options["profile"], again["profile"] = "", ""
 		require.Equal(t, options, again)
 		shrunk := shrink.Command(app{Catalogue: Default()}.changed(options))
@@ -63,20 +65,20 @@ func TestRecordedFlagsAreAccepted(t *testing.T) {
 func TestExplicitFlagsAreNotRandomized(t *testing.T) {
 	for seed := range 10 {
 		p, _ := planned(t, "--seed", fmt.Sprint(seed), "--nodes", "7", "--rate", "300", "--nemesis", "kill", "--latency", "20ms")
-		require.Equal(t, 7, p.test.Nodes)
-		require.Nil(t, p.test.Tide, "a rate that is given is kept")
-		require.Equal(t, "kill", p.test.Lanes[0].Name)
-		require.NotContains(t, p.drawn, "target-flag", "not all timeouts bear a latency")
+		require.Equal(t, 7, p.Test.Nodes)
+		require.Nil(t, p.Test.Tide, "a rate that is given is kept")
+		require.Equal(t, "kill", p.Test.Lanes[0].Name)
+		require.NotContains(t, p.Randomized, "target-flag", "not all timeouts bear a latency")
 	}
 	p, _ := planned(t, "--profile", "fixed", "--seed", "3")
-	require.Equal(t, 5, p.test.Nodes)
-	require.Equal(t, 10, p.test.Clients)
-	require.Equal(t, "mix", p.test.About.Nemesis)
-	require.Nil(t, p.test.Tide)
+	require.Equal(t, 5, p.Test.Nodes)
+	require.Equal(t, 10, p.Test.Clients)
+	require.Equal(t, "mix", p.Test.About.Nemesis)
+	require.Nil(t, p.Test.Tide)
 	// Workload options are randomized only for their workload, and node settings only for targets that have them.
 	p, _ = planned(t, "--target", "consul", "--seed", "3")
-	require.NotContains(t, p.drawn, "target-flag")
-	require.Contains(t, p.drawn, "keys")
+	require.NotContains(t, p.Randomized, "target-flag")
+	require.Contains(t, p.Randomized, "keys")
 }
 
 // For a target that offers more than registers, the workload is randomized too, unless a flag implies one.
@@ -84,12 +86,12 @@ func TestRandomizedWorkload(t *testing.T) {
 	drawn := map[string]int{}
 	for seed := range 20 {
 		p, _ := planned(t, "--target", "etcd", "--speed", "1", "--seed", fmt.Sprint(seed))
-		require.Equal(t, p.drawn["workload"], p.test.About.Workload)
-		drawn[p.test.About.Workload]++
+		require.Equal(t, p.Randomized["workload"], p.Test.About.Workload)
+		drawn[p.Test.About.Workload]++
 		for _, meant := range [][]string{{"--mix", "read=1,write=1"}, {"--expect", "invalid:linear"}, {"--workload", "register"}, {"--clients", "1"}} {
 			p, _ := planned(t, append(meant, "--target", "etcd", "--seed", fmt.Sprint(seed))...)
-			require.Equal(t, "register", p.test.About.Workload, meant)
-			require.NotContains(t, p.drawn, "workload")
+			require.Equal(t, "register", p.Test.About.Workload, meant)
+			require.NotContains(t, p.Randomized, "workload")
 		}
 	}
 	for _, name := range Default().Targets["etcd"].Workloads {
@@ -103,25 +105,26 @@ func TestRandomizedSpeed(t *testing.T) {
 	for seed := range 30 {
 		args := []string{"--target", "consul", "--seed", fmt.Sprint(seed)}
 		p, _ := planned(t, args...)
-		speeds[p.test.Speed]++
-		require.Equal(t, p.test.Speed == 1, len(p.test.Workloads) == 6, p.test.About.Workload)
-		require.Contains(t, p.fleets, "docker", "a fleet without clocks can still run it")
-		require.Contains(t, p.config.Faults, harness.NodeClock)
-		for _, given := range []string{"--nemesis kill", "--workload lock", "--target-flag a=b", "--sites 2,1", "--fleet docker"} {
+		speeds[p.Test.Speed]++
+		require.Equal(t, p.Test.Speed == 1, len(p.Test.Workloads) == 6, p.Test.About.Workload)
+		inContainers, _ := planned(t, append(args, "--fleet", "docker")...)
+		require.Equal(t, p.Test.Speed, inContainers.Test.Speed)
+		require.Contains(t, p.Config.Faults, capability.NodeClock)
+		for _, given := range []string{"--nemesis kill", "--workload lock", "--target-flag a=b", "--sites 2,1"} {
 			p, _ := planned(t, append(strings.Fields(given), args...)...)
-			require.Equal(t, 1, p.test.Speed, given)
+			require.Equal(t, 1, p.Test.Speed, given)
 		}
 	}
 	require.Len(t, speeds, 2)
 	require.Greater(t, speeds[5], speeds[1])
 	p, _ := planned(t, "--target", "etcd", "--speed", "3", "--nemesis", "kill")
-	require.Equal(t, []string{"netns"}, p.fleets)
-	require.Contains(t, p.config.Faults, harness.NodeClock)
+	require.Equal(t, []string{"netns", "docker"}, p.Fleets)
+	require.Contains(t, p.Config.Faults, capability.NodeClock)
 	for args, want := range map[string]string{
 		"--speed 2":                               "runs only at speed 1",
 		"--target etcd --speed 0":                 "from 1 to 10, got 0",
 		"--target etcd --speed 2 --workload lock": "need speed 1",
-		"--target etcd --speed 2 --fleet docker":  "--speed needs node.clock",
+		"--target etcd --speed 2 --image other":   "rules out clock faults and --speed",
 	} {
 		require.ErrorContains(t, app{Catalogue: Default()}.try(strings.Fields(args)), want, args)
 	}
@@ -138,7 +141,7 @@ func TestSeedsKeepTheirSettings(t *testing.T) {
 		for seed := 1; seed <= 3; seed++ {
 			args := fmt.Sprintf("--seed %d %s", seed, args)
 			p, _ := planned(t, strings.Fields(args)...)
-			fmt.Fprintf(&got, "%s\n\t%s\n", strings.TrimSpace(args), p.test.About.Command)
+			fmt.Fprintf(&got, "%s\n\t%s\n", strings.TrimSpace(args), p.Test.About.Command)
 		}
 	}
 	const golden = "testdata/settings.txt"

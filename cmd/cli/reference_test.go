@@ -16,8 +16,11 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -84,7 +87,7 @@ func (m *markdown) flags(flags *pflag.FlagSet, keep func(*pflag.Flag) bool) {
 			name = code("-"+f.Shorthand, "--"+f.Name)
 		}
 		_, about := pflag.UnquoteUsage(f)
-		value := defaultOf(f)
+		value := cmdline.DefaultOf(f)
 		if value != "" {
 			value = code(value)
 		}
@@ -123,7 +126,7 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 	m.text("`sunder COMMAND --help` prints the same text, with examples. The options of single targets and fleets are in\n" +
 		"[targets.md](targets.md), and those of workloads in [workloads.md](workloads.md).")
 	m.text("Exit codes: 0 valid, 1 invalid, 2 unknown, 254 usage error, 255 harness error, 130 interrupted.")
-	owners := newEntryOptions(a.Catalogue, pflag.NewFlagSet("", pflag.ContinueOnError)).owners
+	owners := a.parts(pflag.NewFlagSet("", pflag.ContinueOnError)).Owners
 	run := newRunCommand(a).Flags()
 	var describe func(cmd *cobra.Command)
 	describe = func(cmd *cobra.Command) {
@@ -149,8 +152,8 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 	}
 	root := &cobra.Command{Use: "sunder"}
 	for _, g := range a.commandGroups() {
-		m.text("## %s", g.title)
-		for _, cmd := range g.commands {
+		m.text("## %s", g.Title)
+		for _, cmd := range g.Commands {
 			root.AddCommand(cmd)
 			describe(cmd)
 		}
@@ -188,12 +191,12 @@ func workloadsPage(t *testing.T, m *markdown, a app) {
 	m.text("# Workloads")
 	m.text("A workload is the set of operations that clients call. `--workload` takes one, or several joined by commas, which\n" +
 		"run side by side. The defaults below are those of `--profile fixed`; a default run randomizes some of them.")
-	each(a.Workloads, func(name string, e harness.WorkloadEntry) {
+	each(a.Workloads, func(name string, e workload.Entry) {
 		w, err := e.New(flag.NewFlagSet("", flag.ContinueOnError))(0)
 		require.NoError(t, err)
 		m.text("## %s", name)
 		m.text("%s", sentenceOf(e.About))
-		judged, ok := w.(harness.Judged)
+		judged, ok := w.(target.CheckerSelector)
 		require.True(t, ok, name)
 		m.text("Checkers: %s. The target needs: %s.", code(judged.Checkers()...), code(w.Needs()...))
 		m.options(func(set *flag.FlagSet) { e.New(set) })
@@ -207,9 +210,9 @@ func checkersPage(_ *testing.T, m *markdown, a app) {
 		"`sunder check --checker NAME` runs a single one. A live checker also works while the run is in progress, so\n"+
 		"`--fail-fast` can stop at its first violation.", code(checkers.Always()...))
 	var rows [][]string
-	each(a.Checkers, func(name string, e checkers.Entry) {
+	each(a.Checkers, func(name string, e checking.Entry) {
 		live := "yes"
-		if e.Live == checkers.NotLive {
+		if e.Live == checking.NotLive {
 			live = "no"
 		}
 		rows = append(rows, []string{code(name), e.About, live})
@@ -222,7 +225,7 @@ func targetsPage(_ *testing.T, m *markdown, a app) {
 	m.text("A target is a system under test (`--target`). A fleet is where its nodes run (`--fleet`). The options below are\n" +
 		"flags of `sunder run` and `sunder up`.")
 	m.text("## Targets")
-	each(a.Targets, func(name string, e harness.TargetEntry) {
+	each(a.Targets, func(name string, e target.Entry) {
 		m.text("### %s", name)
 		m.text("%s", sentenceOf(e.About))
 		if e.Version != "" {
@@ -261,9 +264,9 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
 		"wrote; [Measurements](../measurements.md#planted-bugs) has the commands.\n" +
 		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.")
-	each(a.Targets, func(target string, _ harness.TargetEntry) {
+	each(a.Targets, func(target string, _ target.Entry) {
 		var rows [][]string
-		for _, b := range a.planted() {
+		for _, b := range a.targets().Bugs() {
 			if b.Target != target {
 				continue
 			}

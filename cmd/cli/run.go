@@ -15,12 +15,16 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/cmd/internal/attach"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -53,26 +57,26 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("seed") {
 		f.spec.Seed = uint64(rand.Uint32()) // the only unseeded choice; it is printed and recorded
 	}
-	repeat := f.commandLine("sunder "+cmd.Name(), cmd.Flags()) // before the profile adds its settings
-	p, err := f.plan(cmd.Flags())
+	repeat := f.spec.CommandLine("sunder " + cmd.Name()) // before the profile adds its settings
+	p, err := f.plan()
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	defer func() { _ = closeTarget(p.test.Target) }() // idle connections
+	defer func() { _ = targetset.Close(p.Test.Target) }() // idle connections
 	if f.dryRun {
-		return f.describePlan(cmd.OutOrStdout(), p)
+		return describePlan(cmd.OutOrStdout(), p)
 	}
-	if err := p.settle(cmd.Context(), f.options, settleTimeout); err != nil {
+	if err := p.Settle(cmd.Context(), f.spec.Parts.FleetOptions, spec.SettleTimeout); err != nil {
 		return err
 	}
-	test, fleet := p.test, f.options.fleets[p.test.About.Fleet]
-	config := p.config
+	test, fleet := p.Test, f.spec.Parts.FleetOptions[p.Test.About.Fleet]
+	config := p.Config
 	config.Say = cmd.ErrOrStderr()
-	enclosed, isEnclosed := fleet.(harness.Enclosed)
+	enclosed, isEnclosed := fleet.(provider.Sandboxed)
 	if !isEnclosed || !enclosed.Inside() { // the outer process has already printed this
-		p.introduce(console.New(cmd.ErrOrStderr()), f.verbose)
-		f.check.accept.warnOfMistakes(cmd.ErrOrStderr(), f.Checkers)
-		warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Doubts(f.Checkers))
+		introducePlan(console.New(cmd.ErrOrStderr()), p, f.verbose)
+		f.check.Accept.WarnOfMistakes(cmd.ErrOrStderr(), f.Checkers)
+		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Doubts(f.Checkers))
 	}
 	if isEnclosed && !enclosed.Inside() {
 		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.spec.Seed, 10), "--fleet", test.About.Fleet)
@@ -83,18 +87,18 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		if err != nil {
 			return fmt.Errorf("fleet %s: %w", test.About.Fleet, err)
 		}
-		return exitCode(code)
+		return cmdline.ExitCode(code)
 	}
 	if test.Dir, err = sunder.NewDir(f.out, *test); err != nil {
-		return usage(cmd, fmt.Errorf("--out: %w", err))
+		return cmdline.Usage(cmd, fmt.Errorf("--out: %w", err))
 	}
 	config.Dir = test.Dir
 	var facts map[string]string
 	if test.Fleet, facts, err = fleet.Open(cmd.Context(), config); err != nil {
 		return errors.Join(err, os.Remove(test.Dir)) // nothing is in it yet
 	}
-	if err := f.fitSpeed(p, cmd.Flags()); err != nil {
-		return errors.Join(usage(cmd, err), test.Fleet.Close(), os.Remove(test.Dir))
+	if err := f.spec.FitSpeed(p); err != nil {
+		return errors.Join(cmdline.Usage(cmd, err), test.Fleet.Close(), os.Remove(test.Dir))
 	}
 	sunder.LinkLatest(test.Dir)
 	maps.Copy(test.About.Build, facts)
@@ -103,17 +107,15 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		test.Progress = show.Update
 	}
 	say := cmd.OutOrStdout()
-	if f.format == printedJSON { // standard output is reserved for the JSON document
+	if f.format == cmdline.JSON { // standard output is reserved for the JSON document
 		say = cmd.ErrOrStderr()
 	}
 	if f.spec.Manual {
 		stop := f.enableManualFaults(cmd, say, test, fleet)
 		defer stop()
 	}
-	options := f.check.options(cmd.ErrOrStderr())
-	if f.spec.Expect.AllowsViolation() && len(f.spec.Bugs) == 0 && !f.spec.Given["known-bugs"] {
-		options.FailOnKnownBugs = true
-	}
+	options := f.check.Options(cmd.ErrOrStderr())
+	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
 	runner := f.runner(options, cmd.ErrOrStderr())
 	runner.NotLive = f.spec.Expect.Ignores()
 	runner.Judged = func(o sunder.Outcome) {
@@ -121,8 +123,8 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
 			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
 		}
-		f.check.accept.warnOfUnused(cmd.ErrOrStderr(), f.Checkers, o.Results)
-		warn(cmd.ErrOrStderr(), "--expect", absentCheckers(f.spec.Expect, o.Results))
+		f.check.Accept.WarnOfUnused(cmd.ErrOrStderr(), f.Checkers, o.Results)
+		console.Warn(cmd.ErrOrStderr(), "--expect", checkflags.AbsentCheckers(f.spec.Expect, o.Results))
 		f.say(console.New(say), o)
 		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	}
@@ -132,22 +134,22 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 }
 
 // describePlan prints what a run would do. It does not ask whether the fleet works, because that starts processes.
-func (f *runFlags) describePlan(w io.Writer, p *plan) error {
-	if o, ok := f.options.fleets[p.test.About.Fleet].(*attach.Options); ok {
-		return o.Describe(w, p.test)
+func describePlan(w io.Writer, p *spec.Plan) error {
+	if p.Mode != nil {
+		return p.Mode.Describe(w, p.Test)
 	}
-	p.introduce(console.New(w), true)
+	introducePlan(console.New(w), p, true)
 	_, err := fmt.Fprintln(w, "This was a dry run: nothing was built or started.")
 	return err
 }
 
-// introduce prints the target, fleet, duration and seed of the test.
-func (p *plan) introduce(out console.Printer, verbose bool) {
-	t := p.test
+// introducePlan prints the target, fleet, duration and seed of the test.
+func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
+	t := p.Test
 	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
-		t.About.Target, console.Count(t.Nodes, "node"), t.About.Fleet, spec.Duration(t), t.Seed)
+		t.About.Target, prose.Count(t.Nodes, "node"), t.About.Fleet, spec.Duration(t), t.Seed)
 	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
-		strings.ReplaceAll(t.About.Workload, ",", ", "), console.Count(t.Clients, "client"), t.About.Nemesis)
+		strings.ReplaceAll(t.About.Workload, ",", ", "), prose.Count(t.Clients, "client"), t.About.Nemesis)
 	if t.About.Bug != "" {
 		parts += " Planted bug: " + t.About.Bug + "."
 	}
@@ -159,18 +161,18 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 	for _, h := range t.About.Hazards {
 		out.Item("Warning: ", h.String()+".")
 	}
-	if w, ok := t.Target.(harness.Warner); ok {
+	if w, ok := t.Target.(target.Warner); ok {
 		for _, warning := range w.Warnings() {
 			out.Item("Warning: ", warning+".")
 		}
 	}
-	if verbose || p.fellBack {
-		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.why))
+	if verbose || p.FellBack {
+		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.Why))
 	}
-	switch _, serverFlags := p.drawn["target-flag"]; {
-	case len(p.drawn) == 0 || p.profile == spec.ProfileFixed:
+	switch _, serverFlags := p.Randomized["target-flag"]; {
+	case len(p.Randomized) == 0 || p.Profile == spec.ProfileFixed:
 	case verbose:
-		out.Linef("Randomized from the seed: %s", p.drawnWords())
+		out.Linef("Randomized from the seed: %s", p.RandomizedFlags())
 	case serverFlags:
 		out.Linef("Other settings, server flags included, are randomized; --verbose lists them.")
 	case t.About.Settings != nil:
@@ -185,7 +187,7 @@ func (p *plan) introduce(out console.Printer, verbose bool) {
 }
 
 // runner returns a runner with the catalogue's checkers, which writes warnings to w.
-func (a app) runner(o checkers.Options, w io.Writer) sunder.Runner {
+func (a app) runner(o checking.Options, w io.Writer) sunder.Runner {
 	return sunder.Runner{
 		Checkers: a.Checkers, Options: o, Renderers: a.Renderers,
 		Warn: func(what string, err error) { fmt.Fprintf(w, "warning: %s: %v\n", what, err) },
@@ -216,7 +218,7 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		if o.Report != "" {
 			fmt.Fprintln(say, o.Report)
 		}
-		if f.format == printedJSON {
+		if f.format == cmdline.JSON {
 			err = errors.Join(err, writeDocument(cmd.OutOrStdout(), o))
 		}
 	}
@@ -226,19 +228,19 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 	case f.spec.Expect.AllowsViolation() && o.Results != nil:
 		if unmet := f.spec.Expect.Unmet(o.Summary); unmet != "" {
 			printError(cmd.ErrOrStderr(), fmt.Errorf("not as expected (%s): %s", f.spec.Expect, unmet))
-			if o.Verdict == checkers.Unknown {
-				return verdictError(checkers.Unknown)
+			if o.Verdict == checking.Unknown {
+				return verdictError(checking.Unknown)
 			}
-			return verdictError(checkers.Invalid)
+			return verdictError(checking.Invalid)
 		}
-	case o.Verdict == checkers.Invalid && !errors.Is(o.Trouble, context.Canceled):
+	case o.Verdict == checking.Invalid && !errors.Is(o.Trouble, context.Canceled):
 		if err != nil { // a violation takes precedence over other errors
 			printError(cmd.ErrOrStderr(), err)
 		}
 		return verdictError(o.Verdict)
 	case err != nil:
 		return err
-	case o.Verdict != checkers.Valid:
+	case o.Verdict != checking.Valid:
 		return verdictError(o.Verdict)
 	}
 	return nil
@@ -247,13 +249,38 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 func writeDocument(w io.Writer, o sunder.Outcome) error {
 	document := struct {
 		Dir     string            `json:"dir"`
-		Verdict checkers.Verdict  `json:"verdict"`
+		Verdict checking.Verdict  `json:"verdict"`
 		Trouble string            `json:"trouble,omitempty"`
 		Summary reports.Summary   `json:"summary"`
-		Results []checkers.Result `json:"results"`
+		Results []checking.Result `json:"results"`
 	}{Dir: o.Dir, Verdict: o.Verdict, Summary: o.Summary, Results: o.Results}
 	if o.Trouble != nil && !errors.Is(o.Trouble, context.Canceled) {
 		document.Trouble = o.Trouble.Error()
 	}
 	return console.WriteJSON(w, document)
+}
+
+// noRunArguments rejects the arguments of run and up. An argument is usually a value whose flag was left out.
+func (a app) noRunArguments(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	flag, value := "target", args[0]
+	name := value[:strings.IndexAny(value+"@", "@:,+=")]
+	_, isTarget := a.Targets[name]
+	_, isWorkload := a.Workloads[name]
+	switch {
+	case isTarget || a.targets().IsFile(value):
+	case isWorkload:
+		flag = "workload"
+	case slices.Contains(spec.NemesisNames(a.Nemeses), name):
+		flag = "nemesis"
+	case slices.ContainsFunc(a.targets().Bugs(), func(b targetset.Bug) bool { return b.Name == name }):
+		flag = "bug"
+	default:
+		return cmdline.Usage(cmd, fmt.Errorf("'%s' takes only flags, but got %q; name the system under test with --target",
+			cmd.CommandPath(), value))
+	}
+	return cmdline.Usage(cmd, fmt.Errorf("'%[1]s' takes only flags; did you mean '%[1]s --%s %s'?",
+		cmd.CommandPath(), flag, value))
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -79,14 +79,14 @@ func TestRunJSONOutput(t *testing.T) {
 	stdout, stderr := live(t, child.Invalid, short(t, "--format", "json", "--bug", "cas-unchecked", "--fail-fast", "--nemesis", "none", "-o", out)...)
 	var got struct {
 		Dir     string
-		Verdict checkers.Verdict
+		Verdict checking.Verdict
 		Summary reports.Summary
-		Results []checkers.Result
+		Results []checking.Result
 	}
 	d := json.NewDecoder(strings.NewReader(stdout))
 	require.NoError(t, d.Decode(&got))
 	require.False(t, d.More())
-	require.Equal(t, checkers.Invalid, got.Verdict)
+	require.Equal(t, checking.Invalid, got.Verdict)
 	require.Equal(t, "cas-unchecked", got.Summary.Bug)
 	require.FileExists(t, filepath.Join(got.Dir, "report.html"))
 	require.NotContains(t, got.Summary.Command, "--format")
@@ -128,7 +128,7 @@ func TestAMissedBug(t *testing.T) {
 	out := t.TempDir()
 	code, stdout, stderr := typed(t, short(t, "--bug", "forget-vote", "--nemesis", "none", "--time-limit", "2s", "--min-rate", "5", "-o", out)...)
 	require.Equal(t, child.Unknown, code, "%s%s", stdout, stderr)
-	require.Contains(t, stdout, "the planted bug forget-vote was not found: this run is made to find it: "+(app{Catalogue: Default()}).reproCommand([]string{"forget-vote"}))
+	require.Contains(t, stdout, "the planted bug forget-vote was not found: this run is made to find it: "+(app{Catalogue: Default()}).targets().ReproCommand([]string{"forget-vote"}))
 	require.Regexp(t, `(?m)^planted +missed `, stdout)
 	require.Contains(t, stdout, "UNKNOWN  raft/register/none seed 1")
 	page, err := os.ReadFile(filepath.Join(out, reports.IndexFile))

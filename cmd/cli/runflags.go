@@ -1,90 +1,99 @@
 package cli
 
 import (
-	"time"
+	"context"
+	"errors"
+	"io"
 
 	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 )
 
 // runFlags are the flags of run and up: the specification of the test, and how to check it and print the results.
 type runFlags struct {
 	app
 	spec           spec.Spec
-	options        *entryOptions
-	check          checkFlags
-	out, lesson    string
+	check          checkflags.Flags
+	out            string
 	quiet, verbose bool
 	dryRun         bool
-	format         outputFormat
+	format         cmdline.Format
 }
-
-// defaultApart is a typical latency between neighbouring regions.
-const defaultApart = 10 * time.Millisecond
 
 // declare declares the flags of a run, and the options of all catalogue entries.
 func (f *runFlags) declare(flags *pflag.FlagSet) {
-	s := &f.spec
-	flags.StringVar(&s.Target, "target", "raft", "system under test: "+names(f.Targets)+
-		", a YAML file, or example:patroni; etcd@v3.5.35 picks a version, and etcd@v3.5.35,v3.6.16 mixes two")
-	flags.StringVar(&s.Fleet, "fleet", spec.FleetAuto,
-		"where nodes run: "+names(f.Fleets)+"; auto picks the lightest that works")
-	flags.StringVar(&s.Workload, "workload", "register",
-		"what clients do: "+names(f.Workloads)+"; join several with commas")
-	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"'a,b' alternates faults and 'a+b' overlaps them; 'watch' uses all safe faults; 'none' turns faults off")
-	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
-	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
-	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")
-	flags.IntVar(&s.Clients, "clients", 0, "number of concurrent clients; 0 means two per node and workload")
-	flags.Float64Var(&s.Rate, "rate", 2000,
-		"calls per second of all clients together; implies --load steady; 0 means no limit")
-	flags.StringVar(&s.Profile, "profile", sunder.DefaultProfile,
-		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
-	flags.StringVar(&s.Load, "load", spec.LoadSteady,
-		"load pattern: steady keeps --rate; tides varies the rate and the number of active clients every few seconds")
-	flags.BoolVar(&s.Roam, "roam", false,
-		"let some clients follow the leader or move between nodes, instead of each staying with one node")
-	flags.BoolVar(&s.Canaries, "canaries", false,
-		"add a client at each node that keeps reading while the others are blocked, if the workload supports it")
-	flags.Float64Var(&s.MinRate, "min-rate", checkers.DefaultMinRate,
-		"the verdict is unknown below this many successful calls per second while a quorum is reachable; the default is "+
-			"capped at a quarter of --rate, and at 20 with --load tides")
-	flags.DurationVar(&s.TimeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
-	flags.IntVar(&s.Speed, "speed", 1,
-		"run the clocks of etcd or Consul this many times as fast, for more elections; other durations stay real time")
-	flags.DurationVar(&s.OpTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
-	flags.DurationVar(&s.Hold, "hold", sunder.DefaultHold,
-		"mean duration of a fault; without --nemesis, this flag selects mix (partition,kill,pause)")
-	flags.DurationVar(&s.Rest, "rest", sunder.DefaultRest, "mean pause between faults, extended until the cluster "+
-		"serves again; 0s means no pause; without --nemesis, this flag selects mix")
-	flags.DurationVar(&s.LaunchTimeout, "launch-timeout", sunder.DefaultPatience,
-		"how long the cluster may take to start and answer calls")
-	flags.DurationVar(&s.RecoverTimeout, "recover-timeout", sunder.DefaultPatience,
-		"how long the healed cluster may take to answer calls again")
-	flags.Uint64Var(&s.Seed, "seed", 0, "seed of settings, calls and faults (default random)")
-	flags.StringVar(&s.Schedule, "schedule", "",
-		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
-	flags.StringSliceVar(&s.Bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
-	flags.StringToStringVar(&s.TargetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
-	flags.BoolVar(&s.Restore, "restore", false,
-		"save a snapshot under load; at the end, rebuild the cluster from it and check its registers")
+	f.spec.Declare(flags, names(f.Targets), names(f.Fleets), names(f.Workloads))
 	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "`directory` for results")
-	f.check.add(flags)
-	flags.StringVar((*string)(&s.Expect), "expect", "",
-		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
-			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
-	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+	f.check.Add(flags)
 	flags.BoolVar(&f.dryRun, "dry-run", false,
 		"print the effective settings, or with --attach the commands, and build, start and contact nothing")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, evidence and timings")
-	flags.StringVar(&f.lesson, "lesson", "", "text for the top of the report (used by demos)")
+	flags.StringVar(&f.spec.Lesson, "lesson", "", "text for the top of the report (used by demos)")
 	flags.Lookup("lesson").Hidden = true
-	f.format.add(flags)
-	f.options = newEntryOptions(f.Catalogue, flags)
-	s.Parts = f.options.parts(f.Catalogue)
+	f.format.Add(flags)
+	f.spec.Parts = f.parts(flags)
+}
+
+// plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.
+func (f *runFlags) plan() (*spec.Plan, error) {
+	p, err := f.spec.Plan()
+	if err != nil {
+		return nil, err
+	}
+	if err := f.check.AppliesToTest(p.Test); err != nil {
+		return nil, errors.Join(err, targetset.Close(p.Test.Target))
+	}
+	return p, nil
+}
+
+// try validates the arguments of a run without running it.
+func (a app) try(args []string) error {
+	p, err := a.planOf(args)
+	if errors.Is(err, targetset.ErrExampleNotInstalled) {
+		return nil // like a built-in target that is not installed, it fails when it runs
+	}
+	if err != nil {
+		return err
+	}
+	return targetset.Close(p.Test.Target)
+}
+
+// planOf plans the run with these arguments. The caller closes its target.
+func (a app) planOf(args []string) (*spec.Plan, error) { return (&runFlags{app: a}).parse(args) }
+
+func (f *runFlags) parse(args []string) (*spec.Plan, error) {
+	if err := f.newRun(f).ParseFlags(args); err != nil {
+		return nil, err
+	}
+	return f.plan()
+}
+
+// prepare builds or fetches the servers of the run with these arguments, which may take longer than the run is allowed
+// to. Progress messages go to say.
+func (a app) prepare(ctx context.Context, args []string, say io.Writer) error {
+	f := &runFlags{app: a}
+	p, err := f.parse(args)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = targetset.Close(p.Test.Target) }() // idle connections
+	if t := p.Config.Target; t.Recipe == nil && t.Image == nil && t.RoleRecipes == nil {
+		return nil
+	}
+	if err := p.Settle(ctx, f.spec.Parts.FleetOptions, spec.SettleTimeout); err != nil {
+		return err
+	}
+	fleet, ok := f.spec.Parts.FleetOptions[p.Test.About.Fleet].(provider.Preparer)
+	if !ok {
+		return nil
+	}
+	p.Config.Say = say
+	return fleet.Prepare(ctx, p.Config)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
@@ -32,12 +33,12 @@ var runFlagGroups = []flagGroup{
 // usage prints the flags of run or up. Cobra has parsed the command line by then, so the help can add the options of
 // the target, workloads and fleet that it names.
 func (f *runFlags) usage(cmd *cobra.Command) error {
-	p, flags, defaults := printUsage(cmd, nil), cmd.Flags(), f.profileDefaults()
+	p, flags, defaults := cmdline.PrintUsage(cmd, nil), cmd.Flags(), f.profileDefaults()
 	describe := func(flag *pflag.Flag) console.Row {
 		if f.spec.Parts.Applies(flag.Name, f.spec.Workload) && defaults[flag.Name] != "" {
-			return flagRow(flag, defaults[flag.Name])
+			return cmdline.FlagRow(flag, defaults[flag.Name])
 		}
-		return flagRow(flag, defaultOf(flag))
+		return cmdline.FlagRow(flag, cmdline.DefaultOf(flag))
 	}
 	var more []console.Row
 	for i, g := range runFlagGroups {
@@ -48,12 +49,12 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 			}
 		}
 		if i == 0 || f.verbose {
-			printSection(p, g.title, rows)
+			cmdline.PrintSection(p, g.title, rows)
 		} else {
 			more = append(more, console.Row{Name: g.title, Text: "--" + strings.ReplaceAll(g.flags, " ", " --")})
 		}
 	}
-	printSection(p, "More flags, which --help --verbose describes", more)
+	cmdline.PrintSection(p, "More flags, which --help --verbose describes", more)
 
 	target, _, _ := strings.Cut(f.spec.Target, "@")
 	named := slices.Concat(spec.Owners("workload", f.spec.Workload), spec.Owners("target", target),
@@ -61,10 +62,10 @@ func (f *runFlags) usage(cmd *cobra.Command) error {
 	named = slices.DeleteFunc(named, func(o spec.Owner) bool { return !flags.Changed(o.Kind) })
 	for _, o := range named {
 		var rows []console.Row
-		if declared := f.options.declared[o]; declared != nil {
+		if declared := f.spec.Parts.Declared[o]; declared != nil {
 			declared.VisitAll(func(flag *pflag.Flag) { rows = append(rows, describe(flag)) })
 		}
-		printSection(p, "Options of "+o.String(), rows)
+		cmdline.PrintSection(p, "Options of "+o.String(), rows)
 	}
 	fmt.Fprintln(p)
 	p.Linef("To see the options of a target, workload or fleet, name it: '%s --target etcd --help'. "+
@@ -84,7 +85,8 @@ func (f *runFlags) profileDefaults() map[string]string {
 	defaults := map[string]string{}
 	for seed := range uint64(seeds) {
 		for flag, value := range p.Settings(seed, f.Targets[name]) {
-			if defaults[flag] = cmp.Or(defaults[flag], value); defaults[flag] != value {
+			defaults[flag] = cmp.Or(defaults[flag], value)
+			if defaults[flag] != value {
 				defaults[flag] = "randomized"
 			}
 		}

@@ -86,3 +86,18 @@ func TestScoreOfParts(t *testing.T) {
 		})
 	}
 }
+
+// A server that cannot be had ends a score before its first run, and fails a test case without running it.
+func TestServersArePreparedBeforeRuns(t *testing.T) {
+	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+	out := t.TempDir()
+	code, _, stderr := typed(t, "score", "-o", out, "--target", "etcd", "--profile", "swarm --fleet docker")
+	require.Equal(t, child.Error, code, stderr)
+	require.Contains(t, stderr, "/nowhere/docker.sock")
+	require.NoFileExists(t, filepath.Join(out, score.File))
+
+	code, stdout, _ := typed(t, "suite", writeFile(t, "suite.yaml", "runs: [{target: etcd, fleet: docker}]"), "-o", out)
+	require.NotEqual(t, child.Valid, code)
+	require.Contains(t, stdout, "/nowhere/docker.sock")
+	require.NotContains(t, stdout, "exit code", "no run was started")
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/byhand"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/reports/server"
 )
 
@@ -33,7 +34,7 @@ Routes for programs:
   /api/live                                         server-sent events`,
 		Example: `  sunder serve
   sunder serve runs/suite-20261122T010203-nightly --port 8080`,
-		Args: arguments(cobra.MaximumNArgs(1)),
+		Args: cmdline.Arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := sunder.DefaultOut
 			if len(args) > 0 {
@@ -45,12 +46,12 @@ Routes for programs:
 				Hands: func(run string) server.Hands { return remoteCluster{byhand.Remote{Dir: filepath.Join(dir, run)}} },
 			}.Handler()
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			var listen net.ListenConfig
 			l, err := listen.Listen(cmd.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 			if err != nil {
-				return usage(cmd, err)
+				return cmdline.Usage(cmd, err)
 			}
 			server := &http.Server{
 				Handler: handler, ReadHeaderTimeout: 10 * time.Second,

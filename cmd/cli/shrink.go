@@ -16,6 +16,9 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/reports"
@@ -38,7 +41,7 @@ Print the command of the smallest run and how often it failed: the seed does not
 fix the interleaving, so it may not fail every time. Ctrl-C stops the search.`,
 		Example: `  sunder shrink runs/latest
   sunder shrink runs/latest --tries 5 --need 2`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
 	cmd.Flags().IntVar(&f.tries, "tries", 3, "tries for each smaller run")
@@ -49,27 +52,29 @@ fix the interleaving, so it may not fail every time. Ctrl-C stops the search.`,
 
 func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	if f.need < 1 || f.need > f.tries {
-		return usage(cmd, fmt.Errorf("--need must be from 1 to --tries (%d), got %d", f.tries, f.need))
+		return cmdline.Usage(cmd, fmt.Errorf("--need must be from 1 to --tries (%d), got %d", f.tries, f.need))
 	}
-	h, _, err := open(dir, formatSunder, cmd.ErrOrStderr())
+	h, _, err := input.Open(dir, input.Sunder, cmd.ErrOrStderr())
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
 	test, ok := h.Test()
 	if !ok || len(test.Options) == 0 {
-		return usage(cmd, fmt.Errorf("%s was not made by 'sunder run', so shrink cannot repeat it: replay its faults with "+
-			"'sunder run --schedule %s' and its --target, then shrink that run", dir, dir))
+		return cmdline.Usage(cmd, fmt.Errorf(
+			"%s was not made by 'sunder run', so shrink cannot repeat it: replay its faults with "+
+				"'sunder run --schedule %s' and its --target, then shrink that run", dir, dir))
 	}
 	if strings.Contains(test.Nemesis, spec.ManualNemesis) {
-		return usage(cmd, fmt.Errorf("%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
-			"--schedule %s', and shrink that run", dir, dir))
+		return cmdline.Usage(cmd, fmt.Errorf(
+			"%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
+				"--schedule %s', and shrink that run", dir, dir))
 	}
-	results, err := f.Checkers.Run(cmd.Context(), h, checkers.ForHistory(h), checkers.Defaults())
+	results, err := f.Checkers.Run(cmd.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	if err != nil {
 		return err
 	}
-	if v := checkers.Worst(results); v != checkers.Invalid {
-		return usage(cmd, fmt.Errorf("%s is %s; only an invalid run can be shrunk", dir, v))
+	if v := checking.Worst(results); v != checking.Invalid {
+		return cmdline.Usage(cmd, fmt.Errorf("%s is %s; only an invalid run can be shrunk", dir, v))
 	}
 	s := shrink.Shrinker{Tries: f.tries, Need: f.need, Say: func(format string, args ...any) {
 		fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...)
@@ -79,7 +84,7 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	}
 	s.Out = cmp.Or(f.out, filepath.Join(sunder.DefaultOut, "shrink-"+time.Now().UTC().Format("20060102T150405.000")))
 	if err := os.MkdirAll(s.Out, 0o755); err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
 	smallest, err := s.Shrink(cmd.Context(), f.changed(test.Options), shrink.TimeToViolation(h, results))
 	if err != nil && !errors.Is(err, context.Canceled) {
@@ -109,7 +114,7 @@ func (a app) changed(options map[string]string) map[string]string {
 		case f.Name == "nemesis" && options["schedule"] != "": // the schedule replaces the nemesis
 		case !known, f.Name == "out", f.Name == "profile", f.Name == "quiet", f.Name == "format", f.Name == "expect",
 			strings.HasPrefix(f.Name, "check-"):
-		case value != flagValue(f), slices.Contains(shrinkable, f.Name) && applies(f.Name, options["workload"]):
+		case value != spec.FlagValue(f), slices.Contains(shrinkable, f.Name) && applies(f.Name, options["workload"]):
 			flags[f.Name] = value
 		}
 	})

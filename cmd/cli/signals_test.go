@@ -20,6 +20,13 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
+// allowHangUps keeps children from inheriting the nohup of this test, by installing a handler.
+func allowHangUps(t *testing.T) {
+	hangUps := make(chan os.Signal, 1)
+	signal.Notify(hangUps, syscall.SIGHUP)
+	t.Cleanup(func() { signal.Stop(hangUps) })
+}
+
 func TestALostTerminalEndsARunInOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		launcher, limit string
@@ -34,10 +41,7 @@ func TestALostTerminalEndsARunInOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if c.signal == syscall.SIGHUP && c.want == child.Interrupted {
-				// A handler here keeps the child from inheriting the nohup of this test.
-				hangUps := make(chan os.Signal, 1)
-				signal.Notify(hangUps, syscall.SIGHUP)
-				defer signal.Stop(hangUps)
+				allowHangUps(t)
 			}
 			out := t.TempDir()
 			flags := strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --time-limit " + c.limit)

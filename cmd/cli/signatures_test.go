@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -38,11 +39,11 @@ func TestMisspeltExpectations(t *testing.T) {
 	require.Equal(t, child.Valid, code)
 	require.Contains(t, stderr, `"log/panic/x" cannot be verified`)
 
-	ran := []checkers.Result{{Checker: "log"}}
-	require.Empty(t, absentCheckers("valid", ran))
-	require.Equal(t, []string{"this run has no checker kv, so nothing can match kv/stale-read"}, absentCheckers("lacks:log/panic,kv/stale-read", ran))
+	ran := []checking.Result{{Checker: "log"}}
+	require.Empty(t, checkflags.AbsentCheckers("valid", ran))
+	require.Equal(t, []string{"this run has no checker kv, so nothing can match kv/stale-read"}, checkflags.AbsentCheckers("lacks:log/panic,kv/stale-read", ran))
 
-	panicked := reports.Summary{Verdict: checkers.Invalid, Signatures: []string{"log/panic/x"}}
+	panicked := reports.Summary{Verdict: checking.Invalid, Signatures: []string{"log/panic/x"}}
 	require.NotEmpty(t, reports.Expectation("lacks:log/panic").Unmet(panicked))
 	require.Empty(t, reports.Expectation("lacks:log/panic/y").Unmet(panicked))
 }

@@ -4,19 +4,23 @@ package cli
 
 import (
 	"flag"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 var moments = flag.Int("ssh.moments", 10, "how often each process of a run over ssh is killed or stopped")
@@ -55,31 +59,25 @@ func TestCutsExpire(t *testing.T) {
 	require.Error(t, run.Wait())
 }
 
-// BenchmarkSSH compares the throughput of etcd on three hosts with that in the netns fleet, without faults.
-func BenchmarkSSH(b *testing.B) {
-	if !isolated(b) {
+func TestClocksFailpointsAndARestoreOverSSH(t *testing.T) {
+	t.Parallel()
+	needNamespaces(t, "etcd")
+	newEtcd := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError)).NewTarget["etcd"]
+	etcd, err := newEtcd(target.Config{Version: Default().Targets["etcd"].Version})
+	require.NoError(t, err)
+	for _, tool := range etcd.(target.Restorable).RestoreTools() { // an isolated test reaches no module proxy
+		_, err := programs.Program(t.Context(), tool, runtime.GOARCH, false, io.Discard)
+		require.NoError(t, err)
+	}
+	if !isolated(t) {
 		return
 	}
-	fleets := map[string][]string{"ssh": {"--hosts", newLab(b)}, "netns": {"--fleet", "netns", "--nodes", "3"}}
-	const rounds, seconds = 3, 10
-	calls := map[string]int{}
-	for range rounds {
-		for name, flags := range fleets {
-			out := b.TempDir()
-			code, said := ran(b, "", append([]string{
-				"run", "-o", out, "--target", "etcd", "--profile", "fixed", "--nemesis", "none", "--rate", "0", "--time-limit", "10s",
-			}, flags...)...)
-			require.Equal(b, child.Valid, code, said)
-			h, _, err := history.ReadDir(filepath.Join(out, "latest"))
-			require.NoError(b, err)
-			for c := range h.Calls() {
-				if c.Kind() == history.OK {
-					calls[name]++
-				}
-			}
-		}
-	}
-	for name, n := range calls {
-		b.ReportMetric(float64(n)/rounds/seconds, name+"-calls/s")
-	}
+	hosts, faults := newLab(t), timetable{hold: 3 * time.Second, tail: slowFailovers.tail}
+	stdout, _ := live(t, child.Valid, faults.run(t, "--target etcd --restore --hosts "+hosts,
+		"clock:fast n1", "failpoint:crash:raftBeforeSave n2")...)
+	require.Regexp(t, `restore +valid`, stdout)
+	require.NotContains(t, stdout, "cannot read disks")
+	left, err := filepath.Glob(filepath.Dir(hosts) + "/home/.cache/sunder/remote/data-*")
+	require.NoError(t, err)
+	require.Empty(t, left)
 }

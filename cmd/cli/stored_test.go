@@ -14,9 +14,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -74,21 +75,21 @@ func requireExit(t *testing.T, want int, args ...string) string {
 // storedResults is results.json.
 type storedResults struct {
 	Schema  int               `json:"schema"`
-	Verdict checkers.Verdict  `json:"verdict"`
+	Verdict checking.Verdict  `json:"verdict"`
 	Summary reports.Summary   `json:"summary"`
-	Results []checkers.Result `json:"results"`
+	Results []checking.Result `json:"results"`
 }
 
-func parseResults(t *testing.T, document []byte) (r storedResults, verdicts map[string]checkers.Verdict) {
+func parseResults(t *testing.T, document []byte) (r storedResults, verdicts map[string]checking.Verdict) {
 	require.NoError(t, json.Unmarshal(document, &r))
-	verdicts = map[string]checkers.Verdict{}
+	verdicts = map[string]checking.Verdict{}
 	for _, result := range r.Results {
 		verdicts[result.Checker] = result.Verdict
 	}
 	return r, verdicts
 }
 
-var exitOfVerdict = map[checkers.Verdict]int{checkers.Valid: child.Valid, checkers.Invalid: child.Invalid, checkers.Unknown: child.Unknown}
+var exitOfVerdict = map[checking.Verdict]int{checking.Valid: child.Valid, checking.Invalid: child.Invalid, checking.Unknown: child.Unknown}
 
 func TestStoredRunsOpenWhole(t *testing.T) {
 	eachStored(t, "run/*", func(t *testing.T, dir string) {
@@ -279,10 +280,10 @@ func planRun(t *testing.T, args ...string) (*runFlags, *harness.Test) {
 	f := &runFlags{app: app{Catalogue: Default()}}
 	cmd := f.newRun(f)
 	require.NoError(t, cmd.ParseFlags(args))
-	p, err := f.plan(cmd.Flags())
+	p, err := f.plan()
 	require.NoError(t, err)
-	require.NoError(t, closeTarget(p.test.Target))
-	return f, p.test
+	require.NoError(t, targetset.Close(p.Test.Target))
+	return f, p.Test
 }
 
 // providePrograms creates the programs that a target file names. They must exist, but are never started.

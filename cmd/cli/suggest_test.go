@@ -27,3 +27,9 @@ func TestSuggestions(t *testing.T) {
 	require.Equal(t, child.Valid, code)
 	require.Regexp(t, `^sunder \S+\n$`, stdout)
 }
+
+func TestAnUnknownExample(t *testing.T) {
+	code, _, stderr := typed(t, "run", "--target", "example:patrony")
+	require.Equal(t, child.Usage, code)
+	require.Contains(t, stderr, "did you mean patroni?")
+}

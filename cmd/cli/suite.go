@@ -19,8 +19,11 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -52,7 +55,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 		Expect   reports.Expectation `json:"expect"`
 	}
 	var runs []run
-	for _, b := range a.reproducible() {
+	for _, b := range a.targets().Reproducible() {
 		flags := newRunCommand(a).Flags()
 		if err := flags.Parse(strings.Fields(b.Hunt)); err != nil {
 			return nil, fmt.Errorf("bug %s: %w", b.Name, err)
@@ -62,9 +65,9 @@ func (a app) bugSuiteText() ([]byte, error) {
 			Flags:  map[string]string{"bug": b.Name, "profile": spec.ProfileFixed},
 			Expect: reports.ExpectInvalid,
 		}
-		flags.Visit(func(f *pflag.Flag) { r.Flags[f.Name] = flagValue(f) })
+		flags.Visit(func(f *pflag.Flag) { r.Flags[f.Name] = spec.FlagValue(f) })
 		for name, field := range map[string]*string{"workload": &r.Workload, "nemesis": &r.Nemesis} {
-			*field = flagValue(flags.Lookup(name))
+			*field = spec.FlagValue(flags.Lookup(name))
 			delete(r.Flags, name)
 		}
 		runs = append(runs, r)
@@ -77,7 +80,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 type suiteFlags struct {
 	app
 	out, only, shard string
-	format           outputFormat
+	format           cmdline.Format
 	seed             uint64
 	jobs             int
 	budget           time.Duration
@@ -106,25 +109,20 @@ unknown or did not run; else 0.`,
   sunder suite smoke --only /local/     # the tests that need no containers
   sunder suite nightly --seed 2026112200 --shard 1/4 --time-budget 40m
   sunder suite mine.yaml --list`,
-		Args: arguments(cobra.ExactArgs(1)),
+		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/suite-<time>-<name>)")
 	flags.StringVar(&f.only, "only", "", "run only the tests whose names match this regular expression")
-	flags.StringVar(&f.shard, "shard", "1/1", shardUsage)
+	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
 	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test")
 	flags.IntVar(&f.jobs, "jobs", 1, "tests to run at once; clusters that compete for CPU may look broken")
 	flags.DurationVar(&f.budget, "time-budget", 0, "do not start tests that would end after this time (default no limit)")
 	flags.BoolVar(&f.list, "list", false, "list the tests without running them")
-	f.format.add(flags)
+	f.format.Add(flags)
 	return cmd
 }
-
-// exitCode is an error that only sets the exit code. Its message has already been printed.
-type exitCode int
-
-func (c exitCode) Error() string { return fmt.Sprintf("exit code %d", int(c)) }
 
 func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	s, err := f.readSuite(name)
@@ -138,9 +136,9 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 		err = fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
 	}
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	f.warnOfSignatures(cmd.ErrOrStderr(), s.Cells)
+	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.Cells)
 	if f.list {
 		for _, c := range s.Cells {
 			fmt.Fprintf(cmd.OutOrStdout(), "%-7s  %s\n", c.Expect, c.Name())
@@ -152,7 +150,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 		err = fmt.Errorf("%s already contains a suite; choose another directory with --out", f.out)
 	}
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
 	if err := f.runAll(cmd, s.Cells, &result); err != nil {
 		return err
@@ -171,7 +169,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 // begin claims the suite's directory, and records all its tests there as not yet run.
 func (f *suiteFlags) begin(s *suite.Suite) (reports.Suite, error) {
 	result := reports.Suite{Name: s.Name, Started: time.Now()}
-	if i, n, err := parseShard(f.shard); err == nil && n > 1 {
+	if i, n, err := cmdline.ParseShard(f.shard); err == nil && n > 1 {
 		result.Part, result.Parts = i, n
 	}
 	for _, c := range s.Cells {
@@ -193,18 +191,18 @@ func (f *suiteFlags) begin(s *suite.Suite) (reports.Suite, error) {
 func verdictOf(s reports.Suite) error {
 	switch s.Worst() {
 	case reports.Failed:
-		return exitCode(child.Invalid)
+		return cmdline.ExitCode(child.Invalid)
 	case reports.Broken:
-		return exitCode(child.Error)
+		return cmdline.ExitCode(child.Error)
 	case reports.Unknown, reports.NotRun:
-		return exitCode(child.Unknown)
+		return cmdline.ExitCode(child.Unknown)
 	default:
 		return nil
 	}
 }
 
 // publish prints the outcome of a suite, and writes its files. It prints the outcome even if writing fails.
-func publish(cmd *cobra.Command, dir string, s reports.Suite, format outputFormat) error {
+func publish(cmd *cobra.Command, dir string, s reports.Suite, format cmdline.Format) error {
 	w := cmd.OutOrStdout()
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
 		fmt.Fprint(cmd.ErrOrStderr(), index.Annotations(s))
@@ -214,7 +212,7 @@ func publish(cmd *cobra.Command, dir string, s reports.Suite, format outputForma
 			}
 		}
 	}
-	if format == printedJSON {
+	if format == cmdline.JSON {
 		return errors.Join(console.WriteJSON(w, s), index.WriteSuite(dir, s), writeIndexes(dir))
 	}
 	for _, o := range s.Outcomes {
@@ -268,7 +266,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 			if flags.Lookup(name) == nil {
 				return fmt.Errorf("sunder run has no flag --%s", name)
 			}
-			value, err := resolveExample(name, value)
+			value, err := targetset.ResolveExample(name, value)
 			if err != nil {
 				return err
 			}
@@ -302,24 +300,19 @@ func (f *suiteFlags) choose(cells []suite.Cell) ([]suite.Cell, error) {
 	if len(cells) == 0 {
 		return nil, fmt.Errorf("--only: no test matches %q; --list shows the names", f.only)
 	}
-	i, n, err := parseShard(f.shard)
+	i, n, err := cmdline.ParseShard(f.shard)
 	if err != nil {
 		return nil, err
 	}
 	return suite.Shard(cells, i, n), nil
 }
 
-const shardUsage = "run only the i-th of n parts, as i/n; write i+1/n if i counts from 0"
-
-// parseShard parses i/n or i+1/n. The second form is for schedulers that count from 0 and substitute the index into the
-// arguments without a shell, as Kubernetes does.
-func parseShard(text string) (i, n int, err error) {
-	if _, err = fmt.Sscanf(text+"\n", "%d/%d\n", &i, &n); err != nil {
-		_, err = fmt.Sscanf(text+"\n", "%d+1/%d\n", &i, &n)
-		i++
+// resolveExamples replaces the built-in files among the flags of a test case. Its name stays the same on all machines.
+func resolveExamples(c suite.Cell) (err error) {
+	for flag, value := range c.Flags {
+		if c.Flags[flag], err = targetset.ResolveExample(flag, value); err != nil {
+			return err
+		}
 	}
-	if err != nil || i < 1 || i > n {
-		return 0, 0, fmt.Errorf("--shard must be i/n with i from 1 to n, or i+1/n with i from 0 to n-1, got %q", text)
-	}
-	return i, n, nil
+	return nil
 }

@@ -36,7 +36,7 @@ func TestEmbeddedSuites(t *testing.T) {
 		planted = append(planted, c.Flags["bug"])
 	}
 	var named []string
-	for _, b := range (app{Catalogue: Default()}).reproducible() {
+	for _, b := range (app{Catalogue: Default()}).targets().Reproducible() {
 		named = append(named, b.Name)
 	}
 	require.ElementsMatch(t, named, planted)

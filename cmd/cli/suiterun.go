@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -24,7 +26,8 @@ func (f *suiteFlags) runAll(cmd *cobra.Command, cells []suite.Cell, result *repo
 	terminal := console.IsTerminal(say)
 	suite.Runner{
 		Program: program, Out: f.out, Jobs: f.jobs, Budget: f.budget, AtLeast: f.atLeast, AtMost: f.atMost,
-		Warn: func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
+		Prepare: func(ctx context.Context, c suite.Cell) error { return f.prepare(ctx, c.Args(), say) },
+		Warn:    func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
 		Began: func(i int, o reports.Outcome) {
 			if terminal {
 				fmt.Fprintf(say, "%s[%d/%d] … %s", console.ClearLine, i+1, len(cells), o.Name)
@@ -68,8 +71,8 @@ func (a app) atMost(c suite.Cell) time.Duration {
 		sum += min(max(a.duration(c, flag), 0), most)
 	}
 	if p, err := a.planOf(c.Args()); err == nil { // otherwise the run fails at once
-		sum += min(max(p.test.TimeLimit-a.duration(c, "time-limit"), spec.Overtime(p.test), 0), most)
-		_ = closeTarget(p.test.Target) // idle connections
+		sum += min(max(p.Test.TimeLimit-a.duration(c, "time-limit"), spec.Overtime(p.Test), 0), most)
+		_ = targetset.Close(p.Test.Target) // idle connections
 	}
 	return sum
 }

@@ -53,7 +53,7 @@ func TestIntroduction(t *testing.T) {
 	introduce := func(verbose bool, args string) string {
 		var out strings.Builder
 		p, _ := planned(t, strings.Fields(args)...)
-		p.introduce(console.Printer{Writer: &out}, verbose)
+		introducePlan(console.Printer{Writer: &out}, p, verbose)
 		return out.String()
 	}
 	require.Equal(t, "Testing raft on 3 nodes (fleet local) for 30s with seed 3.\n"+

@@ -55,7 +55,10 @@ func loseControl(t *testing.T, hosts, victim string, signal syscall.Signal, r *r
 
 	require.NoError(t, run.Process.Signal(syscall.SIGCONT))
 	require.Error(t, run.Wait())
-	if victim != "controller" || signal != syscall.SIGKILL {
+	switch {
+	case victim == "controller" && signal == syscall.SIGHUP:
+		require.Equal(t, child.Interrupted, run.ProcessState.ExitCode(), output.String())
+	case victim != "controller" || signal != syscall.SIGKILL:
 		require.Equal(t, child.Error, run.ProcessState.ExitCode(), output.String())
 	}
 	code, stdout, stderr := typed(t, "check", dir)

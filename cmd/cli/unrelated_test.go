@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 )
 
 func TestUnrelatedCheckers(t *testing.T) {
@@ -21,7 +23,7 @@ func TestUnrelatedCheckers(t *testing.T) {
 		"etcd-watch-silent":    "leader monotonic recovery wire stored",
 		"stale-read two-votes": "monotonic recovery",
 	} {
-		require.Equal(t, want, strings.Join(Default().unrelatedTo(strings.Fields(bugs)), " "), bugs)
+		require.Equal(t, want, strings.Join(Default().targets().UnrelatedTo(strings.Fields(bugs)), " "), bugs)
 	}
 }
 
@@ -31,13 +33,13 @@ func TestNoTrueFindingIsUnrelated(t *testing.T) {
 		"Election Safety": "leader", "Leader Append-Only": "state", "Leader Completeness": "state", "Log Matching": "state",
 		"State Machine Safety": "state", "Read Freshness": "linear", "Progress": "recovery",
 	}
-	for _, b := range Default().planted() {
-		related := finders(b.Bug)
+	for _, b := range Default().targets().Bugs() {
+		related := targetset.Finders(b.Bug)
 		for _, property := range b.Breaks {
 			require.Contains(t, checkerOf, property)
 			related = append(related, checkerOf[property])
 		}
-		for _, checker := range Default().unrelatedTo([]string{b.Name}) {
+		for _, checker := range Default().targets().UnrelatedTo([]string{b.Name}) {
 			require.False(t, slices.Contains(related, checker), "%s can cause a violation of %s", b.Name, checker)
 		}
 	}

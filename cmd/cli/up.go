@@ -20,8 +20,12 @@ import (
 	"golang.org/x/term"
 
 	"github.com/sunder-dev/sunder/cmd/byhand"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // upDefaults override the defaults of run. A light load continues throughout, so that manual faults can be checked.
@@ -32,17 +36,6 @@ const detachedEnv = "SUNDER_UP_DETACHED"
 
 // upLog is the log of background processes, in the output directory.
 const upLog = "up.log"
-
-// setDefaults changes the defaults of some flags of a command.
-func setDefaults(cmd *cobra.Command, defaults map[string]string) {
-	for name, value := range defaults {
-		flag := cmd.Flags().Lookup(name)
-		if err := flag.Value.Set(value); err != nil {
-			panic(err) // a bug in the table
-		}
-		flag.DefValue = value
-	}
-}
 
 func newUpCommand(a app) *cobra.Command {
 	detach := false
@@ -56,7 +49,7 @@ calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 	cmd.Example = `  sunder up --target etcd --nodes 3
   sunder up -d; sunder do isolate leader for 3s; sunder down
   printf 'kill leader for 2s\nwait 5s\n' | sunder up --target ./mydb.yaml`
-	setDefaults(cmd, upDefaults)
+	cmdline.SetDefaults(cmd, upDefaults)
 	cmd.Flags().BoolVarP(&detach, "detach", "d", false, "keep the cluster running in the background")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if detach && !f.dryRun {
@@ -89,10 +82,10 @@ func terminalInput() *os.File {
 
 // enableManualFaults enables manual faults for a test that is about to run. Call the returned function after the run.
 func (f *runFlags) enableManualFaults(
-	cmd *cobra.Command, out io.Writer, test *harness.Test, fleet harness.FleetOptions,
+	cmd *cobra.Command, out io.Writer, test *harness.Test, fleet provider.Options,
 ) (stop func()) {
-	test.Hands = harness.NewHands()
-	desk := &byhand.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: harness.NodeNames(test.Nodes), Dir: test.Dir}
+	test.Hands = harness.NewInteractive()
+	desk := &byhand.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: node.Names(test.Nodes), Dir: test.Dir}
 	test.Progress = desk.See
 	warn := cmd.ErrOrStderr()
 	ctx, cancel := context.WithCancel(cmd.Context())
@@ -122,7 +115,7 @@ func (f *runFlags) enableManualFaults(
 }
 
 // introduceCluster prints the cluster's status and how to reach it.
-func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness.Test, fleet harness.FleetOptions) {
+func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness.Test, fleet provider.Options) {
 	s, err := desk.State()
 	if err != nil {
 		return // already shutting down
@@ -137,7 +130,7 @@ func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness
 	name, _, _ := strings.Cut(test.About.Target, "@")
 	shell := f.Targets[name].Shell
 	door := ""
-	if d, ok := fleet.(harness.Doored); ok {
+	if d, ok := fleet.(provider.SandboxJoiner); ok {
 		door = d.Door() + " "
 	}
 	switch {
@@ -165,7 +158,7 @@ func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer)
 	for lines := bufio.NewScanner(in); lines.Scan(); ask() {
 		err := desk.Do(ctx, lines.Text(), out)
 		switch {
-		case errors.Is(err, byhand.ErrDown), errors.Is(err, harness.ErrIdleHands):
+		case errors.Is(err, byhand.ErrDown), errors.Is(err, harness.ErrNotRunning):
 			fmt.Fprintln(out, err)
 			return
 		case err != nil:
@@ -183,11 +176,11 @@ var goRunPath = regexp.MustCompile(`/go-build\d+/.*/exe/`)
 
 // detach runs the same command in the background, and returns once the cluster serves.
 func (f *runFlags) detach(cmd *cobra.Command) error {
-	p, err := f.plan(cmd.Flags()) // report usage errors in the foreground
+	p, err := f.plan() // report usage errors in the foreground
 	if err != nil {
-		return usage(cmd, err)
+		return cmdline.Usage(cmd, err)
 	}
-	if err := closeTarget(p.test.Target); err != nil {
+	if err := targetset.Close(p.Test.Target); err != nil {
 		return err
 	}
 	program, err := os.Executable()
@@ -195,11 +188,11 @@ func (f *runFlags) detach(cmd *cobra.Command) error {
 		return err
 	}
 	if goRunPath.MatchString(filepath.ToSlash(program)) {
-		return usage(cmd, errors.New(
+		return cmdline.Usage(cmd, errors.New(
 			"--detach: 'go run' deletes the program when it exits; install it first with 'go install'"))
 	}
 	if err := os.MkdirAll(f.out, 0o755); err != nil {
-		return usage(cmd, fmt.Errorf("--out: %w", err))
+		return cmdline.Usage(cmd, fmt.Errorf("--out: %w", err))
 	}
 	path := filepath.Join(f.out, upLog)
 	log, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644) // other clusters may share the log
@@ -263,7 +256,7 @@ func follow(ctx context.Context, path string, begin int64, ended <-chan error, w
 			show()
 			var exit *exec.ExitError
 			if errors.As(err, &exit) {
-				return exitCode(exit.ExitCode())
+				return cmdline.ExitCode(exit.ExitCode())
 			}
 			return errors.Join(errors.New("the background process exited before the cluster was up"), err)
 		case <-tick.C:

@@ -153,7 +153,9 @@ runs:
 		name := fmt.Sprint("shard-", shard)
 		r.values["matrix.shard"] = strconv.Itoa(shard)
 		out, err := r.try(findStep(t, jobs["run"].Steps, "sunder suite"))
-		require.EqualError(t, err, "exit status 2", out)
+		var exit *exec.ExitError
+		require.ErrorAs(t, err, &exit, out)
+		require.Equal(t, 2, exit.ExitCode(), out)
 		require.Contains(t, out, fmt.Sprint("seed ", 9+shard))
 		require.DirExists(t, r.path(name, "latest", "data"))
 		r.run(step{Run: "truncate -s 8M " + name + "/latest/data/wal"}) // etcd preallocates 128 MB for each node

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -27,7 +27,7 @@ func explain(run *score.Run, c Cell, violated []string, h *history.History) {
 	test, _ := h.Test()
 	for _, checker := range violated {
 		switch name, _, _ := strings.Cut(checker, ":"); {
-		case (checkers.Result{Checker: checker, Verdict: checkers.Invalid}).Unrelated(test):
+		case (checking.Result{Checker: checker, Verdict: checking.Invalid}).Unrelated(test):
 		case slices.Contains(ofInternals, name):
 			run.RuleBroken = true
 		default:

@@ -6,6 +6,7 @@ package score
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
@@ -14,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -106,9 +107,15 @@ const (
 	usualSlack = 20 * time.Second
 )
 
+// ErrSetUp means that a score was ended, because the runs of a profile keep failing before they start a cluster.
+var ErrSetUp = errors.New("the score was ended, because its runs cannot be set up; fix that, and repeat the command")
+
+// maxSetUpErrors is how many runs of a profile in a row may fail in this way. A single one may be an accident.
+const maxSetUpErrors = 2
+
 // Run executes the runs that the score lacks or that ended in an error, and saves the score after each.
 func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
-	began := time.Now()
+	began, setUpErrors := time.Now(), map[string]int{}
 	for i, c := range cells {
 		if s.Has(c.Profile, c.Bug, c.Seed) {
 			continue
@@ -116,7 +123,7 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 		if ctx.Err() != nil || r.Budget > 0 && time.Since(began)+r.Limit+usualSlack > r.Budget {
 			break
 		}
-		run := r.run(ctx, c)
+		run, setUp := r.run(ctx, c)
 		if ctx.Err() != nil && run.Status != score.Alarm && run.Status != score.Found {
 			break // it was cut short
 		}
@@ -125,14 +132,22 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 			return err
 		}
 		r.Ended(i+1, len(cells), run)
+		setUpErrors[c.Profile]++
+		if setUp {
+			setUpErrors[c.Profile] = 0
+		}
+		if setUpErrors[c.Profile] == maxSetUpErrors {
+			return ErrSetUp
+		}
 	}
 	return ctx.Err()
 }
 
-func (r Runner) run(ctx context.Context, c Cell) score.Run {
+// run executes one run. setUp is false if that refused to start, or its cluster never served.
+func (r Runner) run(ctx context.Context, c Cell) (run score.Run, setUp bool) {
 	limited, stop := context.WithTimeout(ctx, r.Limit+slack)
 	defer stop()
-	run := score.Run{
+	run = score.Run{
 		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken,
 		Command: child.CommandLine(c.Args(r.Limit)),
 	}
@@ -142,19 +157,19 @@ func (r Runner) run(ctx context.Context, c Cell) score.Run {
 	switch {
 	case err != nil:
 		run.Why = err.Error()
-		return run
+		return run, true
 	case !ok:
 		run.Why = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
-		return run
+		return run, end.Code != child.Usage && end.Code != child.Error || served(r.Out, end.Dir)
 	}
 	of := end.Summary
 	run.Why, run.Rate, run.After, run.Reached = of.Why, of.Rate, r.Limit, of.Coverage.Reached()
 	switch {
-	case verdict == checkers.Invalid && (c.Bug == "" || of.Unrelated):
+	case verdict == checking.Invalid && (c.Bug == "" || of.Unrelated):
 		run.Status = score.Alarm
-	case verdict == checkers.Invalid:
+	case verdict == checking.Invalid:
 		run.Status = score.Found
-	case verdict == checkers.Valid:
+	case verdict == checking.Valid:
 		run.Status = score.Passed
 	case of.Missed:
 		run.Status = score.Missed
@@ -169,7 +184,7 @@ func (r Runner) run(ctx context.Context, c Cell) score.Run {
 		h, _, err := history.ReadDir(filepath.Join(r.Out, end.Dir))
 		if err != nil {
 			run.Status, run.Why = score.Broken, fmt.Sprintf("read the history: %v", err)
-			return run
+			return run, true
 		}
 		explain(&run, c, of.Violated, h)
 	}
@@ -177,5 +192,18 @@ func (r Runner) run(ctx context.Context, c Cell) score.Run {
 		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // only other runs need inspection; a leftover is harmless
 		run.Dir = ""
 	}
-	return run
+	return run, true
+}
+
+// served reports whether the run in a directory got as far as its load.
+func served(out, dir string) bool {
+	if dir == "" {
+		return false
+	}
+	h, _, err := history.ReadDir(filepath.Join(out, dir))
+	if err != nil {
+		return false
+	}
+	_, ok := h.Notes().Phase(history.PhaseLoad)
+	return ok
 }

@@ -56,6 +56,7 @@ unrelated) v=invalid; code=1; more=',"unrelated":true';;
 missed) v=unknown; code=2; more=',"missed":true';;
 unsure) v=unknown; code=2; more='';;
 crash) exit 1;;
+refused) exit 255;;
 '') v=valid; code=0; more='';;
 esac
 echo "{\"schema\":1,\"verdict\":\"$v\",\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"why\":\"because\",\"rate\":12$more},\"results\":[]}" >$dir/results.json
@@ -105,7 +106,7 @@ func TestRun(t *testing.T) {
 
 func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
 	r := Runner{Program: childtest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
-	run := r.run(t.Context(), Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
+	run, _ := r.run(t.Context(), Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
 	require.Equal(t, score.Alarm, run.Status)
 	require.Equal(t, time.Minute, run.After)
 	require.True(t, exists(filepath.Join(r.Out, run.Dir)), "the run is kept")
@@ -114,4 +115,26 @@ func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
+}
+
+func TestSetUpErrorsEndAScore(t *testing.T) {
+	for bugs, want := range map[string]struct {
+		runs int
+		err  error
+	}{
+		"refused refused found":       {2, ErrSetUp},
+		"refused found refused found": {4, nil},
+		"crash crash found":           {3, nil},
+	} {
+		t.Run(bugs, func(t *testing.T) {
+			var cells []Cell
+			for i, bug := range strings.Fields(bugs) {
+				cells = append(cells, Cell{Profile: "swarm", Target: "raft", Bug: bug, Seed: uint64(i)})
+			}
+			r := Runner{Program: childtest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+			s := score.Score{Schema: score.Schema, Limit: r.Limit}
+			require.ErrorIs(t, r.Run(t.Context(), cells, &s), want.err)
+			require.Len(t, s.Runs, want.runs)
+		})
+	}
 }

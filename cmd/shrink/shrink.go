@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -103,7 +103,7 @@ func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, erro
 			t.trouble = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
 		default:
 			t.verdicts++
-			if verdict == checkers.Invalid {
+			if verdict == checking.Invalid {
 				t.invalid++
 			}
 		}
@@ -159,11 +159,11 @@ func smallerRuns(flags map[string]string, within time.Duration) (runs []map[stri
 
 // TimeToViolation returns the time from the start of the load until the evidence of the first violation was complete,
 // or 0 if that is unknown.
-func TimeToViolation(h *history.History, results []checkers.Result) time.Duration {
+func TimeToViolation(h *history.History, results []checking.Result) time.Duration {
 	first := history.Never
 	load, _ := h.Notes().Phase(history.PhaseLoad)
 	for _, r := range results {
-		if r.Verdict == checkers.Invalid {
+		if r.Verdict == checking.Invalid {
 			first = min(first, r.Complete(h))
 		}
 	}

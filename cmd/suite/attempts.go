@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -37,7 +37,7 @@ func (p Part) unrecorded() (outcomes []reports.Outcome) {
 			continue
 		}
 		s, err := reports.ReadSummary(filepath.Join(p.dir, e.Name()))
-		if err != nil || s.Verdict != checkers.Invalid {
+		if err != nil || s.Verdict != checking.Invalid {
 			continue
 		}
 		unmet := 0

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -22,6 +22,8 @@ type Runner struct {
 	Budget time.Duration
 	// AtLeast and AtMost return the expected and the worst-case duration of a run.
 	AtLeast, AtMost func(Cell) time.Duration
+	// Prepare builds what a run needs, before its time limit begins. It may be nil.
+	Prepare func(context.Context, Cell) error
 	// Began and Ended are called for each run, never concurrently. They may be nil.
 	Began func(i int, o reports.Outcome)
 	Ended func(done int, o reports.Outcome)
@@ -42,7 +44,8 @@ func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
 		if err := result.Save(r.Out); err != nil && r.Warn != nil {
 			r.Warn(err) // only the final save must succeed
 		}
-		if done++; r.Ended != nil {
+		done++
+		if r.Ended != nil {
 			r.Ended(done, o)
 		}
 	}
@@ -75,6 +78,16 @@ func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
 // runCell runs one test case in a child process, so that a crash does not end the suite. The results decide the
 // outcome, provided that the exit code agrees with them.
 func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.Outcome {
+	if r.Prepare != nil {
+		switch err := r.Prepare(ctx, c); {
+		case ctx.Err() != nil:
+			o.Status, o.Why = reports.NotRun, "the suite was interrupted"
+			return o
+		case err != nil:
+			o.Status, o.Why = reports.Broken, err.Error()
+			return o
+		}
+	}
 	limited, stop := context.WithTimeout(ctx, r.AtMost(c))
 	defer stop()
 	started := time.Now()
@@ -84,19 +97,19 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 		o.Why, o.Command = end.Summary.Why, end.Summary.Command
 	}
 	switch verdict, ok := end.Says(); {
-	case verdict == checkers.Invalid && c.Expect.Unmet(*end.Summary) != "": // a failure however the run ended
+	case verdict == checking.Invalid && c.Expect.Unmet(*end.Summary) != "": // a failure however the run ended
 		o.Status, o.Why = reports.Failed, strings.TrimSpace(c.Expect.Unmet(*end.Summary)+" "+end.Summary.Story.Chain())
 	case err != nil:
 		o.Status, o.Why = reports.Broken, err.Error()
-	case ok && verdict == checkers.Invalid && end.Trouble != "": // the expected violation, but the run did not finish
+	case ok && verdict == checking.Invalid && end.Trouble != "": // the expected violation, but the run did not finish
 		o.Status, o.Why = reports.Broken, "the run ended early: "+end.Trouble
 	case ok && end.Summary.Missed && c.Expect.Violation():
 		o.Status = reports.Failed
-	case ok && verdict == checkers.Unknown:
+	case ok && verdict == checking.Unknown:
 		o.Status = reports.Unknown
 	case ok && c.Expect.Unmet(*end.Summary) == "":
 		o.Status = reports.Passed
-	case ok && verdict == checkers.Valid:
+	case ok && verdict == checking.Valid:
 		o.Status, o.Why = reports.Failed, "a violation was expected, and none was found"
 	case end.Code == child.Interrupted && ctx.Err() != nil:
 		o.Status, o.Why = reports.NotRun, "the suite was interrupted"
@@ -105,8 +118,8 @@ func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.
 	case end.Summary == nil:
 		o.Status, o.Why = reports.Broken, fmt.Sprintf("exit code %d and no verdict: %s", end.Code, end.Stderr)
 	default:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("%s (exit code %d, and its results say %s: %s)", o.Why, end.Code,
-			end.Summary.Verdict, end.Stderr)
+		o.Status, o.Why = reports.Broken, fmt.Sprintf("%s (exit code %d, and its results say %s: %s)",
+			o.Why, end.Code, end.Summary.Verdict, end.Stderr)
 	}
 	return o
 }

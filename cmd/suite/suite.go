@@ -202,7 +202,8 @@ func (e entry) cells(
 		if l.many != nil && len(l.many) == 0 {
 			return nil, l.field, errors.New("the list is empty")
 		}
-		if product *= max(len(l.many), 1); product > maxCells {
+		product *= max(len(l.many), 1)
+		if product > maxCells {
 			return nil, "", fmt.Errorf("there are more than %d runs", maxCells)
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 const (
@@ -18,8 +18,8 @@ const (
 	AgentProgram = "/sunder"
 	// DataDir is [history.DataDir].
 	DataDir = history.DataDir
-	// WatchdogEnv is [harness.WatchdogEnv].
-	WatchdogEnv = harness.WatchdogEnv
+	// WatchdogEnv is [node.WatchdogEnv].
+	WatchdogEnv = node.WatchdogEnv
 )
 
 // The types of the two fleets.

@@ -1,4 +1,4 @@
-// Package foreign makes text from outside sunder, such as a server's answer, safe to put into a message.
+// Package foreign makes text from outside sunder, such as a server's answer, safe to put into a message or a command.
 //
 // It is not meant for users. It is exported only because several top-level directories share it.
 package foreign
@@ -32,4 +32,14 @@ func Printable(s string, n int) string {
 		}
 		return unicode.ReplacementChar
 	}, Clip(s, n))
+}
+
+// Quote makes a word safe for a shell.
+func Quote(word string) string {
+	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
+		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./=,:@+%", r)
+	}) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -1,6 +1,9 @@
 package foreign
 
 import (
+	"fmt"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,4 +26,23 @@ func TestClipAndPrintable(t *testing.T) {
 		require.Equal(t, c.clipped, Clip(c.text, c.n))
 		require.Equal(t, c.printable, Printable(c.text, c.n))
 	}
+}
+
+func TestTail(t *testing.T) {
+	tail := &Tail{Limit: 8}
+	fmt.Fprint(tail, "a long line\n")
+	fmt.Fprint(tail, "\x1bc\n")
+	require.Equal(t, "line\n\x1bc", tail.Raw())
+	require.Equal(t, "\x1bc", tail.LastLine())
+	require.Equal(t, "line \ufffdc", tail.String())
+}
+
+func TestTailHasADefaultLimit(t *testing.T) {
+	var l Tail
+	for range 100 {
+		_, err := io.WriteString(&l, "word after word\n")
+		require.NoError(t, err)
+	}
+	require.LessOrEqual(t, len(l.String()), 400)
+	require.True(t, strings.HasSuffix(l.String(), "word after word"))
 }

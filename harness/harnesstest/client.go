@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Client is a client of one fake node.
 type Client struct {
-	node   *node
+	node   *fakeNode
 	closed bool
 }
 
@@ -83,7 +83,8 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 		if f.stuck() {
 			return errStuck
 		}
-		if f.writes++; !f.Mistakes.LoseWrites || f.writes%10 != 0 {
+		f.writes++
+		if !f.Mistakes.LoseWrites || f.writes%10 != 0 {
 			f.values[key] = append(f.values[key], value)
 		}
 		return nil
@@ -94,7 +95,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	return history.Stamp{}, c.do(ctx, func(f *Fake) error {
 		if n := len(f.values[key]); n == 0 || f.values[key][n-1] != old {
-			return harness.Refusal{Reason: history.Mismatch}
+			return target.Refusal{Reason: history.Mismatch}
 		}
 		if f.stuck() {
 			return errStuck

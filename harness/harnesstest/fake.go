@@ -11,8 +11,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Mistakes are bugs that can be planted in a fake cluster. The zero value has none.
@@ -27,7 +29,7 @@ type Mistakes struct {
 	NoCounters  bool // traffic counters cannot be read
 	NewCounters bool // the counters of a cut link are reset at the second read
 	Inert       bool // no fault has any effect
-	NeverPauses bool // pausing a node fails with [harness.ErrDidNothing]
+	NeverPauses bool // pausing a node fails with [node.ErrNoEffect]
 	Meddled     bool // the fleet reports outside interference
 	StuckHeals  bool // healing a link fails
 	NoRecovery  bool // a node that was killed never answers again
@@ -67,12 +69,12 @@ type Fake struct {
 
 	mu      sync.Mutex
 	names   []string
-	nodes   map[string]*node
-	cut     map[harness.Link]bool
-	state   map[harness.Link]harness.Impairment
-	dropped map[harness.Link]uint64
-	held    map[harness.Link]uint64
-	passed  map[harness.Link]uint64
+	nodes   map[string]*fakeNode
+	cut     map[node.Link]bool
+	state   map[node.Link]node.Impairment
+	dropped map[node.Link]uint64
+	held    map[node.Link]uint64
+	passed  map[node.Link]uint64
 	values  map[string][]string // all values of a key, the oldest first
 	alarms  map[uint64]bool
 	writes  int
@@ -83,46 +85,63 @@ type Fake struct {
 
 	beside   []string
 	outside  map[string]string // removed or learner, for nodes that are not members
-	launched []harness.NodeSpec
+	launched []node.Spec
 	restored []string // nodes whose files were restored
 }
+
+var _ interface {
+	target.ClaimParser
+	target.DirectCaller
+	target.Hasher
+	target.MembershipChanger
+	target.Operator
+	target.PastHasher
+	target.QuotaAlarmer
+	target.ReadinessParser
+	target.StatusReporter
+	target.VersionReporter
+	node.CompanionPlanner
+	node.Inspector
+	node.LatencyMeter
+	node.Shaper
+} = (*Fake)(nil)
 
 // New returns a fake cluster with the given mistakes.
 func New(m Mistakes) *Fake {
 	return &Fake{
 		Mistakes: m,
 		Claims:   true,
-		nodes:    map[string]*node{},
-		cut:      map[harness.Link]bool{},
-		state:    map[harness.Link]harness.Impairment{},
-		dropped:  map[harness.Link]uint64{},
-		held:     map[harness.Link]uint64{},
-		passed:   map[harness.Link]uint64{},
+		nodes:    map[string]*fakeNode{},
+		cut:      map[node.Link]bool{},
+		state:    map[node.Link]node.Impairment{},
+		dropped:  map[node.Link]uint64{},
+		held:     map[node.Link]uint64{},
+		passed:   map[node.Link]uint64{},
 		values:   map[string][]string{},
 		alarms:   map[uint64]bool{},
 		outside:  map[string]string{},
 	}
 }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (f *Fake) Ports() []string { return []string{"peer", "client"} }
 
-// Spec implements [harness.Target].
-func (f *Fake) Spec(p harness.Placement) harness.NodeSpec {
-	s := harness.NodeSpec{Name: p.Node, Env: []string{p.Version}}
+// Spec implements [target.Target].
+func (f *Fake) Spec(p node.Placement) node.Spec {
+	s := node.Spec{Name: p.Node, Env: []string{p.Version}}
 	if p.Joins {
 		s.Command = []string{"joins"}
 	}
 	return s
 }
 
-// Plan implements [harness.Fleet].
+// Plan implements [node.Fleet].
 func (f *Fake) Plan(_ context.Context, nodes, _ []string) error {
 	f.names = slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(f.beside, n) })
 	return nil
 }
 
-// PlanBeside implements [harness.Beside].
+// PlanBeside implements [node.CompanionPlanner].
 func (f *Fake) PlanBeside(companions []string) { f.beside = companions }
 
 // Print writes a line to the output of a node or a companion.
@@ -132,19 +151,19 @@ func (f *Fake) Print(node, line string) {
 	fmt.Fprintln(f.nodes[node].log, line)
 }
 
-// Placement implements [harness.Fleet].
-func (f *Fake) Placement(node string) harness.Placement {
-	p := harness.Placement{Node: node, DataDir: "/" + node}
+// Placement implements [node.Fleet].
+func (f *Fake) Placement(nodeName string) node.Placement {
+	p := node.Placement{Node: nodeName, DataDir: "/" + nodeName}
 	for _, name := range slices.Concat(f.names, f.beside) {
-		p.Members = append(p.Members, harness.Member{Name: name, Addr: map[string]string{
+		p.Members = append(p.Members, node.Member{Name: name, Addr: map[string]string{
 			"peer": name + ":peer", "client": name + ":client",
 		}})
 	}
 	return p
 }
 
-// Launch implements [harness.Fleet].
-func (f *Fake) Launch(_ context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
+// Launch implements [node.Fleet].
+func (f *Fake) Launch(_ context.Context, s node.Spec, log io.Writer) (node.Node, error) {
 	if f.Mistakes.LaunchFails {
 		return nil, errors.New("out of paper")
 	}
@@ -153,7 +172,7 @@ func (f *Fake) Launch(_ context.Context, s harness.NodeSpec, log io.Writer) (har
 	if f.Closed {
 		return nil, errors.New("the fleet is closed")
 	}
-	n := &node{fake: f, name: s.Name, log: log, exited: make(chan struct{})}
+	n := &fakeNode{fake: f, name: s.Name, log: log, exited: make(chan struct{})}
 	f.nodes[s.Name] = n
 	if f.Mistakes.Exits && s.Name == "n1" {
 		exited := n.exited
@@ -170,8 +189,8 @@ func (f *Fake) Launch(_ context.Context, s harness.NodeSpec, log io.Writer) (har
 	return n, nil
 }
 
-// Shape implements [harness.Shaper].
-func (f *Fake) Shape(_ context.Context, links map[harness.Link]harness.Impairment) error {
+// Shape implements [node.Shaper].
+func (f *Fake) Shape(_ context.Context, links map[node.Link]node.Impairment) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.Mistakes.Inert {
@@ -181,7 +200,7 @@ func (f *Fake) Shape(_ context.Context, links map[harness.Link]harness.Impairmen
 		if !i.Drop && !i.Hold && f.Mistakes.StuckHeals {
 			return errors.New("the scissors are stuck")
 		}
-		if i == (harness.Impairment{}) && f.Mistakes.SlowToElect > 0 {
+		if i == (node.Impairment{}) && f.Mistakes.SlowToElect > 0 {
 			f.calm = time.Now().Add(f.Mistakes.SlowToElect)
 		}
 		f.cut[l] = (i.Drop || i.Hold || i.Loss > 0) && !f.Mistakes.BlindCuts
@@ -207,12 +226,12 @@ func (f *Fake) Leave(nodes ...string) {
 	}
 }
 
-// Delays implements [harness.Timer]. The latency of a link is exactly its injected delay.
-func (f *Fake) Delays(_ context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
+// Delays implements [node.LatencyMeter]. The latency of a link is exactly its injected delay.
+func (f *Fake) Delays(_ context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
 	defer time.Sleep(f.Mistakes.SlowProbes)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	took := make(map[harness.Link]time.Duration, len(links))
+	took := make(map[node.Link]time.Duration, len(links))
 	stall := time.Duration(0)
 	if f.Mistakes.Stalls > 0 {
 		f.Mistakes.Stalls--
@@ -227,7 +246,7 @@ func (f *Fake) Delays(_ context.Context, links []harness.Link) (map[harness.Link
 }
 
 // State returns the impairment of a link.
-func (f *Fake) State(l harness.Link) harness.Impairment {
+func (f *Fake) State(l node.Link) node.Impairment {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.state[l]
@@ -274,20 +293,20 @@ func (f *Fake) Unplugged() []string {
 }
 
 // Cut reports whether a link is cut.
-func (f *Fake) Cut(l harness.Link) bool {
+func (f *Fake) Cut(l node.Link) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.cut[l]
 }
 
-// Traffic implements [harness.Shaper]: nodes that run send all the time.
-func (f *Fake) Traffic(_ context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
+// Traffic implements [node.Shaper]: nodes that run send all the time.
+func (f *Fake) Traffic(_ context.Context, links []node.Link) (map[node.Link]node.Traffic, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.Mistakes.NoCounters {
 		return nil, errors.New("the counters are gone")
 	}
-	seen := make(map[harness.Link]harness.Traffic, len(links))
+	seen := make(map[node.Link]node.Traffic, len(links))
 	for _, l := range links {
 		from, to := f.nodes[l.From], f.nodes[l.To]
 		sends := l.From == history.Clients || from != nil && !from.killed && !from.paused && !from.unplugged
@@ -308,7 +327,7 @@ func (f *Fake) Traffic(_ context.Context, links []harness.Link) (map[harness.Lin
 		if f.cut[l] && f.Mistakes.NewCounters && f.dropped[l] > 1 {
 			f.dropped[l] = 0
 		}
-		t := harness.Traffic{Passed: f.passed[l], Dropped: f.dropped[l], Held: f.held[l]}
+		t := node.Traffic{Passed: f.passed[l], Dropped: f.dropped[l], Held: f.held[l]}
 		for _, c := range []struct {
 			count *uint64
 			bad   bool
@@ -326,7 +345,7 @@ func (f *Fake) Traffic(_ context.Context, links []harness.Link) (map[harness.Lin
 	return seen, nil
 }
 
-// Close implements [harness.Fleet].
+// Close implements [node.Fleet].
 func (f *Fake) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -347,7 +366,7 @@ func (f *Fake) serves(name string) bool {
 	for _, other := range f.names {
 		n := f.nodes[other]
 		if n != nil && !n.killed && !n.paused && !n.broken && !n.unplugged &&
-			!f.cut[harness.Link{From: name, To: other}] && !f.cut[harness.Link{From: other, To: name}] {
+			!f.cut[node.Link{From: name, To: other}] && !f.cut[node.Link{From: other, To: name}] {
 			reach++
 		}
 	}
@@ -382,37 +401,38 @@ func (f *Fake) lead(name string) {
 	}
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Fake) DirectCalls() bool { return true }
 
-// Can implements [harness.Target] and [harness.Fleet].
-func (f *Fake) Can() []harness.Capability {
-	return []harness.Capability{
-		harness.KV, harness.CAS, harness.Await, harness.Leader,
-		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug,
-		harness.LinkCut, harness.LinkLoss, harness.LinkDelay, harness.LinkRate,
-		harness.LinkReorder, harness.LinkDuplicate, harness.LinkCorrupt, harness.ClientCut,
-		harness.LinkHold, harness.LinkHoldConnection,
-		harness.NodeWipe, harness.NodeRot, harness.NodeDisk, harness.NodeFileNames,
-		harness.NodeClock, harness.Clock, harness.TimeOfDay, harness.NodeFailpoint, harness.Failpoints,
-		harness.NodeRelaunch, harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact,
-		harness.QuotaAlarm, harness.ReplaceMember, harness.MixVersions, harness.LargeEntry,
+// Can implements [target.Target] and [node.Fleet].
+func (f *Fake) Can() []capability.Name {
+	return []capability.Name{
+		capability.KV, capability.CAS, capability.Await, capability.Leader,
+		capability.NodeKill, capability.NodeStop, capability.NodePause, capability.NodeUnplug,
+		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate,
+		capability.LinkReorder, capability.LinkDuplicate, capability.LinkCorrupt, capability.ClientCut,
+		capability.LinkHold, capability.LinkHoldConnection,
+		capability.NodeWipe, capability.NodeRot, capability.NodeDisk, capability.NodeFileNames,
+		capability.NodeClock, capability.Clock, capability.TimeOfDay, capability.NodeFailpoint, capability.Failpoints,
+		capability.NodeRelaunch, capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,
+		capability.QuotaAlarm, capability.ReplaceMember, capability.MixVersions, capability.LargeEntry,
 	}
 }
 
-// Operate implements [harness.Operated]. Leadership moves to the next node that serves; other requests do nothing.
-func (f *Fake) Operate(ctx context.Context, hn harness.Node, what harness.Capability) error {
-	n := hn.(*node)
+// Operate implements [target.Operator]. Leadership moves to the next node that serves; other requests do nothing.
+func (f *Fake) Operate(ctx context.Context, hn node.Node, what capability.Name) error {
+	n := hn.(*fakeNode)
 	if f.Mistakes.Inert {
-		return fmt.Errorf("not today: %w", harness.ErrNotApplied)
+		return fmt.Errorf("not today: %w", target.ErrNotApplied)
 	}
-	if err := n.wait(ctx); err != nil || what != harness.MoveLeader {
+	if err := n.wait(ctx); err != nil || what != capability.MoveLeader {
 		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.elect(); f.leader != n.name {
-		return fmt.Errorf("it does not lead: %w", harness.ErrNotApplied)
+	f.elect()
+	if f.leader != n.name {
+		return fmt.Errorf("it does not lead: %w", target.ErrNotApplied)
 	}
 	at := slices.Index(f.names, n.name)
 	for _, next := range slices.Concat(f.names[at+1:], f.names[:at]) {
@@ -421,32 +441,32 @@ func (f *Fake) Operate(ctx context.Context, hn harness.Node, what harness.Capabi
 			return nil
 		}
 	}
-	return fmt.Errorf("nobody else serves: %w", harness.ErrNotApplied)
+	return fmt.Errorf("nobody else serves: %w", target.ErrNotApplied)
 }
 
-// Ready implements [harness.Target].
-func (f *Fake) Ready(ctx context.Context, n harness.Node) error {
+// Ready implements [target.Target].
+func (f *Fake) Ready(ctx context.Context, n node.Node) error {
 	if err := ctx.Err(); err != nil {
 		return err // like any call over a network
 	}
-	return harness.KnowsLeader(ctx, f, n)
+	return target.KnowsLeader(ctx, f, n)
 }
 
-// Claim implements [harness.Witness].
+// Claim implements [target.ClaimParser].
 func (f *Fake) Claim(line []byte) (term uint64, ok bool) {
 	_, err := fmt.Sscanf(string(line), "leader %d", &term)
 	return term, err == nil
 }
 
-// Announces implements [harness.Announcer].
+// Announces implements [target.ReadinessParser].
 func (f *Fake) Announces() bool { return f.Announcing }
 
-// Serves implements [harness.Announcer].
+// Serves implements [target.ReadinessParser].
 func (f *Fake) Serves(line []byte) bool { return string(line) == "serving" }
 
-// Status implements [harness.Reporter].
-func (f *Fake) Status(ctx context.Context, hn harness.Node) (history.Status, error) {
-	n := hn.(*node)
+// Status implements [target.StatusReporter].
+func (f *Fake) Status(ctx context.Context, hn node.Node) (history.Status, error) {
+	n := hn.(*fakeNode)
 	if err := n.wait(ctx); err != nil {
 		return history.Status{}, err
 	}
@@ -463,9 +483,9 @@ func (f *Fake) Status(ctx context.Context, hn harness.Node) (history.Status, err
 	return s, nil
 }
 
-// Hash implements [harness.Hasher].
-func (f *Fake) Hash(ctx context.Context, hn harness.Node, revision uint64) (history.Hash, error) {
-	n := hn.(*node)
+// Hash implements [target.Hasher].
+func (f *Fake) Hash(ctx context.Context, hn node.Node, revision uint64) (history.Hash, error) {
+	n := hn.(*fakeNode)
 	if err := n.wait(ctx); err != nil {
 		return history.Hash{}, err
 	}
@@ -483,15 +503,15 @@ func (f *Fake) Hash(ctx context.Context, hn harness.Node, revision uint64) (hist
 	return h, nil
 }
 
-// HashesPast implements [harness.PastHasher].
+// HashesPast implements [target.PastHasher].
 func (f *Fake) HashesPast() bool { return true }
 
-// Dial implements [harness.Target].
-func (f *Fake) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
-	return &Client{node: n.(*node)}, nil
+// Dial implements [target.Target].
+func (f *Fake) Dial(_ context.Context, n node.Node) (target.Client, error) {
+	return &Client{node: n.(*fakeNode)}, nil
 }
 
-// Inspect implements [harness.Inspector].
+// Inspect implements [node.Inspector].
 func (f *Fake) Inspect(context.Context) error {
 	if f.Mistakes.Meddled {
 		return errors.New("n2 was disconnected")

@@ -4,24 +4,26 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Leaderless wraps a fake cluster as a target that reports no leader.
 type Leaderless struct{ Fake *Fake }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (l Leaderless) Ports() []string { return l.Fake.Ports() }
 
-// Spec implements [harness.Target].
-func (l Leaderless) Spec(p harness.Placement) harness.NodeSpec { return l.Fake.Spec(p) }
+// Spec implements [target.Target].
+func (l Leaderless) Spec(p node.Placement) node.Spec { return l.Fake.Spec(p) }
 
-// Can implements [harness.Target].
-func (l Leaderless) Can() []harness.Capability { return []harness.Capability{harness.KV, harness.CAS} }
+// Can implements [target.Target].
+func (l Leaderless) Can() []capability.Name { return []capability.Name{capability.KV, capability.CAS} }
 
-// Ready implements [harness.Target].
-func (l Leaderless) Ready(ctx context.Context, n harness.Node) error {
-	if err := n.(*node).wait(ctx); err != nil {
+// Ready implements [target.Target].
+func (l Leaderless) Ready(ctx context.Context, n node.Node) error {
+	if err := n.(*fakeNode).wait(ctx); err != nil {
 		return err
 	}
 	l.Fake.mu.Lock()
@@ -32,7 +34,7 @@ func (l Leaderless) Ready(ctx context.Context, n harness.Node) error {
 	return nil
 }
 
-// Dial implements [harness.Target].
-func (l Leaderless) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+// Dial implements [target.Target].
+func (l Leaderless) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	return l.Fake.Dial(ctx, n)
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // The states of a node that is not a voting member.
@@ -15,8 +15,8 @@ const (
 	learner = "learner"
 )
 
-// RemoveMember implements [harness.Membered]: a quorum must agree.
-func (f *Fake) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// RemoveMember implements [target.MembershipChanger]: a quorum must agree.
+func (f *Fake) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return f.agree(ctx, asked, func() error {
 		if !f.nodes[m.Name].killed {
 			return fmt.Errorf("%s serves", m.Name)
@@ -26,8 +26,8 @@ func (f *Fake) RemoveMember(ctx context.Context, asked harness.Node, m harness.M
 	})
 }
 
-// AddMember implements [harness.Membered].
-func (f *Fake) AddMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// AddMember implements [target.MembershipChanger].
+func (f *Fake) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return f.agree(ctx, asked, func() error {
 		if f.Mistakes.KeepsOut {
 			return errors.New("there is no room")
@@ -40,8 +40,8 @@ func (f *Fake) AddMember(ctx context.Context, asked harness.Node, m harness.Memb
 	})
 }
 
-// PromoteMember implements [harness.Membered].
-func (f *Fake) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// PromoteMember implements [target.MembershipChanger].
+func (f *Fake) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return f.agree(ctx, asked, func() error {
 		if f.outside[m.Name] == removed || f.nodes[m.Name].killed {
 			return fmt.Errorf("%s is not there", m.Name)
@@ -52,8 +52,8 @@ func (f *Fake) PromoteMember(ctx context.Context, asked harness.Node, m harness.
 }
 
 // agree applies a change if the asked node can reach a majority.
-func (f *Fake) agree(ctx context.Context, asked harness.Node, change func() error) error {
-	if err := asked.(*node).wait(ctx); err != nil {
+func (f *Fake) agree(ctx context.Context, asked node.Node, change func() error) error {
+	if err := asked.(*fakeNode).wait(ctx); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -65,15 +65,15 @@ func (f *Fake) agree(ctx context.Context, asked harness.Node, change func() erro
 }
 
 // Launched returns the specifications that nodes were given after the launch.
-func (f *Fake) Launched() []harness.NodeSpec {
+func (f *Fake) Launched() []node.Spec {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.launched
 }
 
-// VersionOf implements [harness.VersionTeller]. The launched version is "".
-func (f *Fake) VersionOf(ctx context.Context, n harness.Node) (string, error) {
-	if err := n.(*node).wait(ctx); err != nil {
+// VersionOf implements [target.VersionReporter]. The launched version is "".
+func (f *Fake) VersionOf(ctx context.Context, n node.Node) (string, error) {
+	if err := n.(*fakeNode).wait(ctx); err != nil {
 		return "", err
 	}
 	f.mu.Lock()

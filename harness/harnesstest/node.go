@@ -10,14 +10,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/clock"
 	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// node is one node of a fake cluster.
-type node struct {
+// fakeNode is one node of a fake cluster.
+type fakeNode struct {
 	fake           *Fake
 	name           string
 	log            io.Writer
@@ -33,21 +34,32 @@ type node struct {
 	next, version  []string // the environments, which name the version, of the next and the current process
 }
 
-// Name implements [harness.Node].
-func (n *node) Name() string { return n.name }
+var _ interface {
+	node.ClockSetter
+	node.Corruptible
+	node.FailpointSetter
+	node.FaultyDisk
+	node.Relauncher
+	node.Stopper
+	node.Unplugger
+	node.Wiper
+} = (*fakeNode)(nil)
 
-// Addr implements [harness.Node].
-func (n *node) Addr(port string) string { return n.name + ":" + port }
+// Name implements [node.Node].
+func (n *fakeNode) Name() string { return n.name }
 
-// Exited implements [harness.Node].
-func (n *node) Exited() <-chan struct{} {
+// Addr implements [node.Node].
+func (n *fakeNode) Addr(port string) string { return n.name + ":" + port }
+
+// Exited implements [node.Node].
+func (n *fakeNode) Exited() <-chan struct{} {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	return n.exited
 }
 
-// Kill implements [harness.Node].
-func (n *node) Kill(context.Context) error {
+// Kill implements [node.Node].
+func (n *fakeNode) Kill(context.Context) error {
 	if n.fake.Mistakes.Inert {
 		return errInert
 	}
@@ -61,11 +73,11 @@ func (n *node) Kill(context.Context) error {
 	return nil
 }
 
-// Stop implements [harness.Stopper].
-func (n *node) Stop(ctx context.Context) error { return n.Kill(ctx) }
+// Stop implements [node.Stopper].
+func (n *fakeNode) Stop(ctx context.Context) error { return n.Kill(ctx) }
 
-// Start implements [harness.Node].
-func (n *node) Start(context.Context) error {
+// Start implements [node.Node].
+func (n *fakeNode) Start(context.Context) error {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.killed {
@@ -87,7 +99,7 @@ func (n *node) Start(context.Context) error {
 }
 
 // announce logs in a second that the node serves, if the fake is set to do so.
-func (n *node) announce() {
+func (n *fakeNode) announce() {
 	if n.fake.Announcing {
 		time.AfterFunc(time.Second, func() {
 			n.fake.mu.Lock() // it guards the log
@@ -97,32 +109,32 @@ func (n *node) announce() {
 	}
 }
 
-// LaunchAs implements [harness.Relauncher].
-func (n *node) LaunchAs(s harness.NodeSpec) {
+// LaunchAs implements [node.Relauncher].
+func (n *fakeNode) LaunchAs(s node.Spec) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	n.fake.launched = append(n.fake.launched, s)
 	n.next = s.Env
 }
 
-// Pause implements [harness.Node].
-func (n *node) Pause(context.Context) error {
+// Pause implements [node.Node].
+func (n *fakeNode) Pause(context.Context) error {
 	if n.fake.Mistakes.NeverPauses {
-		return fmt.Errorf("unable to freeze: %w", harness.ErrDidNothing)
+		return fmt.Errorf("unable to freeze: %w", node.ErrNoEffect)
 	}
 	return n.set(!n.fake.Mistakes.MissedPauses)
 }
 
-var errInert = fmt.Errorf("the node does not care: %w", harness.ErrDidNothing)
+var errInert = fmt.Errorf("the node does not care: %w", node.ErrNoEffect)
 
-// Resume implements [harness.Node].
-func (n *node) Resume(context.Context) error { return n.set(false) }
+// Resume implements [node.Node].
+func (n *fakeNode) Resume(context.Context) error { return n.set(false) }
 
-// Unplug implements [harness.Unplugger].
-func (n *node) Unplug(context.Context) error { return n.plug(false) }
+// Unplug implements [node.Unplugger].
+func (n *fakeNode) Unplug(context.Context) error { return n.plug(false) }
 
-// Wipe implements [harness.Wiper].
-func (n *node) Wipe(context.Context) (bytes int64, err error) {
+// Wipe implements [node.Wiper].
+func (n *fakeNode) Wipe(context.Context) (bytes int64, err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if !n.killed {
@@ -135,19 +147,19 @@ func (n *node) Wipe(context.Context) (bytes int64, err error) {
 	return 1, nil
 }
 
-// Damage implements [harness.Rotting]. The node detects flipped bits at its next start, and exits.
-func (n *node) Damage(how harness.Damage, _ *rand.Rand) (what string, err error) {
+// Damage implements [node.Corruptible]. The node detects flipped bits at its next start, and exits.
+func (n *fakeNode) Damage(how node.Damage, _ *rand.Rand) (what string, err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if !n.killed {
 		return "", errors.New("it runs")
 	}
-	n.damaged, n.finds = true, how == harness.BitFlipped
+	n.damaged, n.finds = true, how == node.BitFlipped
 	return string(how), nil
 }
 
-// Restore implements [harness.Rotting].
-func (n *node) Restore() error {
+// Restore implements [node.Corruptible].
+func (n *fakeNode) Restore() error {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	n.damaged, n.finds = false, false
@@ -155,26 +167,26 @@ func (n *node) Restore() error {
 	return nil
 }
 
-// Accept implements [harness.Rotting].
-func (n *node) Accept() error {
+// Accept implements [node.Corruptible].
+func (n *fakeNode) Accept() error {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	n.damaged = false
 	return nil
 }
 
-// LoseUnsynced implements [harness.Disked]. The node never syncs, so it always loses something.
-func (n *node) LoseUnsynced(*rand.Rand) (harness.DiskLoss, error) {
+// LoseUnsynced implements [node.FaultyDisk]. The node never syncs, so it always loses something.
+func (n *fakeNode) LoseUnsynced(*rand.Rand) (node.DiskLoss, error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if !n.killed {
-		return harness.DiskLoss{}, errors.New("it runs")
+		return node.DiskLoss{}, errors.New("it runs")
 	}
-	return harness.DiskLoss{Files: 1, Pages: 1}, nil
+	return node.DiskLoss{Files: 1, Pages: 1}, nil
 }
 
-// LoseNames implements [harness.Disked].
-func (n *node) LoseNames() (int, error) {
+// LoseNames implements [node.FaultyDisk].
+func (n *fakeNode) LoseNames() (int, error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if !n.killed {
@@ -183,8 +195,8 @@ func (n *node) LoseNames() (int, error) {
 	return 1, nil
 }
 
-// SlowSyncs implements [harness.Disked].
-func (n *node) SlowSyncs(by time.Duration) (felt <-chan struct{}) {
+// SlowSyncs implements [node.FaultyDisk].
+func (n *fakeNode) SlowSyncs(by time.Duration) (felt <-chan struct{}) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.fake.Mistakes.Inert {
@@ -196,14 +208,15 @@ func (n *node) SlowSyncs(by time.Duration) (felt <-chan struct{}) {
 	return now
 }
 
-// FailDisk implements [harness.Disked]. A running node notices at once, and is not harmed.
-func (n *node) FailDisk(how harness.DiskError) (felt <-chan struct{}) {
+// FailDisk implements [node.FaultyDisk]. A running node notices at once, and is not harmed.
+func (n *fakeNode) FailDisk(how node.DiskError) (felt <-chan struct{}) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.fake.Mistakes.Inert {
 		return nil
 	}
-	if n.failing = how != ""; n.killed || n.paused {
+	n.failing = how != ""
+	if n.killed || n.paused {
 		return nil
 	}
 	now := make(chan struct{})
@@ -211,8 +224,8 @@ func (n *node) FailDisk(how harness.DiskError) (felt <-chan struct{}) {
 	return now
 }
 
-// SetClock implements [harness.Clocked]. A running node sees the setting at once.
-func (n *node) SetClock(s clock.Setting) (seen func() bool, err error) {
+// SetClock implements [node.ClockSetter]. A running node sees the setting at once.
+func (n *fakeNode) SetClock(s clock.Setting) (seen func() bool, err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if !n.fake.Mistakes.Inert {
@@ -225,13 +238,13 @@ func (n *node) SetClock(s clock.Setting) (seen func() bool, err error) {
 	}, nil
 }
 
-// Failpoints implements [harness.Failpointed].
-func (n *node) Failpoints(context.Context) ([]failpoint.Point, error) {
+// Failpoints implements [node.FailpointSetter].
+func (n *fakeNode) Failpoints(context.Context) ([]failpoint.Point, error) {
 	return []failpoint.Point{{Name: "beforeSave", CanFail: true}, {Name: "store.Write.1", Wakes: true}}, nil
 }
 
-// SetTrap implements [harness.Failpointed]: a node that runs reaches all failpoints at once.
-func (n *node) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() (string, error), err error) {
+// SetTrap implements [node.FailpointSetter]: a node that runs reaches all failpoints at once.
+func (n *fakeNode) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() (string, error), err error) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	if n.fake.Mistakes.Inert || n.killed || n.paused {
@@ -241,10 +254,10 @@ func (n *node) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() (str
 	return func() (string, error) { return slices.Sorted(maps.Keys(trap.After))[0], nil }, nil
 }
 
-// Plug implements [harness.Unplugger].
-func (n *node) Plug(context.Context) error { return n.plug(true) }
+// Plug implements [node.Unplugger].
+func (n *fakeNode) Plug(context.Context) error { return n.plug(true) }
 
-func (n *node) plug(in bool) error {
+func (n *fakeNode) plug(in bool) error {
 	if n.fake.Mistakes.Inert {
 		return errInert
 	}
@@ -257,7 +270,7 @@ func (n *node) plug(in bool) error {
 	return nil
 }
 
-func (n *node) set(paused bool) error {
+func (n *fakeNode) set(paused bool) error {
 	if n.fake.Mistakes.Inert {
 		return errInert
 	}
@@ -271,19 +284,19 @@ func (n *node) set(paused bool) error {
 }
 
 // stranded reports whether clients are cut off from the node; the caller holds the fake's mu.
-func (n *node) stranded() bool {
-	return n.fake.state[harness.Link{From: history.Clients, To: n.name}].Drop ||
-		n.fake.state[harness.Link{From: n.name, To: history.Clients}].Drop
+func (n *fakeNode) stranded() bool {
+	return n.fake.state[node.Link{From: history.Clients, To: n.name}].Drop ||
+		n.fake.state[node.Link{From: n.name, To: history.Clients}].Drop
 }
 
 // wait simulates the latency of a call. A killed node refuses it, and a paused one never answers.
-func (n *node) wait(ctx context.Context) error {
+func (n *fakeNode) wait(ctx context.Context) error {
 	n.fake.mu.Lock()
 	killed, silent := n.killed, n.paused || n.broken || n.unplugged || n.stranded()
 	n.fake.mu.Unlock()
 	switch {
 	case killed:
-		return fmt.Errorf("%s refuses: %w", n.name, harness.ErrNotApplied) // connection refused
+		return fmt.Errorf("%s refuses: %w", n.name, target.ErrNotApplied) // connection refused
 	case silent:
 		<-ctx.Done()
 		return ctx.Err()

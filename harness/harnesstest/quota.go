@@ -4,20 +4,21 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// SetQuotaAlarm raises or clears an alarm; see [harness.QuotaAlarm]. The fake only keeps track of it.
-func (f *Fake) SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error {
+// SetQuotaAlarm raises or clears an alarm; see [capability.QuotaAlarm]. The fake only keeps track of it.
+func (f *Fake) SetQuotaAlarm(ctx context.Context, n node.Node, id uint64, raised bool) error {
 	if f.Mistakes.Inert && raised {
 		return errors.New("the fake ignores faults")
 	}
-	if err := n.(*node).wait(ctx); err != nil {
+	if err := n.(*fakeNode).wait(ctx); err != nil {
 		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if delete(f.alarms, id); raised {
+	delete(f.alarms, id)
+	if raised {
 		f.alarms[id] = true
 	}
 	return nil

@@ -93,7 +93,8 @@ func decodeAny(line []byte, r *raw) error {
 			return fmt.Errorf("%w: field %q: %w", errLine, name, err)
 		}
 	}
-	if d.space(); d.pos != len(d.buf) {
+	d.space()
+	if d.pos != len(d.buf) {
 		return fmt.Errorf("%w: unexpected text after the closing brace at column %d: %s", errLine, d.pos+1, d.here())
 	}
 	if missing := fieldsRequired &^ r.has; missing != 0 {
@@ -124,12 +125,14 @@ func (d *decoder) field(bit int, r *raw) (err error) {
 		var name []byte
 		if name, err = d.str(); err == nil {
 			var ok bool
-			if r.kind, ok = kindOf(name); !ok {
+			r.kind, ok = kindOf(name)
+			if !ok {
 				err = fmt.Errorf("%s is not one of invoke, ok, fail, info, note", quote(name))
 			}
 		}
 	case fieldF:
-		if r.f, err = d.name(); err == nil && len(r.f) == 0 {
+		r.f, err = d.name()
+		if err == nil && len(r.f) == 0 {
 			err = errors.New("is empty")
 		}
 	case fieldNode:
@@ -139,7 +142,8 @@ func (d *decoder) field(bit int, r *raw) (err error) {
 	case fieldErr:
 		r.err, err = d.str()
 	case fieldValue:
-		if r.value, err = d.any(); err == nil {
+		r.value, err = d.any()
+		if err == nil {
 			r.number, r.form = pack(r.value)
 		}
 	case fieldVersion:

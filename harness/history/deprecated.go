@@ -23,3 +23,6 @@ func (h *History) Faults() ([]Fault, error) {
 	}
 	return slices.Clone(notes.Faults), nil
 }
+
+// Takes is the former name of [Impact].
+type Takes = Impact

@@ -20,7 +20,7 @@ type Fault struct {
 	// Err says why the fault is unconfirmed, or why its heal failed.
 	Err string
 	// Took is the fault's impact.
-	Took Takes
+	Took Impact
 }
 
 // Since returns the best estimate of when the fault took effect, or [Never]. A network fault takes effect as soon as
@@ -123,22 +123,22 @@ func (f *Fault) readImpact(member func(node string) error) (err error) {
 
 // legacyImpact infers the impact of a fault in a history of an earlier sunder, which did not record it. Such a fault
 // has nodes or links, and a share if the links lose only some packets.
-func legacyImpact(fault json.RawMessage) (Takes, error) {
+func legacyImpact(fault json.RawMessage) (Impact, error) {
 	var what struct {
 		Nodes []string `json:"nodes"`
 		Share float64  `json:"share"`
 		Links []Link   `json:"links"`
 	}
 	if err := json.Unmarshal(fault, &what); err != nil {
-		return Takes{}, err
+		return Impact{}, err
 	}
 	switch {
 	case what.Share > 0:
-		return Takes{Lossy: what.Links}, nil
+		return Impact{Lossy: what.Links}, nil
 	case len(what.Links) > 0:
-		return Takes{Cut: what.Links}, nil
+		return Impact{Cut: what.Links}, nil
 	}
-	return Takes{Down: what.Nodes}, nil
+	return Impact{Down: what.Nodes}, nil
 }
 
 // ends returns the endpoints of links.

@@ -37,14 +37,14 @@ func TestFaultsMustLast(t *testing.T) {
 func TestStartOfFaultEffect(t *testing.T) {
 	link := []Link{{From: "n1", To: "n2"}}
 	for name, c := range map[string]struct {
-		took    Takes
+		took    Impact
 		inForce time.Duration
 		want    time.Duration
 	}{
-		"a cut":                 {Takes{Cut: link}, 3 * time.Second, 2 * time.Second},
-		"a slow link":           {Takes{Slow: link}, 3 * time.Second, 2 * time.Second},
-		"a kill":                {Takes{Down: []string{"n1"}}, 3 * time.Second, 3 * time.Second},
-		"a cut that never came": {Takes{Cut: link}, Never, Never},
+		"a cut":                 {Impact{Cut: link}, 3 * time.Second, 2 * time.Second},
+		"a slow link":           {Impact{Slow: link}, 3 * time.Second, 2 * time.Second},
+		"a kill":                {Impact{Down: []string{"n1"}}, 3 * time.Second, 3 * time.Second},
+		"a cut that never came": {Impact{Cut: link}, Never, Never},
 	} {
 		f := Fault{Began: 2 * time.Second, InForce: c.inForce, Took: c.took}
 		require.Equal(t, c.want, f.Since(), name)

@@ -22,7 +22,8 @@ func Files() []string { return []string{File + ".zst", File} }
 // ReadDir reads the history of the run in a directory.
 func ReadDir(dir string) (h *History, warning string, err error) {
 	for _, name := range Files() {
-		if h, warning, err = ReadFile(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+		h, warning, err = ReadFile(filepath.Join(dir, name))
+		if !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}

@@ -206,7 +206,8 @@ func (h *History) admit(rec *record) error {
 		if err := h.pair(rec); err != nil {
 			return err
 		}
-		if h.last = h.n + 1; h.first == 0 {
+		h.last = h.n + 1
+		if h.first == 0 {
 			h.first = h.last
 		}
 	} else {

@@ -31,7 +31,8 @@ func (f *Fault) migrate() {
 	case "power", "failpoint-power", "lost-names", "disk-error":
 		t.Killed, t.Unsynced = t.Down, t.Down
 	case "amnesia", "bitrot", "replace":
-		if t.Killed = t.Down; len(t.Erased) == 0 {
+		t.Killed = t.Down
+		if len(t.Erased) == 0 {
 			t.Erased = t.Down
 		}
 	default:

@@ -18,16 +18,19 @@ func decodeOwn(b []byte, r *raw) bool {
 	switch {
 	case hasAt(b, 0, `{"index":`):
 		r.has |= fieldIndex
-		if index, i = ownNumber(b, len(`{"index":`)); !hasAt(b, i, `,"at":`) {
+		index, i = ownNumber(b, len(`{"index":`))
+		if !hasAt(b, i, `,"at":`) {
 			return false
 		}
 	case !hasAt(b, 0, `{"at":`):
 		return false
 	}
-	if at, i = ownNumber(b, i+len(`,"at":`)); !hasAt(b, i, `,"process":`) {
+	at, i = ownNumber(b, i+len(`,"at":`))
+	if !hasAt(b, i, `,"process":`) {
 		return false
 	}
-	if i += len(`,"process":`); hasAt(b, i, "-") {
+	i += len(`,"process":`)
+	if hasAt(b, i, "-") {
 		process, i = ownNumber(b, i+1)
 		process = -process
 	} else {
@@ -37,7 +40,8 @@ func decodeOwn(b []byte, r *raw) bool {
 	if !hasAt(b, i, `,"kind":`) {
 		return false
 	}
-	if r.kind, i = ownKind(b, i+len(`,"kind":`)); !hasAt(b, i, `,"f":"`) {
+	r.kind, i = ownKind(b, i+len(`,"kind":`))
+	if !hasAt(b, i, `,"f":"`) {
 		return false
 	}
 	r.f, i = ownText(b, i+len(`,"f":"`))
@@ -78,7 +82,8 @@ func ownRest(b []byte, i int, r *raw) int {
 func ownNumber(b []byte, start int) (n uint64, i int) {
 	for i = start; i+8 <= len(b); i += 8 {
 		value, count := eightDigits(binary.LittleEndian.Uint64(b[i:]))
-		if n = n*powersOfTen[count] + value; count < 8 {
+		n = n*powersOfTen[count] + value
+		if count < 8 {
 			i += count
 			break
 		}

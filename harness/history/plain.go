@@ -8,7 +8,8 @@ func plainValue(b []byte, i int) int {
 	open := uint64(1) // below a leading 1, a bit for each open collection: 1 for an object
 	for i < len(b) {
 		if open > 1 && open&1 == 1 {
-			if i = plainString(b, i); i == 0 || i+1 >= len(b) || b[i] != ':' {
+			i = plainString(b, i)
+			if i == 0 || i+1 >= len(b) || b[i] != ':' {
 				return 0
 			}
 			i++
@@ -20,18 +21,21 @@ func plainValue(b []byte, i int) int {
 		case c == '0':
 			i++
 		case c == '"':
-			if i = plainString(b, i); i == 0 {
+			i = plainString(b, i)
+			if i == 0 {
 				return 0
 			}
 		case c == '[' || c == '{':
-			if i++; i < len(b) && b[i] == c+2 { // the closing bracket
+			i++
+			if i < len(b) && b[i] == c+2 { // the closing bracket
 				i++
 				break
 			}
 			if open>>maxDepth != 0 {
 				return 0
 			}
-			if open <<= 1; c == '{' {
+			open <<= 1
+			if c == '{' {
 				open++
 			}
 			continue

@@ -210,7 +210,8 @@ func (c *chunk) fill(r io.Reader, rest []byte) (next []byte, ended bool) {
 			c.text = c.text[:end]
 			return next, false
 		}
-		if searched = len(c.text); searched > limits.EventBytes {
+		searched = len(c.text)
+		if searched > limits.EventBytes {
 			return nil, true // decode says that it is too long
 		}
 	}
@@ -231,7 +232,8 @@ func (w *worker) decode(c *chunk) {
 		}
 		if c.err == nil {
 			var rec record
-			if rec, c.err = w.build(&event); c.err == nil {
+			rec, c.err = w.build(&event)
+			if c.err == nil {
 				c.note(&event, len(c.records))
 				c.records = append(c.records, rec)
 			}
@@ -256,7 +258,8 @@ func (c *chunk) decodeLine(line []byte, whole bool, event *raw) (blank bool) {
 	switch {
 	case decodeOwn(line, event):
 	case len(bytes.TrimSpace(line)) > 0:
-		if c.err = decodeAny(line, event); c.err != nil && !whole && !limits.TooDeep(line) && isCut(line) {
+		c.err = decodeAny(line, event)
+		if c.err != nil && !whole && !limits.TooDeep(line) && isCut(line) {
 			c.cutAt = len(c.records)
 		}
 	default:

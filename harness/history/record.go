@@ -188,7 +188,7 @@ type FaultEvent struct {
 	// injection has these three fields.
 	Lane     string          `json:"lane,omitempty"`
 	Fault    json.RawMessage `json:"fault,omitempty"`
-	Takes    *Takes          `json:"takes,omitempty"`
+	Takes    *Impact         `json:"takes,omitempty"`
 	Evidence json.RawMessage `json:"evidence,omitempty"` // in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`

@@ -49,7 +49,7 @@ func (r *noteReader) refuteFaults() {
 
 // silenced returns the nodes that cannot answer clients. Nodes with a disk fault are left out, because these faults
 // start or repair a node to see what it does.
-func (t Takes) silenced() []string {
+func (t Impact) silenced() []string {
 	return slices.DeleteFunc(slices.Concat(t.Down, t.Stranded), func(node string) bool {
 		return slices.Contains(t.Disk, node) || slices.Contains(t.Erased, node)
 	})

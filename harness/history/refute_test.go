@@ -15,24 +15,24 @@ import (
 func TestAnAnswerRefutesAFault(t *testing.T) {
 	const down = `{"down":["n1"]}`
 	for _, tt := range []struct {
-		name, takes, node, f string
-		from, to             time.Duration
-		kind                 Kind
-		indirect, restarted  bool
-		confirmed            bool
+		name, impact, node, f string
+		from, to              time.Duration
+		kind                  Kind
+		indirect, restarted   bool
+		confirmed             bool
 	}{
-		{name: "a paused node answers", takes: down, from: 12, to: 13},
-		{name: "a cut-off node answers", takes: `{"stranded":["n1"]}`, from: 12, to: 13},
-		{name: "called before", takes: down, from: 9, to: 13, confirmed: true},
-		{name: "answered after", takes: down, from: 12, to: 21, confirmed: true},
-		{name: "called after", takes: down, from: 22, to: 23, confirmed: true},
-		{name: "the call fails", takes: down, from: 12, to: 13, kind: Fail, confirmed: true},
-		{name: "another node answers", takes: down, node: "n2", from: 12, to: 13, confirmed: true},
-		{name: "the client ends a wait", takes: down, f: "await", from: 12, to: 13, confirmed: true},
-		{name: "clients follow the leader", takes: down, from: 12, to: 13, indirect: true, confirmed: true},
-		{name: "another fault restarts it", takes: down, from: 12, to: 13, restarted: true, confirmed: true},
-		{name: "its disk fails", takes: `{"down":["n1"],"disk":["n1"]}`, from: 12, to: 13, confirmed: true},
-		{name: "a partition", takes: `{"cut":[{"from":"n1","to":"n2"}]}`, from: 12, to: 13, confirmed: true},
+		{name: "a paused node answers", impact: down, from: 12, to: 13},
+		{name: "a cut-off node answers", impact: `{"stranded":["n1"]}`, from: 12, to: 13},
+		{name: "called before", impact: down, from: 9, to: 13, confirmed: true},
+		{name: "answered after", impact: down, from: 12, to: 21, confirmed: true},
+		{name: "called after", impact: down, from: 22, to: 23, confirmed: true},
+		{name: "the call fails", impact: down, from: 12, to: 13, kind: Fail, confirmed: true},
+		{name: "another node answers", impact: down, node: "n2", from: 12, to: 13, confirmed: true},
+		{name: "the client ends a wait", impact: down, f: "await", from: 12, to: 13, confirmed: true},
+		{name: "clients follow the leader", impact: down, from: 12, to: 13, indirect: true, confirmed: true},
+		{name: "another fault restarts it", impact: down, from: 12, to: 13, restarted: true, confirmed: true},
+		{name: "its disk fails", impact: `{"down":["n1"],"disk":["n1"]}`, from: 12, to: 13, confirmed: true},
+		{name: "a partition", impact: `{"cut":[{"from":"n1","to":"n2"}]}`, from: 12, to: 13, confirmed: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var events []Event
@@ -41,8 +41,8 @@ func TestAnAnswerRefutesAFault(t *testing.T) {
 					At: ms * time.Millisecond, Process: process, Kind: kind, F: f, Node: node, Value: json.RawMessage(value),
 				})
 			}
-			fault := func(id int, takes string, began, healing, healed time.Duration) {
-				add(began, Nemesis, Invoke, "fault", "", fmt.Sprintf(`{"id":%d,"fault":{},"takes":%s}`, id, takes))
+			fault := func(id int, impact string, began, healing, healed time.Duration) {
+				add(began, Nemesis, Invoke, "fault", "", fmt.Sprintf(`{"id":%d,"fault":{},"takes":%s}`, id, impact))
 				add(began+2, Nemesis, OK, "fault", "", fmt.Sprintf(`{"id":%d,"evidence":{"seen":1}}`, id))
 				add(healing, Nemesis, Invoke, FHeal, "", fmt.Sprintf(`{"id":%d}`, id))
 				add(healed, Nemesis, OK, FHeal, "", fmt.Sprintf(`{"id":%d}`, id))
@@ -50,7 +50,7 @@ func TestAnAnswerRefutesAFault(t *testing.T) {
 			add(0, Controller, Note, FTest, "", fmt.Sprintf(
 				`{"version":1,"nodes":["n1","n2"],"checkers":["linear"],"lasting":["await"],"direct_calls":%t}`, !tt.indirect))
 			add(1, Controller, Note, FPhase, "", `"load"`)
-			fault(1, tt.takes, 8, 20, 21)
+			fault(1, tt.impact, 8, 20, 21)
 			if tt.restarted {
 				fault(2, down, 9, 11, 14)
 			}

@@ -168,7 +168,8 @@ scan:
 	for d.pos < len(d.buf) {
 		switch d.buf[d.pos] {
 		case '{', '[':
-			if depth++; depth > limits.ValueDepth {
+			depth++
+			if depth > limits.ValueDepth {
 				return nil, limits.ErrValueDepth
 			}
 		case '}', ']':
@@ -202,10 +203,12 @@ func Pair(value json.RawMessage) (first, second json.RawMessage, ok bool) {
 	if !d.eat('[') {
 		return nil, nil, false
 	}
-	if first, err = d.any(); err != nil || !d.eat(',') {
+	first, err = d.any()
+	if err != nil || !d.eat(',') {
 		return nil, nil, false
 	}
-	if second, err = d.any(); err != nil || !d.eat(']') {
+	second, err = d.any()
+	if err != nil || !d.eat(']') {
 		return nil, nil, false
 	}
 	d.space()

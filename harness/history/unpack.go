@@ -113,7 +113,8 @@ func (e *expanding) Read(p []byte) (n int, err error) {
 		return 0, e.err
 	}
 	n, e.err = e.r.Read(p[:min(len(p), limits.FreeExpansion)])
-	switch e.n += int64(n); {
+	e.n += int64(n)
+	switch {
 	case errors.Is(e.err, zstd.ErrWindowSizeExceeded) || errors.Is(e.err, zstd.ErrDecoderSizeExceeded):
 		e.err = fmt.Errorf("the zstd window is larger than the limit of %d MiB: decompress the file first",
 			limits.ZstdWindow>>20)
@@ -135,7 +136,8 @@ func (b *bounded) Read(p []byte) (n int, err error) {
 		return 0, b.err
 	}
 	n, b.err = b.r.Read(p)
-	if b.n += int64(n); b.n > limits.HistoryBytes {
+	b.n += int64(n)
+	if b.n > limits.HistoryBytes {
 		b.err = limits.ErrHistoryBytes
 	}
 	return n, b.err

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// The notes of the tap, which reads the Raft messages between members.
+// The notes of the tap, which reads the Raft messages between members. Each comment names the process that writes the
+// note, and the type of its value.
 const (
 	FTap     = "tap"     // Controller: the state of the [Tap] at the start, at its first loss, and at the end
 	FMessage = "message" // Observer: a [Message] that the event's node sent

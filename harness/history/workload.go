@@ -30,7 +30,8 @@ func (t *Test) WorkloadOf(process int) string {
 	}
 	slot := process % slots
 	for _, w := range t.Workloads {
-		if slot -= w.Slots; slot < 0 {
+		slot -= w.Slots
+		if slot < 0 {
 			return w.Name
 		}
 	}

@@ -22,7 +22,7 @@ func Cached(r Recipe, arch string) (path string, there bool, err error) {
 	if err != nil {
 		return "", false, fmt.Errorf("find the cache for programs: %w; set XDG_CACHE_HOME", err)
 	}
-	name := fmt.Sprintf("%s@%s-%s-%s", r.Name, r.Called(), arch, r.how())
+	name := fmt.Sprintf("%s@%s-%s-%s", r.Name, r.Called(), arch, r.Fingerprint())
 	path = filepath.Join(cache, "sunder", "programs", name, r.Name)
 	info, err := os.Stat(path)
 	switch {
@@ -35,8 +35,8 @@ func Cached(r Recipe, arch string) (path string, there bool, err error) {
 }
 
 // Program returns the path of a recipe's program. If it is not cached, or anew is set, Program builds it and writes
-// progress messages to say; see [Build]. If another process is building it, Program waits for that one.
-func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Writer) (path string, err error) {
+// progress messages to log; see [Build]. If another process is building it, Program waits for that one.
+func Program(ctx context.Context, r Recipe, arch string, anew bool, log io.Writer) (path string, err error) {
 	path, there, err := Cached(r, arch)
 	if err != nil || there && !anew {
 		return path, err
@@ -49,7 +49,8 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Write
 		return "", fmt.Errorf("wait for another build: %w", err)
 	}
 	defer unlock()
-	if _, there, err = Cached(r, arch); err != nil || there && !anew {
+	_, there, err = Cached(r, arch)
+	if err != nil || there && !anew {
 		return path, err
 	}
 	dir, err := os.MkdirTemp(filepath.Dir(path), "building-*") // on the same file system, so that the rename is atomic
@@ -58,11 +59,11 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Write
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	began := time.Now()
-	fmt.Fprintf(say, "building %s %s from %s; this takes minutes\n", r.Name, r.Called(), r.Module)
+	fmt.Fprintf(log, "building %s %s from %s; this takes minutes\n", r.Name, r.Called(), r.Module)
 	if r.Licence != "" {
-		fmt.Fprintf(say, "licence: %s\n", r.Licence)
+		fmt.Fprintf(log, "licence: %s\n", r.Licence)
 	}
-	progress := newPulse(say, r.Name)
+	progress := newPulse(log, r.Name)
 	built, err := Build(ctx, r, arch, dir, progress)
 	progress.stop()
 	if err != nil {
@@ -71,6 +72,6 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, say io.Write
 	if err := os.Rename(built, path); err != nil {
 		return "", err
 	}
-	fmt.Fprintf(say, "%s %s is built (%.0f s): %s\n", r.Name, r.Called(), time.Since(began).Seconds(), path)
+	fmt.Fprintf(log, "%s %s is built (%.0f s): %s\n", r.Name, r.Called(), time.Since(began).Seconds(), path)
 	return path, nil
 }

@@ -60,7 +60,8 @@ func (p *pulse) Write(b []byte) (int, error) {
 			return len(b), nil
 		}
 		p.part = rest
-		if p.last = strings.TrimSpace(string(line)); p.last != "" && !strings.ContainsAny(p.last, " :#") {
+		p.last = strings.TrimSpace(string(line))
+		if p.last != "" && !strings.ContainsAny(p.last, " :#") {
 			p.packages++
 		}
 	}

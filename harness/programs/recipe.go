@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
@@ -32,6 +33,8 @@ type Recipe struct {
 	Replace map[string]string
 	// Path is the program's path in an image.
 	Path string
+	// Local says that the program runs beside the controller, so it is built for this machine's operating system.
+	Local bool
 	// Clock makes the program support clock faults; see package clock.
 	Clock bool
 	// Points lists the modules of the program that get failpoints: places in the code at which a run can stop the
@@ -49,13 +52,13 @@ type Recipe struct {
 func (r Recipe) Ref() string {
 	ref := "sunder/" + r.Name + ":" + r.edition("-")
 	if r.Edition != "" {
-		ref += "-" + r.how()
+		ref += "-" + r.Fingerprint()
 	}
 	return ref
 }
 
-// how returns a short hash of all changes that the recipe makes to the source.
-func (r Recipe) how() string {
+// Fingerprint returns a short hash of all changes that the recipe makes to the source.
+func (r Recipe) Fingerprint() string {
 	all := fmt.Append(nil, edition, r.Clock, r.Points, r.Edits)
 	if len(r.Points) > 0 {
 		all = append(all, failpoint.Source()...)
@@ -128,6 +131,9 @@ func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress
 	t, err := findToolchain(ctx, dir, version)
 	if err != nil {
 		return err
+	}
+	if r.Local {
+		t.system = runtime.GOOS
 	}
 	if !r.Clock {
 		return t.build(ctx, arch, program, progress, "-mod=mod", r.Package)

@@ -9,10 +9,10 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Supplied is the value of the flag --program: the user's own binaries, each as PATH or VERSION=PATH.
+// Supplied is the value of the flag --program or --image: the user's own servers, each as NAME or VERSION=NAME.
 type Supplied []string
 
-// SuppliedUsage is the help of that flag.
+// SuppliedUsage is the help of --program.
 const SuppliedUsage = "server `binary` to run, instead of the one that sunder builds; with several versions, " +
 	"repeat it as VERSION=PATH"
 
@@ -24,25 +24,25 @@ func (s *Supplied) Set(text string) error {
 	return nil
 }
 
-// ByVersion assigns the binaries to the versions of a run. Those that name no version are taken in order, and there
-// must then be one for each version. A version without a binary is left to be built.
-func (s *Supplied) ByVersion(first string, others []string) (map[string]string, error) {
+// ByVersion assigns the servers to the versions of a run. Those that name no version are taken in order, and there
+// must then be one for each version. A version may be left without a server. Errors begin with the flag's name.
+func (s *Supplied) ByVersion(flag, first string, others []string) (map[string]string, error) {
 	versions, paths := append([]string{first}, others...), map[string]string{}
 	for i, text := range *s {
 		version, path, named := strings.Cut(text, "=")
 		version = "v" + strings.TrimPrefix(version, "v")
 		if !named || !semver.IsValid(version) {
 			if len(*s) != len(versions) {
-				return nil, fmt.Errorf("--program: give one for each version (%s), or write VERSION=PATH",
-					strings.Join(versions, ", "))
+				return nil, fmt.Errorf("--%s: give one for each version (%s), or begin each with VERSION=",
+					flag, strings.Join(versions, ", "))
 			}
 			version, path = versions[i], text
 		}
 		switch {
 		case !slices.Contains(versions, version):
-			return nil, fmt.Errorf("--program: --target does not name the version %s", version)
+			return nil, fmt.Errorf("--%s: --target does not name the version %s", flag, version)
 		case path == "" || paths[version] != "":
-			return nil, fmt.Errorf("--program: give exactly one path for %s", version)
+			return nil, fmt.Errorf("--%s: give exactly one for %s", flag, version)
 		}
 		paths[version] = path
 	}

@@ -20,7 +20,7 @@ func TestSuppliedProgramsAreAssignedToVersions(t *testing.T) {
 	} {
 		var s Supplied
 		require.NoError(t, s.Set(text))
-		got, err := s.ByVersion("v1.22.7", []string{"v2.0.3"})
+		got, err := s.ByVersion("program", "v1.22.7", []string{"v2.0.3"})
 		require.Equal(t, want == nil, err != nil, text)
 		require.Equal(t, want, got, text)
 	}

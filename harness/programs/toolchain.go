@@ -2,6 +2,7 @@ package programs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type toolchain struct {
 	program string
 	dir     string // of the module
 	env     []string
+	system  string // GOOS, or "" for Linux
 
 	root, moduleCache string // GOROOT and GOMODCACHE
 }
@@ -56,9 +58,9 @@ func (t toolchain) with(env ...string) toolchain {
 	return t
 }
 
-// forNodes returns the toolchain set up for static Linux programs.
+// forNodes returns the toolchain set up for static programs.
 func (t toolchain) forNodes(arch string) toolchain {
-	return t.with("CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
+	return t.with("CGO_ENABLED=0", "GOOS="+cmp.Or(t.system, "linux"), "GOARCH="+arch)
 }
 
 // conflictingFlags are dropped from the user's GOFLAGS.

@@ -19,7 +19,7 @@ var all = []Waypoint{
 		return m.kind == injected && m.fault.does("pause") && m.fault.hitsLeader() && m.fault.writes > 0
 	}},
 	{Name: "a leader cut off from a majority with writes in flight", Needs: leaders, met: func(s *state, m moment) bool {
-		if m.kind != injected || len(m.fault.takes.Cut) == 0 || m.fault.writes == 0 {
+		if m.kind != injected || len(m.fault.impact.Cut) == 0 || m.fault.writes == 0 {
 			return false
 		}
 		for leader := range m.fault.led {
@@ -43,7 +43,7 @@ var all = []Waypoint{
 		return false
 	}},
 	{Name: "a slow link to a leader", Needs: leaders, met: func(_ *state, m moment) bool {
-		return m.kind == injected && slices.ContainsFunc(m.fault.takes.Slow, func(l history.Link) bool {
+		return m.kind == injected && slices.ContainsFunc(m.fault.impact.Slow, func(l history.Link) bool {
 			return m.fault.led[l.From] > 0 || m.fault.led[l.To] > 0
 		})
 	}},
@@ -58,12 +58,12 @@ var all = []Waypoint{
 		return m.kind == claims && s.claimed[m.term] == "" && !won && len(s.candidates[m.term-1]) > 0
 	}},
 	{Name: "a voter killed in the term of its vote", Needs: history.ToldVote, met: func(s *state, m moment) bool {
-		return m.kind == injected && m.fault.kills() && slices.ContainsFunc(m.fault.takes.Down, func(n string) bool {
+		return m.kind == injected && m.fault.kills() && slices.ContainsFunc(m.fault.impact.Down, func(n string) bool {
 			return s.votes[n] > 0 && s.votes[n] >= s.top && m.at-m.fault.began < s.election
 		})
 	}},
 	{Name: "a voter restarted before its term had a leader", Needs: history.ToldVote, met: func(s *state, m moment) bool {
-		return m.kind == healed && m.fault.kills() && slices.ContainsFunc(m.fault.takes.Down, func(n string) bool {
+		return m.kind == healed && m.fault.kills() && slices.ContainsFunc(m.fault.impact.Down, func(n string) bool {
 			return s.votes[n] > s.top
 		})
 	}},
@@ -80,7 +80,7 @@ var all = []Waypoint{
 		if m.kind != healing || !m.fault.does("pause") {
 			return false
 		}
-		return slices.ContainsFunc(m.fault.takes.Down, func(n string) bool {
+		return slices.ContainsFunc(m.fault.impact.Down, func(n string) bool {
 			return m.fault.led[n] > 0 && m.fault.led[n] < s.top
 		})
 	}},
@@ -107,38 +107,38 @@ var all = []Waypoint{
 			if m.at-since > 2*s.election {
 				continue // the snapshot was sent long ago
 			}
-			if slices.Contains(m.fault.takes.Down, n) || s.cutOff(n) {
+			if slices.Contains(m.fault.impact.Down, n) || s.cutOff(n) {
 				return true
 			}
 		}
 		return false
 	}},
 	{Name: "a node restarted while cut off", met: func(s *state, m moment) bool {
-		return m.kind == healed && m.fault.kills() && slices.ContainsFunc(m.fault.takes.Down, s.cutOff)
+		return m.kind == healed && m.fault.kills() && slices.ContainsFunc(m.fault.impact.Down, s.cutOff)
 	}},
 	{Name: "a node paused while cut off", met: func(s *state, m moment) bool {
-		return m.kind == injected && (m.fault.does("pause") || len(m.fault.takes.Cut) > 0) && s.anyBoth("pause")
+		return m.kind == injected && (m.fault.does("pause") || len(m.fault.impact.Cut) > 0) && s.anyBoth("pause")
 	}},
 	{Name: "a majority killed at once", met: func(s *state, m moment) bool {
-		return m.kind == injected && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.takes.Down) > len(s.nodes)/2
+		return m.kind == injected && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.impact.Down) > len(s.nodes)/2
 	}},
 	{Name: "all nodes killed at once", met: func(s *state, m moment) bool {
-		return m.kind == injected && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.takes.Down) == len(s.nodes)
+		return m.kind == injected && m.fault.kills() && len(s.nodes) > 0 && len(m.fault.impact.Down) == len(s.nodes)
 	}},
 	// Only a power failure exposes a missing fsync: the kernel keeps the writes of a killed process.
 	{Name: "a power failure of a majority", met: func(s *state, m moment) bool {
 		return m.kind == injected &&
 			slices.ContainsFunc([]string{"lose-power", "lose-power-at", "lose-names"}, m.fault.does) &&
-			len(s.nodes) > 0 && len(m.fault.takes.Down) > len(s.nodes)/2
+			len(s.nodes) > 0 && len(m.fault.impact.Down) > len(s.nodes)/2
 	}},
 	{Name: "a quorum lost for two election timeouts, and back", met: func(s *state, m moment) bool {
 		return m.kind == healed && s.lostAt >= 0 && m.at-s.lostAt > 2*s.election && s.impact().Quorate(s.nodes)
 	}},
 	{Name: "a fault upon another", met: func(s *state, m moment) bool {
-		return m.kind == injected && len(s.acting(m.fault)) > 0
+		return m.kind == injected && len(s.activeExcept(m.fault)) > 0
 	}},
 	{Name: "three faults at once", met: func(s *state, m moment) bool {
-		return m.kind == injected && len(s.acting(m.fault)) > 1
+		return m.kind == injected && len(s.activeExcept(m.fault)) > 1
 	}},
 	{Name: "a fault within an election timeout of a heal", met: func(s *state, m moment) bool {
 		return m.kind == injected && s.healedAt >= 0 && m.at-s.healedAt < s.election
@@ -157,12 +157,12 @@ var all = []Waypoint{
 
 // hitsLeader reports whether a fault takes down a node that was leader when it was injected.
 func (f *fault) hitsLeader() bool {
-	return slices.ContainsFunc(f.takes.Down, func(n string) bool { return f.led[n] > 0 })
+	return slices.ContainsFunc(f.impact.Down, func(n string) bool { return f.led[n] > 0 })
 }
 
 // hitsLeaderOf is hitsLeader for the leader of one term.
 func (f *fault) hitsLeaderOf(term uint64) bool {
-	return slices.ContainsFunc(f.takes.Down, func(n string) bool { return term > 0 && f.led[n] == term })
+	return slices.ContainsFunc(f.impact.Down, func(n string) bool { return term > 0 && f.led[n] == term })
 }
 
 // cutOff reports whether a node has too few working two-way links to form a majority.
@@ -170,8 +170,8 @@ func (s *state) cutOff(node string) bool { return s.impact().CutOff(node, s.node
 
 // anyBoth reports whether any node is both down because of the given action and cut off.
 func (s *state) anyBoth(action string) bool {
-	for _, f := range s.acting(nil) {
-		if f.does(action) && slices.ContainsFunc(f.takes.Down, s.cutOff) {
+	for _, f := range s.activeExcept(nil) {
+		if f.does(action) && slices.ContainsFunc(f.impact.Down, s.cutOff) {
 			return true
 		}
 	}

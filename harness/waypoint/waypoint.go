@@ -63,7 +63,8 @@ func (t *tracker) see(e history.Event) {
 		if !all[i].met(&t.state, now) {
 			continue
 		}
-		if t.reach[i].Times++; t.reach[i].Times == 1 {
+		t.reach[i].Times++
+		if t.reach[i].Times == 1 {
 			t.reach[i].First = e.At
 		}
 	}
@@ -126,7 +127,7 @@ const (
 
 // fault is an active fault.
 type fault struct {
-	takes   history.Takes
+	impact  history.Impact
 	actions []string
 	began   time.Duration
 	acts    bool
@@ -185,7 +186,8 @@ func (s *state) apply(e history.Event) (m moment, relevant bool) {
 	case e.F == history.FTest:
 		var t history.Test
 		if json.Unmarshal(e.Value, &t) == nil {
-			if s.nodes = t.Nodes; t.Timing != nil && t.Timing.Election > 0 {
+			s.nodes = t.Nodes
+			if t.Timing != nil && t.Timing.Election > 0 {
 				s.election = t.Timing.Election
 			}
 			if len(t.Reads) > 0 {
@@ -273,7 +275,7 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 			} `json:"deeds"`
 		}
 		_ = json.Unmarshal(v.Fault, &what) // a fault without known actions matches no goal
-		f = &fault{takes: *v.Takes, began: e.At, led: make(map[string]uint64), writes: len(s.writes)}
+		f = &fault{impact: *v.Takes, began: e.At, led: make(map[string]uint64), writes: len(s.writes)}
 		for _, d := range what.Deeds {
 			f.actions = append(f.actions, d.Kind)
 		}
@@ -290,7 +292,7 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 	case e.F == history.FHeal && e.Kind == history.Invoke:
 		m.kind = healing
 		for n, term := range f.led {
-			if len(f.takes.Cut) > 0 && term < s.top && s.cutOff(n) {
+			if len(f.impact.Cut) > 0 && term < s.top && s.cutOff(n) {
 				f.apart = append(f.apart, n)
 			}
 		}
@@ -319,13 +321,13 @@ func (s *state) after(m moment) {
 		}
 	case injected, healed:
 		if m.kind == injected && (m.fault.kills() || m.fault.does("replace") || m.fault.does("amnesia")) {
-			for _, n := range m.fault.takes.Down {
+			for _, n := range m.fault.impact.Down {
 				delete(s.leads, n)
 				delete(s.sending, n)
 			}
 		}
 		if m.fault.does("run-version") { // the node restarts at the injection and at the heal
-			for _, n := range m.fault.takes.Version {
+			for _, n := range m.fault.impact.Version {
 				delete(s.leads, n)
 			}
 		}
@@ -341,8 +343,8 @@ func (s *state) after(m moment) {
 	}
 }
 
-// acting returns the faults that are in effect, except for one.
-func (s *state) acting(but *fault) (list []*fault) {
+// activeExcept returns the faults that are in effect, without the given one, which may be nil.
+func (s *state) activeExcept(but *fault) (list []*fault) {
 	for _, f := range s.faults {
 		if f.acts && f != but {
 			list = append(list, f)
@@ -352,11 +354,11 @@ func (s *state) acting(but *fault) (list []*fault) {
 }
 
 // impact returns the combined impact of the faults in effect, and impactWithout leaves one of them out.
-func (s *state) impact() history.Takes { return s.impactWithout(nil) }
+func (s *state) impact() history.Impact { return s.impactWithout(nil) }
 
-func (s *state) impactWithout(but *fault) (sum history.Takes) {
-	for _, f := range s.acting(but) {
-		sum = sum.And(f.takes)
+func (s *state) impactWithout(but *fault) (sum history.Impact) {
+	for _, f := range s.activeExcept(but) {
+		sum = sum.And(f.impact)
 	}
 	return sum
 }

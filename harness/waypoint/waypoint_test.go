@@ -52,7 +52,7 @@ func play(t *testing.T, script string) *tracker {
 			add(at, n, history.Info, "write", words[1], nil)
 		case "kill", "pause", "cut", "slow", "move-leader", "lose-power": // id word
 			_, _ = fmt.Sscan(words[1], &n)
-			v := history.FaultEvent{ID: n, Takes: &history.Takes{}, Fault: json.RawMessage(`{"deeds":[{"deed":"` + words[2] + `"}]}`)}
+			v := history.FaultEvent{ID: n, Takes: &history.Impact{}, Fault: json.RawMessage(`{"deeds":[{"deed":"` + words[2] + `"}]}`)}
 			for _, who := range words[3:] {
 				from, to, link := strings.Cut(who, ">")
 				switch {

@@ -17,30 +17,32 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // nodes are the members of the in-memory cluster.
-var nodes = harness.NodeNames(5)
+var nodes = node.Names(5)
 
 // Test calls [Check] for each of the actions, which are all of the given kind, and fails t on an error.
-func Test(t *testing.T, kind harness.DeedKind, deeds ...harness.Deed) {
+func Test(t *testing.T, kind fault.ActionKind, actions ...fault.Action) {
 	t.Helper()
-	require.NotEmpty(t, deeds)
-	for _, d := range deeds {
+	require.NotEmpty(t, actions)
+	for _, d := range actions {
 		synctest.Test(t, func(t *testing.T) { require.NoError(t, Check(t.Context(), kind, d)) })
 	}
 }
 
 // Check applies a fault action to an in-memory cluster of the nodes n1 to n5, and returns the first defect of its kind.
 // Within a testing/synctest bubble it takes no real time.
-func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
+func Check(ctx context.Context, kind fault.ActionKind, d fault.Action) error {
 	if kind.About == "" || len(kind.Needs)+len(kind.Asks) == 0 {
 		return errors.New("the kind must set About, and Needs or Asks")
 	}
-	takes, err := checkTakes(kind, d)
+	impact, err := checkImpact(kind, d)
 	if err != nil {
 		return err
 	}
@@ -55,10 +57,10 @@ func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 		{what: "cut short", check: trial.cancelled},
 	} {
 		fake := harnesstest.New(c.mistakes)
-		cluster := harness.NewCluster(fake, fake, nodes, func(string) {})
+		cluster := cluster.New(fake, fake, nodes, func(string) {})
 		err := cluster.Launch(ctx, 1, func(string) io.Writer { return io.Discard })
 		if err == nil {
-			err = c.check(trial{kind, d, takes, cluster, fake}, ctx)
+			err = c.check(trial{kind, d, impact, cluster, fake}, ctx)
 		}
 		_ = cluster.Close() // an in-memory cluster cannot leak anything
 		if err != nil {
@@ -68,96 +70,96 @@ func Check(ctx context.Context, kind harness.DeedKind, d harness.Deed) error {
 	return nil
 }
 
-// checkTakes checks that kind.Takes is deterministic and rejects invalid actions, and returns the impact of d.
-func checkTakes(kind harness.DeedKind, d harness.Deed) (history.Takes, error) {
-	takes, err := kind.Takes(d)
+// checkImpact checks that kind.Takes is deterministic and rejects invalid actions, and returns the impact of d.
+func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) {
+	impact, err := kind.Takes(d)
 	if err != nil {
-		return takes, fmt.Errorf("the action is rejected by Takes: %w", err)
+		return impact, fmt.Errorf("the action is rejected by Takes: %w", err)
 	}
 	text, err := json.Marshal(d)
 	if err != nil {
-		return takes, err
+		return impact, err
 	}
-	var read harness.Deed
+	var read fault.Action
 	if err := json.Unmarshal(text, &read); err != nil {
-		return takes, err
+		return impact, err
 	}
 	again, err := kind.Takes(read)
-	if err != nil || !reflect.DeepEqual(takes, again) {
-		return takes, fmt.Errorf("the impact is %v, but %v (%w) after a JSON round trip", takes, again, err)
+	if err != nil || !reflect.DeepEqual(impact, again) {
+		return impact, fmt.Errorf("the impact is %v, but %v (%w) after a JSON round trip", impact, again, err)
 	}
-	takes.Past = false // compaction does not affect availability
-	switch nothing := reflect.DeepEqual(takes, history.Takes{}); {
+	impact.Past = false // compaction does not affect availability
+	switch nothing := reflect.DeepEqual(impact, history.Impact{}); {
 	case kind.Operation && !nothing:
-		return takes, fmt.Errorf("an operation must have no impact, got %+v", takes)
+		return impact, fmt.Errorf("an operation must have no impact, got %+v", impact)
 	case nothing && !kind.Operation:
-		return takes, errors.New("the action declares no impact and is not an operation")
+		return impact, errors.New("the action declares no impact and is not an operation")
 	}
 	odd := d
 	odd.With = json.RawMessage(`{"no such setting":1}`)
 	if _, err := kind.Takes(odd); err == nil {
-		return takes, errors.New("an unknown setting is accepted")
+		return impact, errors.New("an unknown setting is accepted")
 	}
-	if _, err := kind.Takes(harness.Deed{Kind: d.Kind, With: d.With}); err == nil {
-		return takes, errors.New("an action without nodes or links is accepted")
+	if _, err := kind.Takes(fault.Action{Kind: d.Kind, With: d.With}); err == nil {
+		return impact, errors.New("an action without nodes or links is accepted")
 	}
-	return takes, nil
+	return impact, nil
 }
 
 // A trial is an action, its declared impact, and a fresh in-memory cluster to apply it to.
 type trial struct {
-	kind    harness.DeedKind
-	action  harness.Deed
-	impact  history.Takes
-	cluster *harness.Cluster
+	kind    fault.ActionKind
+	action  fault.Action
+	impact  history.Impact
+	cluster *cluster.Cluster
 	fake    *harnesstest.Fake
 }
 
 // seen measures the impact on a cluster from outside, without any knowledge of the fault.
-func seen(ctx context.Context, c *harness.Cluster, fake *harnesstest.Fake) (takes history.Takes) {
+func seen(ctx context.Context, c *cluster.Cluster, fake *harnesstest.Fake) (impact history.Impact) {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
-	takes.Disk, takes.Clock = append(fake.Wiped(), fake.Slow()...), fake.Bent()
-	takes.ReadOnly = fake.ReadOnly()
+	impact.Disk, impact.Clock = append(fake.Wiped(), fake.Slow()...), fake.Bent()
+	impact.ReadOnly = fake.ReadOnly()
 	for _, n := range nodes {
-		to, back := harness.Link{From: history.Clients, To: n}, harness.Link{From: n, To: history.Clients}
+		to, back := node.Link{From: history.Clients, To: n}, node.Link{From: n, To: history.Clients}
 		if fake.State(to).Drop || fake.State(back).Drop { // a client cannot tell whether it is also down
-			takes.Stranded = append(takes.Stranded, n)
+			impact.Stranded = append(impact.Stranded, n)
 		} else if _, err := fake.Status(ctx, c.Node(n)); err != nil {
-			takes.Down = append(takes.Down, n)
+			impact.Down = append(impact.Down, n)
 		}
 		if v, err := fake.VersionOf(ctx, c.Node(n)); err == nil && v != "" {
-			takes.Version = append(takes.Version, n)
+			impact.Version = append(impact.Version, n)
 		}
 	}
-	links := make(map[harness.Link][]harness.Impairment)
+	links := make(map[node.Link][]node.Impairment)
 	for range 40 { // sample repeatedly, to detect flapping links
 		for _, n := range nodes {
 			for _, to := range nodes {
-				l := harness.Link{From: n, To: to}
+				l := node.Link{From: n, To: to}
 				links[l] = append(links[l], fake.State(l))
 			}
 		}
 		<-time.After(23 * time.Millisecond)
 	}
 	for l, states := range links {
-		cut := slices.DeleteFunc(slices.Clone(states), func(i harness.Impairment) bool { return !i.Drop && !i.Hold })
+		cut := slices.DeleteFunc(slices.Clone(states), func(i node.Impairment) bool { return !i.Drop && !i.Hold })
 		switch i := states[len(states)-1]; {
 		case len(cut) == len(states):
-			takes.Cut = append(takes.Cut, l)
+			impact.Cut = append(impact.Cut, l)
 		case len(cut) > 0, i.Loss > 0, i.Corrupt > 0, i.Rate > 0, i.HoldConnection > 0:
-			takes.Lossy = append(takes.Lossy, l)
+			impact.Lossy = append(impact.Lossy, l)
 		case i.Delay > 0:
-			takes.Slow = append(takes.Slow, l)
+			impact.Slow = append(impact.Slow, l)
 		case i.Reorder > 0, i.Duplicate > 0:
-			takes.Garbled = append(takes.Garbled, l)
+			impact.Garbled = append(impact.Garbled, l)
 		}
 	}
-	return takes
+	return impact
 }
 
 // same reports whether two impacts are equal, ignoring order.
-func same(a, b history.Takes) bool {
+func same(a, b history.Impact) bool {
 	return equal(a.Down, b.Down) && equal(a.Stranded, b.Stranded) && equal(a.Disk, b.Disk) && equal(a.Clock, b.Clock) &&
 		equal(a.Cut, b.Cut) && equal(a.Lossy, b.Lossy) && equal(a.Slow, b.Slow) &&
 		equal(a.Garbled, b.Garbled) && equal(a.Version, b.Version) && a.ReadOnly == b.ReadOnly
@@ -168,11 +170,11 @@ func equal[T comparable](a, b []T) bool {
 }
 
 // heal heals the last fault, and checks that no impact is left.
-func (t trial) heal(ctx context.Context, in *harness.Injection, what string) error {
+func (t trial) heal(ctx context.Context, in *fault.Injection, what string) error {
 	if err := in.Heal(ctx); err != nil {
 		return fmt.Errorf("healing failed: %w", err)
 	}
-	if left := seen(ctx, t.cluster, t.fake); !same(left, history.Takes{}) {
+	if left := seen(ctx, t.cluster, t.fake); !same(left, history.Impact{}) {
 		return fmt.Errorf("healing %s leaves %+v", what, left)
 	}
 	return nil

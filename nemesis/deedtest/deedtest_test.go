@@ -8,14 +8,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
 var (
-	links  = []harness.Link{{From: "n1", To: "n2"}, {From: "n3", To: "n1"}}
-	sample = map[string]harness.Deed{
+	links  = []node.Link{{From: "n1", To: "n2"}, {From: "n3", To: "n1"}}
+	sample = map[string]fault.Action{
 		"kill":   {Kind: "kill", Nodes: []string{"n1", "n4"}},
 		"pause":  {Kind: "pause", Nodes: []string{"n2"}},
 		"unplug": {Kind: "unplug", Nodes: []string{"n5", "n1"}},
@@ -73,53 +74,53 @@ func TestAllActions(t *testing.T) {
 func TestFaultyActionsAreCaught(t *testing.T) {
 	right := nemesis.Default().Deeds()["pause"]
 	d := sample["pause"]
-	for want, spoil := range map[string]func(k *harness.DeedKind){
-		"the kind must set About":          func(k *harness.DeedKind) { k.About = "" },
-		"an operation must have no impact": func(k *harness.DeedKind) { k.Operation = true },
-		"done and undone: the declared impact is {Down:[n2] ": func(k *harness.DeedKind) { // it does nothing
-			k.Do = func(_ context.Context, in *harness.Injection, _ harness.Deed) error {
+	for want, spoil := range map[string]func(k *fault.ActionKind){
+		"the kind must set About":          func(k *fault.ActionKind) { k.About = "" },
+		"an operation must have no impact": func(k *fault.ActionKind) { k.Operation = true },
+		"done and undone: the declared impact is {Down:[n2] ": func(k *fault.ActionKind) { // it does nothing
+			k.Do = func(_ context.Context, in *fault.Injection, _ fault.Action) error {
 				in.Saw("paused", []string{"n2"})
 				return nil
 			}
 		},
-		"the action recorded no evidence": func(k *harness.DeedKind) {
-			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
+		"the action recorded no evidence": func(k *fault.ActionKind) {
+			k.Do = func(ctx context.Context, in *fault.Injection, _ fault.Action) error {
 				in.OnHeal(func(ctx context.Context) error { return in.Node("n2").Resume(ctx) })
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"healing it leaves {Down:[n2] ": func(k *harness.DeedKind) { // it cannot be undone
-			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
+		"healing it leaves {Down:[n2] ": func(k *fault.ActionKind) { // it cannot be undone
+			k.Do = func(ctx context.Context, in *fault.Injection, _ fault.Action) error {
 				in.Saw("paused", true)
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"after healing the first of two faults": func(k *harness.DeedKind) { // it ignores overlapping faults
-			k.Do = func(ctx context.Context, in *harness.Injection, _ harness.Deed) error {
+		"after healing the first of two faults": func(k *fault.ActionKind) { // it ignores overlapping faults
+			k.Do = func(ctx context.Context, in *fault.Injection, _ fault.Action) error {
 				in.OnHeal(func(ctx context.Context) error { return in.Node("n2").Resume(ctx) })
 				in.Saw("paused", true)
 				return in.Node("n2").Pause(ctx)
 			}
 		},
-		"the declared impact is {Down:[n3] ": func(k *harness.DeedKind) { // it declares the wrong impact
-			k.Takes = func(d harness.Deed) (history.Takes, error) {
+		"the declared impact is {Down:[n3] ": func(k *fault.ActionKind) { // it declares the wrong impact
+			k.Takes = func(d fault.Action) (history.Impact, error) {
 				if _, err := right.Takes(d); err != nil {
-					return history.Takes{}, err
+					return history.Impact{}, err
 				}
-				return history.Takes{Down: []string{"n3"}}, nil
+				return history.Impact{Down: []string{"n3"}}, nil
 			}
 		},
-		"the action reported success without any effect": func(k *harness.DeedKind) {
-			k.Do = func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+		"the action reported success without any effect": func(k *fault.ActionKind) {
+			k.Do = func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 				_ = right.Do(ctx, in, d)
 				return nil
 			}
 		},
-		"an unknown setting is accepted": func(k *harness.DeedKind) {
-			k.Takes = func(d harness.Deed) (history.Takes, error) { return history.Takes{Down: d.Nodes}, nil }
+		"an unknown setting is accepted": func(k *fault.ActionKind) {
+			k.Takes = func(d fault.Action) (history.Impact, error) { return history.Impact{Down: d.Nodes}, nil }
 		},
-		"the action declares no impact": func(k *harness.DeedKind) {
-			k.Takes = func(harness.Deed) (history.Takes, error) { return history.Takes{}, nil }
+		"the action declares no impact": func(k *fault.ActionKind) {
+			k.Takes = func(fault.Action) (history.Impact, error) { return history.Impact{}, nil }
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {

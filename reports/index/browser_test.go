@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
@@ -20,7 +20,7 @@ import (
 // Like a report, the index opens from a file without errors and runs no injected script.
 func TestIndexInABrowser(t *testing.T) {
 	dir := t.TempDir()
-	runIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checkers.Invalid, map[string]string{"target-flag": reportstest.Hostile})
+	runIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checking.Invalid, map[string]string{"target-flag": reportstest.Hostile})
 	require.NoError(t, Write(dir))
 	url := "file://" + filepath.Join(dir, reports.IndexFile)
 	p := reportstest.Open(t, url)
@@ -31,7 +31,7 @@ func TestIndexInABrowser(t *testing.T) {
 
 func TestIndexOnAPhone(t *testing.T) {
 	dir := t.TempDir()
-	runIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checkers.Invalid,
+	runIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checking.Invalid,
 		map[string]string{"target-flag": strings.Repeat("auto-tls=true,", 8)})
 	require.NoError(t, Write(dir))
 	p := reportstest.Open(t, "file://"+filepath.Join(dir, reports.IndexFile))

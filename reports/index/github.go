@@ -104,13 +104,14 @@ func Annotations(s reports.Suite) string {
 			if o.Status != status {
 				continue
 			}
-			if n++; n <= maxAnnotations {
+			n++
+			if n <= maxAnnotations {
 				fmt.Fprintf(
 					&b,
 					"::error title=%s::%s\n",
 					property.Replace(view.Clip(o.Name, 200)),
-					escape.Replace(fmt.Sprintf("%s: %s\n%s", o.Status, view.Clip(o.Why, 1000), o.Command)),
-				)
+					escape.Replace(fmt.Sprintf("%s: %s\n%s",
+						o.Status, view.Clip(o.Why, 1000), o.Command)))
 			}
 		}
 	}

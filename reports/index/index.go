@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -55,7 +55,7 @@ func (index) IsExpected(r reports.Found) bool { return expected(r) }
 
 // expected reports whether a run passed although it is invalid, such as a demo or a run with a planted bug.
 func expected(r reports.Found) bool {
-	return r.Status == reports.Passed && r.Verdict == checkers.Invalid
+	return r.Status == reports.Passed && r.Verdict == checking.Invalid
 }
 
 // indexRow is a test case and its recent runs.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -103,7 +103,7 @@ func TestAnnotations(t *testing.T) {
 }
 
 // runIn writes a finished run and its report to a directory.
-func runIn(t *testing.T, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string) {
+func runIn(t *testing.T, dir, name string, started time.Time, verdict checking.Verdict, options map[string]string) {
 	require.NoError(t, page.Write(reportstest.RunIn(t, dir, name, started, verdict, options), nil))
 }
 
@@ -111,13 +111,13 @@ func runIn(t *testing.T, dir, name string, started time.Time, verdict checkers.V
 func TestIndex(t *testing.T) {
 	dir := t.TempDir()
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
-	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Valid, checkers.Invalid} {
+	for i, v := range []checking.Verdict{checking.Valid, checking.Unknown, checking.Valid, checking.Invalid} {
 		runIn(t, dir, fmt.Sprintf("2026110%d-a", i), day.AddDate(0, 0, i), v, nil)
 	}
 	for i := range 35 {
-		runIn(t, dir, fmt.Sprintf("202612%02d-b", i), day.AddDate(0, 1, i), checkers.Invalid, map[string]string{"bug": "stale-read"})
+		runIn(t, dir, fmt.Sprintf("202612%02d-b", i), day.AddDate(0, 1, i), checking.Invalid, map[string]string{"bug": "stale-read"})
 	}
-	runIn(t, dir, "20270101-c", day.AddDate(1, 0, 0), checkers.Valid, map[string]string{"bug": "two-votes"})
+	runIn(t, dir, "20270101-c", day.AddDate(1, 0, 0), checking.Valid, map[string]string{"bug": "two-votes"})
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "under-way"), 0o755))
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "spoiled"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "spoiled", reports.ResultsFile), []byte("{"), 0o644))
@@ -138,7 +138,7 @@ func TestIndex(t *testing.T) {
 	require.Equal(t, reports.Failed, missed.Squares[0].Status, "and one that is not is a failure")
 	require.Len(t, x.Bad, 2)
 	require.Equal(t, []any{1, "20261103-a", "20261102-a"}, []any{x.Bad[0].Streak, x.Bad[0].Since.Dir, x.Bad[0].LastGood.Dir})
-	runIn(t, dir, "20261130-a", day.AddDate(0, 0, 29), checkers.Unknown, nil)
+	runIn(t, dir, "20261130-a", day.AddDate(0, 0, 29), checking.Unknown, nil)
 	bad := indexOf(t, dir).Bad[0]
 	require.Equal(t, []any{2, "20261130-a", "20261103-a", "20261102-a"}, []any{bad.Streak, bad.Dir, bad.Since.Dir, bad.LastGood.Dir})
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "20261130-a")))
@@ -167,7 +167,7 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 	day := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
 	good := func(t *testing.T) string {
 		dir := t.TempDir()
-		runIn(t, dir, "20261101-a", day, checkers.Valid, nil)
+		runIn(t, dir, "20261101-a", day, checking.Valid, nil)
 		require.True(t, indexOf(t, dir).Green())
 		return dir
 	}
@@ -197,8 +197,8 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Passed, Dir: "20261101-a"}, {Status: reports.Failed, Dir: "x-3"}}}))
 		},
 		"a newer run of a suite that is older": func(dir string) {
-			runIn(t, dir, "20261031-s", day.Add(-time.Hour), checkers.Valid, nil)
-			runIn(t, dir, "20261102-s", day.Add(time.Hour), checkers.Invalid, nil)
+			runIn(t, dir, "20261031-s", day.Add(-time.Hour), checking.Valid, nil)
+			runIn(t, dir, "20261102-s", day.Add(time.Hour), checking.Invalid, nil)
 			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Passed, Dir: "20261031-s"}, {Status: reports.Failed, Dir: "20261102-s"}}}))
 		},
 		"a suite that was killed": func(dir string) {
@@ -215,14 +215,14 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 			}
 		},
 		"a seed of the same suite": func(dir string) {
-			runIn(t, dir, "20261101-0", day.Add(-time.Minute), checkers.Invalid, nil)
+			runIn(t, dir, "20261101-0", day.Add(-time.Minute), checking.Invalid, nil)
 			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Failed, Dir: "20261101-0"}, {Status: reports.Passed, Dir: "20261101-a"}}}))
 		},
 		"another latency": func(dir string) {
-			runIn(t, dir, "20261031", day.Add(-time.Hour), checkers.Invalid, map[string]string{"latency": "20ms"})
+			runIn(t, dir, "20261031", day.Add(-time.Hour), checking.Invalid, map[string]string{"latency": "20ms"})
 		},
 		"a violation with a word like bug": func(dir string) {
-			runIn(t, dir, "20261102", day.Add(time.Hour), checkers.Invalid, map[string]string{"target-flag": "debug=true"})
+			runIn(t, dir, "20261102", day.Add(time.Hour), checking.Invalid, map[string]string{"target-flag": "debug=true"})
 		},
 	} {
 		dir := good(t)
@@ -237,7 +237,7 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 	// A run in progress is not a failure, nor is an older failure of the same test case.
 	dir := good(t)
 	file(t, `{"target":"raft"}`, dir, "20261102", "test.json")
-	runIn(t, dir, "20261031", day.Add(-time.Hour), checkers.Invalid, nil)
+	runIn(t, dir, "20261031", day.Add(-time.Hour), checking.Invalid, nil)
 	x := indexOf(t, dir)
 	require.True(t, x.Green())
 	require.Equal(t, 1, x.UnderWay)
@@ -264,14 +264,14 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 // An index of suites compares each night with earlier ones, counting the runs of one suite together.
 func TestIndexOfSuites(t *testing.T) {
 	dir := t.TempDir()
-	for night, verdicts := range [][]checkers.Verdict{{checkers.Valid, checkers.Valid}, {checkers.Invalid, checkers.Valid}, {checkers.Valid, checkers.Invalid}} {
+	for night, verdicts := range [][]checking.Verdict{{checking.Valid, checking.Valid}, {checking.Invalid, checking.Valid}, {checking.Valid, checking.Invalid}} {
 		at := time.Date(2026, 11, 1+night, 0, 0, 0, 0, time.UTC)
 		s := reports.Suite{Name: "nightly", Started: at}
 		below := filepath.Join(dir, fmt.Sprint("suite-", night))
 		for seed, v := range verdicts {
 			name := fmt.Sprint("run-", seed)
 			runIn(t, below, name, at.Add(time.Duration(seed)*time.Minute), v, nil)
-			s.Outcomes = append(s.Outcomes, reports.Outcome{Dir: name, Status: map[bool]reports.Status{true: reports.Passed, false: reports.Failed}[v == checkers.Valid]})
+			s.Outcomes = append(s.Outcomes, reports.Outcome{Dir: name, Status: map[bool]reports.Status{true: reports.Passed, false: reports.Failed}[v == checking.Valid]})
 		}
 		if night < 2 {
 			s.Outcomes = append(s.Outcomes, reports.Outcome{Name: fmt.Sprint("loss of night ", night), Class: "etcd", Status: reports.Broken}, reports.Outcome{Class: "consul", Status: reports.NotRun})
@@ -302,8 +302,8 @@ func TestAForeignIndexStays(t *testing.T) {
 
 func TestExpectedViolationsDoNotLookLikePasses(t *testing.T) {
 	dir, day := t.TempDir(), time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
-	runIn(t, dir, "20261101-a", day, checkers.Invalid, map[string]string{"expect": "invalid", "nemesis": "partition"})
-	runIn(t, dir, "20261101-b", day, checkers.Valid, nil)
+	runIn(t, dir, "20261101-a", day, checking.Invalid, map[string]string{"expect": "invalid", "nemesis": "partition"})
+	runIn(t, dir, "20261101-b", day, checking.Valid, nil)
 	var b strings.Builder
 	require.NoError(t, Draw(dir, &b))
 	require.Contains(t, b.String(), "2 test cases passed")

@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -70,7 +70,7 @@ func scheme(t testing.TB, p *reportstest.Tab, name string) {
 // All text has enough contrast in both the light and the dark scheme.
 func TestContrastInABrowser(t *testing.T) {
 	dir := t.TempDir()
-	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid} {
+	for i, v := range []checking.Verdict{checking.Valid, checking.Unknown, checking.Invalid} {
 		runIn(t, dir, "2026110"+string(rune('1'+i)), time.Date(2026, 11, 1+i, 0, 0, 0, 0, time.UTC), v, nil)
 	}
 	require.NoError(t, index.Write(dir))

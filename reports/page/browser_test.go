@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -47,7 +48,7 @@ func pageOf(t testing.TB, h *history.History, only ...string) string {
 	if len(only) == 0 {
 		only = checkers.ForHistory(h)
 	}
-	results, err := checkers.Default().Run(t.Context(), h, only, checkers.Defaults())
+	results, err := checkers.Default().Run(t.Context(), h, only, checking.DefaultOptions())
 	require.NoError(t, err)
 	require.NoError(t, Write(reports.Run{Dir: dir, History: h, Results: results}, nil))
 	return "file://" + filepath.Join(dir, reports.HTMLFile)

@@ -6,7 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/consistency"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -23,7 +24,7 @@ const cycleCaption = "An arrow from A to B means that A must precede B. ww: B ov
 
 // cycle renders a dependency cycle: a node for each transaction and an arrow for each dependency.
 func (p *Page) cycle(of string, data json.RawMessage) error {
-	c, err := checkers.Decode[checkers.Cycle](data)
+	c, err := checking.Decode[consistency.Cycle](data)
 	if err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func (p *Page) cycle(of string, data json.RawMessage) error {
 	return nil
 }
 
-func drawCycle(c checkers.Cycle) drawing {
+func drawCycle(c consistency.Cycle) drawing {
 	n := len(c.Txns)
 	d := drawing{W: cycleWidth, H: 2*cycleRadius + 80,
 		Label: "A cycle of transactions, each of which must precede the next"}
@@ -73,8 +74,8 @@ func drawCycle(c checkers.Cycle) drawing {
 		ex, ey := x2-ux*cycleDot, y2-uy*cycleDot
 		d.Paths = append(d.Paths,
 			stroke{fmt.Sprintf("M%.1f %.1fQ%.1f %.1f %.1f %.1f", x1, y1, px, py, ex, ey), "arrow"},
-			stroke{fmt.Sprintf("M%.1f %.1fL%.1f %.1fL%.1f %.1fZ", ex, ey, ex-9*ux+5*uy, ey-9*uy-5*ux, ex-9*ux-5*uy,
-				ey-9*uy+5*ux), "tip"})
+			stroke{fmt.Sprintf("M%.1f %.1fL%.1f %.1fL%.1f %.1fZ",
+				ex, ey, ex-9*ux+5*uy, ey-9*uy-5*ux, ex-9*ux-5*uy, ey-9*uy+5*ux), "tip"})
 		d.text(px+dy/length*8, py-dx/length*8+4, "heading", "middle", edge.Kind)
 	}
 	for i, o := range c.Txns {

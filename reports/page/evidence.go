@@ -9,7 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/consistency"
+	"github.com/sunder-dev/sunder/checkers/coordination"
+	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/checkers/raftrules"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -22,18 +26,18 @@ type Renderer func(p *Page, of string, data json.RawMessage) error
 // Default returns the built-in renderers, by kind of attachment.
 func Default() map[string]Renderer {
 	return map[string]Renderer{
-		checkers.KindTimeline: (*Page).timeline,
-		checkers.KindTenures:  (*Page).tenures,
-		checkers.KindClaims:   (*Page).claims,
-		checkers.KindStates:   (*Page).states,
-		checkers.KindExits:    (*Page).exits,
-		checkers.KindAlarms:   (*Page).alarms,
-		checkers.KindCycle:    (*Page).cycle,
-		checkers.KindMessages: (*Page).messages,
-		checkers.KindCounts:   (*Page).counts,
+		checking.KindTimeline:    (*Page).timeline,
+		coordination.KindTenures: (*Page).tenures,
+		coordination.KindClaims:  (*Page).claims,
+		raftrules.KindStates:     (*Page).states,
+		liveness.KindExits:       (*Page).exits,
+		liveness.KindAlarms:      (*Page).alarms,
+		consistency.KindCycle:    (*Page).cycle,
+		raftrules.KindMessages:   (*Page).messages,
+		liveness.KindCounts:      (*Page).counts,
 
-		checkers.KindAvailability: (*Page).availability,
-		checkers.KindText:         (*Page).text,
+		liveness.KindAvailability: (*Page).availability,
+		checking.KindText:         (*Page).text,
 	}
 }
 
@@ -115,7 +119,8 @@ func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []histo
 			e.Logs = append(e.Logs, answers(r.History, e.From-margin, e.To+margin)...)
 			slices.SortStableFunc(e.Logs, func(a, b logLine) int { return cmp.Compare(a.At, b.At) })
 			for n, l := range e.Logs {
-				if room -= len(template.HTMLEscapeString(l.Text)); room < 0 {
+				room -= len(template.HTMLEscapeString(l.Text))
+				if room < 0 {
 					e.Logs, e.LogsLeft = e.Logs[:n], e.LogsLeft+len(e.Logs)-n
 					break
 				}
@@ -126,7 +131,7 @@ func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []histo
 
 // text renders a plain-text attachment.
 func (p *Page) text(of string, data json.RawMessage) error {
-	text, err := checkers.Decode[string](data)
+	text, err := checking.Decode[string](data)
 	if err != nil {
 		return err
 	}
@@ -136,7 +141,7 @@ func (p *Page) text(of string, data json.RawMessage) error {
 
 // states shows the nodes whose states have diverged.
 func (p *Page) states(of string, data json.RawMessage) error {
-	seen, err := checkers.Decode[[]checkers.Sighting](data)
+	seen, err := checking.Decode[[]raftrules.ObservedState](data)
 	if err != nil || len(seen) == 0 {
 		return err
 	}
@@ -160,7 +165,7 @@ func (p *Page) states(of string, data json.RawMessage) error {
 
 // exits renders nodes that exited unexpectedly.
 func (p *Page) exits(of string, data json.RawMessage) error {
-	exits, err := checkers.Decode[[]checkers.Exit](data)
+	exits, err := checking.Decode[[]liveness.Exit](data)
 	for _, x := range exits {
 		p.Add(Evidence{
 			Of: of, Heading: fmt.Sprintf("Node %s exited unexpectedly at %s", x.Node, view.At(x.At)),
@@ -172,7 +177,7 @@ func (p *Page) exits(of string, data json.RawMessage) error {
 
 // alarms renders panics and corruption alarms from the logs.
 func (p *Page) alarms(of string, data json.RawMessage) error {
-	lines, err := checkers.Decode[[]checkers.Exit](data)
+	lines, err := checking.Decode[[]liveness.Exit](data)
 	for _, x := range lines {
 		p.Add(Evidence{
 			Of: of, Heading: fmt.Sprintf("%s logged at %s", x.Node, view.At(x.At)), From: x.At, To: x.At,
@@ -184,7 +189,7 @@ func (p *Page) alarms(of string, data json.RawMessage) error {
 
 // availability keeps the availability figures for the design review.
 func (p *Page) availability(_ string, data json.RawMessage) (err error) {
-	p.served, err = checkers.Decode[checkers.Availability](data)
+	p.served, err = checking.Decode[liveness.Availability](data)
 	if err == nil && p.served.Longest > 0 {
 		p.Longest = longestOutage(p.served)
 	}
@@ -193,7 +198,7 @@ func (p *Page) availability(_ string, data json.RawMessage) (err error) {
 
 // counts renders the number of outcomes for each kind of operation.
 func (p *Page) counts(_ string, data json.RawMessage) error {
-	counts, err := checkers.Decode[map[string]checkers.Counts](data)
+	counts, err := checking.Decode[map[string]liveness.Counts](data)
 	for _, f := range sortedKeys(counts) {
 		p.Counts = append(p.Counts, counted{f, counts[f]})
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -58,11 +58,11 @@ func as(t *testing.T, p *reportstest.Tab, width int64, media, scheme string) {
 // The layout has no defects on a phone, on screens of any width, or in print.
 func TestLayoutInABrowser(t *testing.T) {
 	dir := t.TempDir()
-	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid} {
+	for i, v := range []checking.Verdict{checking.Valid, checking.Unknown, checking.Invalid} {
 		runIn(t, dir, "2026110"+string(rune('1'+i)), time.Date(2026, 11, 1+i, 0, 0, 0, 0, time.UTC), v, nil)
 	}
 	long := map[string]string{"nemesis": "partition:majorities-ring@leader=700ms/10ms+kill@minority=50ms/660ms"}
-	runIn(t, dir, "20261109", time.Date(2026, 11, 9, 0, 0, 0, 0, time.UTC), checkers.Invalid, long)
+	runIn(t, dir, "20261109", time.Date(2026, 11, 9, 0, 0, 0, 0, time.UTC), checking.Invalid, long)
 	require.NoError(t, index.Write(dir))
 	for name, url := range map[string]string{
 		"report":  pageOf(t, reportstest.AViolation(t, "k", "2", "n2")),

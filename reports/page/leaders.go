@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -86,13 +87,13 @@ func leaderLanes(d *drawing, a axis, y float64, l leaders) float64 {
 
 // claims renders each term that had more than one leader.
 func (p *Page) claims(of string, data json.RawMessage) error {
-	claims, err := checkers.Decode[[]checkers.Claim](data)
+	claims, err := checking.Decode[[]coordination.Claim](data)
 	if err != nil {
 		return err
 	}
 	for len(claims) > 0 {
 		term := claims[0].Term
-		n := slices.IndexFunc(claims, func(c checkers.Claim) bool { return c.Term != term })
+		n := slices.IndexFunc(claims, func(c coordination.Claim) bool { return c.Term != term })
 		if n < 0 {
 			n = len(claims)
 		}

@@ -110,7 +110,8 @@ func windowOf(path, node string, test history.Test, from, to time.Duration) (lin
 	at, late := time.Duration(-1), 0
 	for late < maxLate && err == nil {
 		var text []byte
-		if text, err = r.ReadSlice('\n'); errors.Is(err, bufio.ErrBufferFull) {
+		text, err = r.ReadSlice('\n')
+		if errors.Is(err, bufio.ErrBufferFull) {
 			// Skip the rest of an overlong line.
 			text = bytes.Clone(text[:maxLogText*4])
 			for errors.Is(err, bufio.ErrBufferFull) {

@@ -9,7 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/raftrules"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -36,7 +37,7 @@ type diagramStep struct {
 
 // messages renders the Raft messages that prove a violation, as a sequence diagram.
 func (p *Page) messages(of string, data json.RawMessage) error {
-	x, err := checkers.Decode[checkers.Exchange](data)
+	x, err := checking.Decode[raftrules.Exchange](data)
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func (p *Page) messages(of string, data json.RawMessage) error {
 
 // diagramSteps returns the messages, the restarts between them and, for an answer that came before its sync, the
 // question and the last sync.
-func diagramSteps(messages []checkers.SentMessage) (steps []diagramStep) {
+func diagramSteps(messages []raftrules.SentMessage) (steps []diagramStep) {
 	started := make(map[string]time.Duration)
 	for _, sent := range messages {
 		m := sent.Message

@@ -38,7 +38,8 @@ func overview(h *history.History, faults []history.Fault, l leaders, seen time.D
 	y := 24.0
 	y = faultLanes(&d, a, y, faults)
 	top := y
-	if y = leaderLanes(&d, a, y, l); y > top {
+	y = leaderLanes(&d, a, y, l)
+	if y > top {
 		snapshots(&d, a, top, l.nodes, h.Notes().Told)
 	}
 	y = removalLanes(&d, a, y, impact.Removals(h.Notes()))
@@ -225,7 +226,8 @@ func fill(h *history.History, a axis) []bucket {
 		b := &buckets[min(int(end/width), len(buckets)-1)]
 		switch op.Kind() {
 		case history.OK:
-			if b.ok++; !notes.Lasts(op.F()) {
+			b.ok++
+			if !notes.Lasts(op.F()) {
 				b.took = append(b.took, end-op.Begin())
 			}
 		case history.Fail:

@@ -20,7 +20,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
@@ -38,10 +39,10 @@ var script, scriptHash = view.Script(templates, "templates/report.js")
 // Page is the data of the report's template.
 type Page struct {
 	Title, Sentence, Trouble string
-	Verdict                  checkers.Verdict
+	Verdict                  checking.Verdict
 	Test                     history.Test
 	Known                    bool // whether the history has a description of its run
-	Results                  []checkers.Result
+	Results                  []checking.Result
 	Summary                  reports.Summary
 	Brief, KnownBugs         []reports.Line
 	Shown                    map[string]bool // checkers that have evidence on the page
@@ -66,14 +67,14 @@ type Page struct {
 	ScriptHash               template.HTMLAttr
 
 	leaders leaders
-	served  checkers.Availability
+	served  liveness.Availability
 	faults  []history.Fault
 	aliases *strings.Replacer // replaces node IDs in logs with node names
 }
 
 type counted struct {
 	F string
-	checkers.Counts
+	liveness.Counts
 }
 
 type fault struct {
@@ -123,7 +124,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	notes := r.History.Notes()
 	faults := notes.Faults
 	p := Page{
-		Verdict: checkers.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
+		Verdict: checking.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
 		Summary: s, Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
 		leaders: leadersOf(r.History), faults: faults, Brief: r.Brief(), KnownBugs: r.KnownBugs(),
 	}

@@ -17,6 +17,8 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
@@ -27,7 +29,7 @@ import (
 var update = flag.Bool("update", false, "write the golden files anew")
 
 func render(t testing.TB, h *history.History, trouble string) string {
-	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checkers.Defaults())
+	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	require.NoError(t, err)
 	for i := range results {
 		results[i].Took = 0
@@ -118,9 +120,9 @@ func TestEveryVerdictHasItsPage(t *testing.T) {
 // An attachment of an unknown kind is shown raw, and a malformed one does not change the verdict.
 func TestUnknownAttachments(t *testing.T) {
 	dir := t.TempDir()
-	run := reports.Run{Dir: dir, History: &history.History{}, Results: []checkers.Result{{
-		Checker: "future", Verdict: checkers.Invalid, Why: "so it is",
-		Attach: []checkers.Attachment{{Kind: "cycle", Data: json.RawMessage(`{"a":"<b>"}`)}, {Kind: checkers.KindTimeline, Data: json.RawMessage(`7`)}},
+	run := reports.Run{Dir: dir, History: &history.History{}, Results: []checking.Result{{
+		Checker: "future", Verdict: checking.Invalid, Why: "so it is",
+		Attach: []checking.Attachment{{Kind: "cycle", Data: json.RawMessage(`{"a":"<b>"}`)}, {Kind: checking.KindTimeline, Data: json.RawMessage(`7`)}},
 	}}}
 	require.NoError(t, Write(run, nil))
 	page, err := os.ReadFile(filepath.Join(dir, reports.HTMLFile))
@@ -136,9 +138,9 @@ func TestExitsAreShown(t *testing.T) {
 	b.Note(history.Controller, history.FTest, "", history.Test{Version: 1, Nodes: []string{"n1"}, Nemesis: "none", Checkers: []string{"progress"}, Started: time.Date(2026, 11, 22, 1, 0, 0, 0, time.UTC)})
 	b.Note(history.Controller, history.FPhase, "", history.PhaseLoad)
 	b.Add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n1", Err: "the process ended by itself"})
-	results, err := checkers.Default().Run(t.Context(), &b.History, []string{"progress"}, checkers.Defaults())
+	results, err := checkers.Default().Run(t.Context(), &b.History, []string{"progress"}, checking.DefaultOptions())
 	require.NoError(t, err)
-	require.Equal(t, checkers.Unknown, checkers.Worst(results))
+	require.Equal(t, checking.Unknown, checking.Worst(results))
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "logs"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "logs", "n1.log"), []byte("2026-11-22T01:00:00.025Z panic: tocommit is out of range\n"), 0o644))
@@ -159,11 +161,11 @@ func TestPagesAreBounded(t *testing.T) {
 		b.Fault(i, "kill", `{"nodes":["`+strings.Repeat("<", 500)+`"]}`, history.OK, "")
 		b.Heal(i)
 	}
-	var results []checkers.Result
+	var results []checking.Result
 	for i := range len(checkers.Default()) {
-		data, err := json.Marshal(slices.Repeat([]checkers.Exit{{Node: "n1", At: time.Second}}, 2*maxEvidence))
+		data, err := json.Marshal(slices.Repeat([]liveness.Exit{{Node: "n1", At: time.Second}}, 2*maxEvidence))
 		require.NoError(t, err)
-		results = append(results, checkers.Result{Checker: fmt.Sprint("c", i), Attach: []checkers.Attachment{{Kind: checkers.KindExits, Data: data}}})
+		results = append(results, checking.Result{Checker: fmt.Sprint("c", i), Attach: []checking.Attachment{{Kind: liveness.KindExits, Data: data}}})
 	}
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "logs"), 0o755))
@@ -246,9 +248,9 @@ func aLongRun(b *testing.B) *history.History {
 // BenchmarkWrite renders the report of a million operations.
 func BenchmarkWrite(b *testing.B) {
 	h := aLongRun(b)
-	results, err := checkers.Default().Run(b.Context(), h, checkers.ForHistory(h), checkers.Defaults())
+	results, err := checkers.Default().Run(b.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	require.NoError(b, err)
-	require.Equal(b, checkers.Invalid, checkers.Worst(results))
+	require.Equal(b, checking.Invalid, checking.Worst(results))
 	b.ReportAllocs()
 	for b.Loop() {
 		var page bytes.Buffer
@@ -260,17 +262,17 @@ func BenchmarkWrite(b *testing.B) {
 // A fault is described by its nodes and its impact, or for old runs by the fields that they recorded.
 func TestFaultsInWords(t *testing.T) {
 	links := []history.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
-	of := func(fault string, takes *history.Takes) string {
+	of := func(fault string, takes *history.Impact) string {
 		f := history.Fault{FaultEvent: history.FaultEvent{Fault: json.RawMessage(fault), Takes: takes}}
 		if takes != nil {
 			f.Took = *takes
 		}
 		return detail(f)
 	}
-	require.Equal(t, "n1 (leader) 2 links cut", of(`{"aim":"leader","nodes":["n1"],"deeds":[{}]}`, &history.Takes{Cut: links}))
-	require.Equal(t, "n1 n2 (minority)", of(`{"aim":"minority","nodes":["n1","n2"]}`, &history.Takes{Down: []string{"n1", "n2"}}))
-	require.Equal(t, "1 link garbled running another version", of(`{}`, &history.Takes{Garbled: links[:1], Version: []string{"n1"}}))
-	require.Equal(t, "2 links slow", of(`{}`, &history.Takes{Slow: links}))
+	require.Equal(t, "n1 (leader) 2 links cut", of(`{"aim":"leader","nodes":["n1"],"deeds":[{}]}`, &history.Impact{Cut: links}))
+	require.Equal(t, "n1 n2 (minority)", of(`{"aim":"minority","nodes":["n1","n2"]}`, &history.Impact{Down: []string{"n1", "n2"}}))
+	require.Equal(t, "1 link garbled running another version", of(`{}`, &history.Impact{Garbled: links[:1], Version: []string{"n1"}}))
+	require.Equal(t, "2 links slow", of(`{}`, &history.Impact{Slow: links}))
 	require.Equal(t, "nodes n1", of(`{"nodes":["n1"]}`, nil))
 }
 

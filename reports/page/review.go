@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -23,7 +24,7 @@ type answer struct {
 }
 
 // review answers operators' questions from the history alone.
-func review(h *history.History, test history.Test, served checkers.Availability, results []checkers.Result) []answer {
+func review(h *history.History, test history.Test, served liveness.Availability, results []checking.Result) []answer {
 	load, ok := h.Notes().Phase(history.PhaseLoad)
 	if !ok {
 		load = history.Span{To: h.End()}
@@ -60,7 +61,7 @@ type observed struct {
 	reigns []leadership.Reign
 	led    map[string][]leadership.Reign // by node
 	load   history.Span
-	served checkers.Availability
+	served liveness.Availability
 }
 
 func (v observed) quorum() (answer, bool) {
@@ -187,7 +188,7 @@ func (v observed) hit(f history.Fault) []string {
 
 // detection reports the failover time.
 func (v observed) detection() (answer, bool) {
-	all := checkers.Failovers(v.h)
+	all := liveness.Failovers(v.h)
 	if len(all) == 0 || all[0].NewLeader.N == 0 {
 		return answer{}, false
 	}
@@ -196,9 +197,9 @@ func (v observed) detection() (answer, bool) {
 		a.Look, a.Answer = true, view.Count(took.N, "fault")+" hit the leader, and no new leader was elected."
 		return a, true
 	}
-	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s", view.Count(took.N, "failover"), milli(took.Median),
-		milli(took.Most), v.timeouts(took.Most))
-	if caveat := checkers.TimingCaveat(v.test); caveat != "" {
+	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s",
+		view.Count(took.N, "failover"), milli(took.Median), milli(took.Most), v.timeouts(took.Most))
+	if caveat := liveness.TimingCaveat(v.test); caveat != "" {
 		a.Answer += ", " + caveat
 	}
 	a.Answer += "."
@@ -323,7 +324,7 @@ func (v observed) recovery() (answer, bool) {
 }
 
 // longestOutage reports the longest period without a successful call.
-func longestOutage(a checkers.Availability) *answer {
+func longestOutage(a liveness.Availability) *answer {
 	text := fmt.Sprintf("%s, starting at %s.", milli(a.Longest), view.At(a.From))
 	if s := a.AfterFault; s.N > 0 {
 		text += fmt.Sprintf(" Over %s, the next success came %s (median) after the fault began, %s at most.",
@@ -333,7 +334,7 @@ func longestOutage(a checkers.Availability) *answer {
 }
 
 // survival reports whether acknowledged writes survived, according to a checker of contents.
-func (v observed) survival(r checkers.Result) answer {
+func (v observed) survival(r checking.Result) answer {
 	writes, reads := 0, 0
 	at := make(map[string]bool) // nodes
 	final := history.Never
@@ -362,10 +363,10 @@ func (v observed) survival(r checkers.Result) answer {
 	a.Answer += fmt.Sprintf("%s at the end, from %d of %s. ",
 		view.Count(reads, "read"), len(at), view.Count(len(v.test.Nodes), "node"))
 	switch r.Verdict {
-	case checkers.Valid:
+	case checking.Valid:
 		a.Look = false
 		a.Answer += "All reads are consistent with the writes."
-	case checkers.Invalid:
+	case checking.Invalid:
 		a.Answer += "Some reads contradict the writes: see the violation."
 	default:
 		a.Answer += "The checker could not decide whether the reads match the writes."

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -36,7 +38,7 @@ func TestReview(t *testing.T) {
 	require.NoError(t, b.History.Notes().Err())
 	var text []string
 	looks := 0
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{Checker: "linear", Verdict: checking.Valid}}) {
 		text = append(text, a.Question+" "+a.Answer)
 		if a.Look {
 			looks++
@@ -65,7 +67,7 @@ func reviewed(t *testing.T, nodes int, run func(b *reportstest.Builder)) map[str
 	run(b)
 	require.NoError(t, b.History.Notes().Err())
 	answers := make(map[string]answer)
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checkers.Result{{Checker: "linear", Verdict: checkers.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{Checker: "linear", Verdict: checking.Valid}}) {
 		answers[a.Question] = a
 	}
 	return answers
@@ -123,8 +125,8 @@ func TestSurvivalByWorkload(t *testing.T) {
 		if f != "" {
 			b.Op(0, f, "n1", "k", "1", "1", history.OK)
 		}
-		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, checkers.Availability{}, []checkers.Result{
-			{Checker: "stats", Verdict: checkers.Valid}, {Checker: checker, Verdict: checkers.Valid},
+		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, liveness.Availability{}, []checking.Result{
+			{Checker: "stats", Verdict: checking.Valid}, {Checker: checker, Verdict: checking.Valid},
 		})
 		last := answers[len(answers)-1]
 		if f == "" {
@@ -229,10 +231,10 @@ func TestTimesOfLogs(t *testing.T) {
 }
 
 // availabilityOf returns the availability that the recovery checker measures in a history.
-func availabilityOf(t *testing.T, h *history.History) checkers.Availability {
-	results, err := checkers.Default().Run(t.Context(), h, []string{"recovery"}, checkers.Defaults())
+func availabilityOf(t *testing.T, h *history.History) liveness.Availability {
+	results, err := checkers.Default().Run(t.Context(), h, []string{"recovery"}, checking.DefaultOptions())
 	require.NoError(t, err)
-	a, err := checkers.Decode[checkers.Availability](results[0].Attach[0].Data)
+	a, err := checking.Decode[liveness.Availability](results[0].Attach[0].Data)
 	require.NoError(t, err)
 	return a
 }

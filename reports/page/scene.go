@@ -7,8 +7,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -36,7 +37,7 @@ type scene struct {
 	rows     map[string][][]mark // by lane
 	colour   map[string]int      // by value
 	used     map[string]bool     // CSS classes that the legend must explain
-	held     []checkers.Tenure
+	held     []coordination.Tenure
 	from, to time.Duration
 }
 
@@ -187,7 +188,7 @@ func (c *scene) times(y float64) {
 	for i, x := range c.xs {
 		c.line(x, 22, x, y-6, "grid")
 		if x-labelled >= 66 && x < sceneWidth-40 {
-			c.text(x, y+8, "tick", "middle", fmt.Sprintf("%.3f s", c.points[i].Seconds()))
+			c.text(x, y+8, "tick", "middle", prose.Seconds(c.points[i]))
 			labelled = x
 		}
 		if i == 0 {

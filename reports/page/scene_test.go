@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -18,7 +19,7 @@ import (
 func sceneOf(t *testing.T, path string) (*story.Story, *drawing) {
 	h, _, err := history.ReadFile(path)
 	require.NoError(t, err)
-	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checkers.Options{})
+	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.Options{})
 	require.NoError(t, err)
 	s := story.Of(h, results)
 	p := Page{Results: results, leaders: leadersOf(h), faults: h.Notes().Faults}

@@ -111,7 +111,7 @@ func (c *scene) lanesOf(f story.Fact) []string {
 }
 
 // hitBy returns the nodes in whose lanes a fault is drawn. For a partition, that is the smaller side.
-func hitBy(t history.Takes) []string {
+func hitBy(t history.Impact) []string {
 	nodes := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version,
 		impact.Isolated(t.Cut), impact.Isolated(slices.Concat(t.Lossy, t.Slow, t.Garbled)))
 	slices.Sort(nodes)
@@ -174,7 +174,7 @@ func (c *scene) placeOtherFaults() {
 		if c.tells(f) || f.Since() > c.story.At || f.Healed < max(c.story.From, c.from) {
 			continue
 		}
-		for _, name := range hitBy(history.Takes{Down: f.Took.Down, Cut: f.Took.Cut}) {
+		for _, name := range hitBy(history.Impact{Down: f.Took.Down, Cut: f.Took.Cut}) {
 			m := c.faultMark(f, name)
 			if m.captionWidth()+sceneMargin > m.to-m.from {
 				m.label = ""

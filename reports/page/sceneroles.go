@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -48,9 +49,9 @@ func (c *scene) reign(r leadership.Reign, y float64) {
 }
 
 // tenure draws a period in which a client held a lock, and marks any overlap with the next holder.
-func (c *scene) tenure(one checkers.Tenure, y float64) {
-	title := fmt.Sprintf("%s held %s with token %d, %s to %s", client(one), one.Lock, one.Token, view.At(one.From),
-		view.At(one.Until))
+func (c *scene) tenure(one coordination.Tenure, y float64) {
+	title := fmt.Sprintf("%s held %s with token %d, %s to %s",
+		client(one), one.Lock, one.Token, view.At(one.From), view.At(one.Until))
 	shared := one.Until
 	for _, next := range c.held {
 		if next.Lock == one.Lock && next.From > one.From {
@@ -79,13 +80,13 @@ func (c *scene) role(from, to, y float64, class, title string, labels ...string)
 }
 
 // held returns the lock tenures whose start is a fact of the story.
-func (p *Page) held(s *story.Story) (told []checkers.Tenure) {
+func (p *Page) held(s *story.Story) (told []coordination.Tenure) {
 	for _, r := range p.Results {
 		for _, a := range r.Attach {
-			if a.Kind != checkers.KindTenures {
+			if a.Kind != coordination.KindTenures {
 				continue
 			}
-			all, err := checkers.Decode[checkers.Tenures](a.Data)
+			all, err := checking.Decode[coordination.Tenures](a.Data)
 			if err != nil {
 				continue // the evidence section shows it as raw text
 			}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -25,21 +25,21 @@ func TestReportsLinkToOtherRuns(t *testing.T) {
 		require.NoError(t, err)
 		return regexp.MustCompile(`(?:\.\./[^"]*|(?:Previous|Last pass|Next)[^<]*)`).FindAllString(string(page), -1)
 	}
-	for i, v := range []checkers.Verdict{checkers.Valid, checkers.Unknown, checkers.Invalid, checkers.Valid} {
+	for i, v := range []checking.Verdict{checking.Valid, checking.Unknown, checking.Invalid, checking.Valid} {
 		runIn(t, dir, fmt.Sprintf("2026110%d", i), day.AddDate(0, 0, i), v, nil)
-		runIn(t, dir, fmt.Sprintf("2026110%d-other", i), day.AddDate(0, 0, i), checkers.Valid, map[string]string{"consistency": "stale"})
+		runIn(t, dir, fmt.Sprintf("2026110%d-other", i), day.AddDate(0, 0, i), checking.Valid, map[string]string{"consistency": "stale"})
 	}
 	require.Empty(t, reports.SeriesOf(filepath.Join(dir, "20261100"), reports.Summary{Target: "another"}))
 	require.NoError(t, index.Write(dir))
 	require.Empty(t, links("20261100"), "it was the first, and there was no index")
 	require.NoError(t, os.Symlink("20261102", filepath.Join(dir, "latest")))
-	runIn(t, dir, "latest", day.AddDate(0, 0, 2), checkers.Invalid, nil) // as 'sunder report runs/latest' does
+	runIn(t, dir, "latest", day.AddDate(0, 0, 2), checking.Invalid, nil) // as 'sunder report runs/latest' does
 	require.Equal(t, []string{
 		"../index.html", "../20261101/report.html", "Previous: ? unknown", "../20261100/report.html", "Last pass: 2026-11-01 00:00", "../20261103/report.html", "Next: ✓ passed",
 	}, links("20261102"))
 }
 
 // runIn writes a finished run and its report to a directory.
-func runIn(t *testing.T, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string) {
+func runIn(t *testing.T, dir, name string, started time.Time, verdict checking.Verdict, options map[string]string) {
 	require.NoError(t, Write(reportstest.RunIn(t, dir, name, started, verdict, options), nil))
 }

@@ -171,7 +171,8 @@ func (p *Page) stepLogs(all []step, dir string) {
 		for i < len(all)-1 && l.At > all[i].At {
 			i++
 		}
-		if all[i].Logs = append(all[i].Logs, l); len(all[i].Logs) > maxStepLogs {
+		all[i].Logs = append(all[i].Logs, l)
+		if len(all[i].Logs) > maxStepLogs {
 			all[i].Logs = all[i].Logs[1:]
 		}
 	}

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -22,7 +23,7 @@ const tenuresCaption = "Each bar is a client's tenure of the lock, labelled with
 
 // tenures renders two clients that held a lock at once, with the faults and leaders of that period.
 func (p *Page) tenures(of string, data json.RawMessage) error {
-	t, err := checkers.Decode[checkers.Tenures](data)
+	t, err := checking.Decode[coordination.Tenures](data)
 	if err != nil || len(t.Overlaps) == 0 {
 		return err
 	}
@@ -55,8 +56,8 @@ func (p *Page) tenures(of string, data json.RawMessage) error {
 		table.Rows = append(table.Rows, []string{
 			holder.Lock, client(holder), fmt.Sprint(holder.Token), view.At(holder.From),
 			view.At(next.From) + " " + client(next), fmt.Sprint(next.Token), view.At(holder.Until),
-			fmt.Sprintf("%d accepted, %d refused", accepted, refused),
-		})
+			fmt.Sprintf("%d accepted, %d refused",
+				accepted, refused)})
 	}
 	holder, next := t.All[shown.Holder], t.All[shown.Next]
 	from, to := max(holder.From, next.From-mostAround), min(holder.Until, next.From+mostAround)
@@ -69,21 +70,21 @@ func (p *Page) tenures(of string, data json.RawMessage) error {
 	return nil
 }
 
-func client(t checkers.Tenure) string { return fmt.Sprintf("process %d at %s", t.Process, t.Node) }
+func client(t coordination.Tenure) string { return fmt.Sprintf("process %d at %s", t.Process, t.Node) }
 
 // drawTenures draws the holders of a lock in a period, their writes, and the faults and leaders.
-func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Duration) drawing {
+func (p *Page) drawTenures(t coordination.Tenures, lock string, from, to time.Duration) drawing {
 	a := axis{max(from-margin, 0), to + margin, gutter + 40, overviewRight}
 	d := drawing{W: overviewWidth, Label: fmt.Sprintf("Who held %s from %s to %s", lock, view.At(a.from), view.At(a.to))}
 	y := faultLanes(&d, a, 24, p.faults)
 	y = leaderLanes(&d, a, y, p.leaders)
 	heading(&d, y, "Holders of "+view.Clip(lock, 40))
-	overlaps := make(map[int]checkers.Tenure) // by holder: the next holder
+	overlaps := make(map[int]coordination.Tenure) // by holder: the next holder
 	for _, o := range t.Overlaps {
 		overlaps[o.Holder] = t.All[o.Next]
 	}
 	lanes := make(map[int]float64) // by process
-	lane := func(one checkers.Tenure) float64 {
+	lane := func(one coordination.Tenure) float64 {
 		top, ok := lanes[one.Process]
 		if !ok {
 			top = y + laneHeight*float64(len(lanes))
@@ -101,7 +102,7 @@ func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Durati
 		title := fmt.Sprintf("%s held %s from %s to %s, token %d: %s",
 			client(one), lock, view.At(one.From), view.At(one.Until), one.Token, endings[one.Ended])
 		d.box(a.x(one.From), top+2, a.x(one.Until)-a.x(one.From), laneHeight-4, "tenure", title)
-		if one.Ended == checkers.NotHeardOf {
+		if one.Ended == coordination.Unobserved {
 			end := min(one.Perhaps, a.to)
 			d.box(a.x(one.Until), top+2, a.x(end)-a.x(one.Until), laneHeight-4, "tenure perhaps", title)
 		}
@@ -135,9 +136,9 @@ func (p *Page) drawTenures(t checkers.Tenures, lock string, from, to time.Durati
 }
 
 // endings describe how a tenure ended.
-var endings = map[checkers.Ending]string{
-	checkers.Released:   "released",
-	checkers.Told:       "notified of the loss",
-	checkers.Refused:    "a write was refused",
-	checkers.NotHeardOf: "no further calls",
+var endings = map[coordination.TenureEnd]string{
+	coordination.Released:   "released",
+	coordination.Notified:   "notified of the loss",
+	coordination.Refused:    "a write was refused",
+	coordination.Unobserved: "no further calls",
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -30,7 +30,7 @@ const timelineCaption = "Each bar is a call, from its invocation to its response
 
 // timeline renders a set of operations that has no legal order.
 func (p *Page) timeline(of string, data json.RawMessage) error {
-	t, err := checkers.Decode[checkers.Timeline](data)
+	t, err := checking.Decode[checking.Timeline](data)
 	if err != nil {
 		return err
 	}
@@ -45,12 +45,13 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 	if len(t.Near) > 0 {
 		e.Figures = append(e.Figures, Figure{
 			drawing: drawTimeline(t.Key, t.Ops, t.Near, spanWidth*float64(len(t.Near)+len(t.Ops))*2),
-			Summary: fmt.Sprintf("With the %d nearest other operations on the key", len(t.Near)),
-		})
+			Summary: fmt.Sprintf("With the %d nearest other operations on the key",
+				len(t.Near))})
 	}
 	for _, o := range t.Ops {
 		if o.Culprit { // the period of interest is the impossible call, not the whole set
-			if e.From, e.To = o.Call, o.Return; e.To == history.Never {
+			e.From, e.To = o.Call, o.Return
+			if e.To == history.Never {
 				e.To = e.From // results of older releases
 			}
 		}
@@ -61,9 +62,9 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 
 // drawTimeline draws operations, and others near them, as bars with one row per process. Order and overlap are exact,
 // but lengths are not; see [fold].
-func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) drawing {
+func drawTimeline(key string, ops, near []checking.TimelineOp, width float64) drawing {
 	all := slices.Concat(ops, near)
-	slices.SortStableFunc(all, func(a, b checkers.TimelineOp) int { return a.Index - b.Index })
+	slices.SortStableFunc(all, func(a, b checking.TimelineOp) int { return a.Index - b.Index })
 	width = max(width, timelineWidth)
 	s := timelineAxis(all, width)
 	d := drawing{W: width, Label: "Operations on key " + key + " as bars over time, one row per process"}
@@ -111,8 +112,8 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 			end-x,
 			barHeight,
 			class,
-			fmt.Sprintf("%s\nprocess %s at %s\n%s to %s", o.Text, o.Client(), o.Node, view.At(o.Call), view.At(o.Return)),
-		)
+			fmt.Sprintf("%s\nprocess %s at %s\n%s to %s",
+				o.Text, o.Client(), o.Node, view.At(o.Call), view.At(o.Return)))
 		// The text may extend past its bar, but not into the next bar of the row.
 		room := width - x
 		for _, next := range all[i+1:] {
@@ -131,7 +132,7 @@ func drawTimeline(key string, ops, near []checkers.TimelineOp, width float64) dr
 
 // timelineAxis returns an axis through all calls and returns. It leaves room on the right for indeterminate calls and
 // for the text of the last bar.
-func timelineAxis(ops []checkers.TimelineOp, width float64) fold {
+func timelineAxis(ops []checking.TimelineOp, width float64) fold {
 	var points []time.Duration
 	for _, o := range ops {
 		points = append(points, o.Call)

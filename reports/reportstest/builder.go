@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -130,7 +130,7 @@ func AViolation(t testing.TB, key, value, node string) *history.History {
 
 // RunIn writes a finished run with the given verdict into a directory.
 func RunIn(
-	t testing.TB, dir, name string, started time.Time, verdict checkers.Verdict, options map[string]string,
+	t testing.TB, dir, name string, started time.Time, verdict checking.Verdict, options map[string]string,
 ) reports.Run {
 	b := NewBuilder(t)
 	b.Note(history.Controller, history.FTest, "", history.Test{
@@ -140,7 +140,7 @@ func RunIn(
 	b.Op(0, "write", "n1", "k", "1", "1", history.OK)
 	path := filepath.Join(dir, name)
 	require.NoError(t, os.MkdirAll(path, 0o755))
-	r := reports.Run{Dir: path, History: &b.History, Results: []checkers.Result{
+	r := reports.Run{Dir: path, History: &b.History, Results: []checking.Result{
 		{Checker: "linear", Verdict: verdict, Why: "because <script>"},
 	}}
 	require.NoError(t, r.WriteResults())

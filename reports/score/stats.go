@@ -112,7 +112,7 @@ func fisher(found1, of1, found2, of2 int) (p float64) {
 	return min(1, p)
 }
 
-// mcnemar returns the two-sided p-value of a split of a to b among fair coin tosses.
+// mcnemar returns the two-sided p-value of getting a heads and b tails from a fair coin.
 func mcnemar(a, b int) float64 {
 	n, tail := a+b, 0.0
 	for k := range min(a, b) + 1 {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -23,7 +24,7 @@ func TestServedInABrowser(t *testing.T) {
 	run := filepath.Join(t.TempDir(), "run")
 	require.NoError(t, os.MkdirAll(filepath.Join(run, "logs"), 0o755))
 	h := reportstest.AViolation(t, "k", "2", "n2")
-	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checkers.Defaults())
+	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	require.NoError(t, err)
 	judged := reports.Run{Dir: run, History: h, Results: results}
 	require.NoError(t, judged.WriteResults())
@@ -50,7 +51,7 @@ func TestServedInABrowser(t *testing.T) {
 
 // The interactive page shows the leader and stale leaders, turns clicks into commands, and escapes node output.
 func TestInteractivePage(t *testing.T) {
-	hands, url := handled(t)
+	interactive, url := handled(t)
 	p := reportstest.Open(t, url+"/hands/run#token=secret")
 	text := func(script string) string { return reportstest.Eval[string](t, p, script) }
 	eventually := func(want, script string) {
@@ -74,9 +75,9 @@ func TestInteractivePage(t *testing.T) {
 	click(`#split`)
 	click(`[data-all=heal]`)
 	reportstest.Eval[bool](t, p, `document.getElementById('line').value = 'wrong line'; document.getElementById('form').requestSubmit(); true`)
-	require.Eventually(t, func() bool { return strings.Count(hands.did(), "\n") == 5 }, 10*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Count(interactive.did(), "\n") == 5 }, 10*time.Second, 10*time.Millisecond)
 	for _, line := range []string{"cut n2 n3", "heal 7", "pause n1", "partition:halves n1", "heal", "wrong line"} {
-		require.Contains(t, strings.Split(hands.did(), "\n"), line)
+		require.Contains(t, strings.Split(interactive.did(), "\n"), line)
 	}
 	eventually("wrong line\n"+reportstest.Hostile, `document.querySelector('li.wrong')?.textContent || ''`)
 	require.Equal(t, "undefined", text(`typeof window.pwned`))

@@ -24,22 +24,22 @@ type Hands interface {
 const tokenHeader = "X-Sunder-Token"
 
 //go:embed hands.html hands.js hands.css
-var handsFiles embed.FS
+var interactiveFiles embed.FS
 
-// handsPolicy is the Content Security Policy of the page, which allows only its own files.
-const handsPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
-	"base-uri 'none'; form-action 'none'"
+// interactivePolicy is the Content Security Policy of the page, which allows only its own files.
+const interactivePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
+	"img-src data:; base-uri 'none'; form-action 'none'"
 
 // handle registers the routes for manual fault injection.
 func (s Server) handle(mux *http.ServeMux) {
 	mux.HandleFunc("GET /hands/{run}", func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Security-Policy", handsPolicy)
-		http.ServeFileFS(w, r, handsFiles, "hands.html")
+		w.Header().Set("Content-Security-Policy", interactivePolicy)
+		http.ServeFileFS(w, r, interactiveFiles, "hands.html")
 	})
 	for _, name := range []string{"hands.js", "hands.css"} {
 		mux.HandleFunc(
 			"GET /"+name,
-			func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, handsFiles, name) },
+			func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, interactiveFiles, name) },
 		)
 	}
 	mux.HandleFunc("GET /api/runs/{run}/state", func(w http.ResponseWriter, r *http.Request) {
@@ -79,16 +79,16 @@ func (s Server) handle(mux *http.ServeMux) {
 func (s Server) of(r *http.Request) Hands {
 	run := r.PathValue("run")
 	if !filepath.IsLocal(run) || run != filepath.Base(run) {
-		return nobody{}
+		return noLiveCluster{}
 	}
 	return s.Hands(run)
 }
 
-// nobody is the [Hands] of a run without a live cluster.
-type nobody struct{}
+// noLiveCluster is the [Hands] of a run without a live cluster.
+type noLiveCluster struct{}
 
 // ErrNobody means that a run has no live cluster.
 var ErrNobody = errors.New("this run has no live cluster")
 
-func (nobody) Do(context.Context, string) (string, error)     { return "", ErrNobody }
-func (nobody) State(context.Context) (json.RawMessage, error) { return nil, ErrNobody }
+func (noLiveCluster) Do(context.Context, string) (string, error)     { return "", ErrNobody }
+func (noLiveCluster) State(context.Context) (json.RawMessage, error) { return nil, ErrNobody }

@@ -15,14 +15,14 @@ import (
 	"github.com/sunder-dev/sunder/reports/reportstest"
 )
 
-// fakeHands is the manual control of a fake cluster.
-type fakeHands struct {
+// fakeLiveCluster is the manual control of a fake cluster.
+type fakeLiveCluster struct {
 	mu    sync.Mutex
 	state string
 	lines []string
 }
 
-func (f *fakeHands) Do(_ context.Context, line string) (string, error) {
+func (f *fakeLiveCluster) Do(_ context.Context, line string) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.lines = append(f.lines, line)
@@ -32,42 +32,42 @@ func (f *fakeHands) Do(_ context.Context, line string) (string, error) {
 	return "did " + line + "\n", nil
 }
 
-func (f *fakeHands) State(context.Context) (json.RawMessage, error) {
+func (f *fakeLiveCluster) State(context.Context) (json.RawMessage, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return json.RawMessage(f.state), nil
 }
 
-func (f *fakeHands) did() string {
+func (f *fakeLiveCluster) did() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return strings.Join(f.lines, "\n")
 }
 
 // handled serves a cluster of three nodes, with n1 as a stale leader and with hostile text in its state.
-func handled(t *testing.T) (hands *fakeHands, url string) {
+func handled(t *testing.T) (interactive *fakeLiveCluster, url string) {
 	hostile, err := json.Marshal(reportstest.Hostile)
 	require.NoError(t, err)
-	hands = &fakeHands{state: `{"elapsed_ns": 5000000000, "ok": 10, "fail": 1, "info": 0, "finding": ` + string(hostile) + `, "nodes": [
+	interactive = &fakeLiveCluster{state: `{"elapsed_ns": 5000000000, "ok": 10, "fail": 1, "info": 0, "finding": ` + string(hostile) + `, "nodes": [
 		{"name": "n1", "up": true, "role": "leader", "term": 3}, {"name": "n2", "up": true, "role": "leader", "term": 4},
 		{"name": "n3", "up": true, "role": ` + string(hostile) + `, "term": 4}],
 		"faults": [{"id": 7, "name": ` + string(hostile) + `, "nodes": [` + string(hostile) + `], "since_ns": 1000000000,
 		"cut": [{"from": "n1", "to": "n2"}, {"from": "n2", "to": "n1"}, {"from": "n1", "to": "n3"}]}]}`}
 	handler, err := Server{Dir: t.TempDir(), Token: "secret", Hands: func(run string) Hands {
 		if run != "run" {
-			return nobody{}
+			return noLiveCluster{}
 		}
-		return hands
+		return interactive
 	}}.Handler()
 	require.NoError(t, err)
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	return hands, server.URL
+	return interactive, server.URL
 }
 
 // Injecting a fault needs the token, and works only for runs in the served directory.
 func TestFaultInjectionNeedsTheToken(t *testing.T) {
-	hands, url := handled(t)
+	interactive, url := handled(t)
 	do := func(path, token, host string) int {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+path, strings.NewReader("kill n1"))
 		require.NoError(t, err)
@@ -85,11 +85,11 @@ func TestFaultInjectionNeedsTheToken(t *testing.T) {
 	require.Equal(t, http.StatusForbidden, do("/api/runs/run/do", "", ""))
 	require.Equal(t, http.StatusForbidden, do("/api/runs/run/do", "guess", ""))
 	require.Equal(t, http.StatusForbidden, do("/api/runs/run/do", "secret", "evil.example"))
-	require.Empty(t, hands.did())
+	require.Empty(t, interactive.did())
 	require.Equal(t, http.StatusUnprocessableEntity, do("/api/runs/other/do", "secret", ""))
 	require.Equal(t, http.StatusUnprocessableEntity, do("/api/runs/..%2frun/do", "secret", ""))
 	require.Equal(t, http.StatusOK, do("/api/runs/run/do", "secret", ""))
-	require.Equal(t, "kill n1", hands.did())
+	require.Equal(t, "kill n1", interactive.did())
 	response, err := http.Get(url + "/api/runs/other/state")
 	require.NoError(t, err)
 	require.NoError(t, response.Body.Close())

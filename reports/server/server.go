@@ -45,7 +45,7 @@ func (s Server) Handler() (http.Handler, error) {
 		return nil, err
 	}
 	if s.Hands == nil {
-		s.Hands = func(string) Hands { return nobody{} }
+		s.Hands = func(string) Hands { return noLiveCluster{} }
 	}
 	mux := http.NewServeMux()
 	s.handle(mux)
@@ -167,7 +167,7 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 					known[name] = &progress{Run: filepath.ToSlash(name)}
 				}
 				if known[name].readOn(filepath.Join(dir, history.File)) == nil {
-					asking, done := context.WithTimeout(ctx, handsPatience)
+					asking, done := context.WithTimeout(ctx, liveStateTimeout)
 					_, err := s.Hands(known[name].Run).State(asking)
 					done()
 					known[name].ByHand = err == nil
@@ -180,8 +180,8 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 	return list
 }
 
-// handsPatience limits the wait for a live cluster's state, so that it does not delay the other runs' progress.
-const handsPatience = 500 * time.Millisecond
+// liveStateTimeout limits the wait for a live cluster's state, so that it does not delay the other runs' progress.
+const liveStateTimeout = 500 * time.Millisecond
 
 // readOn counts the events appended since the last call. It fails if the history is missing or has stopped growing.
 func (p *progress) readOn(path string) error {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -31,7 +31,7 @@ const eventLines = `{"index":0,"at":1500000000,"process":-3,"kind":"note","f":"p
 
 func serve(t *testing.T) (dir string, get func(path string) (int, string)) {
 	dir = t.TempDir()
-	run := reportstest.RunIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checkers.Valid, nil)
+	run := reportstest.RunIn(t, dir, "20261101-a", time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), checking.Valid, nil)
 	require.NoError(t, page.Write(run, nil))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "20261101-a", "history.jsonl"), []byte(eventLines), 0o644))
 	handler, err := Server{Dir: dir, Interval: 10 * time.Millisecond}.Handler()

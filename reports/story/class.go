@@ -3,7 +3,7 @@ package story
 import (
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/serial"
 )
 
@@ -47,61 +47,61 @@ const transactional = "transactions"
 
 // kinds lists all anomalies, worst first.
 var kinds = []kind{
-	{checkers.DoubleLeader, DoubleLeader, "Double leader"},
-	{checkers.LeadersAtOnce, LeadersAtOnce, "Two leaders at once"},
-	{checkers.DivergedState, DivergedState, "Diverged state"},
-	{checkers.NoConvergence, DivergedState, "No convergence"},
-	{checkers.RepeatedWrite, RepeatedWrite, "Repeated write"},
-	{checkers.DuplicateElement, RepeatedWrite, "Repeated write"},
-	{checkers.LostWrite, LostWrite, "Lost write"},
-	{checkers.LostElement, LostWrite, "Lost write"},
-	{checkers.DoubleHolder, DoubleHolder, "Double holder"},
-	{checkers.StaleToken, StaleToken, "Stale token"},
-	{checkers.DuplicateToken, StaleToken, "Token given twice"},
-	{checkers.LowerToken, StaleToken, "Token went back"},
-	{checkers.LostUpdate, LostUpdate, "Lost update"},
-	{checkers.DirtyRead, DirtyRead, "Dirty read"},
-	{checkers.FailedElement, DirtyRead, "Dirty read"},
-	{checkers.PhantomValue, Phantom, "Phantom"},
-	{checkers.PhantomElement, Phantom, "Phantom"},
-	{checkers.WrongAnswer, WrongAnswer, "Wrong answer"},
+	{checking.DoubleLeader, DoubleLeader, "Double leader"},
+	{checking.LeadersAtOnce, LeadersAtOnce, "Two leaders at once"},
+	{checking.DivergedState, DivergedState, "Diverged state"},
+	{checking.NoConvergence, DivergedState, "No convergence"},
+	{checking.RepeatedWrite, RepeatedWrite, "Repeated write"},
+	{checking.DuplicateElement, RepeatedWrite, "Repeated write"},
+	{checking.LostWrite, LostWrite, "Lost write"},
+	{checking.LostElement, LostWrite, "Lost write"},
+	{checking.DoubleHolder, DoubleHolder, "Double holder"},
+	{checking.StaleToken, StaleToken, "Stale token"},
+	{checking.DuplicateToken, StaleToken, "Token given twice"},
+	{checking.LowerToken, StaleToken, "Token went back"},
+	{checking.LostUpdate, LostUpdate, "Lost update"},
+	{checking.DirtyRead, DirtyRead, "Dirty read"},
+	{checking.FailedElement, DirtyRead, "Dirty read"},
+	{checking.PhantomValue, Phantom, "Phantom"},
+	{checking.PhantomElement, Phantom, "Phantom"},
+	{checking.WrongAnswer, WrongAnswer, "Wrong answer"},
 	{transactional, NotSerializable, "Not serializable"},
-	{checkers.RejectedWrite, NotLinearizable, "Rejected write was read"},
-	{checkers.RevertedValue, NotLinearizable, "Reverted value"},
-	{checkers.StaleOrLost, StaleRead, "Stale read or lost write"},
-	{checkers.StaleRead, StaleRead, "Stale read"},
-	{checkers.StaleElement, StaleRead, "Stale read"},
-	{checkers.NonMonotonicRead, StaleRead, "Non-monotonic read"},
-	{checkers.ReadInversion, StaleRead, "Read inversion"},
-	{checkers.ConflictingReads, StaleRead, "Stale read"},
-	{checkers.BrokenWatch, BrokenWatch, "Broken watch"},
-	{checkers.MissedWakeup, BrokenWatch, "Missed wake-up"},
-	{checkers.IndexRegression, BrokenWatch, "Index went back"},
-	{checkers.StaleCompare, NotLinearizable, "Stale compare-and-set"},
-	{checkers.NotLinearizable, NotLinearizable, "Not linearizable"},
-	{checkers.NotSequential, NotLinearizable, "Not sequentially consistent"},
-	{checkers.ExceededThreshold, NoRecovery, "Threshold exceeded"},
-	{checkers.StuckUpgrade, NoRecovery, "Stuck upgrade"},
-	{checkers.BrokenLease, BrokenLease, "Broken lease"},
-	{checkers.DivergedLog, BrokenRule, "Diverged log"},
-	{checkers.DoubleVote, BrokenRule, "Double vote"},
-	{checkers.UnsavedVote, BrokenRule, "Unsaved vote"},
-	{checkers.ForgottenTerm, ForgottenTerm, "Forgotten term"},
-	{checkers.OldTermCommit, BrokenRule, "Old-term commit"},
-	{checkers.MissingQuorum, BrokenRule, "Missing quorum"},
-	{checkers.ForgottenEntry, BrokenRule, "Forgotten entry"},
-	{checkers.StaleVote, BrokenRule, "Stale vote"},
-	{checkers.UnsyncedAck, BrokenRule, "Answer before sync"},
-	{checkers.Panic, Panic, "Panic"},
-	{checkers.NoRecovery, NoRecovery, "No recovery"},
-	{checkers.NoRestart, NoRecovery, "No restart"},
-	{checkers.Unclassified, Violation, "Violation"},
+	{checking.RejectedWrite, NotLinearizable, "Rejected write was read"},
+	{checking.RevertedValue, NotLinearizable, "Reverted value"},
+	{checking.StaleOrLost, StaleRead, "Stale read or lost write"},
+	{checking.StaleRead, StaleRead, "Stale read"},
+	{checking.StaleElement, StaleRead, "Stale read"},
+	{checking.NonMonotonicRead, StaleRead, "Non-monotonic read"},
+	{checking.ReadInversion, StaleRead, "Read inversion"},
+	{checking.ConflictingReads, StaleRead, "Stale read"},
+	{checking.BrokenWatch, BrokenWatch, "Broken watch"},
+	{checking.MissedWakeup, BrokenWatch, "Missed wake-up"},
+	{checking.IndexRegression, BrokenWatch, "Index went back"},
+	{checking.StaleCompare, NotLinearizable, "Stale compare-and-set"},
+	{checking.NotLinearizable, NotLinearizable, "Not linearizable"},
+	{checking.NotSequential, NotLinearizable, "Not sequentially consistent"},
+	{checking.ExceededThreshold, NoRecovery, "Threshold exceeded"},
+	{checking.StuckUpgrade, NoRecovery, "Stuck upgrade"},
+	{checking.BrokenLease, BrokenLease, "Broken lease"},
+	{checking.DivergedLog, BrokenRule, "Diverged log"},
+	{checking.DoubleVote, BrokenRule, "Double vote"},
+	{checking.UnsavedVote, BrokenRule, "Unsaved vote"},
+	{checking.ForgottenTerm, ForgottenTerm, "Forgotten term"},
+	{checking.OldTermCommit, BrokenRule, "Old-term commit"},
+	{checking.MissingQuorum, BrokenRule, "Missing quorum"},
+	{checking.ForgottenEntry, BrokenRule, "Forgotten entry"},
+	{checking.StaleVote, BrokenRule, "Stale vote"},
+	{checking.UnsyncedAck, BrokenRule, "Answer before sync"},
+	{checking.Panic, Panic, "Panic"},
+	{checking.NoRecovery, NoRecovery, "No recovery"},
+	{checking.NoRestart, NoRecovery, "No restart"},
+	{checking.Unclassified, Violation, "Violation"},
 }
 
 // rank returns the position of an anomaly in kinds. An unknown one is last.
-func rank(a checkers.Anomaly) int {
+func rank(a checking.Anomaly) int {
 	name := a.Name
-	if len(a.Violates) > 0 && name != checkers.StaleRead {
+	if len(a.Violates) > 0 && name != checking.StaleRead {
 		name = transactional
 	}
 	if i := slices.IndexFunc(kinds, func(k kind) bool { return k.anomaly == name }); i >= 0 {
@@ -110,14 +110,14 @@ func rank(a checkers.Anomaly) int {
 	return len(kinds) - 1
 }
 
-func kindOf(a checkers.Anomaly) kind {
+func kindOf(a checking.Anomaly) kind {
 	k := kinds[rank(a)]
 	switch {
-	case a.Or == checkers.LostWrite: // the greater harm comes first
+	case a.Or == checking.LostWrite: // the greater harm comes first
 		k.title = "Lost write or " + a.Name
 	case a.Or != "":
 		k.title += " or " + a.Or
-	case a.Name == checkers.DuplicateElement:
+	case a.Name == checking.DuplicateElement:
 		k.title = "Repeated write"
 	case k.class != NotSerializable || slices.Contains(a.Violates, serial.Serializable):
 	case slices.Contains(a.Violates, serial.StrongSessionSerializable):

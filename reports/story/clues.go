@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // clue is an error in the consensus protocol that the history shows before a violation.
@@ -18,11 +19,11 @@ type clue struct {
 }
 
 // clueTo returns the most specific protocol error that can have led to a finding within its period.
-func clueTo(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
+func clueTo(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 	switch f.Anomaly.Name {
-	case checkers.ForgottenTerm, checkers.UnsavedVote, checkers.NoRecovery: // these have their own origin
+	case checking.ForgottenTerm, checking.UnsavedVote, checking.NoRecovery: // these have their own origin
 		return clue{}, false
-	case checkers.DoubleLeader:
+	case checking.DoubleLeader:
 		if c, ok := fallenTerm(notes, p); ok { // a node that forgot its term has forgotten its vote too
 			return c, true
 		}
@@ -41,7 +42,7 @@ func clueTo(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
 }
 
 // doubleVote finds a node that voted for both winners of a term. A candidate votes for itself.
-func doubleVote(notes *history.Notes, f checkers.Finding, p period) (clue, bool) {
+func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 	type vote struct {
 		candidate string
 		Fact
@@ -124,7 +125,8 @@ func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 		}
 		election := won(c)
 		election.Label += " with " + logEnd(log)
-		election.Text = fmt.Sprintf("%s won term %d at %s with %s.", quoted(c.Node), c.What.Term, seconds(c.At), logEnd(log))
+		election.Text = fmt.Sprintf("%s won term %d at %s with %s.",
+			quoted(c.Node), c.What.Term, prose.Seconds(c.At), logEnd(log))
 		return clue{
 			period:   period{from: min(ahead.At, c.At), to: c.At, nodes: []string{c.Node}},
 			sentence: fmt.Sprintf("Before that, %s won term %d with a log that %s.", quoted(c.Node), c.What.Term, what),

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 )
@@ -30,8 +31,8 @@ const before = time.Second
 // with the first violation of any kind since the states last agreed.
 func periodOf(v violation, all []violation) period {
 	p := period{from: v.From, to: v.At, nodes: v.Nodes}
-	p.seenLate = v.Anomaly.Name == checkers.LostWrite || v.Anomaly.Name == checkers.LostElement
-	if v.Anomaly.Name != checkers.DivergedState {
+	p.seenLate = v.Anomaly.Name == checking.LostWrite || v.Anomaly.Name == checking.LostElement
+	if v.Anomaly.Name != checking.DivergedState {
 		return p
 	}
 	for _, other := range all {
@@ -83,7 +84,7 @@ func won(c history.Said[history.Claim]) Fact {
 
 // noted returns a fact of the form "n1 <did> at 1.000 s."
 func noted(index int, node string, at time.Duration, did string) Fact {
-	return Fact{At: at, Index: index, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, seconds(at))}
+	return Fact{At: at, Index: index, Label: did, Text: fmt.Sprintf("%s %s at %s.", quoted(node), did, prose.Seconds(at))}
 }
 
 // elections returns the first claim of each node to each term. A status may repeat what the log said.
@@ -169,7 +170,7 @@ const (
 )
 
 // severity returns the worst effect of a fault on any of the nodes.
-func severity(took history.Takes, nodes []string) int {
+func severity(took history.Impact, nodes []string) int {
 	has := func(n string) bool { return slices.Contains(nodes, n) }
 	switch {
 	case slices.ContainsFunc(slices.Concat(took.Down, impact.Isolated(took.Cut)), has):

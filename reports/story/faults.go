@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
 
@@ -14,18 +15,19 @@ import (
 func FaultSentence(f history.Fault) string {
 	if ended := ending(f); ended != "" {
 		if f.Healed == history.Never {
-			return fmt.Sprintf("%s at %s.", ended, seconds(f.Since()))
+			return fmt.Sprintf("%s at %s.", ended, prose.Seconds(f.Since()))
 		}
-		return fmt.Sprintf("%s at %s and started again by %s.", ended, seconds(f.Since()), seconds(f.Healed))
+		return fmt.Sprintf("%s at %s and started again by %s.", ended, prose.Seconds(f.Since()), prose.Seconds(f.Healed))
 	}
 	if len(f.Took.Upgraded) > 0 {
-		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.", nodes(f.Took.Upgraded), seconds(f.Began))
+		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.",
+			nodes(f.Took.Upgraded), prose.Seconds(f.Began))
 	}
 	until := " until the end"
 	if f.Healed != history.Never {
-		until = " to " + seconds(impact.Until(f))
+		until = " to " + prose.Seconds(impact.Until(f))
 	}
-	return fmt.Sprintf("%s from %s%s.", what(f), seconds(f.Since()), until)
+	return fmt.Sprintf("%s from %s%s.", what(f), prose.Seconds(f.Since()), until)
 }
 
 // ending describes how a fault killed processes; it is empty if none was killed.
@@ -42,7 +44,7 @@ func ending(f history.Fault) string {
 	case len(took.Unsynced) > 0 && diskFailed(f):
 		return nodes(killed) + " killed after a disk error"
 	case len(took.Unsynced) > 0:
-		return names(killed) + " lost power" + failpoint(f)
+		return prose.List(killed) + " lost power" + failpoint(f)
 	case len(took.Disk) > 0 && failpoint(f) != "":
 		return nodes(killed) + " killed after an error" + failpoint(f)
 	}
@@ -95,17 +97,17 @@ func what(f history.Fault) string {
 	case len(took.Slow) > 0:
 		return "Links were slow (" + links(took.Slow) + ")"
 	case len(took.Clock) > 0:
-		return names(took.Clock) + " had a wrong clock"
+		return prose.List(took.Clock) + " had a wrong clock"
 	case len(took.Frozen) > 0:
-		return "Some goroutines of " + names(took.Frozen) + " were held"
+		return "Some goroutines of " + prose.List(took.Frozen) + " were held"
 	case len(took.Disk) > 0:
-		return names(took.Disk) + " had a slow disk"
+		return prose.List(took.Disk) + " had a slow disk"
 	case len(took.Garbled) > 0:
 		return "Links garbled packets (" + links(took.Garbled) + ")"
 	case len(took.Stranded) > 0:
 		return nodes(took.Stranded) + " cut off from clients"
 	case len(took.Version) > 0:
-		return names(took.Version) + " ran another version"
+		return prose.List(took.Version) + " ran another version"
 	case took.ReadOnly:
 		return "The cluster refused writes"
 	}
@@ -117,7 +119,7 @@ func nodes(all []string) string {
 	if len(all) == 1 {
 		return all[0] + " was"
 	}
-	return names(all) + " were"
+	return prose.List(all) + " were"
 }
 
 // mostLinks is how many links a sentence names.

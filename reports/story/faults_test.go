@@ -32,32 +32,32 @@ func TestFaultSentence(t *testing.T) {
 		return all
 	}
 	for want, f := range map[string]struct {
-		f     string
-		takes history.Takes
+		f      string
+		impact history.Impact
 	}{
-		"n4 was paused from 1.000 s to 2.000 s.":                               {"pause", history.Takes{Down: []string{"n4"}}},
-		"n1 and n2 were killed at 1.000 s and started again by 2.000 s.":       {"kill", history.Takes{Down: []string{"n1", "n2"}}},
-		"n1 and n2 lost power at 1.000 s and started again by 2.000 s.":        {"power:torn", history.Takes{Down: []string{"n1", "n2"}}},
-		"n1 was paused from 1.000 s to 2.000 s.":                               {"freeze", history.Takes{Down: []string{"n1"}, Paused: []string{"n1"}}},
-		"n1 was killed and lost synced data (amnesia) at 1.000 s":              {"amnesia", history.Takes{Down: []string{"n1"}}},
-		"n1 had a slow disk from 1.000 s to 2.000 s.":                          {"slow-disk:stalled", history.Takes{Disk: []string{"n1"}}},
-		"n1 had a wrong clock from 1.000 s to 2.000 s.":                        {"clock:slow", history.Takes{Clock: []string{"n1"}}},
-		"n1 was killed at 1.000 s and started again by 2.000 s.":               {"failpoint:crash", history.Takes{Down: []string{"n1"}}},
-		"n1, n2 and n3 were unplugged from 1.000 s to 2.000 s.":                {"unplug", history.Takes{Down: []string{"n1", "n2", "n3"}}},
-		"n1 was down (shake) from 1.000 s to 2.000 s.":                         {"shake", history.Takes{Down: []string{"n1"}}},
-		"n1 was cut off from n2 n3 from 1.000 s to 2.000 s.":                   {"partition:isolate", history.Takes{Cut: both("n1", "n2", "n3", "n1")}},
-		"n4 and n5 were cut off from n1 n2 n3 from 1.000 s to 2.000 s.":        {"partition", history.Takes{Cut: both("n1", "n4", "n1", "n5", "n2", "n4", "n2", "n5", "n3", "n4", "n3", "n5")}},
-		"Links were cut (n1>n2) from 1.000 s to 2.000 s.":                      {"partition:one-way", history.Takes{Cut: links("n1", "n2")}},
-		"Links were cut (n1>n2, n2>n1, n2>n3) from 1.000 s to 2.000 s.":        {"partition", history.Takes{Cut: append(both("n1", "n2"), links("n2", "n3")...)}},
-		"Links lost packets (n1>n2) from 1.000 s to 2.000 s.":                  {"loss", history.Takes{Lossy: links("n1", "n2")}},
-		"Links were slow (n1>n2, n2>n1, n1>n3, n3>n1 and 2 more) from 1.000 s": {"delay", history.Takes{Slow: both("n1", "n2", "n1", "n3", "n1", "n4")}},
-		"Links garbled packets (n1>n2) from 1.000 s to 2.000 s.":               {"reorder", history.Takes{Garbled: links("n1", "n2")}},
-		"The fault failpoint:stall was active from 1.000 s to 2.000 s.":        {"failpoint:stall", history.Takes{}},
-		"The fault compact was active from 1.000 s to 2.000 s.":                {"compact", history.Takes{}},
+		"n4 was paused from 1.000 s to 2.000 s.":                               {"pause", history.Impact{Down: []string{"n4"}}},
+		"n1 and n2 were killed at 1.000 s and started again by 2.000 s.":       {"kill", history.Impact{Down: []string{"n1", "n2"}}},
+		"n1 and n2 lost power at 1.000 s and started again by 2.000 s.":        {"power:torn", history.Impact{Down: []string{"n1", "n2"}}},
+		"n1 was paused from 1.000 s to 2.000 s.":                               {"freeze", history.Impact{Down: []string{"n1"}, Paused: []string{"n1"}}},
+		"n1 was killed and lost synced data (amnesia) at 1.000 s":              {"amnesia", history.Impact{Down: []string{"n1"}}},
+		"n1 had a slow disk from 1.000 s to 2.000 s.":                          {"slow-disk:stalled", history.Impact{Disk: []string{"n1"}}},
+		"n1 had a wrong clock from 1.000 s to 2.000 s.":                        {"clock:slow", history.Impact{Clock: []string{"n1"}}},
+		"n1 was killed at 1.000 s and started again by 2.000 s.":               {"failpoint:crash", history.Impact{Down: []string{"n1"}}},
+		"n1, n2 and n3 were unplugged from 1.000 s to 2.000 s.":                {"unplug", history.Impact{Down: []string{"n1", "n2", "n3"}}},
+		"n1 was down (shake) from 1.000 s to 2.000 s.":                         {"shake", history.Impact{Down: []string{"n1"}}},
+		"n1 was cut off from n2 n3 from 1.000 s to 2.000 s.":                   {"partition:isolate", history.Impact{Cut: both("n1", "n2", "n3", "n1")}},
+		"n4 and n5 were cut off from n1 n2 n3 from 1.000 s to 2.000 s.":        {"partition", history.Impact{Cut: both("n1", "n4", "n1", "n5", "n2", "n4", "n2", "n5", "n3", "n4", "n3", "n5")}},
+		"Links were cut (n1>n2) from 1.000 s to 2.000 s.":                      {"partition:one-way", history.Impact{Cut: links("n1", "n2")}},
+		"Links were cut (n1>n2, n2>n1, n2>n3) from 1.000 s to 2.000 s.":        {"partition", history.Impact{Cut: append(both("n1", "n2"), links("n2", "n3")...)}},
+		"Links lost packets (n1>n2) from 1.000 s to 2.000 s.":                  {"loss", history.Impact{Lossy: links("n1", "n2")}},
+		"Links were slow (n1>n2, n2>n1, n1>n3, n3>n1 and 2 more) from 1.000 s": {"delay", history.Impact{Slow: both("n1", "n2", "n1", "n3", "n1", "n4")}},
+		"Links garbled packets (n1>n2) from 1.000 s to 2.000 s.":               {"reorder", history.Impact{Garbled: links("n1", "n2")}},
+		"The fault failpoint:stall was active from 1.000 s to 2.000 s.":        {"failpoint:stall", history.Impact{}},
+		"The fault compact was active from 1.000 s to 2.000 s.":                {"compact", history.Impact{}},
 	} {
-		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Took: f.takes, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
+		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Took: f.impact, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
 	}
-	at := history.Fault{F: "failpoint:crash", Took: history.Takes{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
+	at := history.Fault{F: "failpoint:crash", Took: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
 	at.Evidence = json.RawMessage(`{"stood_at":{"n1":"before\u001bSave"}}`)
 	require.Equal(t, `n1 was killed at the failpoint "before\x1bSave" at 1.000 s and started again by 2.000 s.`, FaultSentence(recorded(t, at)))
 	at.F = "failpoint-power:torn"
@@ -65,13 +65,13 @@ func TestFaultSentence(t *testing.T) {
 	at.F, at.Took.Disk = "failpoint:error", at.Took.Down
 	require.Contains(t, FaultSentence(recorded(t, at)), `n1 was killed after an error at the failpoint "before`)
 	disk := history.Fault{
-		F: "disk-error:sync", Took: history.Takes{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
+		F: "disk-error:sync", Took: history.Impact{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
 	}
 	disk.Evidence = json.RawMessage(`{"disk_failed":["n1"]}`)
 	require.Equal(t, "n1 was killed after a disk error at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)))
 	disk.Evidence = json.RawMessage(`{"disk_failed":null}`)
 	require.Equal(t, "n1 lost power at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)), "it had nothing to write")
-	never := history.Fault{F: "pause", Took: history.Takes{Down: []string{"n1"}}, InForce: time.Second, Healed: history.Never}
+	never := history.Fault{F: "pause", Took: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: history.Never}
 	require.Equal(t, "n1 was paused from 1.000 s until the end.", FaultSentence(recorded(t, never)))
 	never.F = "kill"
 	require.Equal(t, "n1 was killed at 1.000 s.", FaultSentence(recorded(t, never)))

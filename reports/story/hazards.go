@@ -6,16 +6,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 )
 
 // Suspects returns sentences about the dangerous settings that may explain an unknown verdict, and about the voters
 // that the servers removed. It returns "" if there are none, or the verdict is another.
-func Suspects(h *history.History, results []checkers.Result) string {
-	if checkers.Worst(results) != checkers.Unknown {
+func Suspects(h *history.History, results []checking.Result) string {
+	if checking.Worst(results) != checking.Unknown {
 		return ""
 	}
 	sentences := hazardSentences(h.Notes(), h.End(), true)
@@ -63,12 +64,12 @@ func removalFacts(notes *history.Notes, from, to time.Duration) (facts []Fact) {
 		}
 		node, end := foreign.Printable(r.Node, mostOfAName), "it did not get its vote back"
 		if r.To != history.Never {
-			end = "it got its vote back at " + seconds(r.To)
+			end = "it got its vote back at " + prose.Seconds(r.To)
 		}
 		facts = append(facts, Fact{
 			At: r.From, Index: r.Index, Label: "removed " + node,
-			Text: fmt.Sprintf("The cluster removed %s from its voters at %s; %s.", node, seconds(r.From), end),
-		})
+			Text: fmt.Sprintf("The cluster removed %s from its voters at %s; %s.",
+				node, prose.Seconds(r.From), end)})
 	}
 	return facts[max(0, len(facts)-mostRemovals):]
 }

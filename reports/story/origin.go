@@ -4,22 +4,23 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // addOrigin adds the events with which a violation began, which may be long before it was seen. It returns the period
 // around them, for the context of the story.
-func (s *Story) addOrigin(h *history.History, f checkers.Finding, p period) period {
+func (s *Story) addOrigin(h *history.History, f checking.Finding, p period) period {
 	is := func(names ...string) bool {
 		return slices.Contains(names, f.Anomaly.Name) || slices.Contains(names, f.Anomaly.Or)
 	}
 	switch {
-	case is(checkers.NoRecovery):
+	case is(checking.NoRecovery):
 		return s.addOutage(h, f, p)
-	case is(checkers.LostWrite, checkers.LostElement, checkers.StaleOrLost, checkers.RevertedValue):
+	case is(checking.LostWrite, checking.LostElement, checking.StaleOrLost, checking.RevertedValue):
 		return s.addLoss(h, f, p)
-	case is(checkers.UnsavedVote, checkers.DoubleVote, checkers.ForgottenTerm, checkers.ForgottenEntry):
+	case is(checking.UnsavedVote, checking.DoubleVote, checking.ForgottenTerm, checking.ForgottenEntry):
 		for _, e := range f.Proof {
 			crash, ok := firstCrash(h.Notes(), period{from: f.From, to: e.At, nodes: []string{e.Node}})
 			if ok && e.At > f.From {
@@ -48,7 +49,7 @@ func firstCrash(notes *history.Notes, p period) (crash history.Fault, ok bool) {
 func losesData(f history.Fault) bool { return len(f.Took.Unsynced)+len(f.Took.Erased) > 0 }
 
 // addLoss adds the cut behind which a node acknowledged a lost write, or the crash that followed.
-func (s *Story) addLoss(h *history.History, f checkers.Finding, p period) period {
+func (s *Story) addLoss(h *history.History, f checking.Finding, p period) period {
 	write, ok := lastWrite(h, f)
 	if !ok {
 		return p
@@ -77,7 +78,7 @@ func (s *Story) addLoss(h *history.History, f checkers.Finding, p period) period
 }
 
 // lastWrite returns the last acknowledged write of a proof before its culprit.
-func lastWrite(h *history.History, f checkers.Finding) (history.Call, bool) {
+func lastWrite(h *history.History, f checking.Finding) (history.Call, bool) {
 	for _, e := range slices.Backward(f.Proof) {
 		if e.Culprit || h.Event(e.Index).Process < 0 {
 			continue
@@ -91,7 +92,7 @@ func lastWrite(h *history.History, f checkers.Finding) (history.Call, bool) {
 }
 
 // addOutage adds the last success of a cluster that stopped serving, or stopped accepting writes.
-func (s *Story) addOutage(h *history.History, f checkers.Finding, p period) period {
+func (s *Story) addOutage(h *history.History, f checking.Finding, p period) period {
 	if len(f.Nodes) > 0 { // the finding is about single members, and has their period
 		return p
 	}
@@ -105,7 +106,7 @@ func (s *Story) addOutage(h *history.History, f checkers.Finding, p period) peri
 		return p
 	}
 	s.From = last.End()
-	s.Headline += fmt.Sprintf(" The outage began at %s.", seconds(s.From))
+	s.Headline += fmt.Sprintf(" The outage began at %s.", prose.Seconds(s.From))
 	s.add(noted(h.Op(last.Index()).Return.Index, last.Node(), s.From, "answered the last successful "+what))
 	for _, c := range elections(notes) {
 		if c.At > s.From && c.At <= p.to {

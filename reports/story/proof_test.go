@@ -8,13 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // requireFromProof checks the invariants of every story.
-func requireFromProof(t *testing.T, h *history.History, results []checkers.Result, s *Story) {
+func requireFromProof(t *testing.T, h *history.History, results []checking.Result, s *Story) {
 	t.Helper()
-	result := results[slices.IndexFunc(results, func(r checkers.Result) bool { return r.Checker == s.Checker })]
+	result := results[slices.IndexFunc(results, func(r checking.Result) bool { return r.Checker == s.Checker })]
 	var proof []int
 	for _, f := range result.Violations(h) {
 		if f.Signature != "" {
@@ -73,7 +74,7 @@ func TestContext(t *testing.T) {
 	hash := func(r *run, at int, node, hash string) *run {
 		return r.note(at, history.Observer, history.FStatus, node, history.Status{Role: "follower", Term: 1, Applied: 7, Hash: hash})
 	}
-	down := history.Takes{Down: []string{"n2"}}
+	down := history.Impact{Down: []string{"n2"}}
 	for name, c := range map[string]struct {
 		run       *run
 		says, not string
@@ -84,7 +85,7 @@ func TestContext(t *testing.T) {
 			hash(hash(stale(r()), 900, "n1", "a"), 910, "n2", "b").breaks("pause", 100, 200, down).breaks("kill", 600, 700, down), "paused", "killed",
 		},
 		"a crash long before": {
-			r().breaks("kill", 50, 100, history.Takes{Down: []string{"n3"}}).write("n1", 5010, 5020, "1").write("n1", 5030, 5040, "2").read("n2", 5050, 5060, "1"),
+			r().breaks("kill", 50, 100, history.Impact{Down: []string{"n3"}}).write("n1", 5010, 5020, "1").write("n1", 5030, 5040, "2").read("n2", 5050, 5060, "1"),
 			"n3 was killed", "No fault",
 		},
 		"a pause of the stale node long before": {
@@ -139,7 +140,7 @@ func TestContext(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			names := strings.Fields("linear leader state")
 			h := c.run.history(names)
-			results, err := checkers.Default().Run(t.Context(), h, names, checkers.Options{})
+			results, err := checkers.Default().Run(t.Context(), h, names, checking.Options{})
 			require.NoError(t, err)
 			s := Of(h, results)
 			requireFromProof(t, h, results, s)

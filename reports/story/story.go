@@ -12,9 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // Story is the explanation of a violation.
@@ -30,7 +31,7 @@ type Story struct {
 	// Calm is set if no fault was active from a second before From until At, and no earlier one can have had a
 	// lasting effect.
 	Calm bool `json:"calm,omitempty"`
-	// Anomaly is the name of the finding's [checkers.Anomaly]. It is more specific than Class.
+	// Anomaly is the name of the finding's [checking.Anomaly]. It is more specific than Class.
 	Anomaly string `json:"anomaly,omitempty"`
 	// From and At bound the period in which the violation happened. If a protocol error preceded the violation, the
 	// period ends with that error.
@@ -77,7 +78,7 @@ type Fact struct {
 }
 
 // Of returns the story of the worst finding, or of the earliest among equals. It returns nil if there is no violation.
-func Of(h *history.History, results []checkers.Result) *Story {
+func Of(h *history.History, results []checking.Result) *Story {
 	var all []violation
 	for _, r := range results {
 		for _, f := range r.Violations(h) {
@@ -117,7 +118,7 @@ func Of(h *history.History, results []checkers.Result) *Story {
 
 // violation is a finding and the checker that made it.
 type violation struct {
-	checkers.Finding
+	checking.Finding
 	checker string
 }
 
@@ -128,11 +129,11 @@ const (
 )
 
 // proofOf returns the facts of a finding's proof: the culprit, and the last of the other events.
-func proofOf(h *history.History, f checkers.Finding) (facts []Fact) {
+func proofOf(h *history.History, f checking.Finding) (facts []Fact) {
 	if len(f.Proof) == 0 {
 		return []Fact{{
 			At: f.At, Index: max(0, h.Len()-1), Culprit: true,
-			Text: fmt.Sprintf("The violation was seen at %s.", seconds(f.At)),
+			Text: fmt.Sprintf("The violation was seen at %s.", prose.Seconds(f.At)),
 		}}
 	}
 	for i, e := range f.Proof {
@@ -159,9 +160,9 @@ func (s *Story) quoteAlarm(notes *history.Notes) {
 			continue
 		}
 		line := strings.TrimRight(foreign.Printable(a.What.Line, mostOfALine), ".…")
-		s.Facts[i].Text = fmt.Sprintf("%s logged at %s: %s.", quoted(a.Node), seconds(a.At), line)
+		s.Facts[i].Text = fmt.Sprintf("%s logged at %s: %s.", quoted(a.Node), prose.Seconds(a.At), line)
 		s.Facts[i].Label = quoted(a.What.What)
-		s.Headline = fmt.Sprintf("%s: at %s, %s logged \"%s\".", capital(quoted(a.What.What)), seconds(a.At),
+		s.Headline = fmt.Sprintf("%s: at %s, %s logged \"%s\".", prose.Capital(quoted(a.What.What)), prose.Seconds(a.At),
 			quoted(a.Node), strings.TrimPrefix(line, a.What.What+": "))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -77,7 +78,7 @@ func (r *run) read(node string, from, to int, value string) *run {
 }
 
 // breaks adds a fault that lasts for an interval.
-func (r *run) breaks(family string, from, to int, takes history.Takes) *run {
+func (r *run) breaks(family string, from, to int, impact history.Impact) *run {
 	event := func(at int, kind history.Kind, f string, v history.FaultEvent) {
 		text, err := json.Marshal(v)
 		require.NoError(r.t, err)
@@ -85,7 +86,7 @@ func (r *run) breaks(family string, from, to int, takes history.Takes) *run {
 	}
 	id := r.fault
 	r.fault++
-	event(from-1, history.Invoke, family, history.FaultEvent{ID: id, Lane: "x", Fault: json.RawMessage(`{"family":"x"}`), Takes: &takes})
+	event(from-1, history.Invoke, family, history.FaultEvent{ID: id, Lane: "x", Fault: json.RawMessage(`{"family":"x"}`), Takes: &impact})
 	event(from, history.OK, family, history.FaultEvent{ID: id, Evidence: json.RawMessage(`{"seen":1}`)})
 	event(to, history.Invoke, history.FHeal, history.FaultEvent{ID: id})
 	event(to, history.OK, history.FHeal, history.FaultEvent{ID: id})
@@ -123,13 +124,13 @@ func (r *run) historyOf(test history.Test) *history.History {
 }
 
 // cut cuts a node off from the two others.
-func cut(node string) (takes history.Takes) {
+func cut(node string) (impact history.Impact) {
 	for _, n := range []string{"n1", "n2", "n3"} {
 		if n != node {
-			takes.Cut = append(takes.Cut, history.Link{From: node, To: n}, history.Link{From: n, To: node})
+			impact.Cut = append(impact.Cut, history.Link{From: node, To: n}, history.Link{From: n, To: node})
 		}
 	}
-	return takes
+	return impact
 }
 
 // The gallery has a story for each class of violation, from real checker results.
@@ -149,7 +150,7 @@ func TestGallery(t *testing.T) {
 		{
 			DivergedState, "state", r().
 				note(100, history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 1, Applied: 7, Hash: "a"}).
-				breaks("kill", 200, 400, history.Takes{Down: []string{"n2"}}).
+				breaks("kill", 200, 400, history.Impact{Down: []string{"n2"}}).
 				note(500, history.Observer, history.FStatus, "n2", history.Status{Role: "follower", Term: 1, Applied: 7, Hash: "b"}),
 		},
 		{
@@ -180,25 +181,25 @@ func TestGallery(t *testing.T) {
 		},
 		{LostWrite, "set", r().call("n1", "add", "s", 10, 20, history.OK, `7`, `7`).call("n2", "read", "s", 30, 40, history.OK, ``, `[]`)},
 		{
-			Panic, "log", r().breaks("kill", 45, 300, history.Takes{Down: []string{"n2"}}).
+			Panic, "log", r().breaks("kill", 45, 300, history.Impact{Down: []string{"n2"}}).
 				note(400, history.Observer, history.FAlarm, "n2", history.Alarm{What: "panic", Line: "panic: tocommit(7) is out of range"}),
 		},
 		{ForgottenTerm, "monotonic", r().status(10, "n1", "follower", 7).status(90, "n1", "follower", 6)},
 		{
 			LostWrite, "linear", r().claim(5, "n1", 1).write("n1", 10, 20, "1").write("n2", 30, 40, "2").
-				breaks("kill", 45, 300, history.Takes{Down: []string{"n1", "n2", "n3"}}).
+				breaks("kill", 45, 300, history.Impact{Down: []string{"n1", "n2", "n3"}}).
 				read("n3", 400, 410, "1").read("n1", 500, 510, "1"),
 		},
 		{
 			DoubleHolder, "mutex", r().
-				call("c1", "acquire", "a", 10, 20, history.OK, "", `{"token":1}`).breaks("pause", 100, 3000, history.Takes{Down: []string{"c1"}}).
+				call("c1", "acquire", "a", 10, 20, history.OK, "", `{"token":1}`).breaks("pause", 100, 3000, history.Impact{Down: []string{"c1"}}).
 				call("c2", "acquire", "a", 30, 1200, history.OK, "", `{"token":2}`).
 				call("c2", "write", "a", 1300, 1310, history.OK, "5", "5").guarded(1305, 2, 2, 5, true).
 				note(3010, history.Observer, history.FLost, "c1", history.Lost{Process: 1, Lock: "a", Token: 1, At: 3 * time.Second}),
 		},
 		{
 			DoubleHolder, "mutex", r().
-				call("c1", "acquire", "a", 10, 20, history.OK, "", `{"token":1}`).breaks("pause", 100, 1225, history.Takes{Down: []string{"c1"}}).
+				call("c1", "acquire", "a", 10, 20, history.OK, "", `{"token":1}`).breaks("pause", 100, 1225, history.Impact{Down: []string{"c1"}}).
 				call("c2", "acquire", "a", 30, 1200, history.OK, "", `{"token":2}`).
 				call("c2", "write", "a", 1210, 1220, history.OK, "5", "5").guarded(1215, 2, 2, 5, true).
 				call("c1", "write", "a", 1230, 1240, history.OK, "6", "6").guarded(1235, 1, 1, 6, true),
@@ -211,7 +212,7 @@ func TestGallery(t *testing.T) {
 				call("c1", "write", "a", 1230, 1240, history.OK, "6", "6").guarded(1235, 1, 1, 6, true),
 		},
 		{
-			StaleToken, "fencing", r().breaks("pause", 25, 900, history.Takes{Down: []string{"n1", "n2"}}).
+			StaleToken, "fencing", r().breaks("pause", 25, 900, history.Impact{Down: []string{"n1", "n2"}}).
 				call("c1", "acquire", "a", 10, 20, history.OK, "", `{"token":1}`).
 				note(800, history.Observer, history.FLost, "c1", history.Lost{Process: 1, Lock: "a", Token: 1, At: 800 * time.Millisecond}).
 				call("c1", "write", "a", 802, 804, history.Fail, "5", "").
@@ -232,7 +233,7 @@ func TestGallery(t *testing.T) {
 		{Phantom, "linear", r().write("n1", 10, 20, "1").read("n3", 50, 60, `"\u001b[31mred"`)},
 		{
 			StaleRead, "linear", r().claim(5, "n1", 1).note(7, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "status"}).
-				write("n1", 10, 20, "1").breaks("pause", 100, 900, history.Takes{Down: []string{"n1"}}).
+				write("n1", 10, 20, "1").breaks("pause", 100, 900, history.Impact{Down: []string{"n1"}}).
 				claim(400, "n2", 2).write("n2", 500, 510, "2").read("n1", 905, 910, "1").read("n2", 950, 960, "2"),
 		},
 		{
@@ -263,12 +264,12 @@ func TestGallery(t *testing.T) {
 		},
 		{
 			BrokenLease, "lease", r().claim(5, "n1", 1).call("n1", "grant", "k", 10, 12, history.OK, "1", `{"lease":1,"ttl_ms":2000}`).
-				breaks("pause", 20, 1500, history.Takes{Down: []string{"n1"}}).claim(900, "n2", 2).
+				breaks("pause", 20, 1500, history.Impact{Down: []string{"n1"}}).claim(900, "n2", 2).
 				call("n2", "keepalive", "k", 1400, 1410, history.OK, "1", `{"lease":1,"ttl_ms":2000}`).read("n3", 1600, 1610, "null"),
 		},
 	} {
 		h := c.run.history([]string{c.checker})
-		results, err := checkers.Default().Run(t.Context(), h, []string{c.checker}, checkers.Options{})
+		results, err := checkers.Default().Run(t.Context(), h, []string{c.checker}, checking.Options{})
 		require.NoError(t, err)
 		s := Of(h, results)
 		require.NotNil(t, s, "%s: %s", c.class, results[0].Why)
@@ -300,26 +301,26 @@ func TestGallery(t *testing.T) {
 func TestStoryIsOfTheWorstViolation(t *testing.T) {
 	r := (&run{t: t}).claim(10, "n1", 1).write("n1", 10, 20, "1").read("n2", 30, 40, "null").claim(1300, "n3", 1)
 	h := r.history([]string{"linear", "leader"})
-	results, err := checkers.Default().Run(t.Context(), h, []string{"linear", "leader"}, checkers.Options{})
+	results, err := checkers.Default().Run(t.Context(), h, []string{"linear", "leader"}, checking.Options{})
 	require.NoError(t, err)
 	require.Equal(t, DoubleLeader, Of(h, results).Class)
 	require.Equal(t, StaleRead, Of(h, results[:1]).Class)
 	require.Nil(t, Of(h, nil))
-	require.Nil(t, Of(h, []checkers.Result{{Checker: "linear", Verdict: checkers.Unknown}}))
-	own := Of(h, []checkers.Result{{Checker: "sums", Verdict: checkers.Invalid, Why: "a sum is too small"}})
+	require.Nil(t, Of(h, []checking.Result{{Checker: "linear", Verdict: checking.Unknown}}))
+	own := Of(h, []checking.Result{{Checker: "sums", Verdict: checking.Invalid, Why: "a sum is too small"}})
 	require.Equal(t, Violation, own.Class)
 	require.Equal(t, "Violation: a sum is too small.", own.Headline)
 	require.NotEmpty(t, own.Facts)
-	dead := Of(h, []checkers.Result{{Checker: "recovery", Verdict: checkers.Invalid, Why: "the cluster does not recover: n1 has no leader"}})
+	dead := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Why: "the cluster does not recover: n1 has no leader"}})
 	require.Equal(t, NoRecovery, dead.Class)
 	require.Equal(t, "No recovery: the cluster does not recover: n1 has no leader.", dead.Headline)
-	slow := Of(h, []checkers.Result{{Checker: "recovery", Verdict: checkers.Invalid, Why: "the first call succeeded 12 s after the last heal"}})
+	slow := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Why: "the first call succeeded 12 s after the last heal"}})
 	require.Contains(t, slow.Facts[len(slow.Facts)-1].Text, "The violation was seen at ")
 	// Results that belong to another history do not cause a panic.
-	odd := checkers.Result{Checker: "linear", Verdict: checkers.Invalid, Why: "odd", Attach: []checkers.Attachment{
-		{Kind: checkers.KindTimeline, Data: json.RawMessage(`{"key":"k","ops":[{"index":9999,"culprit":true}]}`)},
+	odd := checking.Result{Checker: "linear", Verdict: checking.Invalid, Why: "odd", Attach: []checking.Attachment{
+		{Kind: checking.KindTimeline, Data: json.RawMessage(`{"key":"k","ops":[{"index":9999,"culprit":true}]}`)},
 	}}
-	require.Equal(t, NotLinearizable, Of(h, []checkers.Result{odd}).Class)
+	require.Equal(t, NotLinearizable, Of(h, []checking.Result{odd}).Class)
 }
 
 // The guide quotes a story of the gallery verbatim.
@@ -337,9 +338,9 @@ func TestTheGuideShowsAStory(t *testing.T) {
 // The story says when no fault can have contributed to the violation.
 func TestViolationWithoutFaults(t *testing.T) {
 	for healed, calm := range map[int]bool{100: true, 2000: false} {
-		h := (&run{t: t}).breaks("pause", 50, healed, history.Takes{Down: []string{"n3"}}).
+		h := (&run{t: t}).breaks("pause", 50, healed, history.Impact{Down: []string{"n3"}}).
 			write("n1", 2010, 2020, "1").write("n1", 2030, 2040, "2").read("n2", 2050, 2060, "1").history([]string{"linear"})
-		results, err := checkers.Default().Run(t.Context(), h, []string{"linear"}, checkers.Defaults())
+		results, err := checkers.Default().Run(t.Context(), h, []string{"linear"}, checking.DefaultOptions())
 		require.NoError(t, err)
 		s := Of(h, results)
 		require.Equal(t, calm, s.Calm, s.Lines())

@@ -10,12 +10,11 @@ import (
 	"io/fs"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -41,7 +40,7 @@ func Script(files embed.FS, path string) (script template.JS, hash template.HTML
 
 var functions = template.FuncMap{
 	"at":    At,
-	"upper": func(v checkers.Verdict) string { return strings.ToUpper(v.String()) },
+	"upper": func(v checking.Verdict) string { return strings.ToUpper(v.String()) },
 	"took":  func(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) },
 	"ms":    func(d time.Duration) string { return fmt.Sprintf("%.1f ms", float64(d)/float64(time.Millisecond)) },
 	"mark": func(s reports.Status) string {
@@ -70,22 +69,14 @@ func At(t time.Duration) string {
 	if t == history.Never {
 		return "the end"
 	}
-	return fmt.Sprintf("%.3f s", t.Seconds())
+	return prose.Seconds(t)
 }
 
 // Clip shortens a text to n runes.
 func Clip(s string, n int) string { return foreign.Clip(s, n) }
 
 // Capital capitalizes the first letter.
-func Capital(s string) string {
-	r, n := utf8.DecodeRuneInString(s)
-	return string(unicode.ToUpper(r)) + s[n:]
-}
+func Capital(s string) string { return prose.Capital(s) }
 
 // Count returns a number with its noun, such as "1 node" or "3 nodes".
-func Count(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}
+func Count(n int, thing string) string { return prose.Count(n, thing) }

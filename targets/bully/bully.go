@@ -8,8 +8,8 @@ import (
 	"flag"
 	"fmt"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/bully/core"
 	"github.com/sunder-dev/sunder/targets/member"
 )
@@ -18,8 +18,8 @@ import (
 const Command = "bullyd"
 
 // Entry returns the catalogue entry of the Bully store.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About: "a built-in store that uses Bully election; by design, a partition gives it two leaders",
 		Self:  true,
 		Role: member.Role(Command, "the Bully algorithm", func(flags *flag.FlagSet) func() (member.Begin, error) {
@@ -27,9 +27,9 @@ func Entry() harness.TargetEntry {
 			return func() (member.Begin, error) { return Begin(*rules) }
 		}),
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			rules := declare(flags)
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				if len(c.Flags) > 0 {
 					return nil, fmt.Errorf("its members take no flags, but got %v", c.Arguments("--"))
 				}

@@ -10,8 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/member"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
@@ -41,7 +42,7 @@ func TestConformance(t *testing.T) {
 			target, err := New(rules)
 			require.NoError(t, err)
 			targettest.Test(t, targettest.Config{
-				Target: target, Fleet: func() (harness.Fleet, error) { return local.New(t.TempDir(), 0), nil },
+				Target: target, Fleet: func() (node.Fleet, error) { return local.New(t.TempDir(), 0), nil },
 			})
 		})
 	}
@@ -49,7 +50,7 @@ func TestConformance(t *testing.T) {
 
 func TestInvalidOptions(t *testing.T) {
 	make := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))
-	_, err := make(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
+	_, err := make(target.Config{Flags: map[string]string{"x": "1"}})
 	require.ErrorContains(t, err, "its members take no flags")
 	_, err = New("dice")
 	require.ErrorContains(t, err, `--rules: "dice" is neither bully nor invitation`)

@@ -12,7 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // An aclUser is a token with a policy of the same name. It may always read its marker, and sometimes its resource.
@@ -46,7 +47,8 @@ func (c *Client) user(ctx context.Context, number int) (u aclUser, err error) {
 	if _, err := get(ctx, c.http, c.base, "/v1/acl/policy/name/"+u.name+"?consistent", &policy); err != nil {
 		return u, err
 	}
-	if u.policy = policy.ID; u.policy == "" {
+	u.policy = policy.ID
+	if u.policy == "" {
 		return u, errors.New("its policy is not there yet")
 	}
 	token := fmt.Sprintf(`{"AccessorID": %q, "SecretID": %q, "Policies": [{"ID": %q}]}`, u.accessor, u.token, u.policy)
@@ -66,7 +68,7 @@ func exists(err error) bool {
 func (c *Client) Permit(ctx context.Context, user int, allowed bool) error {
 	u, err := c.user(ctx, user)
 	if err != nil {
-		return fmt.Errorf("create %s: %w: %w", u.name, err, harness.ErrNotApplied) // a new user may not read
+		return fmt.Errorf("create %s: %w: %w", u.name, err, target.ErrNotApplied) // a new user may not read
 	}
 	_, err = c.send(ctx, "/v1/acl/policy/"+url.PathEscape(u.policy), u.rules(allowed))
 	return err
@@ -99,10 +101,8 @@ func (c *Client) Try(ctx context.Context, user int) (allowed bool, err error) {
 			seen = true
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 5*time.Millisecond) {
 			return false, fmt.Errorf("the server has not caught up: %w", ctx.Err())
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }

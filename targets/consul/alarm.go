@@ -13,7 +13,7 @@ var aboutTheLog = regexp.MustCompile(`verification checksum FAILED|clearing log 
 // An indexRange is an inclusive range of Raft log indexes.
 type indexRange struct{ from, to uint64 }
 
-// Alarm implements [harness.Alarmer]. It reports a server whose log does not match the leader's checksum.
+// Alarm implements [target.AlarmParser]. It reports a server whose log does not match the leader's checksum.
 //
 // The verifier does not correct its running checksum when Raft truncates the log or installs a snapshot (raft-wal
 // v0.4.1, verifier/store.go). That server then reports a false corruption, and if it leads, so do all others. A failure

@@ -9,12 +9,13 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Identify implements [harness.Attachable]. Consul has no cluster ID, so that is the name of the datacenter and a hash
+// Identify implements [target.Attachable]. Consul has no cluster ID, so that is the name of the datacenter and a hash
 // of the IDs of its voters.
-func (t *Target) Identify(ctx context.Context, n harness.Node) (id harness.Identity, err error) {
+func (t *Target) Identify(ctx context.Context, n node.Node) (id target.Identity, err error) {
 	var self struct {
 		Config struct {
 			Datacenter, NodeID string
@@ -25,7 +26,7 @@ func (t *Target) Identify(ctx context.Context, n harness.Node) (id harness.Ident
 		return id, err
 	}
 	if !self.Config.Server {
-		return id, fmt.Errorf("it is a client agent, which may repeat requests; name a server (%w)", harness.ErrHopeless)
+		return id, fmt.Errorf("it is a client agent, which may repeat requests; name a server (%w)", target.ErrPermanent)
 	}
 	var raft struct{ Servers []peer }
 	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/operator/raft/configuration", &raft); err != nil {
@@ -39,7 +40,7 @@ func (t *Target) Identify(ctx context.Context, n harness.Node) (id harness.Ident
 	}
 	slices.Sort(voters)
 	sum := sha256.Sum256(fmt.Append(nil, voters))
-	return harness.Identity{
+	return target.Identity{
 		Cluster: fmt.Sprintf("%s/%x", self.Config.Datacenter, sum[:8]), Member: self.Config.NodeID, Voters: len(voters),
 	}, nil
 }
@@ -51,8 +52,8 @@ func (c *Client) holder(ctx context.Context, key string) (entry, error) {
 	return append(entries, entry{})[0], err
 }
 
-// Reserve implements [harness.Attachable] with a session, which Consul keeps for one to two times its TTL.
-func (t *Target) Reserve(ctx context.Context, n harness.Node, key, owner string) (holder string, err error) {
+// Reserve implements [target.Attachable] with a session, which Consul keeps for one to two times its TTL.
+func (t *Target) Reserve(ctx context.Context, n node.Node, key, owner string) (holder string, err error) {
 	c := t.client(n, t.status)
 	held, err := c.holder(ctx, key)
 	switch {
@@ -79,8 +80,8 @@ func (t *Target) Reserve(ctx context.Context, n harness.Node, key, owner string)
 	return string(held.Value), err
 }
 
-// Release implements [harness.Attachable]. The key goes with its session.
-func (t *Target) Release(ctx context.Context, n harness.Node, key, owner string) error {
+// Release implements [target.Attachable]. The key goes with its session.
+func (t *Target) Release(ctx context.Context, n node.Node, key, owner string) error {
 	c := t.client(n, t.status)
 	held, err := c.holder(ctx, key)
 	if err == nil && string(held.Value) == owner {
@@ -89,14 +90,14 @@ func (t *Target) Release(ctx context.Context, n harness.Node, key, owner string)
 	return err
 }
 
-// HasPrefix implements [harness.Attachable].
-func (t *Target) HasPrefix(ctx context.Context, n harness.Node, prefix string) (bool, error) {
+// HasPrefix implements [target.Attachable].
+func (t *Target) HasPrefix(ctx context.Context, n node.Node, prefix string) (bool, error) {
 	var keys []string
 	_, err := get(ctx, t.status, n.Addr(portHTTP), path(prefix)+"?keys&consistent", &keys)
 	return len(keys) > 0, err
 }
 
-// DeletePrefix implements [harness.Attachable].
-func (t *Target) DeletePrefix(ctx context.Context, n harness.Node, prefix string) error {
+// DeletePrefix implements [target.Attachable].
+func (t *Target) DeletePrefix(ctx context.Context, n node.Node, prefix string) error {
 	return t.operate(ctx, http.MethodDelete, n, path(prefix)+"?recurse")
 }

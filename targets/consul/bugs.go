@@ -1,8 +1,8 @@
 package consul
 
 import (
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // The modules that contain the planted bugs.
@@ -14,15 +14,15 @@ const (
 
 // Bugs returns the bugs that can be planted in Consul. Each is modelled on a past Consul bug or a known pitfall of
 // Raft. A default run should find each, unless its Hunt field names the workload that it needs.
-func Bugs() []harness.Bug { return append(tunedBugs(), heldOutBugs()...) }
+func Bugs() []target.Bug { return append(tunedBugs(), heldOutBugs()...) }
 
 // tunedBugs returns the bugs on which the defaults were tuned. Each edit calls sunderSwitch only where the correct code
 // would do something else, because the call also reports that the bug was triggered.
-func tunedBugs() []harness.Bug {
+func tunedBugs() []target.Bug {
 	const ignoreOwnLog = "" +
 		"	if (lastTerm > req.LastLogTerm || lastTerm == req.LastLogTerm && lastIdx > req.LastLogIndex) &&\n" +
 		"		sunderSwitch(\"consul-vote-stale-log\") {\n		lastIdx, lastTerm = 0, 0\n	}\n"
-	return []harness.Bug{
+	return []target.Bug{
 		{
 			Name: "consul-check-session-any", Layer: "store", Source: "Consul's API, /v1/txn: check-session",
 			About: "check-session passes if any session holds the key", Property: "tree", Hunt: "--workload tree",

@@ -1,14 +1,14 @@
 package consul
 
 import (
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // heldOutBugs returns the bugs that measure how well the defaults find unknown bugs. Do not tune checkers, scenarios or
 // settings on them.
-func heldOutBugs() []harness.Bug {
-	return []harness.Bug{
+func heldOutBugs() []target.Bug {
+	return []target.Bug{
 		{
 			Name: "consul-pre-vote-counted", Layer: "raft", Source: "canonical/raft#196", HeldOut: true,
 			About: "a candidate counts pre-votes that arrive late as votes", Property: "leader or linear or state",

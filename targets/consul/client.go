@@ -13,9 +13,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Client talks to one server.
@@ -29,12 +31,22 @@ type Client struct {
 	speed    speed.Factor
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+var _ interface {
+	workloads.Guarded
+	workloads.KV
+	workloads.Leaser
+	workloads.Transactor
+	workloads.TreeStore
+	workloads.ValueWaiter
+	workloads.Waiter
+} = (*Client)(nil)
+
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return t.client(n, newHTTP(t.access)), nil
 }
 
-func (t *Target) client(n harness.Node, via *http.Client) *Client {
+func (t *Target) client(n node.Node, via *http.Client) *Client {
 	c := &Client{
 		base: n.Addr(portHTTP), http: via, sessions: &t.sessions, users: &t.users, secret: t.access.Secret, speed: t.speed,
 	}
@@ -46,7 +58,7 @@ func (t *Target) client(n harness.Node, via *http.Client) *Client {
 
 // newHTTP returns a client that keeps one connection. Go's transport resends a request only if it is a GET or none of
 // it was written. The client follows no redirect, which would take the token to another host.
-func newHTTP(a harness.Access) *http.Client {
+func newHTTP(a target.Access) *http.Client {
 	return &http.Client{
 		Transport: transport{&http.Transport{
 			MaxIdleConnsPerHost: 1, DisableCompression: true, ExpectContinueTimeout: time.Second, TLSClientConfig: a.TLS,
@@ -130,21 +142,21 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:
-		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
+		return at, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // only a read was sent
 	case now == nil || *now != old:
 		if c.read != "?"+string(Consistent) {
 			// The read may be stale, so it proves no mismatch, only that nothing was written.
 			return at, fmt.Errorf("%s holds another value, according to a read that "+
-				"may be stale: %w", key, harness.ErrNotApplied)
+				"may be stale: %w", key, target.ErrNotApplied)
 		}
 		// Proof: a linearizable read, within the call, saw another value.
-		return at, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true}
+		return at, target.Refusal{Reason: history.Mismatch, Found: now, Known: true}
 	}
 	set, err := c.put(ctx, path(key)+"?cas="+strconv.FormatUint(at.Version, 10), value)
 	if err == nil && !set {
 		// Proof: the comparison of indexes failed. This does not imply a mismatch of values, because the same value may
 		// have been written again.
-		return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, harness.ErrNotApplied)
+		return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, target.ErrNotApplied)
 	}
 	return history.Stamp{}, err
 }
@@ -166,7 +178,7 @@ func (c *Client) send(ctx context.Context, path, body string) ([]byte, error) {
 func (c *Client) request(ctx context.Context, method, path, body string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.base+path, strings.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	if len(body) > maxValueBytes { // otherwise the server closes the connection mid-body, and its response is lost
 		r.Header.Set("Expect", "100-continue")
@@ -196,7 +208,7 @@ const maxAnswer = 64 << 20
 
 // do sends one request. It returns a nil body for a missing key.
 func do(c *http.Client, r *http.Request) (said []byte, index uint64, err error) {
-	response, err := harness.DoHTTP(c, r)
+	response, err := target.DoHTTP(c, r)
 	if err != nil {
 		return nil, 0, err
 	}

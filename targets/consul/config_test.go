@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
@@ -37,7 +37,7 @@ watches = [{ type = "nodes" args = ["/etc/notify"] }]
 	for _, text := range []string{hcl, asJSON, "\ufeff" + strings.ReplaceAll(hcl, "\n", "\r\n")} {
 		target, err := deployedWith(t, deploy.Options{}, text)
 		require.NoError(t, err)
-		files := target.deployed(harness.NodeSpec{DataDir: "data"}, "192.0.2.1").Files
+		files := target.deployed(node.Spec{DataDir: "data"}, "192.0.2.1").Files
 		require.NotRegexp(t, `example|/etc/|users-secret`, files[configFile])
 		require.Contains(t, files[configFile], `"ca_file": "data/`+deploy.CAFile)
 		require.Contains(t, files[configFile], target.access.Secret)

@@ -19,9 +19,11 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
 )
@@ -49,8 +51,8 @@ const firstPreVote = "v1.20.0"
 const firstWithOwnAWSAuth = "v1.22.0"
 
 // Entry returns the catalogue entry of Consul.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About:       "Consul's key-value store; consul@v1.16.3 picks a version",
 		Version:     DefaultVersion,
 		Image:       func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
@@ -61,11 +63,11 @@ func Entry() harness.TargetEntry {
 		Hazards:     hazards,
 		Speed:       func(map[string]string) int { return defaultSpeed },
 		Shell:       func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			consistency := flags.String("consistency", "",
 				"consistency of reads: consistent, default or stale (default consistent)")
 			deployed := deploy.Declare(flags)
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				args := c.Arguments("-")
 				if _, isClient, _ := deploy.Inherited(); isClient { // it may not see the files; deploy reports the error
 					args = withoutFiles(args)
@@ -80,7 +82,7 @@ func Entry() harness.TargetEntry {
 					}
 				}
 				t.Others = c.OtherVersions
-				if t.env, err = harness.SwitchOn(Bugs(), c.Bugs); err != nil {
+				if t.env, err = target.SwitchOn(Bugs(), c.Bugs); err != nil {
 					return nil, err
 				}
 				return t, t.deploy(*deployed)
@@ -152,6 +154,42 @@ type Target struct {
 	sessions sessionIDs
 }
 
+var _ interface {
+	target.Accelerable
+	target.Adviser
+	target.AlarmParser
+	target.Attachable
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.CredentialProvider
+	target.DirectCaller
+	target.FleetRequirer
+	target.Hasher
+	target.HazardReporter
+	target.Initializer
+	target.LeaderMover
+	target.LockProvider
+	target.MembershipChanger
+	target.Operator
+	target.PartHasher
+	target.Restorable
+	target.SettingsReporter
+	target.StatusReporter
+	target.StepParser
+	target.StockTimeoutSetter
+	target.StorageReader
+	target.Tappable
+	target.TimingReporter
+	target.TraitReporter
+	target.UncheckedReporter
+	target.Upgradable
+	target.UpstreamBugLister
+	target.VersionReporter
+	target.VoterReporter
+	target.Warner
+} = (*Target)(nil)
+
 // New returns a target for a version of Consul and a consistency mode, which defaults to [Consistent].
 func New(version string, c Consistency, flags []string) (*Target, error) {
 	if err := checkVersion(version); err != nil {
@@ -170,7 +208,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 	}
 	return &Target{
 		deployment:  deployment{fromFlags: fromFlags},
-		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(harness.Access{}),
+		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(target.Access{}),
 		names:   map[string]string{},
 		removed: map[string]string{}, gossipers: map[string]string{}, version: version,
 	}, nil
@@ -193,7 +231,7 @@ func (t *Target) Close() error {
 	return nil
 }
 
-// Caveat implements [harness.Caveater].
+// Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string {
 	switch t.Consistency {
 	case Stale:
@@ -205,8 +243,8 @@ func (t *Target) Caveat() string {
 	}
 }
 
-// Timing implements [harness.Timed]. With a raft_multiplier of 1, a server starts an election after one to two seconds
-// without a heartbeat (raft v1.7.0 config.go, HeartbeatTimeout), and heartbeats are 100 to 200 ms apart
+// Timing implements [target.TimingReporter]. With a raft_multiplier of 1, a server starts an election after one to two
+// seconds without a heartbeat (raft v1.7.0 config.go, HeartbeatTimeout), and heartbeats are 100 to 200 ms apart
 // (replication.go:397). The timing is unknown if Flags may have changed it.
 func (t *Target) Timing() history.Timing {
 	for _, flag := range t.Flags {
@@ -222,9 +260,9 @@ func (t *Target) Timing() history.Timing {
 	return history.Timing{Heartbeat: t.speed.Real(election / 5), Election: t.speed.Real(election)}
 }
 
-var _ harness.StockTimed = (*Target)(nil)
+var _ target.StockTimeoutSetter = (*Target)(nil)
 
-// UseStockTimeouts implements [harness.StockTimed].
+// UseStockTimeouts implements [target.StockTimeoutSetter].
 func (t *Target) UseStockTimeouts() { t.stockTimeouts = true }
 
 // shortensTimeouts reports whether sunder makes the servers elect as fast as Consul allows.
@@ -239,10 +277,10 @@ const defaultMultiplier = 5
 // defaultSpeed is the speed of most default runs. No setting shortens Consul's election timeout below a second.
 const defaultSpeed = 5
 
-// SetSpeed implements [harness.Accelerable].
+// SetSpeed implements [target.Accelerable].
 func (t *Target) SetSpeed(times int) { t.speed = speed.Factor(times) }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (t *Target) Ports() []string { return []string{portRPC, portGossip, portHTTP} }
 
 // settings make a cluster survive several servers being down at once, take snapshots during a short run, and verify its
@@ -275,8 +313,8 @@ skip_leave_on_interrupt = true
 retry_interval = "1s"
 `
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	command := []string{
 		cmp.Or(p.Program, program), "agent", "-server",
 		"-node=" + p.Node, "-node-id=" + nodeID(p.Node, p.Incarnation), "-disable-host-node-id",
@@ -300,7 +338,7 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 			command = append(command, "-retry-join="+m.Addr[portGossip])
 		}
 	}
-	return t.deployed(harness.NodeSpec{Name: p.Node, Command: command, Env: t.env, DataDir: p.DataDir}, host)
+	return t.deployed(node.Spec{Name: p.Node, Command: command, Env: t.env, DataDir: p.DataDir}, host)
 }
 
 // nodeID returns an ID that stays the same for a server. Without it, a server that lost its data would get a new ID,
@@ -320,7 +358,7 @@ func hostOf(addr string) string {
 	return host
 }
 
-func ports(m harness.Member, https bool) string {
+func ports(m node.Member, https bool) string {
 	api := "http"
 	if https {
 		api = "http = -1\n https"
@@ -359,41 +397,44 @@ type agentSelf struct {
 	}
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (t *Target) Can() []harness.Capability {
-	can := []harness.Capability{
-		harness.KV, harness.CAS, harness.Await, harness.Txn, harness.TxnRegister, harness.Lock, harness.Lease,
-		harness.Leader, harness.MoveLeader, harness.SaveSnapshot, harness.ReplaceMember, harness.Clock, harness.TimeOfDay,
-		harness.KVTree, harness.Failpoints,
+// Can implements [target.Target].
+func (t *Target) Can() []capability.Name {
+	can := []capability.Name{
+		capability.KV, capability.CAS, capability.Await, capability.Txn, capability.TxnRegister, capability.Lock,
+		capability.Lease,
+		capability.Leader, capability.MoveLeader, capability.SaveSnapshot, capability.ReplaceMember, capability.Clock,
+		capability.TimeOfDay,
+		capability.KVTree, capability.Failpoints,
 	}
 	if t.authority == nil {
-		can = append(can, harness.RaftMessages)
+		can = append(can, capability.RaftMessages)
 	}
 	if t.credentials.Secret != "" {
-		can = append(can, harness.AccessControl)
+		can = append(can, capability.AccessControl)
 	}
 	if len(t.Others) == 1 {
-		can = append(can, harness.RollVersions)
+		can = append(can, capability.RollVersions)
 	}
 	if len(t.Others) > 0 {
-		can = append(can, harness.MixVersions)
+		can = append(can, capability.MixVersions)
 	}
 	return can
 }
 
-// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
-func (t *Target) Needs() []harness.Capability {
-	needs := []harness.Capability{harness.NodeAddress, harness.NodeProgram}
+// Needs implements [target.FleetRequirer]. Servers exchange addresses, so each needs one address that all peers can
+// use.
+func (t *Target) Needs() []capability.Name {
+	needs := []capability.Name{capability.NodeAddress, capability.NodeProgram}
 	if len(t.Others) > 0 {
-		needs = append(needs, harness.NodeRelaunch)
+		needs = append(needs, capability.NodeRelaunch)
 	}
 	return needs
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *Target) Checkers() []string {
 	names := []string{"state", "leader"}
 	if t.authority == nil {
@@ -405,17 +446,17 @@ func (t *Target) Checkers() []string {
 	return names
 }
 
-// Ready implements [harness.Target].
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+// Ready implements [target.Target].
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	if err := t.rejoinGossip(ctx, n); err != nil {
 		return err
 	}
-	return harness.KnowsLeader(ctx, t, n)
+	return target.KnowsLeader(ctx, t, n)
 }
 
-// Status implements [harness.Reporter]. It is marked Vague because Raft's Stats does not read state and term
+// Status implements [target.StatusReporter]. It is marked Vague because Raft's Stats does not read state and term
 // atomically: a leader that steps down in between appears to lead its successor's term.
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	var s agentSelf
 	if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s); err != nil {
 		return history.Status{}, err

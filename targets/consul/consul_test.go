@@ -12,8 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -45,7 +46,7 @@ func TestDefiniteFailures(t *testing.T) {
 		{502, "No cluster leader", false},
 		{503, "", false},
 	} {
-		require.Equal(t, c.proof, errors.Is(classify(c.code, c.message), harness.ErrNotApplied), "%d %s", c.code, c.message)
+		require.Equal(t, c.proof, errors.Is(classify(c.code, c.message), target.ErrNotApplied), "%d %s", c.code, c.message)
 	}
 	for _, o := range proofs {
 		require.Greater(t, len(o.why), 20, o.message)
@@ -53,7 +54,7 @@ func TestDefiniteFailures(t *testing.T) {
 }
 
 type aNode struct {
-	harness.Node
+	node.Node
 	addr string
 }
 
@@ -103,10 +104,10 @@ func TestTheClient(t *testing.T) {
 	_, err = c.CompareAndSet(t.Context(), "k", "42", "2")
 	require.NoError(t, err)
 	_, err = c.CompareAndSet(t.Context(), "k", "42", "2")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
-	require.NotErrorAs(t, err, new(harness.Refusal), "another index is no other value")
+	require.ErrorIs(t, err, target.ErrNotApplied)
+	require.NotErrorAs(t, err, new(target.Refusal), "another index is no other value")
 	_, err = c.CompareAndSet(t.Context(), "k", "41", "2")
-	require.ErrorAs(t, err, new(harness.Refusal))
+	require.ErrorAs(t, err, new(target.Refusal))
 	require.Equal(t, []string{
 		"GET /v1/kv/k%2F1?consistent", "GET /v1/kv/k?consistent", "PUT /v1/kv/k",
 		"GET /v1/kv/k?consistent", "PUT /v1/kv/k?cas=7", "GET /v1/kv/k?consistent", "PUT /v1/kv/k?cas=7", "GET /v1/kv/k?consistent",
@@ -118,8 +119,8 @@ func TestStaleReadsProveNoMismatch(t *testing.T) {
 	for consistency, query := range map[Consistency]string{Stale: "?stale", Default: ""} {
 		s, c := client(t, consistency, "200 9 "+held)
 		_, err := c.CompareAndSet(t.Context(), "k", "41", "2")
-		require.ErrorIs(t, err, harness.ErrNotApplied)
-		require.NotErrorAs(t, err, new(harness.Refusal))
+		require.ErrorIs(t, err, target.ErrNotApplied)
+		require.NotErrorAs(t, err, new(target.Refusal))
 		require.Equal(t, []string{"GET /v1/kv/k" + query}, s.asked)
 	}
 }
@@ -135,12 +136,12 @@ func TestRefusedConnectionIsADefiniteFailure(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	target, err := New(DefaultVersion, "", nil)
+	system, err := New(DefaultVersion, "", nil)
 	require.NoError(t, err)
-	c, err := target.Dial(t.Context(), aNode{addr: l.Addr().String()})
+	c, err := system.Dial(t.Context(), aNode{addr: l.Addr().String()})
 	require.NoError(t, err)
 	_, err = c.(*Client).Write(t.Context(), "k", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 }
 
 func TestStatusAndHash(t *testing.T) {
@@ -207,7 +208,7 @@ func TestTell(t *testing.T) {
 func TestSpec(t *testing.T) {
 	target, err := New(DefaultVersion, "", []string{"-log-level=DEBUG"})
 	require.NoError(t, err)
-	spec := target.Spec(harness.Placement{Node: "n2", DataDir: "/data", Members: []harness.Member{
+	spec := target.Spec(node.Placement{Node: "n2", DataDir: "/data", Members: []node.Member{
 		{Name: "n1", Addr: map[string]string{"rpc": "10.0.0.2:7001", "gossip": "10.0.0.2:7002", "client": "10.0.0.2:7003"}},
 		{Name: "n2", Addr: map[string]string{"rpc": "10.0.0.3:7001", "gossip": "10.0.0.3:7002", "client": "10.0.0.3:7003"}},
 	}})

@@ -14,8 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
@@ -32,7 +34,7 @@ type deployment struct {
 	authority     *deploy.Authority // nil without TLS
 	gossipKey     string            // replaces the user's
 	credentials   deploy.Credentials
-	access        harness.Access
+	access        target.Access
 }
 
 // deploy applies the options.
@@ -59,7 +61,8 @@ func (t *Target) secure(o deploy.Options) (err error) {
 	}
 	t.ownFile = len(o.Files) > 0
 	if t.ownFile {
-		if t.given, err = readConfig(o.Files...); err == nil {
+		t.given, err = readConfig(o.Files...)
+		if err == nil {
 			err = checkConfig(t.given, o.Auth)
 		}
 		if err != nil {
@@ -102,8 +105,8 @@ func (t *Target) secure(o deploy.Options) (err error) {
 // ClientEnv returns the environment in which a client process can call the servers.
 func (t *Target) ClientEnv() []string { return t.credentials.Env() }
 
-// SetAccess implements [harness.Attachable].
-func (t *Target) SetAccess(a harness.Access) { t.access, t.status = a, newHTTP(a) }
+// SetAccess implements [target.Attachable].
+func (t *Target) SetAccess(a target.Access) { t.access, t.status = a, newHTTP(a) }
 
 // needed are the settings that the workloads need, for a user's file that does not have them.
 var needed = map[string]any{
@@ -136,7 +139,7 @@ func (t *Target) config(dataDir string) deploy.Tree {
 }
 
 // deployed completes the specification of a server at a host.
-func (t *Target) deployed(spec harness.NodeSpec, host string) harness.NodeSpec {
+func (t *Target) deployed(spec node.Spec, host string) node.Spec {
 	spec.Unset = notInherited
 	if t.given != nil || len(t.fromFlags.files) > 0 {
 		used := deploy.Tree{}
@@ -166,7 +169,7 @@ func (t *Target) effective() deploy.Tree {
 	return used
 }
 
-// Settings implements [harness.Configured].
+// Settings implements [target.SettingsReporter].
 func (t *Target) Settings() []history.Setting {
 	if !t.ownFile {
 		return nil
@@ -176,7 +179,7 @@ func (t *Target) Settings() []history.Setting {
 	})
 }
 
-// Unchecked implements [harness.Partial].
+// Unchecked implements [target.UncheckedReporter].
 func (t *Target) Unchecked() []string {
 	if t.authority != nil {
 		return []string{deploy.Encrypted}
@@ -184,18 +187,15 @@ func (t *Target) Unchecked() []string {
 	return nil
 }
 
-// SetUp implements [harness.Initialized]. With ACLs, it waits until the leader has created the management token.
-func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
-	for t.credentials.Secret != "" {
-		err := t.operate(ctx, http.MethodGet, members[0], "/v1/acl/token/self?consistent")
-		if err == nil {
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("bootstrap the ACLs: %w", err)
-		case <-time.After(100 * time.Millisecond):
-		}
+// SetUp implements [target.Initializer]. With ACLs, it waits until the leader has created the management token.
+func (t *Target) SetUp(ctx context.Context, members []node.Node) error {
+	if t.credentials.Secret == "" {
+		return nil
+	}
+	if err := wait.Retry(ctx, 100*time.Millisecond, func(ctx context.Context) error {
+		return t.operate(ctx, http.MethodGet, members[0], "/v1/acl/token/self?consistent")
+	}); err != nil {
+		return fmt.Errorf("bootstrap the ACLs: %w", err)
 	}
 	return nil
 }
@@ -203,10 +203,10 @@ func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
 // tokenHeader carries the token of a request.
 const tokenHeader = "X-Consul-Token"
 
-// A transport turns plain requests into those that a cluster's [harness.Access] requires.
+// A transport turns plain requests into those that a cluster's [target.Access] requires.
 type transport struct {
 	*http.Transport
-	access harness.Access
+	access target.Access
 }
 
 type tokenKey struct{}
@@ -217,7 +217,7 @@ func withToken(ctx context.Context, token string) context.Context {
 }
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if t.access != (harness.Access{}) {
+	if t.access != (target.Access{}) {
 		r = r.Clone(r.Context())
 	}
 	if t.access.TLS != nil {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A proof is an error which shows that a request did not and never will take effect.
@@ -45,14 +45,14 @@ func (e statusError) Error() string {
 	return fmt.Sprintf("%d: %s", e.code, foreign.Clip(e.message, 200))
 }
 
-// classify returns the error for a response, wrapping [harness.ErrNotApplied] if the request certainly had no effect.
+// classify returns the error for a response, wrapping [target.ErrNotApplied] if the request certainly had no effect.
 func classify(code int, message string) error {
 	err := statusError{code, message}
 	known := slices.ContainsFunc(proofs, func(p proof) bool {
 		return p.code == code && strings.HasPrefix(message, p.message)
 	})
 	if known || code == http.StatusInternalServerError && neverAppended.MatchString(message) {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // joinTimeout limits a request to join a server, which a fault may have made unreachable.
@@ -21,7 +21,7 @@ const statusAlive = 1
 // rejoinGossip does what 'consul join' does, for each server that n's gossip pool lacks. A server stops its retry_join
 // at the first success, so servers that start during a partition can form separate pools for good. They then agree on a
 // leader, but cannot forward calls to it.
-func (t *Target) rejoinGossip(ctx context.Context, n harness.Node) error {
+func (t *Target) rejoinGossip(ctx context.Context, n node.Node) error {
 	var pool []struct {
 		Name, Addr   string
 		Port, Status int

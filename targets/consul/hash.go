@@ -8,13 +8,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// Hash implements [harness.Hasher] over the server's local keys, with their indexes, flags and locks. Consul keeps no
+// Hash implements [target.Hasher] over the server's local keys, with their indexes, flags and locks. Consul keeps no
 // history, so the revision is ignored.
-func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
+func (t *Target) Hash(ctx context.Context, n node.Node, _ uint64) (history.Hash, error) {
 	var entries []entry
 	index, err := t.local(ctx, n, "/v1/kv/?recurse&stale", &entries)
 	if err != nil {
@@ -28,8 +28,8 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Ha
 	return history.Hash{Revision: index, Sum: fmt.Sprintf("%x of %d keys", h.Sum(nil)[:8], len(entries))}, nil
 }
 
-// HashParts implements [harness.PartHasher] for the sessions and the members of Raft.
-func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash, error) {
+// HashParts implements [target.PartHasher] for the sessions and the members of Raft.
+func (t *Target) HashParts(ctx context.Context, n node.Node) ([]history.Hash, error) {
 	var sessions []struct {
 		ID, Name, Node, Behavior, TTL string
 		LockDelay                     int64
@@ -51,7 +51,7 @@ func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash,
 
 // hashMembers hashes Raft's configuration. A server reports its latest one, committed or not, so the whole log must be
 // committed. The fields of one response are not read atomically, so a second one confirms that the log did not grow.
-func (t *Target) hashMembers(ctx context.Context, n harness.Node) (history.Hash, error) {
+func (t *Target) hashMembers(ctx context.Context, n node.Node) (history.Hash, error) {
 	var before, after agentSelf
 	for _, s := range []*agentSelf{&before, &after} {
 		if _, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", s); err != nil {
@@ -71,7 +71,7 @@ func (t *Target) hashMembers(ctx context.Context, n harness.Node) (history.Hash,
 }
 
 // local makes a stale read, and returns its index if the answer is from the server's own state.
-func (t *Target) local(ctx context.Context, n harness.Node, path string, answer any) (uint64, error) {
+func (t *Target) local(ctx context.Context, n node.Node, path string, answer any) (uint64, error) {
 	index, err := get(ctx, t.status, n.Addr(portHTTP), path, answer)
 	if err != nil {
 		return 0, err
@@ -82,8 +82,8 @@ func (t *Target) local(ctx context.Context, n harness.Node, path string, answer 
 		return 0, err
 	}
 	if applied, err := strconv.ParseUint(s.Stats.Raft.AppliedIndex, 10, 64); err != nil || applied < index {
-		return 0, fmt.Errorf("the state at index %d is not local: the server has applied only %q", index,
-			s.Stats.Raft.AppliedIndex)
+		return 0, fmt.Errorf("the state at index %d is not local: the server has applied only %q",
+			index, s.Stats.Raft.AppliedIndex)
 	}
 	return index, nil
 }

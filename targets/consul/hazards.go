@@ -24,15 +24,15 @@ var hazards = []history.Hazard{{
 	Reason: "a server that returns from a partition deposes a healthy leader",
 }}
 
-// Hazards implements [harness.HazardReporter].
-func (t *Target) Hazards() []history.Hazard {
+// Hazards implements [target.HazardReporter].
+func (t *Target) Hazards(nodes int) []history.Hazard {
 	used, found := t.effective(), []history.Hazard{}
 	number := func(text string) int {
 		n, _ := strconv.Atoi(text) // Consul reports anything else
 		return n
 	}
 	switch {
-	case number(used.Text("autopilot.min_quorum")) >= max(3, number(t.given.Text("bootstrap_expect"))):
+	case number(used.Text("autopilot.min_quorum")) >= max(nodes, number(t.given.Text("bootstrap_expect"))):
 		used.Add(cleanupDeadServers, false)
 	case used.Get(cleanupDeadServers) == nil:
 		used.Add(cleanupDeadServers, true)

@@ -19,9 +19,12 @@ func TestHazardsIncludeDefaults(t *testing.T) {
 	} {
 		target, err := deployedWith(t, deploy.Options{}, config)
 		require.NoError(t, err)
-		require.Equal(t, want, target.Hazards(), config)
+		require.Equal(t, want, target.Hazards(3), config)
 	}
-	require.Empty(t, (&Target{}).Hazards(), "sunder's own settings")
+	target, err := deployedWith(t, deploy.Options{}, "autopilot { min_quorum = 3 }")
+	require.NoError(t, err)
+	require.Equal(t, hazards[:1], target.Hazards(5), "autopilot may remove two of five servers")
+	require.Empty(t, (&Target{}).Hazards(3), "sunder's own settings")
 }
 
 func TestVotersOfAStatus(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // sessionNode is the catalog node that owns the workloads' sessions. A session ends when its node is deregistered,
@@ -65,7 +65,7 @@ func (s *sessionIDs) forget(l leaseName) {
 func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
 	id, err := c.createSession(ctx, sessionRequest{TTL: c.speed.Fast(ttl).String(), Behavior: "delete", LockDelay: "0s"})
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // a session alone sets no key
+		return 0, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // a session alone sets no key
 	}
 	name := leaseName{key, value}
 	c.sessions.set(name, id) // before another client can read the key
@@ -73,14 +73,14 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	switch {
 	case err != nil && isInvalidSession(err):
 		// Proof: this error comes before any write (kvs_endpoint.go, state/kvs.go).
-		err = harness.Refusal{Reason: history.Gone}
+		err = target.Refusal{Reason: history.Gone}
 	case err == nil && !set:
 		// Proof: another session holds the key, so nothing was written. The new session stays unused.
-		err = harness.Refusal{Reason: history.Taken}
+		err = target.Refusal{Reason: history.Taken}
 	case err == nil:
 		return ttl, nil
 	}
-	if errors.Is(err, harness.ErrNotApplied) {
+	if errors.Is(err, target.ErrNotApplied) {
 		c.sessions.forget(name)
 	}
 	return 0, err
@@ -123,7 +123,7 @@ func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl ti
 	}
 	if _, err := c.send(ctx, "/v1/session/renew/"+url.PathEscape(session), ""); err != nil {
 		if isNoSession(err) {
-			return 0, harness.Refusal{Reason: history.Gone}
+			return 0, target.Refusal{Reason: history.Gone}
 		}
 		return 0, err
 	}
@@ -148,10 +148,10 @@ func (c *Client) session(ctx context.Context, key string, value uint64) (string,
 		Value   []byte
 	}
 	if _, err := get(ctx, c.http, c.base, path(key)+"?"+string(Consistent), &entries); err != nil {
-		return "", fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return "", fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	if len(entries) == 0 || entries[0].Session == "" || string(entries[0].Value) != strconv.FormatUint(value, 10) {
-		return "", harness.Refusal{Reason: history.Gone}
+		return "", target.Refusal{Reason: history.Gone}
 	}
 	return entries[0].Session, nil
 }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A lease call's outcome follows from the server's answers about the session and its key. It is a definite failure only
@@ -53,7 +53,7 @@ func TestLeasesOfSessions(t *testing.T) {
 			}
 			fmt.Fprint(w, said)
 		}))
-		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(harness.Access{}), sessions: &sessionIDs{}}
+		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: &sessionIDs{}}
 		var err error
 		switch s.method {
 		case "grant":
@@ -71,12 +71,12 @@ func TestLeasesOfSessions(t *testing.T) {
 		}
 		require.Error(t, err, name)
 		if s.proof {
-			require.ErrorIs(t, err, harness.ErrNotApplied, name)
+			require.ErrorIs(t, err, target.ErrNotApplied, name)
 		} else {
-			require.NotErrorIs(t, err, harness.ErrNotApplied, name)
+			require.NotErrorIs(t, err, target.ErrNotApplied, name)
 		}
 		if s.reason != "" {
-			var refusal harness.Refusal
+			var refusal target.Refusal
 			require.ErrorAs(t, err, &refusal, name)
 			require.Equal(t, s.reason, refusal.Reason)
 		} else {
@@ -107,7 +107,7 @@ func TestSessionRequests(t *testing.T) {
 	defer server.Close()
 	sessions := &sessionIDs{}
 	client := func() *Client {
-		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(harness.Access{}), sessions: sessions}
+		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: sessions}
 		t.Cleanup(func() { require.NoError(t, c.Close()) })
 		return c
 	}

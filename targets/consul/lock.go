@@ -12,13 +12,14 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
-// Locker implements [harness.Locking] the way applications do, with api.Lock from Consul's client: a renewed session
-// that acquires a key. As with a local agent, the client talks to one server, and by default it has no timeout.
-func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
+// Locker implements [target.LockProvider] the way applications do, with api.Lock from Consul's client: a renewed
+// session that acquires a key. As with a local agent, the client talks to one server, and by default it has no timeout.
+func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker, error) {
 	link := &closableTransport{transport: transport{&http.Transport{TLSClientConfig: t.access.TLS}, t.access}}
 	c, err := api.NewClient(&api.Config{
 		Address: "http://" + members[0].Addr[portHTTP], HttpClient: &http.Client{Transport: link},
@@ -43,8 +44,10 @@ type locker struct {
 // lockWait is the timeout of each blocking query for a lock that another client holds.
 const lockWait = 500 * time.Millisecond
 
-// Acquire implements [harness.Locker]. The token is the lock's LockIndex, which grows each time that it is acquired.
-func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
+var errLostEarly = errors.New("the lock was lost before its token could be read")
+
+// Acquire implements [target.Locker]. The token is the lock's LockIndex, which grows each time that it is acquired.
+func (l *locker) Acquire(ctx context.Context, name string) (target.Tenure, error) {
 	mine := rand.Text()
 	lock, err := l.client.LockOpts(&api.LockOptions{
 		Key: name, Value: []byte(mine), SessionTTL: l.ttl.String(), LockDelay: l.delay, LockWaitTime: lockWait,
@@ -62,7 +65,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	query := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	pair, _, err := l.client.KV().Get(name, query)
 	if err == nil && (pair == nil || pair.Session == "" || string(pair.Value) != mine) {
-		err = errors.New("the lock was lost before its token could be read")
+		err = errLostEarly
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("token of %s: %w", name, err), lock.Unlock())
@@ -70,7 +73,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	return tenure.New(pair.LockIndex, lost, func(context.Context) error { return lock.Unlock() }), nil
 }
 
-// Close implements [harness.Locker] by letting the sessions expire. Consul's client renews a session until its lock is
+// Close implements [target.Locker] by letting the sessions expire. Consul's client renews a session until its lock is
 // released, so Close disconnects the client.
 func (l *locker) Close(context.Context) error {
 	l.link.closed.Store(true)

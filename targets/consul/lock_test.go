@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // lockServer fakes the part of Consul that a lock needs. The key holds the acquired value, or another one if stolen is
@@ -62,11 +62,11 @@ func TestAnotherHoldersTokenIsNotUsed(t *testing.T) {
 		defer server.Close()
 		target, err := New(DefaultVersion, "", nil)
 		require.NoError(t, err)
-		l, err := target.Locker([]harness.Member{{Addr: map[string]string{portHTTP: strings.TrimPrefix(server.URL, "http://")}}}, time.Second)
+		l, err := target.Locker([]node.Member{{Addr: map[string]string{portHTTP: strings.TrimPrefix(server.URL, "http://")}}}, time.Second)
 		require.NoError(t, err)
 		held, err := l.Acquire(t.Context(), "a")
 		if stolen {
-			require.ErrorContains(t, err, "the lock was lost before its token could be read")
+			require.ErrorIs(t, err, errLostEarly)
 			continue
 		}
 		require.NoError(t, err)
@@ -84,8 +84,8 @@ func TestAClosedLockerSendsNothing(t *testing.T) {
 	defer server.Close()
 	target, err := New(DefaultVersion, "", nil)
 	require.NoError(t, err)
-	member := harness.Member{Addr: map[string]string{portHTTP: server.Listener.Addr().String()}}
-	l, err := target.Locker([]harness.Member{member}, time.Second)
+	member := node.Member{Addr: map[string]string{portHTTP: server.Listener.Addr().String()}}
+	l, err := target.Locker([]node.Member{member}, time.Second)
 	require.NoError(t, err)
 	require.NoError(t, l.Close(t.Context()))
 	_, err = l.Acquire(t.Context(), "lock")

@@ -17,7 +17,7 @@ import (
 // wonInText matches a won election in Consul's default log format, which a cluster that sunder did not start may use.
 var wonInText = regexp.MustCompile(`^\S+ \[INFO\] +agent\.server\.raft: election won: term=(\d+) `)
 
-// Claim implements [harness.Witness].
+// Claim implements [target.ClaimParser].
 func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	if m := wonInText.FindSubmatch(line); m != nil {
 		term, err := strconv.ParseUint(string(m[1]), 10, 64)
@@ -45,10 +45,10 @@ var logEvents = map[string]string{
 	"installed remote snapshot": history.ToldInstalledSnapshot,
 }
 
-// Tells implements [harness.Teller].
+// Tells implements [target.StepParser].
 func (t *Target) Tells() []string { return slices.Sorted(maps.Values(logEvents)) }
 
-// Tell implements [harness.Teller]. hashicorp/raft does not log votes.
+// Tell implements [target.StepParser]. hashicorp/raft does not log votes.
 func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	var said struct {
 		Message string `json:"@message"`

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"regexp"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A peer is a server in Raft's configuration, as Consul's API returns it.
@@ -18,9 +18,11 @@ type peer struct {
 	Voter   bool
 }
 
-// RemoveMember implements [harness.Membered] like 'consul operator raft remove-peer'. It uses the server's ID, so that
-// a delayed request cannot remove the replacement.
-func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+var errRemovalLost = errors.New("its removal was lost")
+
+// RemoveMember implements [target.MembershipChanger] like 'consul operator raft remove-peer'. It uses the server's ID,
+// so that a delayed request cannot remove the replacement.
+func (t *Target) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
 	known, err := t.peer(ctx, asked, m)
 	if err != nil {
 		return err
@@ -39,43 +41,50 @@ func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness
 		return fmt.Errorf("remove %s: %w", m.Name, err)
 	}
 	if known, err = t.peer(ctx, asked, m); err == nil && known != nil {
-		err = errors.New("its removal was lost")
+		err = errRemovalLost
 	}
 	return err
 }
 
-// AddMember implements [harness.Membered]. It does nothing, because the leader adds any server that joins by gossip.
-func (t *Target) AddMember(context.Context, harness.Node, harness.Member) error { return nil }
+// AddMember implements [target.MembershipChanger]. It does nothing, because the leader adds any server that joins by
+// gossip.
+func (t *Target) AddMember(context.Context, node.Node, node.Member) error { return nil }
 
-// PromoteMember implements [harness.Membered]. It only checks, because the leader promotes healthy servers by itself.
-func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+var (
+	errNotAdded = errors.New("the leader has not added it yet")
+	errNoVote   = errors.New("it has no vote yet")
+)
+
+// PromoteMember implements [target.MembershipChanger]. It only checks, because the leader promotes healthy servers by
+// itself.
+func (t *Target) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
 	known, err := t.peer(ctx, asked, m)
 	switch {
 	case err != nil:
 		return err
 	case known == nil || t.forgotten(known.ID, m):
-		return errors.New("the leader has not added it yet")
+		return errNotAdded
 	case !known.Voter:
-		return errors.New("it has no vote yet")
+		return errNoVote
 	}
 	return nil
 }
 
 // forget records that a server was removed, and forgotten reports whether one was.
-func (t *Target) forget(id string, m harness.Member) {
+func (t *Target) forget(id string, m node.Member) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.removed[m.Name] = id
 }
 
-func (t *Target) forgotten(id string, m harness.Member) bool {
+func (t *Target) forgotten(id string, m node.Member) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.removed[m.Name] == id
 }
 
 // peer returns the Raft peer at m's address, or nil. The asked server forwards the query to the leader.
-func (t *Target) peer(ctx context.Context, asked harness.Node, m harness.Member) (*peer, error) {
+func (t *Target) peer(ctx context.Context, asked node.Node, m node.Member) (*peer, error) {
 	var said struct{ Servers []peer }
 	if _, err := get(ctx, t.status, asked.Addr(portHTTP), "/v1/operator/raft/configuration", &said); err != nil {
 		return nil, fmt.Errorf("list peers: %w", err)
@@ -91,7 +100,7 @@ func (t *Target) peer(ctx context.Context, asked harness.Node, m harness.Member)
 // votingPeer matches the address of a voter in the text of a Raft configuration.
 var votingPeer = regexp.MustCompile(`\{Suffrage:Voter ID:\S+ Address:([^\s}]+)\}`)
 
-// Voters implements [harness.VoterReporter]. It returns nil if the settings let only sunder change the voters.
+// Voters implements [target.VoterReporter]. It returns nil if the settings let only sunder change the voters.
 func (t *Target) Voters(node string) (voters []string) {
 	configuration, ok := t.peers.Load(node)
 	if !ok || t.RaftWire().AllVote {

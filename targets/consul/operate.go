@@ -7,43 +7,45 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Operate implements [harness.Operated] like 'consul operator raft transfer-leader' and 'consul snapshot save'.
-func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
+// Operate implements [target.Operator] like 'consul operator raft transfer-leader' and 'consul snapshot save'.
+func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name) error {
 	switch what {
-	case harness.MoveLeader: // a follower forwards it to the leader
+	case capability.MoveLeader: // a follower forwards it to the leader
 		return t.operate(ctx, http.MethodPost, n, "/v1/operator/raft/transfer-leader")
-	case harness.SaveSnapshot:
+	case capability.SaveSnapshot:
 		err := t.operate(ctx, http.MethodGet, n, "/v1/snapshot?stale")
 		if err != nil { // a snapshot changes nothing, so any error is a definite failure
-			err = fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+			err = fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 		}
 		return err
 	}
-	return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
+	return fmt.Errorf("%s: %w", what, target.ErrNotApplied) // nothing was sent
 }
 
-// MoveLeaderTo implements [harness.LeaderMover].
-func (t *Target) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+// MoveLeaderTo implements [target.LeaderMover].
+func (t *Target) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	return t.operate(ctx, http.MethodPost, leader, "/v1/operator/raft/transfer-leader?id="+nodeID(to.Name, to.Incarnation))
 }
 
 // operate sends one request and discards the response body.
-func (t *Target) operate(ctx context.Context, method string, n harness.Node, path string) error {
+func (t *Target) operate(ctx context.Context, method string, n node.Node, path string) error {
 	return t.exchange(ctx, method, n, path, nil, io.Discard)
 }
 
 // exchange sends one request, and copies the response body to w.
 func (t *Target) exchange(
-	ctx context.Context, method string, n harness.Node, path string, body io.Reader, w io.Writer,
+	ctx context.Context, method string, n node.Node, path string, body io.Reader, w io.Writer,
 ) error {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+n.Addr(portHTTP)+path, body)
 	if err != nil {
 		return err
 	}
-	response, err := harness.DoHTTP(t.status, r)
+	response, err := target.DoHTTP(t.status, r)
 	if err != nil {
 		return err
 	}
@@ -52,7 +54,7 @@ func (t *Target) exchange(
 		said, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // a partial body will do for the error
 		err := fmt.Errorf("%s: %q", response.Status, said)
 		if response.StatusCode == http.StatusNotFound || response.StatusCode == http.StatusMethodNotAllowed {
-			return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // versions before 1.15 do not have it
+			return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // versions before 1.15 do not have it
 		}
 		return err
 	}

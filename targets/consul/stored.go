@@ -17,7 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Stored implements [harness.Storer] for both of Consul's log stores: raft-boltdb, and raft-wal.
+// Stored implements [target.StorageReader] for both of Consul's log stores: raft-boltdb, and raft-wal.
 func (t *Target) Stored(ctx context.Context, dataDir string) (s history.Stored, err error) {
 	dir := filepath.Join(dataDir, "consul", "raft")
 	err = viewCopy(filepath.Join(dir, "raft.db"), func(tx *bbolt.Tx) error {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 func TestStockTimeouts(t *testing.T) {
@@ -17,7 +17,7 @@ func TestStockTimeouts(t *testing.T) {
 		if stock {
 			target.UseStockTimeouts()
 		}
-		command := strings.Join(target.Spec(harness.Placement{Node: "n1"}).Command, " ")
+		command := strings.Join(target.Spec(node.Placement{Node: "n1"}).Command, " ")
 		require.Equal(t, !stock, strings.Contains(command, "raft_multiplier"))
 		require.Equal(t, !stock, target.Traits()[history.ShortTimeouts])
 		require.Equal(t, election, target.Timing().Election)
@@ -27,7 +27,7 @@ func TestStockTimeouts(t *testing.T) {
 func TestAMultiplierInAFileOfTheFlagsIsKept(t *testing.T) {
 	target := &Target{Flags: []string{"-config-file=mine.hcl"}}
 	target.fromFlags.files = target.fromFlags.files.With("performance.raft_multiplier", 8)
-	require.NotContains(t, strings.Join(target.Spec(harness.Placement{Node: "n1"}).Command, " "), "raft_multiplier")
+	require.NotContains(t, strings.Join(target.Spec(node.Placement{Node: "n1"}).Command, " "), "raft_multiplier")
 	require.False(t, target.Traits()[history.ShortTimeouts])
 	require.Zero(t, target.Timing(), "flags make it unknown")
 }

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Consul's default limits.
@@ -133,7 +133,7 @@ func (c *Client) treeTxn(ctx context.Context, root string, r kvtree.Request) (a 
 	}
 	body, err := json.Marshal(ops)
 	if err != nil {
-		return a, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return a, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	said, err := c.send(ctx, "/v1/txn"+c.read, string(body))
 	var status statusError

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history/kvtree"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Every verb of transactions in Consul's API package is generated, or is left out for a reason. The workload's own test
@@ -83,6 +83,6 @@ func TestAnUnconfirmedDestroyIsIndeterminate(t *testing.T) {
 		_, c := client(t, Consistent, "200 0 true", said)
 		_, err := c.Tree(t.Context(), "t/", kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.DestroySession, Session: "s"}}})
 		require.Equal(t, confirmed, err == nil, said)
-		require.NotErrorIs(t, err, harness.ErrNotApplied)
+		require.NotErrorIs(t, err, target.ErrNotApplied)
 	}
 }

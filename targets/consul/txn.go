@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // An operation is one element of a request to /v1/txn.
@@ -69,7 +69,7 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		i := slices.IndexFunc(read, func(kv mvcc.KV) bool { return kv.Key == key })
 		if i < 0 {
-			return history.Stamp{}, fmt.Errorf("%s was not read: %w", key, harness.ErrNotApplied) // nothing was sent
+			return history.Stamp{}, fmt.Errorf("%s was not read: %w", key, target.ErrNotApplied) // nothing was sent
 		}
 		ops = append(ops, operation{kvOperation{Verb: "cas", Key: key, Value: []byte(values[key]),
 			Index: uint64(read[i].Mod)}})
@@ -82,13 +82,13 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]struct{ KV entry }, error) {
 	body, err := json.Marshal(ops)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	said, err := c.send(ctx, "/v1/txn"+query, string(body))
 	switch {
 	case err != nil && strings.HasPrefix(err.Error(), fmt.Sprint(http.StatusConflict)):
 		// Proof: an operation failed and the transaction was rolled back (txn_endpoint.go).
-		return nil, harness.Refusal{Reason: history.Conflict}
+		return nil, target.Refusal{Reason: history.Conflict}
 	case err != nil:
 		return nil, err
 	}

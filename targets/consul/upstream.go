@@ -1,18 +1,18 @@
 package consul
 
-import "github.com/sunder-dev/sunder/harness"
+import "github.com/sunder-dev/sunder/harness/target"
 
-// UpstreamBugs implements [harness.Tracked].
-func (t *Target) UpstreamBugs() ([]harness.UpstreamBug, []string) {
+// UpstreamBugs implements [target.UpstreamBugLister].
+func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	return upstreamBugs, append([]string{t.version}, t.Others...)
 }
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
 // names its section in docs/consul-bugs.md.
-var upstreamBugs = []harness.UpstreamBug{
+var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
-		Trigger: harness.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
+		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
 	},
 	{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that learns of two terms at once",

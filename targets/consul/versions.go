@@ -6,21 +6,22 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// VersionOf implements [harness.VersionTeller].
-func (t *Target) VersionOf(ctx context.Context, n harness.Node) (string, error) {
+// VersionOf implements [target.VersionReporter].
+func (t *Target) VersionOf(ctx context.Context, n node.Node) (string, error) {
 	var s agentSelf
 	_, err := get(ctx, t.status, n.Addr(portHTTP), "/v1/agent/self", &s)
 	return "v" + s.Config.Version, err
 }
 
-// PrepareVersion implements [harness.Upgradable]. Consul needs no preparation.
-func (*Target) PrepareVersion(context.Context, []harness.Node, string) error { return nil }
+// PrepareVersion implements [target.Upgradable]. Consul needs no preparation.
+func (*Target) PrepareVersion(context.Context, []node.Node, string) error { return nil }
 
-// ClusterRuns implements [harness.Upgradable]. Consul has no version beyond that of its servers.
-func (*Target) ClusterRuns(context.Context, harness.Node, string) error { return nil }
+// ClusterRuns implements [target.Upgradable]. Consul has no version beyond that of its servers.
+func (*Target) ClusterRuns(context.Context, node.Node, string) error { return nil }
 
 // longestJump is how many major releases, such as 1.19 to 1.20, Consul's upgrade instructions allow in one step.
 const longestJump = 2
@@ -35,7 +36,7 @@ func release(version string) int {
 	return (major-1)*seriesOfV1 + minor
 }
 
-// Warnings implements [harness.Warner].
+// Warnings implements [target.Warner].
 func (t *Target) Warnings() (warnings []string) {
 	for _, other := range t.Others {
 		switch {
@@ -50,14 +51,14 @@ func (t *Target) Warnings() (warnings []string) {
 	return warnings
 }
 
-// Advice implements [harness.Advised].
-func (t *Target) Advice(c harness.Capability) string {
+// Advice implements [target.Adviser].
+func (t *Target) Advice(c capability.Name) string {
 	switch c {
-	case harness.RollVersions:
+	case capability.RollVersions:
 		return "name two versions, as in --target consul@v1.21.0,v1.22.7"
-	case harness.RaftMessages:
+	case capability.RaftMessages:
 		return "its servers use TLS"
-	case harness.AccessControl:
+	case capability.AccessControl:
 		return "add --auth"
 	}
 	return ""

@@ -3,16 +3,16 @@ package consul
 import (
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // rpcRaft is the first byte of a Raft connection to the server port (agent/pool/conn.go).
 const rpcRaft = "\x01"
 
-// RaftWire implements [harness.Tappable].
-func (t *Target) RaftWire() harness.RaftWire {
-	w := harness.RaftWire{Protocol: harness.HashicorpRaft, Prefix: rpcRaft, AllVote: !t.ownFile}
+// RaftWire implements [target.Tappable].
+func (t *Target) RaftWire() target.RaftWire {
+	w := target.RaftWire{Protocol: target.HashicorpRaft, Prefix: rpcRaft, AllVote: !t.ownFile}
 	for _, flag := range t.Flags {
 		flag = strings.ToLower(flag)
 		if strings.Contains(flag, "leave") { // a server that is stopped may give up its vote
@@ -28,9 +28,9 @@ func (t *Target) RaftWire() harness.RaftWire {
 	return w
 }
 
-var _ harness.TraitReporter = (*Target)(nil)
+var _ target.TraitReporter = (*Target)(nil)
 
-// Traits implements [harness.TraitReporter].
+// Traits implements [target.TraitReporter].
 func (t *Target) Traits() map[history.Trait]bool {
 	return map[history.Trait]bool{
 		history.SessionTimers: true, history.ChangesVoters: !t.RaftWire().AllVote,

@@ -1,4 +1,4 @@
 package described
 
-// Adapts implements [harness.Adaptive]. A file says nothing about the system's speed and timeouts.
+// Adapts implements [target.Adaptive]. A file says nothing about the system's speed and timeouts.
 func (*Target) Adapts() bool { return true }

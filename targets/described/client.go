@@ -12,8 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Client calls one member over HTTP. It never retries and follows no redirects, which would call another member.
@@ -23,6 +24,8 @@ type Client struct {
 	transport   *http.Transport
 	http        http.Client
 }
+
+var _ workloads.KV = (*Client)(nil)
 
 func newClient(d Description, addr string) *Client {
 	// One connection suffices, because a client makes one call at a time. Go's transport resends a request only if none
@@ -71,11 +74,11 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	r := c.description.CAS
 	if r == nil {
-		return history.Stamp{}, fmt.Errorf("the description has no cas: %w", harness.ErrNotApplied) // nothing was sent
+		return history.Stamp{}, fmt.Errorf("the description has no cas: %w", target.ErrNotApplied) // nothing was sent
 	}
 	is, _, err := c.call(ctx, r, Call{Key: key, Value: value, Old: old})
 	if is == outcomeMismatch {
-		err = harness.Refusal{Reason: history.Mismatch} // the description defines this response as a mismatch
+		err = target.Refusal{Reason: history.Mismatch} // the description defines this response as a mismatch
 	}
 	return history.Stamp{}, err
 }
@@ -93,7 +96,7 @@ func (c *Client) call(ctx context.Context, r *Request, call Call) (is outcome, a
 func statusError(r Request, code int, body []byte) error {
 	err := responseError(code, body)
 	if slices.Contains(r.Failed, code) {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the description defines this status as a definite failure
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // the description defines this status as a definite failure
 	}
 	return err
 }
@@ -108,7 +111,7 @@ func (c *Client) ask(ctx context.Context, r Request, data any) (code int, answer
 	body, bodyErr := d.fill(r.Body, data)
 	headers, headersErr := d.fillHeaders(r.Headers, data)
 	if err = errors.Join(err, bodyErr, headersErr); err != nil {
-		return 0, nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return 0, nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	return c.do(ctx, r.Method, path, body, headers)
 }
@@ -149,7 +152,7 @@ func (c *Client) do(
 ) (code int, answer []byte, err error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.base+path, strings.NewReader(body))
 	if err != nil {
-		return 0, nil, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return 0, nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	if strings.HasPrefix(body, "{") || strings.HasPrefix(body, "[") {
 		request.Header.Set("Content-Type", "application/json")
@@ -157,7 +160,7 @@ func (c *Client) do(
 	maps.Copy(request.Header, headers)
 	request.Host = cmp.Or(headers.Get("Host"), request.Host)
 	trace(ctx, true, "%s %s %s", method, path, body)
-	response, err := harness.DoHTTP(&c.http, request)
+	response, err := target.DoHTTP(&c.http, request)
 	if err != nil {
 		return 0, nil, err
 	}

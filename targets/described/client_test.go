@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Each HTTP status has the meaning that the description gives it. Any other status is indeterminate.
@@ -54,28 +54,28 @@ func TestAnswerOutcomes(t *testing.T) {
 	for code = range map[int]bool{500: true, 504: true, 404: true, 307: true, 201: true} {
 		_, err = c.Write(t.Context(), "k", "1")
 		require.ErrorContains(t, err, fmt.Sprint(code))
-		require.NotErrorIs(t, err, harness.ErrNotApplied, "%d proves nothing", code)
+		require.NotErrorIs(t, err, target.ErrNotApplied, "%d proves nothing", code)
 	}
 	code, answer = 503, "no quorum \xff"+strings.Repeat("x", 1000)
 	_, err = c.Write(t.Context(), "k", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied, "as the description says")
+	require.ErrorIs(t, err, target.ErrNotApplied, "as the description says")
 	require.Less(t, len(err.Error()), 300)
 
 	code = 409
 	_, err = c.CompareAndSet(t.Context(), "k", "1", "2")
-	require.ErrorAs(t, err, &harness.Refusal{})
+	require.ErrorAs(t, err, &target.Refusal{})
 	code = 200
 	_, err = c.CompareAndSet(t.Context(), "k", "1", "2")
 	require.NoError(t, err)
 	code = 503
 	_, err = c.CompareAndSet(t.Context(), "k", "1", "2")
 	require.Error(t, err)
-	require.NotErrorIs(t, err, harness.ErrNotApplied, "of a cas it says nothing of the kind")
+	require.NotErrorIs(t, err, target.ErrNotApplied, "of a cas it says nothing of the kind")
 
 	d.CAS, d.Read.Value = nil, ""
 	c = dial(t, d, server.URL)
 	_, err = c.CompareAndSet(t.Context(), "k", "1", "2")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	code, answer = 200, "7"
 	value, _, err = c.Read(t.Context(), "k")
 	require.NoError(t, err)

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
@@ -122,21 +122,21 @@ func (d *Description) mostClients() int {
 
 // Entry reads a description and returns the target's name and catalogue entry. Its roles cannot be built-in targets;
 // see [Builtins.Entry].
-func Entry(path string) (name string, e harness.TargetEntry, err error) {
+func Entry(path string) (name string, e target.Entry, err error) {
 	return Builtins(nil).Entry(path)
 }
 
 // Entry is like the function [Entry], for a description whose roles may be these targets.
-func (b Builtins) Entry(path string) (name string, e harness.TargetEntry, err error) {
+func (b Builtins) Entry(path string) (name string, e target.Entry, err error) {
 	d, err := Read(path)
 	if err != nil {
 		return "", e, err
 	}
-	e = harness.TargetEntry{
+	e = target.Entry{
 		About:     "described by " + path,
 		Installed: d.Image == "", MostClients: d.mostClients(), Workloads: d.workloads(),
-		New: func(*flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
-			return func(c harness.TargetConfig) (harness.Target, error) { return b.New(*d, c.Arguments("--")...) }
+		New: func(*flag.FlagSet) func(target.Config) (target.Target, error) {
+			return func(c target.Config) (target.Target, error) { return b.New(*d, c.Arguments("--")...) }
 		},
 	}
 	if d.Image != "" {
@@ -278,7 +278,8 @@ func (d *Description) findPrograms(dir string) (field string, err error) {
 	if d.Program == "" {
 		return "program", errors.New("the program of a member is required")
 	}
-	if d.Program, err = d.nodeProgram(d.Program); err != nil || d.Driver == nil {
+	d.Program, err = d.nodeProgram(d.Program)
+	if err != nil || d.Driver == nil {
 		return "program", err
 	}
 	if d.Driver.Program == "" {

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -104,7 +106,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		_, err := Parse("x/db.yaml", []byte(strings.Replace(whole, c.line, c.spoiled, 1)))
 		require.ErrorContains(t, err, c.want, "%s", c.spoiled)
 	}
-	const driven = "program: sh\ndriver:\n  program: sh\n  arguments: ['{{.Node}}']\n  operations: [read, write]\n"
+	const driverProcess = "program: sh\ndriver:\n  program: sh\n  arguments: ['{{.Node}}']\n  operations: [read, write]\n"
 	for _, c := range []struct{ line, spoiled, want string }{
 		{"  program: sh", "  program: ./nowhere", "db.yaml:3:12: driver.program: stat"},
 		{"  program: sh\n", "", "driver.program: the program of the driver is required"},
@@ -115,9 +117,9 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{"write]", "write, status]\nstatus: {path: /, leader: l}", "db.yaml:6:9: status: use either an HTTP status or"},
 		{"driver:", "maelstrom: lin-kv\ndriver:", "db.yaml:2:12: maelstrom: a program for Maelstrom needs no driver"},
 	} {
-		_, err := Parse("x/db.yaml", []byte(driven))
+		_, err := Parse("x/db.yaml", []byte(driverProcess))
 		require.NoError(t, err)
-		_, err = Parse("x/db.yaml", []byte(strings.Replace(driven, c.line, c.spoiled, 1)))
+		_, err = Parse("x/db.yaml", []byte(strings.Replace(driverProcess, c.line, c.spoiled, 1)))
 		require.ErrorContains(t, err, c.want, "%s", c.spoiled)
 	}
 	for line, want := range map[string]string{
@@ -143,7 +145,7 @@ func TestEntries(t *testing.T) {
 	require.Equal(t, "other", name)
 	require.True(t, e.Installed)
 	_, err = New(Description{})
-	require.ErrorContains(t, err, "has not been checked")
+	require.ErrorIs(t, err, errUnchecked)
 }
 
 // single_leader enables its check, and needs a status or a driver to learn who leads.
@@ -153,9 +155,9 @@ func TestSingleLeader(t *testing.T) {
 	require.ErrorContains(t, err, "db.yaml:4:16: single_leader: it needs status, or a driver")
 	d, err := Parse("x/db.yaml", []byte(text+"status: {path: /, leader: l}\n"))
 	require.NoError(t, err)
-	target, err := New(*d)
+	system, err := New(*d)
 	require.NoError(t, err)
-	require.Equal(t, []string{"leader:single"}, target.(harness.Judged).Checkers())
+	require.Equal(t, []string{"leader:single"}, system.(target.CheckerSelector).Checkers())
 }
 
 func TestRaft(t *testing.T) {
@@ -166,26 +168,26 @@ func TestRaft(t *testing.T) {
 	require.ErrorContains(t, err, "only hashicorp/raft can have a prefix")
 	d, err := Parse("x/db.yaml", []byte(text+`raft: {protocol: hashicorp/raft, prefix: "\x01"}`))
 	require.NoError(t, err)
-	target, err := New(*d)
+	system, err := New(*d)
 	require.NoError(t, err)
-	require.Equal(t, []string{"wire"}, target.(harness.Judged).Checkers())
-	require.Contains(t, target.Can(), harness.RaftMessages)
-	require.Equal(t, harness.RaftWire{Protocol: harness.HashicorpRaft, Prefix: "\x01", NoSync: true},
-		target.(harness.Tappable).RaftWire())
+	require.Equal(t, []string{"wire"}, system.(target.CheckerSelector).Checkers())
+	require.Contains(t, system.Can(), capability.RaftMessages)
+	require.Equal(t, target.RaftWire{Protocol: target.HashicorpRaft, Prefix: "\x01", NoSync: true},
+		system.(target.Tappable).RaftWire())
 }
 
 // A template may assume a minimum number of members. The file is valid, and only smaller clusters are rejected.
 func TestSizes(t *testing.T) {
 	d, err := Parse("x/db.yaml", []byte(strings.Replace(whole, "{{.Node}}", "{{(index .Members 3).Node}}", 1)))
 	require.NoError(t, err)
-	target, err := New(*d)
+	system, err := New(*d)
 	require.NoError(t, err)
-	require.NoError(t, target.(harness.Sized).Fits(4))
-	require.ErrorContains(t, target.(harness.Sized).Fits(3), "db cannot have 3 nodes: arguments[1]: ")
+	require.NoError(t, system.(target.SizeChecker).Fits(4))
+	require.ErrorContains(t, system.(target.SizeChecker).Fits(3), "db cannot have 3 nodes: arguments[1]: ")
 	for _, nodes := range []int{3, 4} {
 		workload, err := workloads.NewRegister(workloads.DefaultRegister())
 		require.NoError(t, err)
-		test := harness.Test{Target: target, Workload: workload, Nodes: nodes}
+		test := harness.Test{Target: system, Workload: workload, Nodes: nodes}
 		require.Equal(t, nodes == 3, strings.Contains(test.Validate().Error(), "cannot have 3 nodes"))
 	}
 }

@@ -6,23 +6,23 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A directory has what a target learns about its members during a run.
 type directory struct {
 	mu     sync.Mutex
-	places map[string]harness.Placement
+	places map[string]node.Placement
 	owners map[string][]string // the members at each address, and at each host
 	leader string
 }
 
-// Placed implements [harness.Planned].
-func (t *Target) Placed(members []harness.Placement) {
+// Placed implements [target.PlacementReceiver].
+func (t *Target) Placed(members []node.Placement) {
 	d := &t.directory
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.places, d.owners, d.leader = map[string]harness.Placement{}, map[string][]string{}, ""
+	d.places, d.owners, d.leader = map[string]node.Placement{}, map[string][]string{}, ""
 	for _, place := range members {
 		d.places[place.Node] = place
 		for _, m := range place.Members {
@@ -37,7 +37,7 @@ func (t *Target) Placed(members []harness.Placement) {
 	}
 }
 
-func (d *directory) placement(node string) harness.Placement {
+func (d *directory) placement(node string) node.Placement {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.places[node]

@@ -10,19 +10,20 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
-// driven is a running driver process.
-type driven struct {
+// driverProcess is a running driver process.
+type driverProcess struct {
 	name    string
 	of      *Driver
 	cmd     *exec.Cmd
@@ -31,7 +32,7 @@ type driven struct {
 	lines   chan []byte   // closed at the end of its output
 	quit    chan struct{}
 	gone    chan struct{} // closed when the process has exited and its standard error is collected
-	said    tailBuffer
+	stderr  foreign.Tail
 	id      int
 	pending bool // its last call is unanswered
 	end     func() error
@@ -39,8 +40,10 @@ type driven struct {
 	where   string
 }
 
+var _ workloads.KV = (*driverProcess)(nil)
+
 // drive starts a driver process for a member.
-func (d *Description) drive(n harness.Node) (*driven, error) {
+func (d *Description) drive(n node.Node) (*driverProcess, error) {
 	args, _, err := d.fillArguments(d.Driver.Arguments, Door{n.Name(), d.dir, n.Addr})
 	if err != nil {
 		return nil, err
@@ -54,11 +57,11 @@ func (d *Description) drive(n harness.Node) (*driven, error) {
 	if err != nil {
 		return nil, errors.Join(err, theirs.Close(), input.Close())
 	}
-	p := &driven{
+	p := &driverProcess{
 		name: "the driver of " + n.Name(), of: d.Driver, cmd: cmd, input: input,
 		ready: make(chan struct{}), lines: make(chan []byte), quit: make(chan struct{}), gone: make(chan struct{}),
 	}
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = theirs, ours, &p.said, time.Second
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = theirs, ours, &p.stderr, time.Second
 	thread := process.NewThread() // the driver dies with this thread, and so with sunder
 	err = thread.Start(cmd)
 	err = errors.Join(err, theirs.Close(), ours.Close())
@@ -90,7 +93,7 @@ func (d *Description) drive(n harness.Node) (*driven, error) {
 }
 
 // read checks the ready line and forwards the remaining lines of output.
-func (p *driven) read(output io.Reader) {
+func (p *driverProcess) read(output io.Reader) {
 	defer close(p.lines)
 	lines := bufio.NewScanner(output)
 	lines.Buffer(nil, maxAnswer)
@@ -99,7 +102,7 @@ func (p *driven) read(output io.Reader) {
 	}
 	var hello driverReply
 	if err := json.Unmarshal(lines.Bytes(), &hello); err != nil || hello.Type != "ready" {
-		_, _ = fmt.Fprintf(&p.said, "its first line must be {\"type\": \"ready\"}, and is %q", shortened(lines.Bytes()))
+		_, _ = fmt.Fprintf(&p.stderr, "its first line must be {\"type\": \"ready\"}, and is %q", shortened(lines.Bytes()))
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // unblocks the callers that wait for it
 		return
 	}
@@ -113,7 +116,7 @@ func (p *driven) read(output io.Reader) {
 	}
 }
 
-func (p *driven) hasEnded() bool {
+func (p *driverProcess) hasEnded() bool {
 	select {
 	case <-p.gone:
 		return true
@@ -123,7 +126,7 @@ func (p *driven) hasEnded() bool {
 }
 
 // Close returns the process to the pool, or kills it if a call is unanswered.
-func (p *driven) Close() error {
+func (p *driverProcess) Close() error {
 	if p.pending {
 		return p.end()
 	}
@@ -131,7 +134,7 @@ func (p *driven) Close() error {
 }
 
 // ask makes one call. After a timeout the call may still take effect, so the process cannot be reused.
-func (p *driven) ask(ctx context.Context, call driverCall) (driverReply, error) {
+func (p *driverProcess) ask(ctx context.Context, call driverCall) (driverReply, error) {
 	p.id++
 	call.ID = p.id
 	if deadline, ok := ctx.Deadline(); ok {
@@ -139,7 +142,7 @@ func (p *driven) ask(ctx context.Context, call driverCall) (driverReply, error) 
 	}
 	line, err := json.Marshal(call)
 	if err != nil {
-		return driverReply{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return driverReply{}, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	trace(ctx, true, "%s", line)
 	p.pending = true
@@ -175,18 +178,18 @@ func (p *driven) ask(ctx context.Context, call driverCall) (driverReply, error) 
 }
 
 // ended returns the error for a process that has exited or closed its output, with the end of its standard error.
-func (p *driven) ended() error {
+func (p *driverProcess) ended() error {
 	select {
 	case <-p.gone:
 	case <-time.After(time.Second):
 	}
-	if words := p.said.String(); words != "" {
+	if words := p.stderr.String(); words != "" {
 		return fmt.Errorf("%s has ended: %s", p.name, words)
 	}
 	return fmt.Errorf("%s has ended", p.name)
 }
 
-func (p *driven) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
+func (p *driverProcess) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	reply, err := p.ask(ctx, driverCall{Op: opRead, Key: key})
 	if err != nil {
 		return nil, history.Stamp{}, err
@@ -201,15 +204,15 @@ func (p *driven) Read(ctx context.Context, key string) (*string, history.Stamp, 
 	return value, history.Stamp{}, err
 }
 
-func (p *driven) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+func (p *driverProcess) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	_, err := p.ask(ctx, driverCall{Op: opWrite, Key: key, Value: &value})
 	return history.Stamp{}, err
 }
 
-func (p *driven) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
+func (p *driverProcess) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	if !p.of.understands(opCAS) {
 		// Proof: nothing was sent.
-		return history.Stamp{}, fmt.Errorf("the driver does not understand %s: %w", opCAS, harness.ErrNotApplied)
+		return history.Stamp{}, fmt.Errorf("the driver does not understand %s: %w", opCAS, target.ErrNotApplied)
 	}
 	_, err := p.ask(ctx, driverCall{Op: opCAS, Key: key, Value: &value, Old: &old})
 	return history.Stamp{}, err
@@ -217,25 +220,3 @@ func (p *driven) CompareAndSet(ctx context.Context, key, old, value string) (his
 
 // shortened returns the start of a program's output, for an error message.
 func shortened(text []byte) string { return foreign.Printable(string(text), 200) }
-
-// A tailBuffer keeps the last bytes written to it.
-type tailBuffer struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-const maxTail = 400
-
-func (l *tailBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.text = append(l.text, p[max(0, len(p)-maxTail):]...)
-	l.text = l.text[max(0, len(l.text)-maxTail):]
-	return len(p), nil
-}
-
-func (l *tailBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.TrimSpace(foreign.Printable(string(l.text), len(l.text)))
-}

@@ -1,14 +1,12 @@
 package described
 
 import (
-	"io"
 	"net"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A broken driver is reported promptly, before any client call, once the member listens.
@@ -20,22 +18,12 @@ func TestBrokenDrivers(t *testing.T) {
 		"broken": "the driver of n1 has ended: Traceback: no such module",
 		"loud":   `its first line must be {"type": "ready"}, and is "Welcome!"`,
 	} {
-		target := driverOf(t, mode)
+		system := driverOf(t, mode)
 		for range maxDriverExits {
-			err := target.Ready(t.Context(), node{addr: member.Addr().String()})
+			err := system.Ready(t.Context(), fakeNode{addr: member.Addr().String()})
 			require.ErrorContains(t, err, want)
-			require.NotErrorIs(t, err, harness.ErrHopeless, "it may be that the member takes no calls yet")
+			require.NotErrorIs(t, err, target.ErrPermanent, "it may be that the member takes no calls yet")
 		}
-		require.ErrorIs(t, target.Ready(t.Context(), node{addr: member.Addr().String()}), harness.ErrHopeless)
+		require.ErrorIs(t, system.Ready(t.Context(), fakeNode{addr: member.Addr().String()}), target.ErrPermanent)
 	}
-}
-
-func TestTailBuffer(t *testing.T) {
-	var l tailBuffer
-	for range 100 {
-		_, err := io.WriteString(&l, "word after word\n")
-		require.NoError(t, err)
-	}
-	require.LessOrEqual(t, len(l.String()), maxTail)
-	require.True(t, strings.HasSuffix(l.String(), "word after word"))
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A Driver is a program that calls members in their own protocol. Each driver process acts as one client of one member.
@@ -87,11 +87,11 @@ func (r driverReply) check(op string) error {
 	case r.Type == "ok":
 		return nil
 	case r.Type == "fail":
-		return fmt.Errorf("%s: %w", said, harness.ErrNotApplied) // the driver guarantees it
+		return fmt.Errorf("%s: %w", said, target.ErrNotApplied) // the driver guarantees it
 	case r.Type == "info":
 		return errors.New(said)
 	case r.Type == "mismatch" && op == opCAS:
-		return harness.Refusal{Reason: history.Mismatch} // the driver guarantees it
+		return target.Refusal{Reason: history.Mismatch} // the driver guarantees it
 	}
 	return fmt.Errorf("the driver answered a %s with the invalid type %q", op, shortened([]byte(r.Type)))
 }

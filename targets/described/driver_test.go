@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // play is the test driver. The key of a call selects its answer or misbehaviour.
@@ -68,17 +69,17 @@ func driverOf(t *testing.T, mode string) *Target {
 	return target.(*reporting).Target
 }
 
-func clientOf(t *testing.T, target *Target) *driven {
-	c, err := target.Dial(t.Context(), node{addr: "127.0.0.1:1"})
+func clientOf(t *testing.T, target *Target) *driverProcess {
+	c, err := target.Dial(t.Context(), fakeNode{addr: "127.0.0.1:1"})
 	require.NoError(t, err)
-	return c.(*driven)
+	return c.(*driverProcess)
 }
 
 // Each driver answer has the meaning that the protocol gives it. Only "fail" proves that a call had no effect.
 func TestDriverOutcomes(t *testing.T) {
-	target := driverOf(t, "play")
-	require.Contains(t, target.Can(), harness.CAS)
-	c := clientOf(t, target)
+	system := driverOf(t, "play")
+	require.Contains(t, system.Can(), capability.CAS)
+	c := clientOf(t, system)
 	for _, key := range []string{"seven", "text"} {
 		value, _, err := c.Read(t.Context(), key)
 		require.NoError(t, err)
@@ -94,20 +95,20 @@ func TestDriverOutcomes(t *testing.T) {
 		"without": "without a value", "list": "neither a string nor a number", "unknown": `the invalid type "okay"`,
 		"typo": `unknown field "tpye"`, "nameless": "answered without the id of the call", "doubt": "reset", "early": "but the last call was", "other": `a read with the invalid type "mismatch"`,
 	} {
-		c := clientOf(t, target)
+		c := clientOf(t, system)
 		_, _, err = c.Read(t.Context(), key)
 		require.NoError(t, c.Close())
 		require.ErrorContains(t, err, want)
-		require.NotErrorIs(t, err, harness.ErrNotApplied)
+		require.NotErrorIs(t, err, target.ErrNotApplied)
 	}
 	_, err = c.Write(t.Context(), "refused", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	require.ErrorContains(t, err, "no quorum")
 	_, err = c.CompareAndSet(t.Context(), "other", "1", "2")
-	require.Equal(t, harness.Refusal{Reason: history.Mismatch}, err)
+	require.Equal(t, target.Refusal{Reason: history.Mismatch}, err)
 	require.NoError(t, c.Close())
 
-	s, err := (&reporting{target}).Status(t.Context(), node{addr: "127.0.0.1:1"})
+	s, err := (&reporting{system}).Status(t.Context(), fakeNode{addr: "127.0.0.1:1"})
 	require.NoError(t, err)
 	require.Equal(t, history.Status{Role: "leader", Leader: "n1", Term: 7, Vague: true}, s)
 }

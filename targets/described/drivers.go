@@ -6,26 +6,27 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // drivers is a pool of idle driver processes. An interpreter starts slowly, and clients reconnect often: whenever they
 // switch members, and after each indeterminate call. A process with an unanswered call is not reused.
 type drivers struct {
 	mu     sync.Mutex
-	idle   map[string][]*driven // by member and address
+	idle   map[string][]*driverProcess // by member and address
 	closed bool
 }
 
 // take returns a ready process for a member.
-func (d *drivers) take(ctx context.Context, of *Description, n harness.Node) (*driven, error) {
+func (d *drivers) take(ctx context.Context, description *Description, n node.Node) (*driverProcess, error) {
 	where := n.Name() + " " + n.Addr(portClient)
 	for {
 		p := d.waiting(where)
 		if p == nil {
 			var err error
-			if p, err = of.drive(n); err != nil {
+			if p, err = description.drive(n); err != nil {
 				return nil, err
 			}
 			p.home, p.where = d, where
@@ -48,7 +49,7 @@ func (d *drivers) take(ctx context.Context, of *Description, n harness.Node) (*d
 }
 
 // waiting removes and returns an idle process, or nil if there is none.
-func (d *drivers) waiting(where string) *driven {
+func (d *drivers) waiting(where string) *driverProcess {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.idle[where]
@@ -60,14 +61,14 @@ func (d *drivers) waiting(where string) *driven {
 }
 
 // put returns a process to the pool.
-func (d *drivers) put(p *driven) error {
+func (d *drivers) put(p *driverProcess) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
 		return p.end()
 	}
 	if d.idle == nil {
-		d.idle = map[string][]*driven{}
+		d.idle = map[string][]*driverProcess{}
 	}
 	d.idle[p.where] = append(d.idle[p.where], p)
 	return nil
@@ -88,7 +89,7 @@ func (d *drivers) Close() (err error) {
 }
 
 // statusByDriver gets a member's status through a driver.
-func (t *Target) statusByDriver(ctx context.Context, n harness.Node) (s history.Status, err error) {
+func (t *Target) statusByDriver(ctx context.Context, n node.Node) (s history.Status, err error) {
 	p, err := t.drivers.take(ctx, &t.description, n)
 	if err != nil {
 		return s, err
@@ -115,14 +116,14 @@ func (t *Target) statusByDriver(ctx context.Context, n harness.Node) (s history.
 const maxDriverExits = 30
 
 // tryDriver checks that a driver for the member becomes ready.
-func (t *Target) tryDriver(ctx context.Context, n harness.Node) error {
+func (t *Target) tryDriver(ctx context.Context, n node.Node) error {
 	p, err := t.drivers.take(ctx, &t.description, n)
 	if err == nil {
 		t.driverExits.Store(0)
 		return p.Close()
 	}
 	if ctx.Err() == nil && t.driverExits.Add(1) > maxDriverExits {
-		err = fmt.Errorf("%w (%w)", err, harness.ErrHopeless)
+		err = fmt.Errorf("%w (%w)", err, target.ErrPermanent)
 	}
 	return err
 }

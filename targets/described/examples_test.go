@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -30,8 +31,8 @@ func TestTheExamplesInPython(t *testing.T) {
 			target, err := New(*d)
 			require.NoError(t, err)
 			defer func() { require.NoError(t, target.(io.Closer).Close()) }()
-			require.NotContains(t, target.Can(), harness.CAS)
-			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
+			require.NotContains(t, target.Can(), capability.CAS)
+			targettest.Test(t, targettest.Config{Target: target, Fleet: func() (node.Fleet, error) {
 				return local.New(t.TempDir(), 0), nil
 			}})
 		})

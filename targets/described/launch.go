@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A Preparation is a command that runs at a node before its first start, such as one that creates its data.
@@ -47,18 +47,18 @@ func (d *Description) checkStart() (field string, err error) {
 	return "", nil
 }
 
-// StartsInOrder implements [harness.Ordered].
+// StartsInOrder implements [target.OrderedStarter].
 func (t *Target) StartsInOrder() bool { return t.description.Start == startInOrder }
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	spec := t.description.mustSpec(t.description.member(p))
 	spec.Command = append(spec.Command, t.flags...)
 	return spec
 }
 
 // mustSpec is spec for templates that have been validated.
-func (d *Description) mustSpec(m Member) harness.NodeSpec {
+func (d *Description) mustSpec(m Member) node.Spec {
 	spec, field, err := d.spec(m)
 	if err != nil {
 		panic(fmt.Sprintf("a validated template failed: %s: %v", field, err))
@@ -67,8 +67,8 @@ func (d *Description) mustSpec(m Member) harness.NodeSpec {
 }
 
 // spec executes the templates that launch a node.
-func (d *Description) spec(m Member) (spec harness.NodeSpec, field string, err error) {
-	spec = harness.NodeSpec{Name: m.Node, NonRoot: d.Root != nil && !*d.Root}
+func (d *Description) spec(m Member) (spec node.Spec, field string, err error) {
+	spec = node.Spec{Name: m.Node, NonRoot: d.Root != nil && !*d.Root}
 	if spec.NonRoot && d.Image != "" {
 		m.DataDir = path.Join(m.DataDir, "node") // the top of a container's volume belongs to root
 	}
@@ -116,10 +116,10 @@ func (d *Description) spec(m Member) (spec harness.NodeSpec, field string, err e
 }
 
 // member returns the template data for the placement of a member.
-func (d *Description) member(p harness.Placement) Member { return d.nodeOf(roleMembers, p) }
+func (d *Description) member(p node.Placement) Member { return d.nodeOf(roleMembers, p) }
 
 // nodeOf returns the template data for the placement of a node of a role.
-func (d *Description) nodeOf(role string, p harness.Placement) Member {
+func (d *Description) nodeOf(role string, p node.Placement) Member {
 	m := Member{
 		Node: p.Node, DataDir: p.DataDir, Dir: d.dir, Seed: p.Seed, FirstStart: !p.Restarts,
 		roles: map[string]Peers{roleMembers: d.peers(p.Members)},
@@ -144,14 +144,14 @@ func (d *Description) nodeOf(role string, p harness.Placement) Member {
 	return m
 }
 
-func (d *Description) peers(nodes []harness.Member) (all Peers) {
+func (d *Description) peers(nodes []node.Member) (all Peers) {
 	for i, n := range nodes {
 		all = append(all, Peer{Node: n.Name, Number: i + 1, Index: i, Host: hostOf(n.Addr[d.Ports[0]]), addr: n.Addr})
 	}
 	return all
 }
 
-// Fits implements [harness.Sized]. Templates that index the members need a minimum cluster size.
+// Fits implements [target.SizeChecker]. Templates that index the members need a minimum cluster size.
 func (t *Target) Fits(nodes int) error {
 	if field, err := t.description.fillMember(nodes); err != nil {
 		return fmt.Errorf("%s cannot have %d nodes: %s: %w", t.description.Name, nodes, field, err)
@@ -160,18 +160,18 @@ func (t *Target) Fits(nodes int) error {
 }
 
 // placeholder returns a made-up placement of a node in a cluster of the given size.
-func (d *Description) placeholder(node string, nodes int) harness.Placement {
-	at := func(names, ports []string) (all []harness.Member) {
+func (d *Description) placeholder(nodeName string, nodes int) node.Placement {
+	at := func(names, ports []string) (all []node.Member) {
 		addr := map[string]string{}
 		for i, port := range slices.Concat(d.Ports, ports) {
 			addr[port] = fmt.Sprintf("127.0.0.1:%d", 7000+i)
 		}
 		for _, name := range names {
-			all = append(all, harness.Member{Name: name, Addr: addr})
+			all = append(all, node.Member{Name: name, Addr: addr})
 		}
 		return all
 	}
-	place := harness.Placement{Node: node, DataDir: "/data", Members: at(harness.NodeNames(nodes), nil)}
+	place := node.Placement{Node: nodeName, DataDir: "/data", Members: at(node.Names(nodes), nil)}
 	for name, r := range d.Roles {
 		place.Companions = append(place.Companions, at(d.nodesOf(name), r.Ports)...)
 	}
@@ -180,7 +180,7 @@ func (d *Description) placeholder(node string, nodes int) harness.Placement {
 
 // samples returns placeholder data for the first nodes of a role and its last, at a first start and at a restart.
 func (d *Description) samples(role string, nodes int) (all []Member) {
-	names := harness.NodeNames(nodes)
+	names := node.Names(nodes)
 	if role != roleMembers {
 		names = d.nodesOf(role)
 	}
@@ -221,7 +221,7 @@ func (d *Description) fillMember(nodes int) (field string, err error) {
 // usesOthersPorts reports whether a member's templates use a port of another member other than the first, which the
 // local fleet does not connect.
 func (d *Description) usesOthersPorts() bool {
-	for _, name := range harness.NodeNames(2) {
+	for _, name := range node.Names(2) {
 		place := d.placeholder(name, maxMembers)
 		for i, m := range place.Members {
 			if m.Name != name {

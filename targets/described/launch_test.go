@@ -15,9 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -94,7 +98,7 @@ read: {method: GET, path: "/{{.Key}}", value: '$.rows[0]["{{.Key}}"]'}
 write: {method: PUT, path: "/{{.Key}}", body: "{{.Value}}", ok_if: $.changed == 1, failed: [307]}
 `
 
-func pickyTarget(t *testing.T, replace ...string) harness.Target {
+func pickyTarget(t *testing.T, replace ...string) target.Target {
 	program, err := os.Executable()
 	require.NoError(t, err)
 	text := strings.ReplaceAll(strings.NewReplacer(replace...).Replace(pickyFile), "PROGRAM", program)
@@ -110,14 +114,14 @@ func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
 		Keys: 2, OpsPerKey: 50, Mix: workloads.Mix{"read": 1, "write": 1}, Seed: 1,
 	})
 	require.NoError(t, err)
-	lanes, err := nemesis.Default().Parse("kill@n2", 200*time.Millisecond, 500*time.Millisecond)
+	streams, err := nemesis.Default().Parse("kill@n2", 200*time.Millisecond, 500*time.Millisecond)
 	require.NoError(t, err)
 	o, err := sunder.Run(t.Context(), harness.Test{
-		Target: pickyTarget(t), Workload: w, Nodes: 3, Clients: 6, Lanes: lanes, TimeLimit: 3 * time.Second, MinRate: 1,
+		Target: pickyTarget(t), Workload: w, Nodes: 3, Clients: 6, Lanes: streams, TimeLimit: 3 * time.Second, MinRate: 1,
 		Dir: t.TempDir(),
 	})
 	require.NoError(t, err)
-	require.NotEqual(t, checkers.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
+	require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
 	require.NotContains(t, o.Summary.Why, "exited unexpectedly")
 	require.NotContains(t, o.Summary.Why, "never succeeded")
 	t.Log(o.Verdict, o.Summary.Why)
@@ -130,7 +134,7 @@ func TestFailuresOfTheStartAreExplained(t *testing.T) {
 		{"{request: {method: POST, path: /schema}}", "{program: sh, arguments: [-c, 'echo {{.Node}} no; exit 3']}",
 			"setup[0] never succeeded: at n1: exit status 3: n1 no"},
 	} {
-		cluster := harness.NewCluster(pickyTarget(t, c.line, c.spoiled), local.New(t.TempDir(), 0), harness.NodeNames(2),
+		cluster := cluster.New(pickyTarget(t, c.line, c.spoiled), local.New(t.TempDir(), 0), node.Names(2),
 			func(string) {})
 		err := cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard })
 		if err == nil {
@@ -144,28 +148,28 @@ func TestFailuresOfTheStartAreExplained(t *testing.T) {
 }
 
 func TestWhatAFileNeedsOfTheFleet(t *testing.T) {
-	for added, want := range map[string][]harness.Capability{
+	for added, want := range map[string][]capability.Name{
 		`arguments: ['{{.Addrs "peer"}}', '{{.Self.Addr "client"}}']`:  nil,
-		`arguments: ['{{.FirstMember.Addr "client"}}']`:                {harness.NodeAddress},
-		`setup: [{program: sh, arguments: ['{{.Addrs "client"}}']}]`:   {harness.NodeAddress},
-		"roles: {store: {program: sh}}":                                {harness.NodeAddress},
-		"image: db:1\nprepare: [{program: /only/in/the/image/initdb}]": {harness.NodeImage},
+		`arguments: ['{{.FirstMember.Addr "client"}}']`:                {capability.NodeAddress},
+		`setup: [{program: sh, arguments: ['{{.Addrs "client"}}']}]`:   {capability.NodeAddress},
+		"roles: {store: {program: sh}}":                                {capability.NodeAddress},
+		"image: db:1\nprepare: [{program: /only/in/the/image/initdb}]": {capability.NodeImage},
 	} {
 		d, err := Parse("db.yaml", []byte("program: sh\ndriver: {program: sh}\n"+added))
 		require.NoError(t, err)
-		target, err := New(*d)
+		system, err := New(*d)
 		require.NoError(t, err)
-		require.Equal(t, want, target.(harness.Needer).Needs(), added)
-		require.Equal(t, len(d.Prepare) > 0, len(target.(harness.Spared).Spare()) > 0)
+		require.Equal(t, want, system.(target.FleetRequirer).Needs(), added)
+		require.Equal(t, len(d.Prepare) > 0, len(system.(target.FaultExcluder).Spare()) > 0)
 	}
 }
 
 func TestLeadersByAddress(t *testing.T) {
 	var target Target
-	at := func(name, peer, client string) harness.Member {
-		return harness.Member{Name: name, Addr: map[string]string{"peer": peer, "client": client}}
+	at := func(name, peer, client string) node.Member {
+		return node.Member{Name: name, Addr: map[string]string{"peer": peer, "client": client}}
 	}
-	target.Placed([]harness.Placement{{Node: "n1", Members: []harness.Member{
+	target.Placed([]node.Placement{{Node: "n1", Members: []node.Member{
 		at("n1", "10.0.0.1:1", "10.0.0.1:2"), at("n2", "10.0.0.2:1", "10.0.0.2:2"), at("n3", "10.0.0.2:3", "10.0.0.2:4"),
 	}}})
 	for text, want := range map[string]string{

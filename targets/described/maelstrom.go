@@ -8,10 +8,12 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/described/internal/services"
 	"github.com/sunder-dev/sunder/targets/described/maelstrom"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // The supported Maelstrom workloads.
@@ -23,11 +25,11 @@ const (
 
 // transacts maps each transactional Maelstrom workload to the clients' capability and sunder's matching workload.
 var transacts = map[string]struct {
-	can      harness.Capability
+	can      capability.Name
 	workload string
 }{
-	txnListAppend: {harness.Txn, "append"},
-	txnRWRegister: {harness.TxnRegister, "wr"},
+	txnListAppend: {capability.Txn, "append"},
+	txnRWRegister: {capability.TxnRegister, "wr"},
 }
 
 // transactions is the bridge's request for a transaction.
@@ -38,6 +40,11 @@ var transactions = Request{
 
 // transacting is a client of a program that executes transactions.
 type transacting struct{ *Client }
+
+var _ interface {
+	workloads.KV
+	workloads.TransactingClient
+} = (*transacting)(nil)
 
 func (c *transacting) Transact(ctx context.Context, txn string) (string, history.Stamp, error) {
 	code, body, err := c.ask(ctx, transactions, Call{Value: txn})
@@ -78,7 +85,7 @@ type maelstromServices struct{ hub services.Hub }
 
 // connect connects a member to the services, if its program is one for Maelstrom. The program may need them to answer
 // init, so this comes before the member is ready.
-func (s *maelstromServices) connect(ctx context.Context, d *Description, n harness.Node) error {
+func (s *maelstromServices) connect(ctx context.Context, d *Description, n node.Node) error {
 	if d.Maelstrom == "" {
 		return nil
 	}
@@ -110,6 +117,8 @@ type numbered struct {
 	*Client
 	keys *numbering
 }
+
+var _ workloads.KV = (*numbered)(nil)
 
 func (c *numbered) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	return c.Client.Read(ctx, c.keys.of(key))

@@ -67,7 +67,8 @@ func byNames(now any, path string) (any, error) {
 			return nil, fmt.Errorf("cannot look up %q in a value that is not a JSON object; "+
 				"an array needs a JSONPath, such as $.rows[0]", name)
 		}
-		if now, ok = object[name]; !ok {
+		now, ok = object[name]
+		if !ok {
 			return nil, fmt.Errorf("no %q: %w", name, errAbsent)
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/serial"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Promise implements [harness.Promising].
+// Promise implements [target.ConsistencyReporter].
 func (t *Target) Promise() string {
-	promise := cmp.Or(t.description.Promise, harness.Linearizable)
-	if _, ok := transacts[t.description.Maelstrom]; ok && promise == harness.Linearizable {
+	promise := cmp.Or(t.description.Promise, target.Linearizable)
+	if _, ok := transacts[t.description.Maelstrom]; ok && promise == target.Linearizable {
 		return string(serial.StrictSerializable) // its name for transactions
 	}
 	return promise
@@ -21,7 +21,7 @@ func (t *Target) Promise() string {
 
 // checkPromise checks that the promise is one that the description's operations can test.
 func (d *Description) checkPromise() (field string, err error) {
-	known, subject := []string{harness.Linearizable, harness.Sequential, harness.Eventual}, "single keys"
+	known, subject := []string{target.Linearizable, target.Sequential, target.Eventual}, "single keys"
 	if _, ok := transacts[d.Maelstrom]; ok {
 		known, subject = known[:1], "transactions"
 		for _, m := range serial.Models() {

@@ -3,7 +3,7 @@ package described
 import (
 	"errors"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Raft describes the Raft messages on the members' first port, for the checker wire.
@@ -18,12 +18,12 @@ type Raft struct {
 	AllVote bool `yaml:"all_vote"`
 }
 
-func (d *Description) raftWire() harness.RaftWire {
+func (d *Description) raftWire() target.RaftWire {
 	if d.Raft == nil {
-		return harness.RaftWire{}
+		return target.RaftWire{}
 	}
-	return harness.RaftWire{
-		Protocol: harness.RaftProtocol(d.Raft.Protocol), Prefix: d.Raft.Prefix, NoSync: d.Raft.NoSync || d.Volatile,
+	return target.RaftWire{
+		Protocol: target.RaftProtocol(d.Raft.Protocol), Prefix: d.Raft.Prefix, NoSync: d.Raft.NoSync || d.Volatile,
 		AllVote: d.Raft.AllVote,
 	}
 }
@@ -38,5 +38,5 @@ func (d *Description) checkRaft() (field string, err error) {
 	return "raft", d.raftWire().Validate()
 }
 
-// RaftWire implements [harness.Tappable]. It is used only if the description has the field raft.
-func (t *Target) RaftWire() harness.RaftWire { return t.description.raftWire() }
+// RaftWire implements [target.Tappable]. It is used only if the description has the field raft.
+func (t *Target) RaftWire() target.RaftWire { return t.description.raftWire() }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Request describes the HTTP request for one operation. All its texts but Method are templates over [Call].
@@ -90,7 +90,7 @@ func (d *Description) classify(r *Request, data any, code int, body []byte) (out
 			}
 		}
 		if rule.outcome == outcomeFailed { // the description defines this response as a definite failure
-			return "", fmt.Errorf("%w: %w", responseError(code, body), harness.ErrNotApplied)
+			return "", fmt.Errorf("%w: %w", responseError(code, body), target.ErrNotApplied)
 		}
 		return rule.outcome, nil
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 const byBody = `program: sh
@@ -63,9 +63,9 @@ func TestOutcomesByBody(t *testing.T) {
 		switch {
 		case err == nil:
 			got = "ok"
-		case errors.As(err, &harness.Refusal{}):
+		case errors.As(err, &target.Refusal{}):
 			got = "mismatch"
-		case errors.Is(err, harness.ErrNotApplied):
+		case errors.Is(err, target.ErrNotApplied):
 			got = "fail"
 		}
 		require.Equal(t, row.want, got, "%d %s", code, answer)
@@ -80,7 +80,7 @@ func TestOutcomesByBody(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "7", *value)
 	_, _, err = c.Read(t.Context(), "r0.2")
-	require.ErrorContains(t, err, "no such field", "a missing field does not prove that the key is absent")
+	require.ErrorIs(t, err, errAbsent, "a missing field does not prove that the key is absent")
 	answer = `{"error": "no key"}`
 	value, _, err = c.Read(t.Context(), "r0.2")
 	require.NoError(t, err)
@@ -98,7 +98,7 @@ driver: {program: sh, arguments: [-c, 'echo {{flag "level"}} {{.Host}} {{.Port "
 	target, err := New(*d, "--level=a=b", "--other=1")
 	require.NoError(t, err)
 	require.Equal(t, []string{"a=b", "", "--other=1"}, target.Spec(d.placeholder("n1", 1)).Command[1:])
-	_, err = target.Dial(t.Context(), node{addr: "127.0.0.1:9"})
+	_, err = target.Dial(t.Context(), fakeNode{addr: "127.0.0.1:9"})
 	require.ErrorContains(t, err, "has ended: a=b 127.0.0.1 9")
 	require.Equal(t, "1.10", d.Flags["level"], "the description keeps its default")
 	_, err = New(*d, "--level=odd")

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // serveRESP answers each command with the reply for its second word. An empty reply closes the connection.
@@ -28,7 +28,8 @@ func serveRESP(l net.Listener, replies map[string]string) {
 		}
 		for words := bufio.NewScanner(conn); words.Scan(); {
 			if reply, ok := replies[strings.TrimSpace(words.Text())]; ok {
-				if _, _ = io.WriteString(conn, reply); reply == "" {
+				_, _ = io.WriteString(conn, reply)
+				if reply == "" {
 					break
 				}
 			}
@@ -55,27 +56,27 @@ driver:
   operations: [read, write, status]
 `))
 	require.NoError(t, err)
-	target, err := New(*d)
+	system, err := New(*d)
 	require.NoError(t, err)
-	defer func() { require.NoError(t, target.(io.Closer).Close()) }()
+	defer func() { require.NoError(t, system.(io.Closer).Close()) }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	n := node{addr: l.Addr().String()}
-	s, err := target.(harness.Reporter).Status(ctx, n)
+	n := fakeNode{addr: l.Addr().String()}
+	s, err := system.(target.StatusReporter).Status(ctx, n)
 	require.NoError(t, err)
 	require.Equal(t, "leader", s.Role)
 
-	client, err := target.Dial(ctx, n)
+	client, err := system.Dial(ctx, n)
 	require.NoError(t, err)
 	defer client.Close()
-	c := client.(*driven)
+	c := client.(*driverProcess)
 	for _, key := range []string{"moved", "crash"} {
 		_, err = c.Write(ctx, key, "1")
 		require.Error(t, err)
-		require.NotErrorIs(t, err, harness.ErrNotApplied, key)
+		require.NotErrorIs(t, err, target.ErrNotApplied, key)
 	}
 	_, err = c.Write(ctx, "replica", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	_, err = c.Write(ctx, "fine", "1")
 	require.NoError(t, err)
 	value, _, err := c.Read(ctx, "seven")

@@ -13,8 +13,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A Role is a kind of node that the members depend on, such as a coordination service. Clients do not call it.
@@ -39,7 +40,7 @@ type Role struct {
 }
 
 // Builtins are the targets that a role can name, by name.
-type Builtins map[string]harness.TargetEntry
+type Builtins map[string]target.Entry
 
 const (
 	// roleMembers is the role of the members in templates.
@@ -126,28 +127,28 @@ func (d *Description) programRoles() []string {
 }
 
 func (d *Description) nodesOf(role string) []string {
-	return harness.NodeRole{Name: role, Nodes: d.Roles[role].Nodes}.NodeNames()
+	return target.NodeRole{Name: role, Nodes: d.Roles[role].Nodes}.NodeNames()
 }
 
 // placed returns the nodes of a role in a placement.
-func (d *Description) placed(role string, p harness.Placement) []harness.Member {
+func (d *Description) placed(role string, p node.Placement) []node.Member {
 	names := d.nodesOf(role)
-	return slices.DeleteFunc(slices.Clone(p.Companions), func(m harness.Member) bool {
+	return slices.DeleteFunc(slices.Clone(p.Companions), func(m node.Member) bool {
 		return !slices.Contains(names, m.Name)
 	})
 }
 
-// Roles implements [harness.WithRoles].
-func (t *Target) Roles() []harness.NodeRole { return t.roles }
+// Roles implements [target.RoleProvider].
+func (t *Target) Roles() []target.NodeRole { return t.roles }
 
 // addRoles creates the target's roles, and adds their ports to those of the members.
 func (t *Target) addRoles(b Builtins) error {
 	d := &t.description
 	for _, name := range slices.Sorted(maps.Keys(d.Roles)) {
 		r, own := d.Roles[name], d.ofRole(name)
-		role := harness.NodeRole{
+		role := target.NodeRole{
 			Name: name, Nodes: r.Nodes, Ready: own.ready,
-			Spec: func(p harness.Placement) harness.NodeSpec { return own.mustSpec(d.nodeOf(name, p)) },
+			Spec: func(p node.Placement) node.Spec { return own.mustSpec(d.nodeOf(name, p)) },
 		}
 		if r.Target != "" {
 			target, program, err := b.open(r)
@@ -169,7 +170,7 @@ func (t *Target) addRoles(b Builtins) error {
 }
 
 // find returns the built-in target of a role, and its version.
-func (b Builtins) find(r Role) (e harness.TargetEntry, version string, err error) {
+func (b Builtins) find(r Role) (e target.Entry, version string, err error) {
 	name, version, versioned := strings.Cut(r.Target, "@")
 	e, ok := b[name]
 	switch {
@@ -202,9 +203,10 @@ func (b Builtins) recipes(d *Description) (all []programs.Recipe, err error) {
 }
 
 // open creates the built-in target of a role, and returns the path of its program.
-func (b Builtins) open(r Role) (target harness.Target, program string, err error) {
+func (b Builtins) open(r Role) (system target.Target, program string, err error) {
 	e, version, err := b.find(r)
-	switch program = r.Program; {
+	program = r.Program
+	switch {
 	case err != nil || program != "":
 	case e.Recipe != nil:
 		program, _, err = programs.Cached(e.Source(version), runtime.GOARCH) // the fleet builds it
@@ -216,27 +218,27 @@ func (b Builtins) open(r Role) (target harness.Target, program string, err error
 	if err != nil {
 		return nil, "", err
 	}
-	config := harness.TargetConfig{Version: version, Flags: r.Flags}
-	if target, err = e.New(flag.NewFlagSet("", flag.ContinueOnError))(config); err != nil {
+	config := target.Config{Version: version, Flags: r.Flags}
+	if system, err = e.New(flag.NewFlagSet("", flag.ContinueOnError))(config); err != nil {
 		return nil, "", err
 	}
-	if s, ok := target.(harness.Sized); ok {
+	if s, ok := system.(target.SizeChecker); ok {
 		err = s.Fits(r.Nodes)
 	}
-	return target, program, err
+	return system, program, err
 }
 
 // A builtinRole presents the nodes of a role to a built-in target as its members n1, n2 and so on.
 type builtinRole struct {
 	d             *Description
 	role, program string
-	target        harness.Target
+	target        target.Target
 }
 
 func (b builtinRole) alias(node string) string { return "n" + strings.TrimPrefix(node, b.role+"-") }
 
-func (b builtinRole) spec(p harness.Placement) harness.NodeSpec {
-	own := harness.Placement{
+func (b builtinRole) spec(p node.Placement) node.Spec {
+	own := node.Placement{
 		Node: b.alias(p.Node), Members: b.d.placed(b.role, p), DataDir: p.DataDir, Program: b.program, Seed: p.Seed,
 	}
 	for i, m := range own.Members {
@@ -247,12 +249,12 @@ func (b builtinRole) spec(p harness.Placement) harness.NodeSpec {
 	return spec
 }
 
-func (b builtinRole) ready(ctx context.Context, n harness.Node) error {
+func (b builtinRole) ready(ctx context.Context, n node.Node) error {
 	return b.target.Ready(ctx, aliased{n, b.alias(n.Name())})
 }
 
 type aliased struct {
-	harness.Node
+	node.Node
 	name string
 }
 

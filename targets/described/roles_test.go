@@ -8,8 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -24,7 +25,7 @@ roles:
     arguments: ["{{.Node}} {{.Number}} of {{len .Members}}", '{{(.Role "members").Addrs "client"}}']
 `
 
-func entryOf(t *testing.T, text string) (harness.TargetEntry, error) {
+func entryOf(t *testing.T, text string) (target.Entry, error) {
 	path := filepath.Join(t.TempDir(), "db.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	built := raft.Entry() // as if it were built from source
@@ -40,22 +41,22 @@ func TestRoles(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, e.RoleRecipes, 1)
 	require.Equal(t, "v1.2.3", e.RoleRecipes[0].Version)
-	target, err := e.New(nil)(harness.TargetConfig{})
+	system, err := e.New(nil)(target.Config{})
 	require.NoError(t, err)
-	defer func() { require.NoError(t, target.(*Target).Close()) }()
-	require.Equal(t, []string{"peer", "client", "admin"}, target.Ports())
+	defer func() { require.NoError(t, system.(*Target).Close()) }()
+	require.Equal(t, []string{"peer", "client", "admin"}, system.Ports())
 
-	at := func(node string) harness.Placement {
-		p := harness.Placement{Node: node, DataDir: "/" + node}
+	at := func(nodeName string) node.Placement {
+		p := node.Placement{Node: nodeName, DataDir: "/" + nodeName}
 		for _, name := range []string{"n1", "proxy-1", "store-1", "store-2", "c1"} {
 			addr := map[string]string{"peer": name + ":1", "client": name + ":2", "admin": name + ":3"}
-			p.Companions = append(p.Companions, harness.Member{Name: name, Addr: addr})
+			p.Companions = append(p.Companions, node.Member{Name: name, Addr: addr})
 		}
 		p.Members, p.Companions = p.Companions[:1], p.Companions[1:]
 		return p
 	}
-	require.Equal(t, []string{"store-1:2,store-2:2", "proxy-1:3"}, target.Spec(at("n1")).Command[1:])
-	roles := target.(harness.WithRoles).Roles()
+	require.Equal(t, []string{"store-1:2,store-2:2", "proxy-1:3"}, system.Spec(at("n1")).Command[1:])
+	roles := system.(target.RoleProvider).Roles()
 	require.Equal(t, []string{"proxy-1 1 of 1", "n1:2"}, roles[0].Spec(at("proxy-1")).Command[1:])
 	store := roles[1].Spec(at("store-2"))
 	require.Equal(t, "store-2", store.Name)

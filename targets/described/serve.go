@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/described/maelstrom"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -19,7 +19,7 @@ func init() {
 	}
 	maelstrom.ServeIfNode()
 	if text := os.Getenv(descriptionEnv); text != "" {
-		workloads.ServeIfNode(func(string) (harness.Target, error) { return decodeTarget(text) })
+		workloads.ServeIfNode(func(string) (target.Target, error) { return decodeTarget(text) })
 	}
 }
 
@@ -46,7 +46,7 @@ func (t *Target) CompanionEnv() []string {
 	return []string{descriptionEnv + "=" + string(text)}
 }
 
-func decodeTarget(text string) (harness.Target, error) {
+func decodeTarget(text string) (target.Target, error) {
 	var e encodedTarget
 	if err := json.Unmarshal([]byte(text), &e); err != nil {
 		return nil, fmt.Errorf("%s: %w", descriptionEnv, err)

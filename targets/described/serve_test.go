@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/workloads"
 	"github.com/sunder-dev/sunder/workloads/holder"
@@ -25,7 +25,7 @@ func TestLocksUnderGoTest(t *testing.T) {
 		Dir: t.TempDir(),
 	})
 	require.NoError(t, err, "the run ends early unless every companion is ready and has reached the cluster")
-	require.NotEqual(t, checkers.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
+	require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
 	t.Log(o.Verdict, o.Summary.Why)
 }
 

@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"os/exec"
-	"syscall"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // A Step is a part of the setup of a cluster: an HTTP request or a command, with templates over [Member]. It is tried
@@ -64,8 +65,8 @@ func (d *Description) fillSetup(m Member) (field string, err error) {
 	return "", nil
 }
 
-// SetUp implements [harness.Initialized].
-func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
+// SetUp implements [target.Initializer].
+func (t *Target) SetUp(ctx context.Context, members []node.Node) error {
 	at := 0 // a member at which one step succeeded is the best choice for the next
 	for i, s := range t.description.Setup {
 		failures := make([]error, len(members))
@@ -77,10 +78,8 @@ func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
 			if ctx.Err() == nil || failures[at] == nil {
 				failures[at] = fmt.Errorf("at %s: %w", members[at].Name(), err)
 			}
-			select {
-			case <-ctx.Done():
+			if !wait.Sleep(ctx, stepInterval) {
 				return fmt.Errorf("setup[%d] never succeeded: %w", i, errors.Join(append(failures, ctx.Err())...))
-			case <-time.After(stepInterval):
 			}
 		}
 	}
@@ -88,7 +87,7 @@ func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
 }
 
 // try makes one attempt of a step at a member.
-func (t *Target) try(ctx context.Context, s Step, n harness.Node) error {
+func (t *Target) try(ctx context.Context, s Step, n node.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	d := &t.description
@@ -115,17 +114,12 @@ func (t *Target) try(ctx context.Context, s Step, n harness.Node) error {
 
 // runCommand runs a command to its end. Its error has the end of the output.
 func runCommand(ctx context.Context, program string, args []string) error {
-	var output tailBuffer
+	var output foreign.Tail
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	thread := process.NewThread() // the command dies with this thread, and so with sunder
-	defer thread.Close()
-	if err := thread.Start(cmd); err != nil {
-		return err
-	}
-	if err := cmd.Wait(); err != nil {
+	err := process.Run(cmd)
+	if err != nil && cmd.Process != nil {
 		return fmt.Errorf("%w: %s", err, output.String())
 	}
-	return nil
+	return err
 }

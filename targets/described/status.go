@@ -9,18 +9,22 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // reporting is a target whose members report the leader in their status.
 type reporting struct{ *Target }
 
-func (t *reporting) Can() []harness.Capability { return append(t.Target.Can(), harness.Leader) }
+var _ target.StatusReporter = (*reporting)(nil)
 
-// Status implements [harness.Reporter]. Where followers need not name their leader, it is the member that last
-// reported that it leads.
-func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (t *reporting) Can() []capability.Name { return append(t.Target.Can(), capability.Leader) }
+
+// Status implements [target.StatusReporter]. If followers do not name their leader, it fills in the member that last
+// claimed to lead.
+func (t *reporting) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	where, ask := t.description.Status, t.statusByHTTP
 	if where == nil {
 		ask = t.statusByDriver
@@ -32,7 +36,7 @@ func (t *reporting) Status(ctx context.Context, n harness.Node) (history.Status,
 	return s, err
 }
 
-func (t *Target) statusByHTTP(ctx context.Context, n harness.Node) (history.Status, error) {
+func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status, error) {
 	where := t.description.Status
 	c := newClient(t.description, n.Addr(portClient))
 	defer c.Close()

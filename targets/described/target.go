@@ -11,7 +11,9 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 const portClient = "client"
@@ -20,9 +22,9 @@ const portClient = "client"
 type Target struct {
 	description Description
 	flags       []string
-	roles       []harness.NodeRole
-	builtins    []harness.Target // of roles
-	ports       []string         // of members and roles
+	roles       []target.NodeRole
+	builtins    []target.Target // of roles
+	ports       []string        // of members and roles
 	directory   directory
 	keys        numbering
 	services    maelstromServices
@@ -30,16 +32,40 @@ type Target struct {
 	driverExits atomic.Int32 // consecutive drivers that exited before becoming ready
 }
 
+var _ interface {
+	target.Adaptive
+	target.Adviser
+	target.CheckerSelector
+	target.ClientFlagger
+	target.ClientLimiter
+	target.CompanionHost
+	target.ConsistencyReporter
+	target.DirectCaller
+	target.FaultExcluder
+	target.FleetRequirer
+	target.Initializer
+	target.LeaderServed
+	target.Namer
+	target.OrderedStarter
+	target.PlacementReceiver
+	target.ReadinessParser
+	target.RoleProvider
+	target.SizeChecker
+	target.Tappable
+} = (*Target)(nil)
+
 // New returns the target for a description from [Parse] or [Read]. A flag of the form --NAME=VALUE sets one of
 // [Description].Flags, and all others are appended to each member's arguments.
-func New(d Description, flags ...string) (harness.Target, error) {
+func New(d Description, flags ...string) (target.Target, error) {
 	return Builtins(nil).New(d, flags...)
 }
 
+var errUnchecked = errors.New("the description has not been checked; described.Parse does that")
+
 // New is like the function [New], for a description whose roles may be these targets.
-func (b Builtins) New(d Description, flags ...string) (harness.Target, error) {
+func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 	if d.dir == "" {
-		return nil, errors.New("the description has not been checked; described.Parse does that")
+		return nil, errUnchecked
 	}
 	flags, err := d.setFlags(flags)
 	if err != nil {
@@ -97,78 +123,78 @@ func (t *Target) MostClients() int { return t.description.mostClients() }
 // Name returns the target's name in runs.
 func (t *Target) Name() string { return t.description.Name }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (t *Target) Ports() []string { return t.ports }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
 // ClientFlags returns the target flags that a client in another process needs.
 func (t *Target) ClientFlags() map[string]string { return t.description.Flags }
 
-// OnlyLeaderServes implements [harness.LeaderServed].
+// OnlyLeaderServes implements [target.LeaderServed].
 func (t *Target) OnlyLeaderServes() bool { return t.description.Serves == servesLeader }
 
-// Can implements [harness.Target].
-func (t *Target) Can() []harness.Capability {
+// Can implements [target.Target].
+func (t *Target) Can() []capability.Name {
 	if made, ok := transacts[t.description.Maelstrom]; ok {
-		return []harness.Capability{made.can}
+		return []capability.Name{made.can}
 	}
-	can := []harness.Capability{harness.KV}
+	can := []capability.Name{capability.KV}
 	if t.description.CAS != nil || t.description.Driver.understands(opCAS) {
-		can = append(can, harness.CAS)
+		can = append(can, capability.CAS)
 	}
 	if t.description.Raft != nil {
-		can = append(can, harness.RaftMessages)
+		can = append(can, capability.RaftMessages)
 	}
 	return can
 }
 
-// Spare implements [harness.Spared].
-func (t *Target) Spare() (spared []harness.Capability) {
+// Spare implements [target.FaultExcluder].
+func (t *Target) Spare() (spared []capability.Name) {
 	if t.description.Volatile {
-		spared = append(spared, harness.NodeKill)
+		spared = append(spared, capability.NodeKill)
 	}
 	if len(t.description.Prepare) > 0 {
-		spared = append(spared, harness.NodeWipe, harness.NodeRot)
+		spared = append(spared, capability.NodeWipe, capability.NodeRot)
 	}
 	return spared
 }
 
-// Advice implements [harness.Advised].
-func (t *Target) Advice(c harness.Capability) string {
+// Advice implements [target.Adviser].
+func (t *Target) Advice(c capability.Name) string {
 	switch {
-	case c == harness.NodeKill && t.description.Volatile:
+	case c == capability.NodeKill && t.description.Volatile:
 		return "its file says that it is volatile"
-	case c == harness.RaftMessages:
+	case c == capability.RaftMessages:
 		return "its file does not have the field raft"
-	case (c == harness.NodeWipe || c == harness.NodeRot) && len(t.description.Prepare) > 0:
+	case (c == capability.NodeWipe || c == capability.NodeRot) && len(t.description.Prepare) > 0:
 		return "the commands of prepare run only once, so a member cannot replace its data"
-	case c == harness.Leader:
+	case c == capability.Leader:
 		return "its file has neither status nor claim, which identify the leader"
 	}
 	return ""
 }
 
-// Announces implements [harness.Announcer].
+// Announces implements [target.ReadinessParser].
 func (t *Target) Announces() bool { return t.description.readyLog != nil }
 
-// Serves implements [harness.Announcer].
+// Serves implements [target.ReadinessParser].
 func (t *Target) Serves(line []byte) bool { return t.description.readyLog.Match(line) }
 
-// Needs implements [harness.Needer].
-func (t *Target) Needs() (needs []harness.Capability) {
+// Needs implements [target.FleetRequirer].
+func (t *Target) Needs() (needs []capability.Name) {
 	d := &t.description
 	if d.SameAddresses || len(d.Roles) > 0 || d.usesOthersPorts() {
-		needs = append(needs, harness.NodeAddress)
+		needs = append(needs, capability.NodeAddress)
 	}
 	if d.Image != "" {
-		needs = append(needs, harness.NodeImage)
+		needs = append(needs, capability.NodeImage)
 	}
 	return needs
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *Target) Checkers() (names []string) {
 	if t.description.SingleLeader {
 		names = append(names, "leader:single")
@@ -182,8 +208,8 @@ func (t *Target) Checkers() (names []string) {
 	return names
 }
 
-// Ready implements [harness.Target].
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+// Ready implements [target.Target].
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	if err := t.services.connect(ctx, &t.description, n); err != nil {
 		return err
 	}
@@ -194,7 +220,7 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 }
 
 // ready checks that a node accepts connections or, if the description has a path for that, says that it is ready.
-func (d *Description) ready(ctx context.Context, n harness.Node) error {
+func (d *Description) ready(ctx context.Context, n node.Node) error {
 	if d.Ready == "" {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", n.Addr(portClient))
 		if err != nil {
@@ -208,8 +234,8 @@ func (d *Description) ready(ctx context.Context, n harness.Node) error {
 	return err
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	_, made := transacts[t.description.Maelstrom]
 	switch client := newClient(t.description, n.Addr(portClient)); {
 	case t.description.Driver != nil:
@@ -229,7 +255,12 @@ type (
 	claimingReporter struct{ *reporting }
 )
 
-func (t *claiming) Can() []harness.Capability { return append(t.Target.Can(), harness.Leader) }
+var (
+	_ target.ClaimParser = (*claiming)(nil)
+	_ target.ClaimParser = (*claimingReporter)(nil)
+)
+
+func (t *claiming) Can() []capability.Name { return append(t.Target.Can(), capability.Leader) }
 
 func (t *claiming) Claim(line []byte) (term uint64, ok bool) { return t.claimIn(line) }
 

@@ -12,8 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
@@ -32,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 // raftAsDescribed returns the built-in Raft as a described target, with this test binary as its program.
-func raftAsDescribed(t *testing.T, replace ...string) harness.Target {
+func raftAsDescribed(t *testing.T, replace ...string) target.Target {
 	text, err := os.ReadFile("testdata/raft.yaml")
 	require.NoError(t, err)
 	program, err := os.Executable()
@@ -45,49 +47,49 @@ func raftAsDescribed(t *testing.T, replace ...string) harness.Target {
 }
 
 func TestTarget(t *testing.T) {
-	targettest.Test(t, targettest.Config{Target: raftAsDescribed(t), Fleet: func() (harness.Fleet, error) {
+	targettest.Test(t, targettest.Config{Target: raftAsDescribed(t), Fleet: func() (node.Fleet, error) {
 		return local.New(t.TempDir(), 0), nil
 	}})
 }
 
 // A target offers only what its description says its members report, so the harness waits for nothing else.
 func TestOptionalCapabilities(t *testing.T) {
-	place := harness.Placement{Node: "n2", DataDir: "/data", Seed: 7}
-	for _, name := range harness.NodeNames(2) {
-		place.Members = append(place.Members, harness.Member{Name: name, Addr: map[string]string{"peer": name + ":1", "client": name + ":2"}})
+	place := node.Placement{Node: "n2", DataDir: "/data", Seed: 7}
+	for _, name := range node.Names(2) {
+		place.Members = append(place.Members, node.Member{Name: name, Addr: map[string]string{"peer": name + ":1", "client": name + ":2"}})
 	}
 	all := raftAsDescribed(t)
 	spec := all.Spec(place)
 	require.Contains(t, spec.Command, "--peers=n1=n1:1,n2=n2:1")
 	require.Equal(t, []string{"WHO=n2 of 2"}, spec.Env)
-	require.Contains(t, all.Can(), harness.Leader)
-	require.Equal(t, []string{"leader"}, all.(harness.Judged).Checkers())
-	term, ok := all.(harness.Witness).Claim([]byte(`{"msg":"became leader","node":"n1","term":12}`))
+	require.Contains(t, all.Can(), capability.Leader)
+	require.Equal(t, []string{"leader"}, all.(target.CheckerSelector).Checkers())
+	term, ok := all.(target.ClaimParser).Claim([]byte(`{"msg":"became leader","node":"n1","term":12}`))
 	require.True(t, ok)
 	require.Equal(t, uint64(12), term)
-	term, ok = all.(harness.Witness).Claim([]byte(`{"msg":"became leader","term":99999999999999999999}`))
+	term, ok = all.(target.ClaimParser).Claim([]byte(`{"msg":"became leader","term":99999999999999999999}`))
 	require.True(t, ok, "what cannot be read is not left out")
 	require.Zero(t, term, "nor taken for the claim to some term")
-	_, ok = all.(harness.Witness).Claim([]byte(`{"msg":"became follower","term":9}`))
+	_, ok = all.(target.ClaimParser).Claim([]byte(`{"msg":"became follower","term":9}`))
 	require.False(t, ok)
 
 	vague := raftAsDescribed(t, "exact: true", "exact: false", "claim: '", "# '")
-	require.Nil(t, vague.(harness.Judged).Checkers())
-	require.NotImplements(t, (*harness.Witness)(nil), vague)
-	require.Implements(t, (*harness.Reporter)(nil), vague)
+	require.Nil(t, vague.(target.CheckerSelector).Checkers())
+	require.NotImplements(t, (*target.ClaimParser)(nil), vague)
+	require.Implements(t, (*target.StatusReporter)(nil), vague)
 	silent := raftAsDescribed(t, "status:\n  path: /status\n  role: role\n  term: term\n  leader: leader\n  exact: true\n", "")
-	require.NotImplements(t, (*harness.Reporter)(nil), silent)
-	require.Contains(t, silent.Can(), harness.Leader, "its claims identify the leader")
-	require.Implements(t, (*harness.Witness)(nil), silent)
+	require.NotImplements(t, (*target.StatusReporter)(nil), silent)
+	require.Contains(t, silent.Can(), capability.Leader, "its claims identify the leader")
+	require.Implements(t, (*target.ClaimParser)(nil), silent)
 	same := raftAsDescribed(t, "environment:", "same_addresses: true\nenvironment:")
-	require.Equal(t, []harness.Capability{harness.NodeAddress}, same.(harness.Needer).Needs())
-	require.Nil(t, all.(harness.Needer).Needs())
+	require.Equal(t, []capability.Name{capability.NodeAddress}, same.(target.FleetRequirer).Needs())
+	require.Nil(t, all.(target.FleetRequirer).Needs())
 }
 
 // A status with only the leader's name is enough to tell that a cluster serves.
 func TestMinimalStatus(t *testing.T) {
 	target := raftAsDescribed(t, "  role: role\n  term: term\n", "", "  exact: true\n", "")
-	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
+	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (node.Fleet, error) {
 		return local.New(t.TempDir(), 0), nil
 	}})
 }
@@ -97,7 +99,7 @@ func TestStatusValidation(t *testing.T) {
 	var answer string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
 	t.Cleanup(server.Close)
-	target := raftAsDescribed(t).(harness.Reporter)
+	target := raftAsDescribed(t).(target.StatusReporter)
 	for text, want := range map[string]string{
 		`{"role": "Leader", "term": 3, "leader": "n1"}`:                                            "",
 		`{"role": "follower", "term": 3}`:                                                          "",
@@ -108,7 +110,7 @@ func TestStatusValidation(t *testing.T) {
 		`{"role": null, "term": 3, "leader": "n1"}`:                                                "role is null",
 	} {
 		answer = text
-		s, err := target.Status(t.Context(), node{addr: strings.TrimPrefix(server.URL, "http://")})
+		s, err := target.Status(t.Context(), fakeNode{addr: strings.TrimPrefix(server.URL, "http://")})
 		if want == "" {
 			require.NoError(t, err, text)
 			require.Equal(t, uint64(3), s.Term)
@@ -145,19 +147,19 @@ func TestPathsInAnswers(t *testing.T) {
 	require.ErrorContains(t, err, "more than one")
 }
 
-// node is a node with a fixed address.
-type node struct {
-	harness.Node
+// fakeNode is a node with a fixed address.
+type fakeNode struct {
+	node.Node
 	addr string
 }
 
-func (n node) Name() string       { return "n1" }
-func (n node) Addr(string) string { return n.addr }
+func (n fakeNode) Name() string       { return "n1" }
+func (n fakeNode) Addr(string) string { return n.addr }
 
 func dial(t *testing.T, d *Description, url string) *Client {
 	target, err := New(*d)
 	require.NoError(t, err)
-	c, err := target.Dial(context.Background(), node{addr: strings.TrimPrefix(url, "http://")})
+	c, err := target.Dial(context.Background(), fakeNode{addr: strings.TrimPrefix(url, "http://")})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	return c.(*Client)

@@ -9,11 +9,12 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Identify implements [harness.Attachable] with the IDs that 'etcdctl member list' prints, in hexadecimal.
-func (t *Target) Identify(ctx context.Context, n harness.Node) (id harness.Identity, err error) {
+// Identify implements [target.Attachable] with the IDs that 'etcdctl member list' prints, in hexadecimal.
+func (t *Target) Identify(ctx context.Context, n node.Node) (id target.Identity, err error) {
 	conn, err := t.conn(n)
 	if err != nil {
 		return id, err
@@ -41,8 +42,8 @@ func reservation(owner string) int64 {
 	return int64(h.Sum64() >> 1)
 }
 
-// Reserve implements [harness.Attachable] with a lease.
-func (t *Target) Reserve(ctx context.Context, n harness.Node, key, owner string) (holder string, err error) {
+// Reserve implements [target.Attachable] with a lease.
+func (t *Target) Reserve(ctx context.Context, n node.Node, key, owner string) (holder string, err error) {
 	conn, err := t.conn(n)
 	if err != nil {
 		return "", err
@@ -68,8 +69,8 @@ func (t *Target) Reserve(ctx context.Context, n harness.Node, key, owner string)
 	return *value, nil
 }
 
-// Release implements [harness.Attachable]. The key goes with its lease.
-func (t *Target) Release(ctx context.Context, n harness.Node, _, owner string) error {
+// Release implements [target.Attachable]. The key goes with its lease.
+func (t *Target) Release(ctx context.Context, n node.Node, _, owner string) error {
 	conn, err := t.conn(n)
 	if err == nil {
 		_, err = t.client(conn).lease.LeaseRevoke(ctx, &etcdserverpb.LeaseRevokeRequest{ID: reservation(owner)})
@@ -80,8 +81,8 @@ func (t *Target) Release(ctx context.Context, n harness.Node, _, owner string) e
 	return err
 }
 
-// HasPrefix implements [harness.Attachable].
-func (t *Target) HasPrefix(ctx context.Context, n harness.Node, prefix string) (bool, error) {
+// HasPrefix implements [target.Attachable].
+func (t *Target) HasPrefix(ctx context.Context, n node.Node, prefix string) (bool, error) {
 	conn, err := t.conn(n)
 	if err != nil {
 		return false, err
@@ -92,8 +93,8 @@ func (t *Target) HasPrefix(ctx context.Context, n harness.Node, prefix string) (
 	return r.GetCount() > 0, err
 }
 
-// DeletePrefix implements [harness.Attachable].
-func (t *Target) DeletePrefix(ctx context.Context, n harness.Node, prefix string) error {
+// DeletePrefix implements [target.Attachable].
+func (t *Target) DeletePrefix(ctx context.Context, n node.Node, prefix string) error {
 	conn, err := t.conn(n)
 	if err == nil {
 		_, err = t.client(conn).kv.DeleteRange(ctx, &etcdserverpb.DeleteRangeRequest{

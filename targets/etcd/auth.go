@@ -18,7 +18,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // rootUser is the name of the user, and of the role, that may do anything.
@@ -35,7 +37,7 @@ type tokens struct {
 
 type userKey struct{}
 
-// as makes calls as another user than that of the target's [harness.Access]. All users have the same password.
+// as makes calls as another user than that of the target's [target.Access]. All users have the same password.
 func as(ctx context.Context, user string) context.Context {
 	return context.WithValue(ctx, userKey{}, user)
 }
@@ -54,7 +56,7 @@ func (t *Target) authenticated(addr string) []grpc.DialOption {
 		key := addr + " " + user
 		token, err := t.token(ctx, key, addr, user)
 		if err != nil {
-			return fmt.Errorf("log in as %s: %w: %w", user, err, harness.ErrNotApplied) // the call was not sent
+			return fmt.Errorf("log in as %s: %w: %w", user, err, target.ErrNotApplied) // the call was not sent
 		}
 		if token != "" {
 			ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
@@ -123,8 +125,8 @@ func (t *Target) token(ctx context.Context, key, addr, user string) (string, err
 	}
 }
 
-// SetUp implements [harness.Initialized]. With --auth, it creates the user root and turns authentication on.
-func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
+// SetUp implements [target.Initializer]. With --auth, it creates the user root and turns authentication on.
+func (t *Target) SetUp(ctx context.Context, members []node.Node) error {
 	if t.credentials.Secret == "" {
 		return nil
 	}
@@ -133,22 +135,19 @@ func (t *Target) SetUp(ctx context.Context, members []harness.Node) error {
 		return err
 	}
 	c := etcdserverpb.NewAuthClient(conn)
-	for {
+	err = wait.Retry(ctx, 100*time.Millisecond, func(ctx context.Context) (err error) {
 		if err = addUser(ctx, c, rootUser, t.access.Secret); err == nil {
 			_, err = c.UserGrantRole(ctx, &etcdserverpb.AuthUserGrantRoleRequest{User: rootUser, Role: rootUser})
 		}
 		if err == nil {
 			_, err = c.AuthEnable(ctx, &etcdserverpb.AuthEnableRequest{})
 		}
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("turn on authentication: %w", err)
-		case <-time.After(100 * time.Millisecond):
-		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("turn on authentication: %w", err)
 	}
+	return nil
 }
 
 // addUser creates a user and a role of the same name, unless they exist.
@@ -197,7 +196,7 @@ func (c *Client) Permit(ctx context.Context, user int, allowed bool) error {
 			err = constant(true)
 		}
 		if err != nil { // these steps alone permit nothing
-			return fmt.Errorf("create %s: %w: %w", name, err, harness.ErrNotApplied)
+			return fmt.Errorf("create %s: %w: %w", name, err, target.ErrNotApplied)
 		}
 		c.target.users.Store(user, true)
 	}

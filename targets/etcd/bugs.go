@@ -1,8 +1,8 @@
 package etcd
 
 import (
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // The modules that contain the planted bugs, as of etcd 3.6.
@@ -13,12 +13,12 @@ const (
 
 // Bugs returns the bugs that can be planted in etcd. Each is modelled on a past etcd bug or a known pitfall of Raft. A
 // default run should find each, unless its Hunt field names the workload that it needs.
-func Bugs() []harness.Bug { return append(tunedBugs(), heldOutBugs()...) }
+func Bugs() []target.Bug { return append(tunedBugs(), heldOutBugs()...) }
 
 // tunedBugs returns the bugs on which the defaults were tuned. Each edit calls sunderSwitch only where the correct code
 // would do something else, because the call also reports that the bug was triggered.
-func tunedBugs() []harness.Bug {
-	return []harness.Bug{
+func tunedBugs() []target.Bug {
+	return []target.Bug{
 		{
 			Name: "etcd-apply-twice", Layer: "server", Source: "etcd-io/etcd#13514",
 			About: "after a restart, reapplies entries that are already in its database", Property: "state or linear",

@@ -1,14 +1,14 @@
 package etcd
 
 import (
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // heldOutBugs returns the bugs that measure how well the defaults find unknown bugs. Do not tune checkers, scenarios or
 // settings on them.
-func heldOutBugs() []harness.Bug {
-	return []harness.Bug{
+func heldOutBugs() []target.Bug {
+	return []target.Bug{
 		{
 			Name: "etcd-probe-not-repeated", Layer: "raft", Source: "etcd-io/etcd#2089, etcd-io/raft#52", HeldOut: true,
 			About:    "a leader stops replicating to a follower that was unreachable, if one probe is lost",

@@ -11,9 +11,11 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Client talks to one member through etcd's generated gRPC client. It avoids clientv3, which balances, retries and
@@ -28,8 +30,16 @@ type Client struct {
 	target       *Target
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+var _ interface {
+	workloads.Guarded
+	workloads.KV
+	workloads.Leaser
+	workloads.Store
+	workloads.Transactor
+} = (*Client)(nil)
+
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	conn, err := t.dial(n.Addr(portClient))
 	if err != nil {
 		return nil, err
@@ -129,10 +139,10 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	if !r.Succeeded {
 		// Proof: the transaction was applied and its comparison failed. It read the actual value atomically.
 		if len(r.Responses) != 1 {
-			return stamp(r.Header), harness.Refusal{Reason: history.Mismatch}
+			return stamp(r.Header), target.Refusal{Reason: history.Mismatch}
 		}
 		value, at := valueOf(r.Header, r.Responses[0].GetResponseRange().GetKvs())
-		return at, harness.Refusal{Reason: history.Mismatch, Found: value, Known: true}
+		return at, target.Refusal{Reason: history.Mismatch, Found: value, Known: true}
 	}
 	return written(r.Header), nil
 }

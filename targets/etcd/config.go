@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/etcd/internal/forms"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
@@ -195,7 +195,7 @@ func (c *config) files(own [][2]string, dataDir string) map[string]string {
 	return files
 }
 
-// Settings implements [harness.Configured].
+// Settings implements [target.SettingsReporter].
 func (t *Target) Settings() []history.Setting {
 	if t.config == nil {
 		return nil
@@ -211,7 +211,7 @@ func (t *Target) Settings() []history.Setting {
 }
 
 // anyPlacement serves to find the settings that all members share.
-var anyPlacement = harness.Placement{Node: "n1", DataDir: "DATA", Members: []harness.Member{{Name: "n1"}}}
+var anyPlacement = node.Placement{Node: "n1", DataDir: "DATA", Members: []node.Member{{Name: "n1"}}}
 
 // setting returns the value that the user gave a setting, in a file, a flag or the environment, or "".
 func (t *Target) setting(name string) string {

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
@@ -57,8 +57,8 @@ peer-transport-security: {cert-file: /etc/etcd/a.pem, key-file: /etc/etcd/a.key,
 			{Name: "wal-dir", Source: history.Removed},
 			{Name: "name", Source: history.FromSunder},
 		})
-		require.Contains(t, target.Can(), harness.AccessControl)
-		require.NotContains(t, target.Can(), harness.RaftMessages)
+		require.Contains(t, target.Can(), capability.AccessControl)
+		require.NotContains(t, target.Can(), capability.RaftMessages)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // granting is a fake member that grants every lease, and reports its TTL and whether the call had a deadline.
@@ -33,7 +33,7 @@ func (*granting) Txn(context.Context, *etcdserverpb.TxnRequest) (*etcdserverpb.T
 }
 
 type nodeAt struct {
-	harness.Node
+	node.Node
 	addr string
 }
 

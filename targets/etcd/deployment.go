@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
@@ -18,7 +19,7 @@ type deployment struct {
 	clientTLS, peerTLS bool
 	authority          *deploy.Authority // nil without TLS
 	credentials        deploy.Credentials
-	access             harness.Access
+	access             target.Access
 }
 
 // These settings have no effect without authentication, and without TLS. The latter may also begin with "peer-".
@@ -38,7 +39,8 @@ var errNeedsAuth = errors.New("etcd would ignore it, because authentication is o
 // deploy applies the options. The target's versions must be set.
 func (t *Target) deploy(o deploy.Options) (err error) {
 	var inherited bool
-	if t.credentials, inherited, err = deploy.Inherited(); err == nil && !inherited {
+	t.credentials, inherited, err = deploy.Inherited()
+	if err == nil && !inherited {
 		err = t.secure(o)
 	}
 	if err != nil {
@@ -103,8 +105,8 @@ func (t *Target) checkFlags(o deploy.Options) error {
 // ClientEnv returns the environment in which a client process can call the members.
 func (t *Target) ClientEnv() []string { return t.credentials.Env() }
 
-// SetAccess implements [harness.Attachable].
-func (t *Target) SetAccess(a harness.Access) { t.access = a }
+// SetAccess implements [target.Attachable].
+func (t *Target) SetAccess(a target.Access) { t.access = a }
 
 func scheme(secure bool) string {
 	if secure {
@@ -113,10 +115,10 @@ func scheme(secure bool) string {
 	return "http://"
 }
 
-func (t *Target) peerURL(m harness.Member) string { return scheme(t.peerTLS) + m.Addr[portPeer] }
+func (t *Target) peerURL(m node.Member) string { return scheme(t.peerTLS) + m.Addr[portPeer] }
 
 // deployed completes the specification of a member whose command has only the program so far.
-func (t *Target) deployed(spec harness.NodeSpec, p harness.Placement) harness.NodeSpec {
+func (t *Target) deployed(spec node.Spec, p node.Placement) node.Spec {
 	files := map[string]string{}
 	if t.authority != nil {
 		host, _, _ := net.SplitHostPort(self(p).Addr[portPeer]) // a fleet's addresses are well-formed

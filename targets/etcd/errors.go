@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // refusals maps the errors with which a healthy etcd rejects a request to their reasons. etcd checks each before it
@@ -30,11 +30,11 @@ var refusals = map[string]string{
 	"etcdserver: too large lease TTL":                mvcc.TTLTooLarge,
 }
 
-// refused converts a known rejection to a [harness.Refusal], and passes other errors to [classify].
+// refused converts a known rejection to a [target.Refusal], and passes other errors to [classify].
 func refused(err error) error {
 	for text, reason := range refusals {
 		if strings.Contains(err.Error(), text) {
-			return harness.Refusal{Reason: reason}
+			return target.Refusal{Reason: reason}
 		}
 	}
 	return classify(err)
@@ -77,7 +77,7 @@ var outcomes = []outcome{
 	{"context deadline exceeded", false, "the member may have proposed it, or may yet"},
 }
 
-// classify wraps err in [harness.ErrNotApplied] if it proves that the request had no effect.
+// classify wraps err in [target.ErrNotApplied] if it proves that the request had no effect.
 func classify(err error) error {
 	message := err.Error()
 	if s, ok := status.FromError(err); ok {
@@ -85,7 +85,7 @@ func classify(err error) error {
 	}
 	i := slices.IndexFunc(outcomes, func(o outcome) bool { return strings.Contains(message, o.message) })
 	if i >= 0 && outcomes[i].proof {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return err
 }

@@ -17,9 +17,11 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
 )
@@ -49,8 +51,8 @@ func Recipe(version string) programs.Recipe {
 }
 
 // Entry returns the catalogue entry of etcd.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About:   "etcd 3.4 to 3.7; etcd@v3.5.35 picks a version",
 		Version: DefaultVersion,
 		Image:   func(version string) string { return "gcr.io/etcd-development/etcd:" + version },
@@ -64,16 +66,16 @@ func Entry() harness.TargetEntry {
 		BugsVersion: "v3.6.16",
 		Hazards:     hazards,
 		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			serializable := flags.Bool("serializable", false,
 				"use serializable reads, which a node answers from its own, possibly stale state")
 			deployed := deploy.Declare(flags)
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				t, err := New(c.Version, *serializable, c.Arguments("--"))
 				if err != nil {
 					return nil, err
 				}
-				if t.env, err = harness.SwitchOn(Bugs(), c.Bugs); err != nil {
+				if t.env, err = target.SwitchOn(Bugs(), c.Bugs); err != nil {
 					return nil, err
 				}
 				if err := t.setOthers(c.OtherVersions); err != nil {
@@ -129,6 +131,44 @@ type Target struct {
 	conns    map[string]*grpc.ClientConn // for status and maintenance calls, by address
 }
 
+var _ interface {
+	target.Accelerable
+	target.Adviser
+	target.AlarmParser
+	target.AliasParser
+	target.Attachable
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.CredentialProvider
+	target.DirectCaller
+	target.FleetRequirer
+	target.Hasher
+	target.HazardReporter
+	target.Initializer
+	target.LeaderMover
+	target.LockProvider
+	target.LogCompactor
+	target.MembershipChanger
+	target.Operator
+	target.PartHasher
+	target.PastHasher
+	target.QuotaAlarmer
+	target.Restorable
+	target.SettingsReporter
+	target.StatusReporter
+	target.StepParser
+	target.StorageReader
+	target.Tappable
+	target.TimingReporter
+	target.TraitReporter
+	target.UncheckedReporter
+	target.Upgradable
+	target.UpstreamBugLister
+	target.VersionReporter
+	target.Warner
+} = (*Target)(nil)
+
 // New returns a target for a supported version of etcd.
 func New(version string, serializable bool, flags []string) (*Target, error) {
 	if _, err := parse(version); err != nil {
@@ -143,7 +183,7 @@ func New(version string, serializable bool, flags []string) (*Target, error) {
 	}, nil
 }
 
-// Caveat implements [harness.Caveater].
+// Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string {
 	var all []string
 	if t.Serializable {
@@ -162,7 +202,7 @@ const (
 	electionMs  = 1000
 )
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (t *Target) Timing() history.Timing {
 	timing := history.Timing{Heartbeat: heartbeatMs * time.Millisecond, Election: electionMs * time.Millisecond}
 	if ms, err := strconv.Atoi(t.setting("heartbeat-interval")); err == nil {
@@ -174,10 +214,10 @@ func (t *Target) Timing() history.Timing {
 	return history.Timing{Heartbeat: t.speed.Real(timing.Heartbeat), Election: t.speed.Real(timing.Election)}
 }
 
-// SetSpeed implements [harness.Accelerable]. The workload kv sends and records TTLs in the members' time.
+// SetSpeed implements [target.Accelerable]. The workload kv sends and records TTLs in the members' time.
 func (t *Target) SetSpeed(times int) { t.speed = speed.Factor(times) }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (t *Target) Ports() []string { return []string{portPeer, portClient} }
 
 // A version is a release of etcd 3: v3.6.5 has minor 6 and patch 5.
@@ -204,38 +244,41 @@ func parse(text string) (v version, err error) {
 	return v, nil
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (t *Target) Can() []harness.Capability {
-	can := []harness.Capability{
-		harness.KV, harness.CAS, harness.MVCC, harness.Txn, harness.TxnRegister, harness.Lock, harness.Lease, harness.Leader,
-		harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact, harness.Clock, harness.TimeOfDay,
-		harness.Failpoints, harness.QuotaAlarm, harness.LargeEntry,
+// Can implements [target.Target].
+func (t *Target) Can() []capability.Name {
+	can := []capability.Name{
+		capability.KV, capability.CAS, capability.MVCC, capability.Txn, capability.TxnRegister, capability.Lock,
+		capability.Lease, capability.Leader,
+		capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact, capability.Clock,
+		capability.TimeOfDay,
+		capability.Failpoints, capability.QuotaAlarm, capability.LargeEntry,
 	}
 	if !t.peerTLS {
-		can = append(can, harness.RaftMessages)
+		can = append(can, capability.RaftMessages)
 	}
 	if t.credentials.Secret != "" {
-		can = append(can, harness.AccessControl)
+		can = append(can, capability.AccessControl)
 	}
 	if v, err := parse(t.Version); err == nil && v.minor > 4 { // older versions cannot list members linearizably
-		can = append(can, harness.ReplaceMember)
+		can = append(can, capability.ReplaceMember)
 	}
 	return append(can, t.versionChanges()...)
 }
 
-// Needs implements [harness.Needer]. Members exchange addresses, so each needs one address that all peers can use.
-func (t *Target) Needs() []harness.Capability {
-	needs := []harness.Capability{harness.NodeAddress, harness.NodeProgram}
+// Needs implements [target.FleetRequirer]. Members exchange addresses, so each needs one address that all peers can
+// use.
+func (t *Target) Needs() []capability.Name {
+	needs := []capability.Name{capability.NodeAddress, capability.NodeProgram}
 	if len(t.Others) > 0 {
-		needs = append(needs, harness.NodeRelaunch)
+		needs = append(needs, capability.NodeRelaunch)
 	}
 	return needs
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *Target) Checkers() []string {
 	names := []string{"state", "leader"}
 	if !t.peerTLS {
@@ -247,7 +290,7 @@ func (t *Target) Checkers() []string {
 	return names
 }
 
-// Unchecked implements [harness.Partial].
+// Unchecked implements [target.UncheckedReporter].
 func (t *Target) Unchecked() []string {
 	if t.peerTLS {
 		return []string{deploy.Encrypted}
@@ -255,15 +298,15 @@ func (t *Target) Unchecked() []string {
 	return nil
 }
 
-// Ready implements [harness.Target].
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
-	return harness.KnowsLeader(ctx, t, n)
+// Ready implements [target.Target].
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
+	return target.KnowsLeader(ctx, t, n)
 }
 
-// Status implements [harness.Reporter]. It is marked Vague because role and term are not read atomically: etcd reports
-// a leader at once, but the term of the last applied entry (server.go: setTerm in apply). A new leader therefore
-// briefly appears to lead the previous term.
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+// Status implements [target.StatusReporter]. It is marked Vague because role and term are not read atomically: etcd
+// reports a leader at once, but the term of the last applied entry (server.go: setTerm in apply). A new leader
+// therefore briefly appears to lead the previous term.
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	c, err := t.maintenance(n)
 	if err != nil {
 		return history.Status{}, err
@@ -303,13 +346,13 @@ func (t *Target) name(self uint64, name string, other uint64) string {
 }
 
 // maintenance returns a client of a member's maintenance API.
-func (t *Target) maintenance(n harness.Node) (etcdserverpb.MaintenanceClient, error) {
+func (t *Target) maintenance(n node.Node) (etcdserverpb.MaintenanceClient, error) {
 	c, err := t.conn(n)
 	return etcdserverpb.NewMaintenanceClient(c), err
 }
 
 // conn returns the connection for status and maintenance calls to a member, which lasts for the whole run.
-func (t *Target) conn(n harness.Node) (*grpc.ClientConn, error) { return t.connTo(n.Addr(portClient)) }
+func (t *Target) conn(n node.Node) (*grpc.ClientConn, error) { return t.connTo(n.Addr(portClient)) }
 
 func (t *Target) connTo(addr string) (*grpc.ClientConn, error) {
 	t.mu.Lock()

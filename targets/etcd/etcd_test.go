@@ -14,8 +14,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -56,7 +57,7 @@ func TestDefiniteFailures(t *testing.T) {
 	} {
 		judged := classify(c.err)
 		require.ErrorIs(t, judged, c.err)
-		require.Equal(t, c.proof, errors.Is(judged, harness.ErrNotApplied), "%v", c.err)
+		require.Equal(t, c.proof, errors.Is(judged, target.ErrNotApplied), "%v", c.err)
 	}
 }
 
@@ -68,7 +69,7 @@ func TestEveryOutcomeHasAReason(t *testing.T) {
 
 // aNode is a node at some address.
 type aNode struct {
-	harness.Node
+	node.Node
 	addr string
 }
 
@@ -83,9 +84,9 @@ func TestRefusedConnectionIsADefiniteFailure(t *testing.T) {
 	require.NoError(t, l.Close())
 	c := dialAt(t, addr)
 	_, err = c.Write(t.Context(), "k", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	_, err = c.CompareAndSet(t.Context(), "k", "1", "2")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 }
 
 // A request may have been served if the connection breaks after it was sent. It must not be retried.
@@ -118,7 +119,7 @@ func TestBrokenConnectionIsIndeterminate(t *testing.T) {
 	defer cancel()
 	_, err = dialAt(t, l.Addr().String()).Write(ctx, "k-of-the-request", "1")
 	require.Error(t, err)
-	require.NotErrorIs(t, err, harness.ErrNotApplied)
+	require.NotErrorIs(t, err, target.ErrNotApplied)
 	require.NoError(t, l.Close())
 	<-done
 }
@@ -153,8 +154,8 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-func placement() harness.Placement {
-	return harness.Placement{Node: "n2", DataDir: "/data", Members: []harness.Member{
+func placement() node.Placement {
+	return node.Placement{Node: "n2", DataDir: "/data", Members: []node.Member{
 		{Name: "n1", Addr: map[string]string{"peer": "10.0.0.2:7001", "client": "10.0.0.2:7002"}},
 		{Name: "n2", Addr: map[string]string{"peer": "10.0.0.3:7001", "client": "10.0.0.3:7002"}},
 	}}

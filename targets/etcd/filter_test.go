@@ -27,7 +27,7 @@ func TestMembersInheritOnlyHarmlessVariables(t *testing.T) {
 	t.Setenv("ETCD_WAL_DIR", t.TempDir())
 	t.Setenv("ETCD_UNSAFE_NO_FSYNC", "1")
 	require.Regexp(t, "members: ETCD_WAL_DIR$", target.Warnings()[0])
-	require.Equal(t, hazards[:1], target.Hazards())
+	require.Equal(t, hazards[:1], target.Hazards(3))
 }
 
 func TestKeysFitTheCipherSuites(t *testing.T) {

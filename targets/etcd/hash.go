@@ -9,16 +9,16 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // emptyStore replaces the hash of a store without keys. etcd's hash then covers whatever the last compaction has not
 // yet removed from disk (kvHasher in storage/mvcc/hash.go skips compacted revisions only if some key remains).
 const emptyStore = "empty"
 
-// Hash implements [harness.Hasher] with HashKV, which covers all keys and their history up to a revision.
-func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (history.Hash, error) {
+// Hash implements [target.Hasher] with HashKV, which covers all keys and their history up to a revision.
+func (t *Target) Hash(ctx context.Context, n node.Node, revision uint64) (history.Hash, error) {
 	conn, err := t.conn(n)
 	if err != nil {
 		return history.Hash{}, err
@@ -50,14 +50,14 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, revision uint64) (his
 	return history.Hash{Revision: revision, Since: h.CompactRevision, Sum: sum}, nil
 }
 
-// HashesPast implements [harness.PastHasher]: HashKV takes any revision that is not compacted.
+// HashesPast implements [target.PastHasher]: HashKV takes any revision that is not compacted.
 func (t *Target) HashesPast() bool { return true }
 
-// HashParts implements [harness.PartHasher] for lease IDs, members and alarms. etcd keeps no history of these, so it
+// HashParts implements [target.PartHasher] for lease IDs, members and alarms. etcd keeps no history of these, so it
 // fails unless the member has applied all committed entries and commits no more during the call.
 //
 // [Target.Hash] covers the keys of each lease. Only the leader knows a lease's TTL.
-func (t *Target) HashParts(ctx context.Context, n harness.Node) ([]history.Hash, error) {
+func (t *Target) HashParts(ctx context.Context, n node.Node) ([]history.Hash, error) {
 	conn, err := t.conn(n)
 	if err != nil {
 		return nil, err

@@ -22,8 +22,8 @@ var hazards = []history.Hazard{{
 	Reason: "etcd accepts a change of membership that loses the quorum",
 }}
 
-// Hazards implements [harness.HazardReporter].
-func (t *Target) Hazards() []history.Hazard {
+// Hazards implements [target.HazardReporter].
+func (t *Target) Hazards(int) []history.Hazard {
 	found := []history.Hazard{}
 	for _, h := range hazards {
 		value := t.setting(h.Setting)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Snapshots are frequent and few entries are kept, so that a member that was down for a second or two needs a snapshot.
@@ -15,27 +15,27 @@ const (
 	catchUpEntries = 100
 )
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	// From v3.6 on, a member then panics if it breaks one of its own invariants (client/pkg/verify).
 	env := append([]string{"ETCD_VERIFY=assert"}, t.env...)
 	command := []string{cmp.Or(p.Program, program)}
-	return t.deployed(harness.NodeSpec{Name: p.Node, Command: command, Env: env, DataDir: p.DataDir}, p)
+	return t.deployed(node.Spec{Name: p.Node, Command: command, Env: env, DataDir: p.DataDir}, p)
 }
 
-func self(p harness.Placement) harness.Member {
+func self(p node.Placement) node.Member {
 	for _, m := range p.Members {
 		if m.Name == p.Node {
 			return m
 		}
 	}
-	return harness.Member{}
+	return node.Member{}
 }
 
-func (t *Target) versionAt(p harness.Placement) string { return cmp.Or(p.Version, t.Version) }
+func (t *Target) versionAt(p node.Placement) string { return cmp.Or(p.Version, t.Version) }
 
 // placed returns the names and values of the settings that follow from a member's placement.
-func (t *Target) placed(p harness.Placement) [][2]string {
+func (t *Target) placed(p node.Placement) [][2]string {
 	var cluster []string
 	for _, m := range p.Members {
 		cluster = append(cluster, m.Name+"="+t.peerURL(m))
@@ -55,7 +55,7 @@ func (t *Target) placed(p harness.Placement) [][2]string {
 }
 
 // flags returns the flags of a member without a configuration file.
-func (t *Target) flags(p harness.Placement) (flags []string) {
+func (t *Target) flags(p node.Placement) (flags []string) {
 	for _, pair := range t.placed(p) {
 		flags = append(flags, "--"+pair[0]+"="+pair[1])
 	}
@@ -74,7 +74,7 @@ const memorySnapshotCount = 100
 // defaultSnapshotCount is etcd's own up to 3.5.
 const defaultSnapshotCount = 100_000
 
-// LogKept implements [harness.Trimmed].
+// LogKept implements [target.LogCompactor].
 func (t *Target) LogKept() uint64 {
 	v, _ := parse(t.Version) // New has checked it
 	kept := uint64(catchUpEntries)

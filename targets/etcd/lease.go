@@ -8,8 +8,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // leaseID returns the lease ID for a value. It is far above the IDs that the kv workload uses.
@@ -25,12 +25,12 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	r, err := c.kv.Txn(ctx, putIfAbsent(key, strconv.FormatUint(value, 10), leaseID(value)))
 	switch {
 	case err != nil && isGone(err):
-		return 0, harness.Refusal{Reason: history.Gone} // Proof: a put without its lease is rejected
+		return 0, target.Refusal{Reason: history.Gone} // Proof: a put without its lease is rejected
 	case err != nil:
 		return 0, classify(err)
 	case !r.Succeeded:
 		// Proof: the transaction was applied and its comparison failed. The unused lease will expire.
-		return 0, harness.Refusal{Reason: history.Taken}
+		return 0, target.Refusal{Reason: history.Taken}
 	}
 	return c.speed.Real(time.Duration(lease.TTL) * time.Second), nil
 }
@@ -67,7 +67,7 @@ func (c *Client) renew(ctx context.Context, id int64) (time.Duration, error) {
 	case err != nil:
 		return 0, classify(err)
 	case r.TTL <= 0:
-		return 0, harness.Refusal{Reason: history.Gone} // Proof: the lease was not found (v3rpc/lease.go)
+		return 0, target.Refusal{Reason: history.Gone} // Proof: the lease was not found (v3rpc/lease.go)
 	}
 	_ = stream.CloseSend() // the response has already arrived
 	return time.Duration(r.TTL) * time.Second, nil
@@ -80,7 +80,7 @@ func (c *Client) Revoke(ctx context.Context, _ string, value uint64) error {
 	case err == nil:
 		return nil
 	case isGone(err):
-		return harness.Refusal{Reason: history.Gone}
+		return target.Refusal{Reason: history.Gone}
 	}
 	return classify(err)
 }

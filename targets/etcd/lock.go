@@ -10,13 +10,14 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
-// Locker implements [harness.Locking] the way applications do, with a session, Mutex and Election from clientv3's
+// Locker implements [target.LockProvider] the way applications do, with a session, Mutex and Election from clientv3's
 // package concurrency. That client knows all members and retries, and its behaviour is part of the test.
-func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
+func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker, error) {
 	var endpoints []string
 	for _, m := range members {
 		endpoints = append(endpoints, scheme(t.access.TLS != nil)+m.Addr[portClient])
@@ -44,6 +45,8 @@ type locker struct {
 	session *concurrency.Session
 }
 
+var _ target.Elector = (*locker)(nil)
+
 // cleanUpTime is how long the client may take to undo its writes after a call is cancelled.
 const cleanUpTime = 300 * time.Millisecond
 
@@ -61,8 +64,8 @@ func (l *locker) within(ctx context.Context, call func(context.Context) error) e
 	return call(ctx)
 }
 
-// Acquire implements [harness.Locker]. The fencing token is the creation revision of the lock's key.
-func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
+// Acquire implements [target.Locker]. The fencing token is the creation revision of the lock's key.
+func (l *locker) Acquire(ctx context.Context, name string) (target.Tenure, error) {
 	var m *concurrency.Mutex
 	if err := l.within(ctx, func(ctx context.Context) error {
 		m = concurrency.NewMutex(l.session, name)
@@ -74,7 +77,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 	return tenure.New(uint64(owner.GetCompare().GetCreateRevision()), l.session.Done(), m.Unlock), nil
 }
 
-func (l *locker) Campaign(ctx context.Context, election, candidate string) (harness.Tenure, error) {
+func (l *locker) Campaign(ctx context.Context, election, candidate string) (target.Tenure, error) {
 	var e *concurrency.Election
 	if err := l.within(ctx, func(ctx context.Context) error {
 		e = concurrency.NewElection(l.session, election)
@@ -85,7 +88,7 @@ func (l *locker) Campaign(ctx context.Context, election, candidate string) (harn
 	return tenure.New(uint64(e.Rev()), l.session.Done(), e.Resign), nil
 }
 
-// Close implements [harness.Locker]. It stops renewing the session's lease.
+// Close implements [target.Locker]. It stops renewing the session's lease.
 func (l *locker) Close(context.Context) error {
 	l.cancel()
 	return l.client.Close()

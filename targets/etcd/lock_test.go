@@ -7,18 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // With no server, acquiring a lock gives up at its deadline, although the etcd client's own cleanup has no timeout.
 func TestLockTimesOutWithoutAServer(t *testing.T) {
-	target, err := New(DefaultVersion, false, nil)
+	system, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)
-	l, err := target.Locker([]harness.Member{{Addr: map[string]string{portClient: "127.0.0.1:1"}}}, time.Second)
+	l, err := system.Locker([]node.Member{{Addr: map[string]string{portClient: "127.0.0.1:1"}}}, time.Second)
 	require.NoError(t, err)
-	for _, take := range []func(context.Context) (harness.Tenure, error){
-		func(ctx context.Context) (harness.Tenure, error) { return l.Acquire(ctx, "a") },
-		func(ctx context.Context) (harness.Tenure, error) { return l.(harness.Elector).Campaign(ctx, "a", "me") },
+	for _, take := range []func(context.Context) (target.Tenure, error){
+		func(ctx context.Context) (target.Tenure, error) { return l.Acquire(ctx, "a") },
+		func(ctx context.Context) (target.Tenure, error) { return l.(target.Elector).Campaign(ctx, "a", "me") },
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		held, err := take(ctx)

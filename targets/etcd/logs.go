@@ -13,7 +13,7 @@ import (
 // became matches the log message of a member that has won an election.
 var became = regexp.MustCompile(`^[0-9a-f]+ became leader at term (\d+)$`)
 
-// Claim implements [harness.Witness].
+// Claim implements [target.ClaimParser].
 func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	if !bytes.Contains(line, []byte("became leader at term")) {
 		return 0, false
@@ -35,7 +35,7 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 
 var localID = regexp.MustCompile(`"local-member-id":"([0-9a-f]+)"`)
 
-// Alias implements [harness.Aliased]. Members refer to each other by ID.
+// Alias implements [target.AliasParser]. Members refer to each other by ID.
 func (t *Target) Alias(line []byte) (alias string, ok bool) {
 	m := localID.FindSubmatch(line)
 	if m == nil {
@@ -49,9 +49,9 @@ func (t *Target) Alias(line []byte) (alias string, ok bool) {
 var corruptions = regexp.MustCompile(`(?i)data corruption detected|found hash mismatch|crc mismatch|` +
 	`checkpoint hashes? (differ|mismatch)|compaction hash mismatch|hashes must match|found data inconsistency`)
 
-// Alarm implements [harness.Alarmer] for panics, which zap logs as JSON lines, and for corruption. A fatal line counts
-// only if it comes from the store, where it means an inconsistency. Elsewhere its cause may be the machine, such as a
-// port in use or a full disk.
+// Alarm implements [target.AlarmParser] for panics, which zap logs as JSON lines, and for corruption. A fatal line
+// counts only if it comes from the store, where it means an inconsistency. Elsewhere its cause may be the machine, such
+// as a port in use or a full disk.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	if databaseAhead(line) {
 		return "failed assertion (database ahead of snapshot)", true
@@ -93,7 +93,7 @@ var logEvents = []struct {
 	},
 }
 
-// Tells implements [harness.Teller].
+// Tells implements [target.StepParser].
 func (t *Target) Tells() (all []string) {
 	for _, one := range logEvents {
 		all = append(all, one.what)
@@ -101,7 +101,7 @@ func (t *Target) Tells() (all []string) {
 	return all
 }
 
-// Tell implements [harness.Teller].
+// Tell implements [target.StepParser].
 func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	var said struct{ Msg string }
 	if json.Unmarshal(line, &said) != nil {

@@ -8,11 +8,11 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// RemoveMember implements [harness.Membered] like 'etcdctl member remove'.
-func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// RemoveMember implements [target.MembershipChanger] like 'etcdctl member remove'.
+func (t *Target) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
 	c, known, err := t.find(ctx, asked, m)
 	if err != nil || known == nil {
 		return err
@@ -26,9 +26,9 @@ func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness
 	return nil
 }
 
-// AddMember implements [harness.Membered]. It adds a learner, as etcd's documentation advises, so that a member that is
-// not reachable yet does not count toward the quorum.
-func (t *Target) AddMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// AddMember implements [target.MembershipChanger]. It adds a learner, as etcd's documentation advises, so that a member
+// that is not reachable yet does not count toward the quorum.
+func (t *Target) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
 	c, known, err := t.find(ctx, asked, m)
 	if err != nil || known != nil {
 		return err
@@ -40,14 +40,16 @@ func (t *Target) AddMember(ctx context.Context, asked harness.Node, m harness.Me
 	return nil
 }
 
-// PromoteMember implements [harness.Membered]. etcd refuses as long as the learner is behind.
-func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+var errNotMember = errors.New("it is not a member")
+
+// PromoteMember implements [target.MembershipChanger]. etcd refuses as long as the learner is behind.
+func (t *Target) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
 	c, known, err := t.find(ctx, asked, m)
 	switch {
 	case err != nil:
 		return err
 	case known == nil:
-		return errors.New("it is not a member")
+		return errNotMember
 	case !known.IsLearner:
 		return nil
 	}
@@ -59,7 +61,7 @@ func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harnes
 
 // find returns the cluster's record of the member with m's peer address, or nil. From 3.5 on, the list is linearizable.
 func (t *Target) find(
-	ctx context.Context, asked harness.Node, m harness.Member,
+	ctx context.Context, asked node.Node, m node.Member,
 ) (etcdserverpb.ClusterClient, *etcdserverpb.Member, error) {
 	conn, err := t.conn(asked)
 	if err != nil {

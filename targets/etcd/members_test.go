@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // registry fakes etcd's membership API.
@@ -53,7 +53,8 @@ func (r *registry) MemberRemove(
 func (r *registry) MemberPromote(
 	_ context.Context, q *etcdserverpb.MemberPromoteRequest,
 ) (*etcdserverpb.MemberPromoteResponse, error) {
-	if r.behind--; r.behind >= 0 {
+	r.behind--
+	if r.behind >= 0 {
 		return nil, status.Error(codes.FailedPrecondition, "etcdserver: can only promote a learner member which is in sync with leader")
 	}
 	for _, m := range r.members {
@@ -79,7 +80,7 @@ func TestMembers(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, target.Close()) }()
 	target.members[2] = "n2"
-	asked, n2 := aNode{addr: listener.Addr().String()}, harness.Member{Name: "n2", Addr: map[string]string{portPeer: "10.0.0.2:7001"}}
+	asked, n2 := aNode{addr: listener.Addr().String()}, node.Member{Name: "n2", Addr: map[string]string{portPeer: "10.0.0.2:7001"}}
 	ctx := t.Context()
 
 	for range 2 {
@@ -87,7 +88,7 @@ func TestMembers(t *testing.T) {
 		require.Len(t, r.members, 1)
 		require.NotContains(t, target.members, uint64(2), "leadership is not handed to it")
 	}
-	require.ErrorContains(t, target.PromoteMember(ctx, asked, n2), "it is not a member")
+	require.ErrorIs(t, target.PromoteMember(ctx, asked, n2), errNotMember)
 	for range 2 {
 		require.NoError(t, target.AddMember(ctx, asked, n2))
 		require.Len(t, r.members, 2)

@@ -10,9 +10,9 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Do executes one operation of etcd's API. A watch runs until ctx is done, and returns what it has received.
@@ -49,7 +49,8 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 		var answer *etcdserverpb.LeaseGrantResponse
 		request := &etcdserverpb.LeaseGrantRequest{ID: op.Grant.ID, TTL: op.Grant.TTL}
 		if answer, err = c.lease.LeaseGrant(ctx, request); err == nil {
-			if r.TTL, h = answer.TTL, answer.Header; op.Grant.ID == 0 {
+			r.TTL, h = answer.TTL, answer.Header
+			if op.Grant.ID == 0 {
 				r.Lease = answer.ID
 			}
 		}
@@ -70,7 +71,7 @@ func (c *Client) Do(ctx context.Context, op mvcc.Op) (r mvcc.Result, at history.
 		r.Watched, err = c.watch(ctx, *op.Watch)
 		return r, at, err
 	default:
-		return r, at, fmt.Errorf("etcd has no operation %s: %w", op, harness.ErrNotApplied) // nothing was sent
+		return r, at, fmt.Errorf("etcd has no operation %s: %w", op, target.ErrNotApplied) // nothing was sent
 	}
 	if err != nil {
 		return r, at, refused(err)
@@ -85,7 +86,7 @@ func (c *Client) timeToLive(ctx context.Context, l mvcc.Lease) (r mvcc.Result, e
 	case err != nil:
 		return r, refused(err)
 	case answer.TTL == -1 && answer.GrantedTTL == 0: // an overdue lease has a negative TTL too
-		return r, harness.Refusal{Reason: history.Gone}
+		return r, target.Refusal{Reason: history.Gone}
 	}
 	r.TTL, r.Granted = answer.TTL, answer.GrantedTTL
 	for _, key := range answer.Keys {
@@ -133,7 +134,8 @@ func (c *Client) rangeRequest(q mvcc.Range) *etcdserverpb.RangeRequest {
 		MinModRevision: q.MinMod, MaxModRevision: q.MaxMod, MinCreateRevision: q.MinCreate, MaxCreateRevision: q.MaxCreate,
 		Serializable: q.Serializable || c.serializable,
 	}
-	switch r.SortTarget = fields[q.Sort].sort; {
+	r.SortTarget = fields[q.Sort].sort
+	switch {
 	case q.Descending:
 		r.SortOrder = etcdserverpb.RangeRequest_DESCEND
 	case q.Sort != "" && !q.DefaultOrder:
@@ -252,7 +254,8 @@ func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 	}
 	held := make([]mvcc.KV, len(keys))
 	for i, one := range r.All {
-		if held[i].Key = keys[i]; len(one.KVs) > 0 {
+		held[i].Key = keys[i]
+		if len(one.KVs) > 0 {
 			held[i] = one.KVs[0]
 		}
 	}
@@ -271,7 +274,7 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 	r, at, err := c.Do(ctx, mvcc.Op{Txn: txn})
 	if err == nil && !r.Succeeded {
 		// Proof: the transaction was applied and its comparison failed.
-		err = harness.Refusal{Reason: history.Conflict}
+		err = target.Refusal{Reason: history.Conflict}
 	}
 	return at, err
 }

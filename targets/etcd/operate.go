@@ -10,28 +10,30 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Operate implements [harness.Operated] with the calls that etcdctl makes.
-func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
+// Operate implements [target.Operator] with the calls that etcdctl makes.
+func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name) error {
 	c, err := t.maintenance(n)
 	if err != nil {
 		return err
 	}
 	switch what {
-	case harness.MoveLeader:
+	case capability.MoveLeader:
 		return t.moveLeader(ctx, c)
-	case harness.Defragment:
+	case capability.Defragment:
 		_, err = c.Defragment(ctx, &etcdserverpb.DefragmentRequest{})
-	case harness.SaveSnapshot:
+	case capability.SaveSnapshot:
 		err = readSnapshot(ctx, c)
-	case harness.Compact:
+	case capability.Compact:
 		return t.compact(ctx, n, c)
-	case harness.LargeEntry:
+	case capability.LargeEntry:
 		return t.largeEntry(ctx, n)
 	default:
-		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
+		return fmt.Errorf("%s: %w", what, target.ErrNotApplied) // nothing was sent
 	}
 	if err != nil {
 		return classify(err)
@@ -43,14 +45,14 @@ func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capab
 func (t *Target) moveLeader(ctx context.Context, c etcdserverpb.MaintenanceClient) error {
 	s, err := c.Status(ctx, &etcdserverpb.StatusRequest{})
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no transfer was requested
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // no transfer was requested
 	}
 	self := s.Header.MemberId
 	t.mu.Lock()
 	ids := slices.Sorted(maps.Keys(t.members))
 	t.mu.Unlock()
 	if s.Leader != self || len(ids) < 2 {
-		return fmt.Errorf("it does not lead, or no other member is known: %w", harness.ErrNotApplied) // nothing was requested
+		return fmt.Errorf("it does not lead, or no other member is known: %w", target.ErrNotApplied) // nothing was requested
 	}
 	at, _ := slices.BinarySearch(ids, self)
 	_, err = c.MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: ids[(at+1)%len(ids)]})
@@ -58,13 +60,13 @@ func (t *Target) moveLeader(ctx context.Context, c etcdserverpb.MaintenanceClien
 	case err == nil:
 		return nil
 	case strings.Contains(err.Error(), "not leader"): // checked before the transfer (v3rpc/maintenance.go: MoveLeader)
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return classify(err)
 }
 
-// MoveLeaderTo implements [harness.LeaderMover].
-func (t *Target) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+// MoveLeaderTo implements [target.LeaderMover].
+func (t *Target) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	conn, err := t.conn(leader)
 	if err != nil {
 		return err
@@ -84,21 +86,21 @@ func (t *Target) MoveLeaderTo(ctx context.Context, leader harness.Node, to harne
 
 // compact compacts the cluster's history up to the member's latest revision. Kubernetes does the same every five
 // minutes, with a revision of that age.
-func (t *Target) compact(ctx context.Context, n harness.Node, c etcdserverpb.MaintenanceClient) error {
+func (t *Target) compact(ctx context.Context, n node.Node, c etcdserverpb.MaintenanceClient) error {
 	s, err := c.Status(ctx, &etcdserverpb.StatusRequest{})
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no compaction was requested
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // no compaction was requested
 	}
 	conn, err := t.conn(n)
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no compaction was requested
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // no compaction was requested
 	}
 	_, err = etcdserverpb.NewKVClient(conn).Compact(ctx, &etcdserverpb.CompactionRequest{Revision: s.Header.Revision})
 	switch {
 	case err == nil:
 		return nil
 	case strings.Contains(err.Error(), "has been compacted"): // an earlier compaction covered this revision
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return classify(err)
 }
@@ -107,10 +109,10 @@ func (t *Target) compact(ctx context.Context, n harness.Node, c etcdserverpb.Mai
 const largeEntrySize = 1100 << 10
 
 // largeEntry commits a transaction whose large put is in the branch that is not taken, so it makes no revision.
-func (t *Target) largeEntry(ctx context.Context, n harness.Node) error {
+func (t *Target) largeEntry(ctx context.Context, n node.Node) error {
 	conn, err := t.conn(n)
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	put := &etcdserverpb.PutRequest{Key: []byte("sunder-large-entry"), Value: make([]byte, largeEntrySize)}
 	_, err = etcdserverpb.NewKVClient(conn).Txn(ctx, &etcdserverpb.TxnRequest{ // without comparisons, it succeeds
@@ -125,7 +127,7 @@ func (t *Target) largeEntry(ctx context.Context, n harness.Node) error {
 // readSnapshot downloads a snapshot and discards it. That changes nothing, so any error is a definite failure.
 func readSnapshot(ctx context.Context, c etcdserverpb.MaintenanceClient) error {
 	if err := copySnapshot(ctx, c, io.Discard); err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return nil
 }

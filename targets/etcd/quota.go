@@ -6,13 +6,13 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // SetQuotaAlarm raises or clears a NOSPACE alarm through a member, with the request that etcd itself proposes when a
 // database exceeds its quota. The cluster refuses puts and lease grants while any such alarm is raised; id tells the
 // alarms apart. It returns nil once the member has applied the change.
-func (t *Target) SetQuotaAlarm(ctx context.Context, n harness.Node, id uint64, raised bool) error {
+func (t *Target) SetQuotaAlarm(ctx context.Context, n node.Node, id uint64, raised bool) error {
 	c, err := t.maintenance(n)
 	if err != nil {
 		return err

@@ -11,12 +11,12 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// RestoreTools implements [harness.Restorable] with the etcdutl of each version.
+// RestoreTools implements [target.Restorable] with the etcdutl of each version.
 func (t *Target) RestoreTools() (tools []programs.Recipe) {
 	for _, version := range append([]string{t.Version}, t.Others...) {
 		tools = append(tools, etcdutl(version))
@@ -27,13 +27,13 @@ func (t *Target) RestoreTools() (tools []programs.Recipe) {
 func etcdutl(version string) programs.Recipe {
 	const module = "go.etcd.io/etcd/etcdutl/v3"
 	return programs.Recipe{
-		Name: "etcdutl", Version: version, Module: module, Package: module, Path: "/usr/local/bin/etcdutl",
+		Name: "etcdutl", Version: version, Module: module, Package: module, Path: "/usr/local/bin/etcdutl", Local: true,
 	}
 }
 
-// Save implements [harness.Restorable] like 'etcdctl snapshot save'. A member saves its own state, which may lag, so a
+// Save implements [target.Restorable] like 'etcdctl snapshot save'. A member saves its own state, which may lag, so a
 // linearizable read comes first.
-func (t *Target) Save(ctx context.Context, n harness.Node, w io.Writer) error {
+func (t *Target) Save(ctx context.Context, n node.Node, w io.Writer) error {
 	conn, err := t.conn(n)
 	if err != nil {
 		return err
@@ -58,8 +58,8 @@ func copySnapshot(ctx context.Context, c etcdserverpb.MaintenanceClient, w io.Wr
 	return err
 }
 
-// RestoreDisk implements [harness.Restorable] with 'etcdutl snapshot restore'.
-func (t *Target) RestoreDisk(ctx context.Context, snapshot string, p harness.Placement) error {
+// RestoreDisk implements [target.Restorable] with 'etcdutl snapshot restore'.
+func (t *Target) RestoreDisk(ctx context.Context, snapshot string, p node.Placement) error {
 	tool, _, err := programs.Cached(etcdutl(t.versionAt(p)), runtime.GOARCH)
 	if err != nil {
 		return err
@@ -79,5 +79,5 @@ func (t *Target) RestoreDisk(ctx context.Context, snapshot string, p harness.Pla
 	return nil
 }
 
-// RestoreCluster implements [harness.Restorable]. The members have started from restored disks.
-func (*Target) RestoreCluster(context.Context, string, harness.Node) error { return nil }
+// RestoreCluster implements [target.Restorable]. The members have started from restored disks.
+func (*Target) RestoreCluster(context.Context, string, node.Node) error { return nil }

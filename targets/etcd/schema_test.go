@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -74,7 +74,8 @@ func (s *sentFields) add(at string, m protoreflect.Message) {
 			}
 		}
 		for _, v := range values {
-			switch s.paths[here] = true; {
+			s.paths[here] = true
+			switch {
 			case field.Enum() != nil:
 				s.paths[here+"="+string(field.Enum().Values().ByNumber(v.Enum()).Name())] = true
 			case field.Message() != nil:
@@ -96,7 +97,8 @@ func (s *recordingStream) SendMsg(m any) error { s.sent.record(s.method, m); ret
 
 func (s *recordingStream) RecvMsg(m any) error {
 	response, watching := m.(*etcdserverpb.WatchResponse)
-	if s.received++; !watching || s.received > 4 {
+	s.received++
+	if !watching || s.received > 4 {
 		return io.EOF
 	}
 	response.Created, response.WatchId = s.received == 1, 7
@@ -127,7 +129,8 @@ func TestKVGeneratesTheWholeAPI(t *testing.T) {
 		methods := services.ByName(name).Methods()
 		for i := range methods.Len() {
 			method := string(methods.Get(i).Name())
-			if paths = append(paths, method); notGenerated[method] == "" {
+			paths = append(paths, method)
+			if notGenerated[method] == "" {
 				required(&paths, method, methods.Get(i).Input())
 			}
 		}
@@ -139,8 +142,8 @@ func TestKVGeneratesTheWholeAPI(t *testing.T) {
 	w, err := workloads.NewKV(6, 1)
 	require.NoError(t, err)
 	r := rand.New(rand.NewPCG(1, 2))
-	turn := harness.Turn{
-		Last: &harness.Outcome{Kind: history.OK, Answer: harness.Answer{Stamp: history.Stamp{Revision: 100}}},
+	turn := workload.Turn{
+		Last: &workload.Outcome{Kind: history.OK, Answer: workload.Answer{Stamp: history.Stamp{Revision: 100}}},
 		Seen: func(string) (json.RawMessage, bool) { return json.RawMessage(`{"kvs":[["~k01","v",50,90,3,1]]}`), true },
 	}
 	for turn.Seq = range 20_000 {
@@ -161,6 +164,6 @@ func TestKVAvoidsTriggers(t *testing.T) {
 	w, err := workloads.NewKV(6, 1)
 	require.NoError(t, err)
 	for _, b := range upstreamBugs {
-		require.Equal(t, b.Trigger != "", w.(harness.Avoider).Avoid(b.Trigger), b.Ref)
+		require.Equal(t, b.Trigger != "", w.(workload.Avoider).Avoid(b.Trigger), b.Ref)
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-var _ harness.TraitReporter = (*Target)(nil)
+var _ target.TraitReporter = (*Target)(nil)
 
-// Traits implements [harness.TraitReporter].
+// Traits implements [target.TraitReporter].
 //
 // Of the feature gates of 3.6 and 3.7, only FastLeaseKeepAlive adds legal answers. LeaseCheckpoint and
 // LeaseCheckpointPersist keep an election from extending a lease, on which no checker relies. StopGRPCServiceOnDefrag,

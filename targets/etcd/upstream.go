@@ -6,17 +6,17 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// UpstreamBugs implements [harness.Tracked].
-func (t *Target) UpstreamBugs() ([]harness.UpstreamBug, []string) {
+// UpstreamBugs implements [target.UpstreamBugLister].
+func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	return upstreamBugs, append([]string{t.Version}, t.Others...)
 }
 
 // upstreamBugs are the known bugs of etcd's releases that sunder can observe. A finding is attributed to the first one
 // that has its signature.
-var upstreamBugs = []harness.UpstreamBug{
+var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "etcd#13766", About: "a member that crashes under load can skip entries", Since: "v3.5.0",
 		Fixed: []string{"v3.5.3"}, Signatures: []string{"state/diverged-state"},

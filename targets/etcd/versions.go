@@ -14,7 +14,8 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // setOthers sets the versions with which members may be restarted. Members may differ by one minor version
@@ -38,8 +39,8 @@ func (t *Target) setOthers(others []string) error {
 	return nil
 }
 
-// VersionOf implements [harness.VersionTeller].
-func (t *Target) VersionOf(ctx context.Context, n harness.Node) (string, error) {
+// VersionOf implements [target.VersionReporter].
+func (t *Target) VersionOf(ctx context.Context, n node.Node) (string, error) {
 	c, err := t.maintenance(n)
 	if err != nil {
 		return "", err
@@ -63,26 +64,26 @@ func (t *Target) downgrades(other string) bool {
 
 // versionChanges returns the capabilities that follow from the versions of the run. A member that is older than its
 // cluster does not start, except in a downgrade.
-func (t *Target) versionChanges() (can []harness.Capability) {
+func (t *Target) versionChanges() (can []capability.Name) {
 	if len(t.Others) > 0 && !slices.ContainsFunc(t.Others, t.downgrades) {
-		can = append(can, harness.MixVersions)
+		can = append(can, capability.MixVersions)
 	}
 	if len(t.Others) == 1 {
-		can = append(can, harness.RollVersions)
+		can = append(can, capability.RollVersions)
 	}
 	return can
 }
 
-// Advice implements [harness.Advised].
-func (t *Target) Advice(c harness.Capability) string {
+// Advice implements [target.Adviser].
+func (t *Target) Advice(c capability.Name) string {
 	switch {
-	case c == harness.MixVersions && len(t.Others) > 0:
+	case c == capability.MixVersions && len(t.Others) > 0:
 		return "an older version starts only in a downgrade; use --nemesis upgrade"
-	case c == harness.RollVersions:
+	case c == capability.RollVersions:
 		return "name two versions, as in --target etcd@v3.5.35,v3.6.16"
-	case c == harness.RaftMessages:
+	case c == capability.RaftMessages:
 		return "its members use TLS"
-	case c == harness.AccessControl:
+	case c == capability.AccessControl:
 		return "add --auth"
 	}
 	return ""
@@ -91,7 +92,7 @@ func (t *Target) Advice(c harness.Capability) string {
 // leastPatch is the first release of a minor version from which etcd's upgrade guides support an upgrade to the next.
 var leastPatch = map[int]int{5: 32, 6: 11}
 
-// Warnings implements [harness.Warner].
+// Warnings implements [target.Warner].
 func (t *Target) Warnings() (warnings []string) {
 	warnings = t.settingWarnings()
 	own, _ := parse(t.Version) // setOthers has validated all
@@ -110,9 +111,9 @@ func series(version string) string {
 	return fmt.Sprintf("3.%d.", v.minor)
 }
 
-// PrepareVersion implements [harness.Upgradable]. An upgrade needs nothing. For a downgrade it does what 'etcdctl
+// PrepareVersion implements [target.Upgradable]. An upgrade needs nothing. For a downgrade it does what 'etcdctl
 // downgrade enable' does, which includes the validation, and waits until all members have converted their storage.
-func (t *Target) PrepareVersion(ctx context.Context, members []harness.Node, version string) (err error) {
+func (t *Target) PrepareVersion(ctx context.Context, members []node.Node, version string) (err error) {
 	if !t.downgrades(version) {
 		return nil
 	}
@@ -127,7 +128,7 @@ func (t *Target) PrepareVersion(ctx context.Context, members []harness.Node, ver
 // prepareTimeout limits the requests to one member, so that one that is cut off does not hold up the others.
 const prepareTimeout = time.Second
 
-func (t *Target) prepareDowngrade(ctx context.Context, n harness.Node, series string) error {
+func (t *Target) prepareDowngrade(ctx context.Context, n node.Node, series string) error {
 	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
 	defer cancel()
 	c, err := t.maintenance(n)
@@ -151,9 +152,9 @@ func (t *Target) prepareDowngrade(ctx context.Context, n harness.Node, series st
 	return fmt.Errorf("%s: %w", n.Name(), err)
 }
 
-// ClusterRuns implements [harness.Upgradable] with the cluster version, which the leader raises once all members have
+// ClusterRuns implements [target.Upgradable] with the cluster version, which the leader raises once all members have
 // been upgraded.
-func (t *Target) ClusterRuns(ctx context.Context, n harness.Node, version string) error {
+func (t *Target) ClusterRuns(ctx context.Context, n node.Node, version string) error {
 	url := scheme(t.access.TLS != nil) + n.Addr(portClient) + "/version"
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -34,7 +34,8 @@ const maxRecord = 64 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Stored implements [harness.Storer] with the write-ahead log, which keeps all states and entries of its last segments.
+// Stored implements [target.StorageReader] with the write-ahead log, which keeps all states and entries of its last
+// segments.
 func (t *Target) Stored(ctx context.Context, dataDir string) (s history.Stored, err error) {
 	dir := filepath.Join(dataDir, "etcd", "member", "wal")
 	files, err := os.ReadDir(dir) // sorted by sequence number
@@ -85,7 +86,8 @@ func readSegment(r io.Reader, s *history.Stored) error {
 		if record.numbers[1] == recordCRC {
 			crc = uint32(record.numbers[2])
 		}
-		if crc = crc32.Update(crc, castagnoli, record.data); !ok || crc != uint32(record.numbers[2]) {
+		crc = crc32.Update(crc, castagnoli, record.data)
+		if !ok || crc != uint32(record.numbers[2]) {
 			return nil
 		}
 		if err := addRecord(s, record.numbers[1], record.data); err != nil {
@@ -131,7 +133,8 @@ func parseFields(b []byte) (m walMessage, ok bool) {
 		if n < 0 {
 			return m, false
 		}
-		switch b = b[n:]; {
+		b = b[n:]
+		switch {
 		case kind == protowire.VarintType && int(number) < len(m.numbers):
 			m.numbers[number], n = protowire.ConsumeVarint(b)
 		case kind == protowire.BytesType:

@@ -12,8 +12,9 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // progressEvery is the interval between progress requests. Kubernetes uses the same while a read waits for its cache.
@@ -69,7 +70,7 @@ func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error)
 	case err != nil:
 		return nil, classify(err)
 	case strings.Contains(first.CancelReason, "watcher range is empty"):
-		return nil, harness.Refusal{Reason: mvcc.EmptyRange}
+		return nil, target.Refusal{Reason: mvcc.EmptyRange}
 	case !first.Created || first.Canceled && first.CompactRevision == 0:
 		return nil, fmt.Errorf("the watch did not start: %s", first.CancelReason)
 	}
@@ -94,10 +95,8 @@ func (c *Client) watch(ctx context.Context, w mvcc.Watch) (*mvcc.Watched, error)
 func requestProgress(ctx context.Context, stream etcdserverpb.Watch_WatchClient) {
 	request := &etcdserverpb.WatchRequest_ProgressRequest{ProgressRequest: &etcdserverpb.WatchProgressRequest{}}
 	for stream.Send(&etcdserverpb.WatchRequest{RequestUnion: request}) == nil {
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, progressEvery) {
 			return
-		case <-time.After(progressEvery):
 		}
 	}
 }
@@ -152,16 +151,13 @@ func (c *Client) follow(
 			b := batchOf(m)
 			b.After = time.Since(began)
 			taken += 1 + len(b.Events)
-			if seen.Batches = append(seen.Batches, b); len(seen.Batches) == w.CancelAfter {
+			seen.Batches = append(seen.Batches, b)
+			if len(seen.Batches) == w.CancelAfter {
 				return true
 			}
 		}
-		if w.Slow {
-			select {
-			case <-ctx.Done():
-				return false
-			case <-time.After(slowReadDelay):
-			}
+		if w.Slow && !wait.Sleep(ctx, slowReadDelay) {
+			return false
 		}
 		var err error
 		if m, err = stream.Recv(); err != nil {

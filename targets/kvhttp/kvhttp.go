@@ -19,8 +19,9 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Reply is the body of a response.
@@ -44,6 +45,11 @@ type Client struct {
 	transport *http.Transport
 	http      http.Client
 }
+
+var _ interface {
+	workloads.KV
+	workloads.TransactingClient
+} = (*Client)(nil)
 
 // NewClient returns a client of the member that serves at addr. It connects on the first call.
 func NewClient(addr string) *Client {
@@ -84,7 +90,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 	return history.Stamp{}, err
 }
 
-// CompareAndSet sets a key if it holds old. Otherwise it returns a [harness.Refusal].
+// CompareAndSet sets a key if it holds old. Otherwise it returns a [target.Refusal].
 func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	var r Reply
 	code, err := c.Do(ctx, http.MethodPost, keyPath(key)+"/cas", Request{Old: old, Value: value}, &r)
@@ -95,7 +101,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		return history.Stamp{}, nil
 	case code == http.StatusConflict:
 		// Proof: the command was committed and applied, and its comparison failed.
-		return history.Stamp{}, harness.Refusal{Reason: history.Mismatch, Found: r.Value, Known: true}
+		return history.Stamp{}, target.Refusal{Reason: history.Mismatch, Found: r.Value, Known: true}
 	}
 	return history.Stamp{}, answerError(code, r)
 }
@@ -124,7 +130,7 @@ func answerError(code int, r Reply) error {
 	switch code {
 	case http.StatusServiceUnavailable, http.StatusBadRequest:
 		// Proof: a node sends these only for a request that it has dropped without logging or forwarding it.
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return err
 }
@@ -132,22 +138,22 @@ func answerError(code int, r Reply) error {
 // maxAnswer limits the size of a response.
 const maxAnswer = 1 << 20
 
-// Do sends one request and decodes the response into answer. The error wraps [harness.ErrNotApplied] if nothing was
+// Do sends one request and decodes the response into answer. The error wraps [target.ErrNotApplied] if nothing was
 // sent.
 func (c *Client) Do(ctx context.Context, method, path string, body, answer any) (code int, err error) {
 	var content io.Reader
 	if body != nil {
 		b, err := json.Marshal(body)
 		if err != nil {
-			return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+			return 0, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 		}
 		content = bytes.NewReader(b)
 	}
 	request, err := http.NewRequestWithContext(ctx, method, c.base+path, content)
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing was sent
+		return 0, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
-	response, err := harness.DoHTTP(&c.http, request)
+	response, err := target.DoHTTP(&c.http, request)
 	if err != nil {
 		return 0, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -36,12 +36,12 @@ func TestAnswerOutcomes(t *testing.T) {
 			defer client.Close()
 			_, err := client.Write(t.Context(), "x/y", "1")
 			require.Error(t, err)
-			require.Equal(t, c.proves, strings.Contains(err.Error(), harness.ErrNotApplied.Error()))
+			require.Equal(t, c.proves, strings.Contains(err.Error(), target.ErrNotApplied.Error()))
 			_, _, err = client.Read(t.Context(), "x/y")
 			require.Error(t, err)
 			server.Close()
 			_, err = NewClient(strings.TrimPrefix(server.URL, "http://")).CompareAndSet(t.Context(), "x", "1", "2")
-			require.ErrorIs(t, err, harness.ErrNotApplied, "nobody is there")
+			require.ErrorIs(t, err, target.ErrNotApplied, "nobody is there")
 		})
 	}
 }
@@ -57,7 +57,7 @@ func TestRefusals(t *testing.T) {
 	client := NewClient(strings.TrimPrefix(server.URL, "http://"))
 	defer client.Close()
 	_, err := client.CompareAndSet(t.Context(), "x/y", "1", "2")
-	var refusal harness.Refusal
+	var refusal target.Refusal
 	require.ErrorAs(t, err, &refusal)
 	require.Equal(t, "3", *refusal.Found)
 	require.Equal(t, "/kv/x%2Fy/cas", asked)

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
@@ -81,13 +81,13 @@ func TestServe(t *testing.T) {
 	for id, next := range map[string]string{"n1": "n2", "n2": "n1"} {
 		clients[id], dirs[id] = freeAddr(t), t.TempDir()
 		c := Config{ID: id, Peers: peers, Client: clients[id], Dir: dirs[id], Tick: time.Millisecond, RequestTimeout: 300 * time.Millisecond}
-		say := slog.New(slog.DiscardHandler)
+		logger := slog.New(slog.DiscardHandler)
 		if id == "n2" {
-			say = slog.New(slog.NewJSONHandler(&log, nil))
+			logger = slog.New(slog.NewJSONHandler(&log, nil))
 		}
 		ended := make(chan error, 1)
 		ends[id] = ended
-		wait.Go(func() { ended <- Serve(ctx, c, &echo{id: id, next: next}, say) })
+		wait.Go(func() { ended <- Serve(ctx, c, &echo{id: id, next: next}, logger) })
 	}
 	c := kvhttp.NewClient(clients["n1"])
 	require.Eventually(t, func() bool {
@@ -103,14 +103,14 @@ func TestServe(t *testing.T) {
 	_, err = c.Write(ctx, "x", string(OK))
 	require.NoError(t, err)
 	_, err = c.CompareAndSet(ctx, "x", "a", string(Mismatch))
-	var refusal harness.Refusal
+	var refusal target.Refusal
 	require.ErrorAs(t, err, &refusal)
 	require.Equal(t, "n2 2", *refusal.Found)
 	_, err = c.Write(ctx, "x", string(Refused))
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 	_, err = c.Write(ctx, "x", string(InDoubt))
 	require.ErrorContains(t, err, "504")
-	require.NotErrorIs(t, err, harness.ErrNotApplied)
+	require.NotErrorIs(t, err, target.ErrNotApplied)
 	code, err = c.Do(ctx, http.MethodPut, "/kv/x", 7, &s)
 	require.NoError(t, err)
 	require.Equal(t, http.StatusBadRequest, code)
@@ -125,7 +125,7 @@ func TestServe(t *testing.T) {
 	require.NoError(t, os.RemoveAll(dirs["n2"])) // unable to persist, it must exit without answering
 	_, err = c.Write(ctx, "x", string(OK))
 	require.Error(t, err)
-	require.NotErrorIs(t, err, harness.ErrNotApplied)
+	require.NotErrorIs(t, err, target.ErrNotApplied)
 	require.NoError(t, c.Close())
 	cancel()
 	wait.Wait()

@@ -21,20 +21,20 @@ import (
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
-// memory is the name of the file that holds a core's persistent state.
-const memory = "memory.json"
+// stateFile is the name of the file that holds a core's persistent state.
+const stateFile = "memory.json"
 
 // Remembered returns the persistent state stored in dir, or nil if there is none.
 func Remembered(dir string) (json.RawMessage, error) {
-	b, err := os.ReadFile(filepath.Join(dir, memory))
+	b, err := os.ReadFile(filepath.Join(dir, stateFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	return b, err
 }
 
-// Serve runs a member until ctx is done. It logs to say, including one line for each term that it leads.
-func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
+// Serve runs a member until ctx is done. It logs to logger, including one line for each term that it leads.
+func Serve(ctx context.Context, c Config, core Core, logger *slog.Logger) error {
 	own, err := clock.Own()
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	m := &running{
-		Config: c, core: core, clock: own, say: say, ctx: ctx, fail: cancel, events: make(chan func() Effects),
+		Config: c, core: core, clock: own, logger: logger, ctx: ctx, fail: cancel, events: make(chan func() Effects),
 		// Start at the current time, so that a late answer to a previous process matches no request.
 		next: uint64(time.Now().UnixNano()), waiting: map[uint64]chan Answer{}, out: newOutbox(ctx, c),
 	}
@@ -60,7 +60,7 @@ func Serve(ctx context.Context, c Config, core Core, say *slog.Logger) error {
 	wait.Go(m.loop)
 	wait.Go(func() { m.accept(peers) })
 	wait.Go(m.out.run)
-	say.Info("serving", "id", c.ID)
+	logger.Info("serving", "id", c.ID)
 	err = server.Serve(clients)
 	cause := context.Cause(ctx)
 	stop()
@@ -81,7 +81,7 @@ type running struct {
 	Config
 	core   Core
 	clock  *clock.Clock // nil means the system clock
-	say    *slog.Logger
+	logger *slog.Logger
 	ctx    context.Context
 	fail   context.CancelCauseFunc
 	events chan func() Effects
@@ -146,13 +146,13 @@ func (m *running) tell(ctx context.Context, event func() Effects) bool {
 
 func (m *running) do(e Effects) error {
 	if e.Remember != nil {
-		path := filepath.Join(m.Dir, memory)
+		path := filepath.Join(m.Dir, stateFile)
 		if err := durable.WriteFile(path, path+".next", e.Remember); err != nil {
 			return fmt.Errorf("remember: %w", err)
 		}
 	}
 	if e.Leads > 0 {
-		m.say.Info(builtin.BecameLeader, "term", e.Leads)
+		m.logger.Info(builtin.BecameLeader, "term", e.Leads)
 	}
 	for _, message := range e.Send {
 		m.out.send(message)

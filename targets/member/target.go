@@ -10,8 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
@@ -32,58 +34,67 @@ type Target struct {
 	Leaderless bool
 }
 
-// Caveat implements [harness.Caveater].
+var _ interface {
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.DirectCaller
+	target.StatusReporter
+	target.TimingReporter
+} = (*Target)(nil)
+
+// Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string { return t.Warning }
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (t *Target) Timing() history.Timing { return t.Times }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *Target) Checkers() []string { return t.Judges }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (*Target) Ports() []string { return []string{builtin.PortPeer, builtin.PortClient} }
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	command := slices.Concat([]string{t.Command}, builtin.Flags(p.Node, p), t.Args)
-	return harness.NodeSpec{Name: p.Node, Self: true, DataDir: p.DataDir, Command: command}
+	return node.Spec{Name: p.Node, Self: true, DataDir: p.DataDir, Command: command}
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (t *Target) Can() []harness.Capability {
-	can := []harness.Capability{harness.KV, harness.CAS, harness.Clock}
+// Can implements [target.Target].
+func (t *Target) Can() []capability.Name {
+	can := []capability.Name{capability.KV, capability.CAS, capability.Clock}
 	if !t.Leaderless {
-		can = append(can, harness.Leader)
+		can = append(can, capability.Leader)
 	}
 	return can
 }
 
-// Ready implements [harness.Target].
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+// Ready implements [target.Target].
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	if t.Leaderless {
 		_, err := t.Status(ctx, n)
 		return err
 	}
-	return harness.KnowsLeader(ctx, t, n)
+	return target.KnowsLeader(ctx, t, n)
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (*Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+// Dial implements [target.Target]. Nothing is sent yet.
+func (*Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return kvhttp.NewClient(n.Addr(builtin.PortClient)), nil
 }
 
-// Status implements [harness.Reporter].
-func (*Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+// Status implements [target.StatusReporter].
+func (*Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	var s Status
 	err := builtin.Status(ctx, n, &s)
 	return history.Status{Role: s.Role, Term: s.Term, Leader: s.Leader, Applied: s.Applied, Hash: s.Hash}, err
 }
 
-// Claim implements [harness.Witness].
+// Claim implements [target.ClaimParser].
 func (*Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(line) }
 
 // Command holds the flags of a member's subcommand.
@@ -109,16 +120,16 @@ type Begin func(id string, members []string, seed uint64, remembered json.RawMes
 
 // Role returns the subcommand that runs one member of a protocol. The function declare adds the protocol's flags, and
 // returns a function that is called after they are parsed.
-func Role(name, protocol string, declare func(*flag.FlagSet) func() (Begin, error)) *harness.Role {
-	return &harness.Role{
+func Role(name, protocol string, declare func(*flag.FlagSet) func() (Begin, error)) *target.Subcommand {
+	return &target.Subcommand{
 		Name: name, About: "Run one member of " + protocol,
 		Help: `'sunder run' starts such members itself; start one yourself to
 debug it. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}/cas, GET /status.`,
 		Example: "  sunder " + name + ` --id n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 --dir /tmp
   curl -X PUT -d '{"value": "1"}' http://127.0.0.1:8001/kv/x`,
-		New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {
+		New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
 			c, begin := Options(flags), declare(flags)
-			return func([]string) (harness.Serve, error) {
+			return func([]string) (target.Serve, error) {
 				b, err := begin()
 				return func(ctx context.Context, _, log io.Writer) error { return c.Serve(ctx, b, log) }, err
 			}
@@ -126,8 +137,8 @@ debug it. The client API is HTTP and JSON: GET and PUT /kv/{key}, POST /kv/{key}
 	}
 }
 
-// Serve runs a member until ctx is done or the harness that started it exits. It logs to say.
-func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
+// Serve runs a member until ctx is done or the harness that started it exits. It logs to out.
+func (c *Command) Serve(ctx context.Context, begin Begin, out io.Writer) error {
 	config := c.config
 	names, peers, err := builtin.ParsePeers(c.peers)
 	if err != nil {
@@ -145,8 +156,8 @@ func (c *Command) Serve(ctx context.Context, begin Begin, say io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("restore the state of %s: %w", config.ID, err)
 	}
-	if ctx, err = harness.Watchdog(ctx); err != nil {
+	if ctx, err = node.Watchdog(ctx); err != nil {
 		return err
 	}
-	return Serve(ctx, config, core, slog.New(slog.NewJSONHandler(say, nil)))
+	return Serve(ctx, config, core, slog.New(slog.NewJSONHandler(out, nil)))
 }

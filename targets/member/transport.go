@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // An envelope is one line on a connection between members. Messages flow only from the member that dialled.
@@ -133,10 +135,8 @@ func (o *outbox) carry(addr string, queue chan json.RawMessage) {
 				break
 			}
 			conn = nil
-			select {
-			case <-o.ctx.Done():
+			if !wait.Sleep(o.ctx, dialAgain) {
 				return
-			case <-time.After(dialAgain):
 			}
 		}
 		if conn == nil {

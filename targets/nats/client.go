@@ -12,8 +12,11 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // The stream has one subject per key, and one for the messages that confirm reads.
@@ -30,14 +33,16 @@ type Client struct {
 	stream jetstream.Stream // nil until the first read
 }
 
+var _ workloads.KV = (*Client)(nil)
+
 // connect returns a connection that never reconnects, because a resent message could be stored twice.
 func connect(addr string) (*nats.Conn, error) {
 	return nats.Connect("nats://"+addr, nats.NoReconnect(), nats.Timeout(time.Second), nats.IgnoreDiscoveredServers(),
 		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})) // the calls return the errors
 }
 
-// Dial implements [harness.Target].
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+// Dial implements [target.Target].
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	c, err := dial(n)
 	if err != nil {
 		return nil, err
@@ -45,7 +50,7 @@ func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error)
 	return c, nil
 }
 
-func dial(n harness.Node) (*Client, error) {
+func dial(n node.Node) (*Client, error) {
 	conn, err := connect(n.Addr(portClient))
 	if err != nil {
 		return nil, err
@@ -58,14 +63,14 @@ func dial(n harness.Node) (*Client, error) {
 	return &Client{conn: conn, js: js}, nil
 }
 
-// Close implements [harness.Client].
+// Close implements [target.Client].
 func (c *Client) Close() error {
 	c.conn.Close()
 	return nil
 }
 
 // makeStream creates the stream, with a replica on each server.
-func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
+func (t *Target) makeStream(ctx context.Context, n node.Node) error {
 	servers, err := t.servers(ctx, n)
 	if err != nil {
 		return err
@@ -85,7 +90,7 @@ func (t *Target) makeStream(ctx context.Context, n harness.Node) error {
 // reachesLeader checks that a server forwards messages to the stream's leader. A new leader subscribes to the stream's
 // subjects only after its election, and the other servers learn of that later still. The probe expects another stream,
 // so the leader rejects it and stores nothing.
-func reachesLeader(ctx context.Context, n harness.Node) error {
+func reachesLeader(ctx context.Context, n node.Node) error {
 	c, err := dial(n)
 	if err == nil {
 		defer c.conn.Close()
@@ -106,12 +111,12 @@ func subject(key string) string { return keys + strings.ReplaceAll(url.PathEscap
 // publish sends a message once, and returns its sequence number in the stream.
 func (c *Client) publish(ctx context.Context, subject, text string, more ...jetstream.PublishOpt) (uint64, error) {
 	if c.conn.IsClosed() { // Publish returns the same error if the connection breaks after sending
-		return 0, fmt.Errorf("%w: %w", nats.ErrConnectionClosed, harness.ErrNotApplied) // nothing was sent
+		return 0, fmt.Errorf("%w: %w", nats.ErrConnectionClosed, target.ErrNotApplied) // nothing was sent
 	}
 	ack, err := c.js.Publish(ctx, subject, []byte(text), append(more, jetstream.WithRetryAttempts(0))...)
 	switch {
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
-		return 0, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // no server was subscribed to receive it
+		return 0, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // no server was subscribed to receive it
 	case err != nil:
 		return 0, err
 	}
@@ -137,7 +142,7 @@ func (c *Client) Read(ctx context.Context, key string) (value *string, at histor
 			return nil, at, err
 		}
 		_, err = c.publish(ctx, confirmed, "", jetstream.WithExpectLastSequenceForSubject(at.Version, subject(key)))
-		if !refused(err) || !wait(ctx) {
+		if !refused(err) || !wait.Sleep(ctx, backOff) {
 			return value, at, err
 		}
 	}
@@ -159,15 +164,8 @@ func refused(err error) bool {
 	}, said.ErrorCode)
 }
 
-// wait backs off briefly, and reports false if ctx is done first.
-func wait(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(2 * time.Millisecond):
-		return true
-	}
-}
+// backOff is the pause before a request is repeated.
+const backOff = 2 * time.Millisecond
 
 // CompareAndSet sets a key if it holds old. The stream accepts the message only if the key is unchanged since it was
 // read. Resending it is therefore safe, and the key's next message in the stream shows the outcome.
@@ -175,9 +173,9 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:
-		return at, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // only a read was sent
+		return at, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // only a read was sent
 	case now == nil || *now != old:
-		return at, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true} // the read was confirmed
+		return at, target.Refusal{Reason: history.Mismatch, Found: now, Known: true} // the read was confirmed
 	}
 	unchanged := jetstream.WithExpectLastSequencePerSubject(at.Version)
 	set, err := c.publish(ctx, subject(key), value, unchanged)
@@ -187,11 +185,12 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		case nextErr == nil && string(next.Data) == value:
 			return history.Stamp{Version: next.Sequence}, nil
 		case nextErr == nil: // Proof: another message follows the one that was read, so ours can never be accepted
-			return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, harness.ErrNotApplied)
-		case !errors.Is(nextErr, jetstream.ErrMsgNotFound) || !wait(ctx):
+			return history.Stamp{}, fmt.Errorf("%s was modified concurrently: %w", key, target.ErrNotApplied)
+		case !errors.Is(nextErr, jetstream.ErrMsgNotFound) || !wait.Sleep(ctx, backOff):
 			return history.Stamp{}, err
 		}
-		if set, err = c.publish(ctx, subject(key), value, unchanged); errors.Is(err, harness.ErrNotApplied) {
+		set, err = c.publish(ctx, subject(key), value, unchanged)
+		if errors.Is(err, target.ErrNotApplied) {
 			return history.Stamp{}, errors.New("no server received the resent message") // the first may still apply
 		}
 	}

@@ -21,9 +21,11 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // The ports of a server.
@@ -52,8 +54,8 @@ const (
 const maxReplicas = 5
 
 // Entry returns the catalogue entry of NATS JetStream.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About: "NATS JetStream (nats@v2.12.1 picks a version); a power failure loses acknowledged writes " +
 			"unless --sync is always",
 		Version: DefaultVersion,
@@ -65,9 +67,9 @@ func Entry() harness.TargetEntry {
 			}
 		},
 		Shell: func(clients []string) string { return "nats --server " + clients[0] + " stream report" },
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			sync := flags.String("sync", "", "how often servers fsync: always, or an interval (default 2m)")
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				if len(c.Flags) > 0 {
 					return nil, errors.New("--target-flag: NATS servers take no flags; the only setting is --sync")
 				}
@@ -84,6 +86,17 @@ type Target struct {
 
 	monitor *http.Client
 }
+
+var _ interface {
+	target.CaveatReporter
+	target.CheckerSelector
+	target.DirectCaller
+	target.FleetRequirer
+	target.Hasher
+	target.SizeChecker
+	target.StatusReporter
+	target.TimingReporter
+} = (*Target)(nil)
 
 // New returns a target for a version of the server and a value of [Target.Sync].
 func New(version, sync string) (*Target, error) {
@@ -105,7 +118,7 @@ func (t *Target) Close() error {
 	return nil
 }
 
-// Caveat implements [harness.Caveater].
+// Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string {
 	if t.Sync == "always" {
 		return ""
@@ -114,20 +127,20 @@ func (t *Target) Caveat() string {
 		"messages; --sync always prevents that"
 }
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (*Target) Timing() history.Timing {
 	return history.Timing{Heartbeat: heartbeat, Election: election}
 }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (*Target) Ports() []string { return []string{portCluster, portClient, portMonitor} }
 
 // configFile is a server's configuration, in its data directory.
 const configFile = "nats.conf"
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
-	var self harness.Member
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
+	var self node.Member
 	var routes []string
 	for _, m := range p.Members {
 		if m.Name == p.Node {
@@ -156,7 +169,7 @@ cluster {
 }
 `, quote(p.Node), quote(addr[portClient]), quote(addr[portMonitor]), quote(p.DataDir+"/jetstream"), sync,
 		quote(addr[portCluster]), strings.Join(routes, ", "))
-	return harness.NodeSpec{
+	return node.Spec{
 		Name: p.Node, Command: []string{cmp.Or(p.Program, program), "--config", p.DataDir + "/" + configFile},
 		DataDir: p.DataDir, Files: map[string]string{configFile: config},
 	}
@@ -168,23 +181,24 @@ func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(value) + `"`
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (*Target) Can() []harness.Capability {
-	return []harness.Capability{harness.KV, harness.CAS, harness.Leader, harness.Clock, harness.TimeOfDay}
+// Can implements [target.Target].
+func (*Target) Can() []capability.Name {
+	return []capability.Name{capability.KV, capability.CAS, capability.Leader, capability.Clock, capability.TimeOfDay}
 }
 
-// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
-func (*Target) Needs() []harness.Capability {
-	return []harness.Capability{harness.NodeAddress, harness.NodeProgram}
+// Needs implements [target.FleetRequirer]. Servers exchange addresses, so each needs one address that all peers can
+// use.
+func (*Target) Needs() []capability.Name {
+	return []capability.Name{capability.NodeAddress, capability.NodeProgram}
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*Target) Checkers() []string { return []string{"leader", "state"} }
 
-// Fits implements [harness.Sized].
+// Fits implements [target.SizeChecker].
 func (*Target) Fits(nodes int) error {
 	if nodes < 3 || nodes > maxReplicas {
 		return fmt.Errorf("a replicated stream needs 3 to %d nodes, got %d", maxReplicas, nodes)
@@ -205,7 +219,7 @@ type group struct {
 const account = "$G"
 
 // group returns the stream's Raft group, or nil if the server knows none.
-func (t *Target) group(ctx context.Context, n harness.Node) (*group, error) {
+func (t *Target) group(ctx context.Context, n node.Node) (*group, error) {
 	var accounts map[string]map[string]group
 	if err := t.get(ctx, n, "/raftz?acc="+url.QueryEscape(account), &accounts); err != nil {
 		return nil, err
@@ -216,9 +230,11 @@ func (t *Target) group(ctx context.Context, n harness.Node) (*group, error) {
 	return nil, nil
 }
 
-// Hash implements [harness.Hasher] with a summary of the server's local replica. Replicas at the same sequence number
+var errNoStream = errors.New("it has no stream")
+
+// Hash implements [target.Hasher] with a summary of the server's local replica. Replicas at the same sequence number
 // have the same messages, with the timestamps that the leader assigned.
-func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Hash, error) {
+func (t *Target) Hash(ctx context.Context, n node.Node, _ uint64) (history.Hash, error) {
 	var said struct {
 		Accounts []struct {
 			Name    string
@@ -239,19 +255,19 @@ func (t *Target) Hash(ctx context.Context, n harness.Node, _ uint64) (history.Ha
 	for _, a := range said.Accounts {
 		if a.Name == account && len(a.Streams) == 1 {
 			s := a.Streams[0].State
-			sum := fmt.Sprintf("%d messages from %d on, %d bytes, %d subjects, the last at %s", s.Messages, s.First, s.Bytes,
-				s.Subjects, s.At)
+			sum := fmt.Sprintf("%d messages from %d on, %d bytes, %d subjects, the last at %s",
+				s.Messages, s.First, s.Bytes, s.Subjects, s.At)
 			return history.Hash{Revision: s.Last, Sum: sum}, nil
 		}
 	}
-	return history.Hash{}, errors.New("it has no stream")
+	return history.Hash{}, errNoStream
 }
 
 // maxAnswer limits the size of a response.
 const maxAnswer = 16 << 20
 
 // get decodes a response from a server's monitoring port.
-func (t *Target) get(ctx context.Context, n harness.Node, path string, answer any) error {
+func (t *Target) get(ctx context.Context, n node.Node, path string, answer any) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Addr(portMonitor)+path, nil)
 	if err != nil {
 		return err
@@ -267,9 +283,9 @@ func (t *Target) get(ctx context.Context, n harness.Node, path string, answer an
 	return json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(answer)
 }
 
-// Ready implements [harness.Target]. A server is ready once it is in the stream's group and forwards to its leader. If
+// Ready implements [target.Target]. A server is ready once it is in the stream's group and forwards to its leader. If
 // the stream does not exist, Ready tries to create it, which succeeds once enough servers are up.
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	g, err := t.group(ctx, n)
 	switch {
 	case err != nil:
@@ -284,25 +300,26 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return reachesLeader(ctx, n)
 }
 
-// Status implements [harness.Reporter]. Servers read role and term under one lock (server/raft.go, monitor.go), so a
-// leader's status proves that it led that term.
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+// Status implements [target.StatusReporter]. Servers read role and term under one lock (server/raft.go, monitor.go), so
+// a leader's status proves that it led that term.
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	g, err := t.group(ctx, n)
 	if err != nil {
 		return history.Status{}, err
 	}
 	if g == nil {
-		return history.Status{}, errors.New("it has no stream")
+		return history.Status{}, errNoStream
 	}
 	s := history.Status{Role: strings.ToLower(g.State), Term: g.Term, Commit: g.Committed, Applied: g.Applied}
-	if s.Leader = g.Peers[g.Leader].Name; g.Leader == g.ID {
+	s.Leader = g.Peers[g.Leader].Name
+	if g.Leader == g.ID {
 		s.Leader = n.Name()
 	}
 	return s, nil
 }
 
 // servers returns the size of the cluster, from a server's configured routes.
-func (t *Target) servers(ctx context.Context, n harness.Node) (int, error) {
+func (t *Target) servers(ctx context.Context, n node.Node) (int, error) {
 	var said struct {
 		Cluster struct{ URLs []string }
 	}

@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -25,26 +26,26 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	newTarget := Entry().New(flags)
 	require.NoError(t, flags.Parse([]string{"--sync", "always"}))
-	target, err := newTarget(harness.TargetConfig{Version: DefaultVersion})
+	system, err := newTarget(target.Config{Version: DefaultVersion})
 	require.NoError(t, err)
-	require.Empty(t, target.(*Target).Caveat())
-	require.Error(t, target.(*Target).Fits(2))
-	require.NoError(t, target.(*Target).Fits(5))
-	require.Error(t, target.(*Target).Fits(7))
-	_, err = newTarget(harness.TargetConfig{Version: "v2.10.4"})
+	require.Empty(t, system.(*Target).Caveat())
+	require.Error(t, system.(*Target).Fits(2))
+	require.NoError(t, system.(*Target).Fits(5))
+	require.Error(t, system.(*Target).Fits(7))
+	_, err = newTarget(target.Config{Version: "v2.10.4"})
 	require.ErrorContains(t, err, "nats v2.10.4: use v2.11.0 or later")
-	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion, Flags: map[string]string{"debug": "true"}})
+	_, err = newTarget(target.Config{Version: DefaultVersion, Flags: map[string]string{"debug": "true"}})
 	require.ErrorContains(t, err, "the only setting is --sync")
 	require.NoError(t, flags.Parse([]string{"--sync", "often"}))
-	_, err = newTarget(harness.TargetConfig{Version: DefaultVersion})
+	_, err = newTarget(target.Config{Version: DefaultVersion})
 	require.ErrorContains(t, err, "--sync often: use always, or an interval such as 2m")
 }
 
 // The configuration lists the peers, and sets sync_interval only on request.
 func TestConfig(t *testing.T) {
-	place := harness.Placement{Node: "n2", DataDir: "/data/n2"}
-	for _, name := range harness.NodeNames(3) {
-		place.Members = append(place.Members, harness.Member{Name: name, Addr: map[string]string{
+	place := node.Placement{Node: "n2", DataDir: "/data/n2"}
+	for _, name := range node.Names(3) {
+		place.Members = append(place.Members, node.Member{Name: name, Addr: map[string]string{
 			portCluster: name + ":1", portClient: name + ":2", portMonitor: name + ":3",
 		}})
 	}
@@ -61,7 +62,7 @@ func TestConfig(t *testing.T) {
 
 // monitored is a node with only a monitoring port.
 type monitored struct {
-	harness.Node
+	node.Node
 	addr string
 }
 
@@ -116,5 +117,5 @@ func TestStatus(t *testing.T) {
 	}
 	answer = `{}`
 	_, err = target.Status(context.Background(), n)
-	require.ErrorContains(t, err, "it has no stream")
+	require.ErrorIs(t, err, errNoStream)
 }

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/member"
 	"github.com/sunder-dev/sunder/targets/paxos/core"
 )
@@ -45,9 +45,9 @@ var reproduceRare = map[core.Bug]string{
 }
 
 // Bugs returns the bugs that can be planted.
-func Bugs() (all []harness.Bug) {
+func Bugs() (all []target.Bug) {
 	for _, b := range core.Bugs() {
-		all = append(all, harness.Bug{
+		all = append(all, target.Bug{
 			Name: "paxos-" + string(b), Layer: "core", Source: "Lamport, Paxos Made Simple, 2001",
 			About: about[b][0], Property: about[b][1], Hunt: cmp.Or(reproduceRare[b], reproduce),
 		})
@@ -56,8 +56,8 @@ func Bugs() (all []harness.Bug) {
 }
 
 // Entry returns the catalogue entry of the built-in Paxos.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About: "a built-in Multi-Paxos with classic bugs to plant, or single-decree Paxos without a leader",
 		Self:  true,
 		Role: member.Role(Command, "Paxos", func(flags *flag.FlagSet) func() (member.Begin, error) {
@@ -67,9 +67,9 @@ func Entry() harness.TargetEntry {
 		}),
 		Bugs:  Bugs(),
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			decrees := declare(flags)
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				if len(c.Flags) > 0 {
 					return nil, fmt.Errorf("its members take no flags, but got %v", c.Arguments("--"))
 				}

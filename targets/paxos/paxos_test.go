@@ -10,8 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/member"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
@@ -37,7 +38,7 @@ func TestConformance(t *testing.T) {
 			target, err := New(decrees)
 			require.NoError(t, err)
 			targettest.Test(t, targettest.Config{
-				Target: target, Fleet: func() (harness.Fleet, error) { return local.New(t.TempDir(), 0), nil },
+				Target: target, Fleet: func() (node.Fleet, error) { return local.New(t.TempDir(), 0), nil },
 			})
 		})
 	}
@@ -52,7 +53,7 @@ func serve(c *member.Command, decrees string) error {
 }
 
 func TestInvalidOptions(t *testing.T) {
-	_, err := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))(harness.TargetConfig{Flags: map[string]string{"x": "1"}})
+	_, err := Entry().New(flag.NewFlagSet("", flag.ContinueOnError))(target.Config{Flags: map[string]string{"x": "1"}})
 	require.ErrorContains(t, err, "its members take no flags")
 	_, err = New("dice")
 	require.ErrorContains(t, err, `--decrees: "dice" is neither multi nor single`)

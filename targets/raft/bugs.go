@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
@@ -18,8 +18,8 @@ const (
 
 // Bugs returns the bugs that can be planted in the built-in Raft, sorted by name. The tests, the bugs suite, the score
 // and docs/reference/planted-bugs.md all derive from this list.
-func Bugs() []harness.Bug {
-	return []harness.Bug{
+func Bugs() []target.Bug {
+	return []target.Bug{
 		{
 			Name: "ack-before-commit", Layer: "api", Source: "Raft §5.3",
 			About:    "answers before a majority has the entry",

@@ -95,7 +95,8 @@ func TestBugCoverageAndHoldOut(t *testing.T) {
 		if !b.NotByDefault {
 			seen++
 		}
-		if layers[b.Layer]++; b.HeldOut {
+		layers[b.Layer]++
+		if b.HeldOut {
 			heldOut++
 			require.Empty(t, b.Hunt, "%s: who made a recipe has looked at it", b.Name)
 		}

@@ -9,21 +9,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Entry returns the catalogue entry of the built-in Raft.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About: "a built-in Raft with bugs to plant",
 		Self:  true,
 		Role:  role(),
 		Bugs:  Bugs(),
 		Draw:  randomFlags,
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
-		New: func(*flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
-			return func(c harness.TargetConfig) (harness.Target, error) { return New(c.Flags, c.Bugs...) }
+		New: func(*flag.FlagSet) func(target.Config) (target.Target, error) {
+			return func(c target.Config) (target.Target, error) { return New(c.Flags, c.Bugs...) }
 		},
 	}
 }
@@ -52,7 +52,7 @@ func New(flags map[string]string, bugs ...string) (*Target, error) {
 		}
 	}
 	t := &Target{
-		Flags: harness.TargetConfig{Flags: flags}.Arguments("--"),
+		Flags: target.Config{Flags: flags}.Arguments("--"),
 		Times: history.Timing{Heartbeat: n.config.Heartbeat, Election: n.config.ElectionTimeout},
 		Kept:  n.config.SnapshotEvery + n.config.SnapshotKeep,
 	}

@@ -5,33 +5,33 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
-// RemoveMember implements [harness.Membered]. Only the leader accepts it, and responds once it is committed.
-func (t *Target) RemoveMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// RemoveMember implements [target.MembershipChanger]. Only the leader accepts it, and responds once it is committed.
+func (t *Target) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return change(ctx, http.MethodDelete, asked, m, "")
 }
 
-// AddMember implements [harness.Membered]. The member joins as a learner (thesis §4.2.1).
-func (t *Target) AddMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// AddMember implements [target.MembershipChanger]. The member joins as a learner (thesis §4.2.1).
+func (t *Target) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return change(ctx, http.MethodPut, asked, m, "")
 }
 
-// PromoteMember implements [harness.Membered]. The leader refuses as long as the learner is behind.
-func (t *Target) PromoteMember(ctx context.Context, asked harness.Node, m harness.Member) error {
+// PromoteMember implements [target.MembershipChanger]. The leader refuses as long as the learner is behind.
+func (t *Target) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
 	return change(ctx, http.MethodPost, asked, m, "/promote")
 }
 
-// MoveLeaderTo implements [harness.LeaderMover].
-func (t *Target) MoveLeaderTo(ctx context.Context, leader harness.Node, to harness.Member) error {
+// MoveLeaderTo implements [target.LeaderMover].
+func (t *Target) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	return change(ctx, http.MethodPost, leader, to, "/lead")
 }
 
 // change sends one node a request about a member.
-func change(ctx context.Context, method string, asked harness.Node, m harness.Member, what string) error {
+func change(ctx context.Context, method string, asked node.Node, m node.Member, what string) error {
 	c := kvhttp.NewClient(asked.Addr(builtin.PortClient))
 	defer c.Close()
 	var answer kvhttp.Reply

@@ -12,11 +12,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
-	"github.com/sunder-dev/sunder/targets/raft/node"
+	raftnode "github.com/sunder-dev/sunder/targets/raft/node"
 )
 
 // Target launches nodes of the built-in Raft.
@@ -32,46 +34,60 @@ type Target struct {
 	Kept uint64
 }
 
-// LogKept implements [harness.Trimmed].
+var _ interface {
+	target.CheckerSelector
+	target.ClaimParser
+	target.DirectCaller
+	target.LeaderMover
+	target.LogCompactor
+	target.MembershipChanger
+	target.Operator
+	target.StatusReporter
+	target.StepParser
+	target.StorageReader
+	target.TimingReporter
+} = (*Target)(nil)
+
+// LogKept implements [target.LogCompactor].
 func (t *Target) LogKept() uint64 { return t.Kept }
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (t *Target) Timing() history.Timing { return t.Times }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (t *Target) Ports() []string { return []string{builtin.PortPeer, builtin.PortClient} }
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	placement := builtin.Flags(serverID(p.Node, p.Incarnation), p)
 	command := slices.Concat([]string{cmp.Or(t.Program, p.Program), "raftd"}, placement, t.Flags)
-	return harness.NodeSpec{Name: p.Node, Command: command, DataDir: p.DataDir}
+	return node.Spec{Name: p.Node, Command: command, DataDir: p.DataDir}
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return kvhttp.NewClient(n.Addr(builtin.PortClient)), nil
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (t *Target) Can() []harness.Capability {
-	return []harness.Capability{
-		harness.KV, harness.CAS, harness.Txn, harness.TxnRegister, harness.Leader, harness.MoveLeader,
-		harness.SaveSnapshot, harness.ReplaceMember, harness.Clock,
+// Can implements [target.Target].
+func (t *Target) Can() []capability.Name {
+	return []capability.Name{
+		capability.KV, capability.CAS, capability.Txn, capability.TxnRegister, capability.Leader, capability.MoveLeader,
+		capability.SaveSnapshot, capability.ReplaceMember, capability.Clock,
 	}
 }
 
 // operations maps each maintenance operation to its HTTP path.
-var operations = map[harness.Capability]string{harness.MoveLeader: "/transfer", harness.SaveSnapshot: "/snapshot"}
+var operations = map[capability.Name]string{capability.MoveLeader: "/transfer", capability.SaveSnapshot: "/snapshot"}
 
-// Operate implements [harness.Operated].
-func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
+// Operate implements [target.Operator].
+func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name) error {
 	path, known := operations[what]
 	if !known {
-		return fmt.Errorf("%s: %w", what, harness.ErrNotApplied) // nothing was sent
+		return fmt.Errorf("%s: %w", what, target.ErrNotApplied) // nothing was sent
 	}
 	c := kvhttp.NewClient(n.Addr(builtin.PortClient))
 	defer c.Close()
@@ -81,24 +97,24 @@ func (t *Target) Operate(ctx context.Context, n harness.Node, what harness.Capab
 	case err != nil:
 		return err
 	case code == http.StatusConflict: // the node refused before it started
-		return fmt.Errorf("%s: %w", answer.Error, harness.ErrNotApplied)
+		return fmt.Errorf("%s: %w", answer.Error, target.ErrNotApplied)
 	case code != http.StatusOK:
 		return fmt.Errorf("%s: %d: %s", what, code, answer.Error)
 	}
 	return nil
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *Target) Checkers() []string { return []string{"state", "leader", "monotonic"} }
 
-// Ready implements [harness.Target].
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
-	return harness.KnowsLeader(ctx, t, n)
+// Ready implements [target.Target].
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
+	return target.KnowsLeader(ctx, t, n)
 }
 
-// Status implements [harness.Reporter].
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
-	var s node.Status
+// Status implements [target.StatusReporter].
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
+	var s raftnode.Status
 	if err := builtin.Status(ctx, n, &s); err != nil {
 		return history.Status{}, err
 	}
@@ -108,7 +124,7 @@ func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, er
 	}, nil
 }
 
-// Claim implements [harness.Witness]: a node logs one line when it becomes leader.
+// Claim implements [target.ClaimParser]: a node logs one line when it becomes leader.
 func (t *Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(line) }
 
 // told maps log messages, other than "became leader", to protocol events.
@@ -120,10 +136,10 @@ var told = map[string]string{
 	"installed snapshot": history.ToldInstalledSnapshot,
 }
 
-// Tells implements [harness.Teller].
+// Tells implements [target.StepParser].
 func (t *Target) Tells() []string { return slices.Sorted(maps.Values(told)) }
 
-// Tell implements [harness.Teller].
+// Tell implements [target.StepParser].
 func (t *Target) Tell(line []byte) (what history.Told, ok bool) {
 	var said struct {
 		Msg string

@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/stretchr/testify/require"
-
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
@@ -24,7 +25,7 @@ func TestMain(m *testing.M) {
 func TestTarget(t *testing.T) {
 	target, err := raft.New(map[string]string{"election-timeout": "200ms"})
 	require.NoError(t, err)
-	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (harness.Fleet, error) {
+	targettest.Test(t, targettest.Config{Target: target, Fleet: func() (node.Fleet, error) {
 		return local.New(t.TempDir(), 0), nil
 	}})
 }
@@ -46,7 +47,7 @@ func TestOptionsOfNodes(t *testing.T) {
 
 // aNode is a node with a fixed address.
 type aNode struct {
-	harness.Node
+	node.Node
 	addr string
 }
 
@@ -54,10 +55,10 @@ func (n aNode) Addr(string) string { return n.addr }
 
 // MoveLeader requests a transfer. A 409 proves that none was started.
 func TestMoveLeader(t *testing.T) {
-	target, err := raft.New(nil)
+	system, err := raft.New(nil)
 	require.NoError(t, err)
-	require.Contains(t, target.Can(), harness.MoveLeader)
-	for code, outcome := range map[int]error{http.StatusOK: nil, http.StatusConflict: harness.ErrNotApplied} {
+	require.Contains(t, system.Can(), capability.MoveLeader)
+	for code, outcome := range map[int]error{http.StatusOK: nil, http.StatusConflict: target.ErrNotApplied} {
 		asked := make(chan string, 1)
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			asked <- r.Method + " " + r.URL.Path
@@ -65,10 +66,10 @@ func TestMoveLeader(t *testing.T) {
 			_, _ = w.Write([]byte(`{"value":null}`))
 		}))
 		n := aNode{addr: strings.TrimPrefix(server.URL, "http://")}
-		require.ErrorIs(t, target.Operate(t.Context(), n, harness.MoveLeader), outcome)
+		require.ErrorIs(t, system.Operate(t.Context(), n, capability.MoveLeader), outcome)
 		require.Equal(t, "POST /transfer", <-asked)
 		server.Close()
-		require.ErrorIs(t, target.Operate(t.Context(), n, harness.MoveLeader), harness.ErrNotApplied, "nobody is there")
+		require.ErrorIs(t, system.Operate(t.Context(), n, capability.MoveLeader), target.ErrNotApplied, "nobody is there")
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -76,8 +77,8 @@ func TestMoveLeader(t *testing.T) {
 	}))
 	defer server.Close()
 	n := aNode{addr: strings.TrimPrefix(server.URL, "http://")}
-	err = target.Operate(t.Context(), n, harness.MoveLeader)
+	err = system.Operate(t.Context(), n, capability.MoveLeader)
 	require.ErrorContains(t, err, "no other node leads yet")
-	require.NotErrorIs(t, err, harness.ErrNotApplied, "it was begun")
-	require.ErrorIs(t, target.Operate(t.Context(), n, harness.Defragment), harness.ErrNotApplied)
+	require.NotErrorIs(t, err, target.ErrNotApplied, "it was begun")
+	require.ErrorIs(t, system.Operate(t.Context(), n, capability.Defragment), target.ErrNotApplied)
 }

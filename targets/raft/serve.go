@@ -8,22 +8,23 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/clock"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
 	"github.com/sunder-dev/sunder/targets/raft/core"
-	"github.com/sunder-dev/sunder/targets/raft/node"
+	raftnode "github.com/sunder-dev/sunder/targets/raft/node"
 )
 
 // Node holds the flags of one node of the built-in Raft.
 type Node struct {
-	config          node.Config
+	config          raftnode.Config
 	id, peers, bugs string
 }
 
 // NodeOptions declares the flags of a node.
 func NodeOptions(f *flag.FlagSet) *Node {
-	n := &Node{config: node.DefaultConfig()}
+	n := &Node{config: raftnode.DefaultConfig()}
 	cfg := &n.config
 	f.StringVar(&n.id, "id", "", "this node: n1, n2, ...")
 	f.StringVar(&n.peers, "peers", "", "all nodes, as n1=host:port,n2=host:port,...; this node listens on its own")
@@ -51,42 +52,42 @@ func NodeOptions(f *flag.FlagSet) *Node {
 }
 
 // Config returns the configuration from the parsed flags. An error is a usage error.
-func (n *Node) Config() (c node.Config, err error) {
+func (n *Node) Config() (c raftnode.Config, err error) {
 	c = n.config
 	if c.Peers, err = parsePeers(n.peers); err != nil {
 		return c, err
 	}
-	if c.ID, err = node.ParseID(n.id); err != nil {
+	if c.ID, err = raftnode.ParseID(n.id); err != nil {
 		return c, err
 	}
 	c.Bugs, err = parseBugs(n.bugs)
 	return c, err
 }
 
-// Serve runs a node until ctx is done or the harness that started it exits. It logs to say.
-func Serve(ctx context.Context, c node.Config, say io.Writer) error {
-	ctx, err := harness.Watchdog(ctx)
+// Serve runs a node until ctx is done or the harness that started it exits. It logs to out.
+func Serve(ctx context.Context, c raftnode.Config, out io.Writer) error {
+	ctx, err := node.Watchdog(ctx)
 	if err != nil {
 		return err
 	}
 	if c.Clock, err = clock.Own(); err != nil {
 		return err
 	}
-	return node.Run(ctx, c, slog.New(slog.NewJSONHandler(say, nil)))
+	return raftnode.Run(ctx, c, slog.New(slog.NewJSONHandler(out, nil)))
 }
 
 // role returns the subcommand that runs a node.
-func role() *harness.Role {
-	return &harness.Role{
+func role() *target.Subcommand {
+	return &target.Subcommand{
 		Name: "raftd", About: "Run one node of the built-in Raft",
 		Help: `'sunder run' starts such nodes itself; start one
 yourself to debug it. The client API is HTTP and JSON: GET, PUT and DELETE /kv/{key},
 POST /kv/{key}/cas, GET /status.`,
 		Example: `  sunder raftd --id n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 --dir /tmp/n1
   curl -X PUT -d '{"value": "1"}' http://127.0.0.1:8001/kv/x`,
-		New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {
+		New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
 			n := NodeOptions(flags)
-			return func([]string) (harness.Serve, error) {
+			return func([]string) (target.Serve, error) {
 				c, err := n.Config()
 				return func(ctx context.Context, _, log io.Writer) error { return Serve(ctx, c, log) }, err
 			}
@@ -116,7 +117,7 @@ func parsePeers(list string) (map[core.ID]string, error) {
 	}
 	peers := map[core.ID]string{}
 	for _, name := range names {
-		id, err := node.ParseID(name)
+		id, err := raftnode.ParseID(name)
 		if err == nil && id.Incarnation() > 0 {
 			err = fmt.Errorf("%v must not have an incarnation number", id)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/node"
 )
 
-// Stored implements [harness.Storer]. The log begins anew, with the current state, at each snapshot.
+// Stored implements [target.StorageReader]. The log begins anew, with the current state, at each snapshot.
 func (t *Target) Stored(_ context.Context, dataDir string) (s history.Stored, err error) {
 	err = node.ScanLog(dataDir, func(hard core.HardState) {
 		state := history.HardState{Term: hard.Term, Voted: hard.Vote != core.None}

@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // An addressBook translates the addresses that sentinels announce, which members use among themselves. The harness may
@@ -21,7 +21,7 @@ type addressBook struct {
 type address struct{ node, reachable string }
 
 // learn asks the server and the sentinel of a member where they listen, and records that.
-func (b *addressBook) learn(ctx context.Context, n harness.Node) error {
+func (b *addressBook) learn(ctx context.Context, n node.Node) error {
 	server := single(n.Addr(portServer))
 	defer server.Close()
 	config, err := server.ConfigGet(ctx, "bind").Result() // a sentinel has no CONFIG GET, but shares the host

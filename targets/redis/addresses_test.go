@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // scripted listens on loopback and answers each command with the reply whose key is a prefix of it.
@@ -67,7 +67,7 @@ func array(texts ...string) string {
 
 // forwarded is a node whose ports the controller reaches at other addresses than its peers do.
 type forwarded struct {
-	harness.Node
+	node.Node
 	addrs map[string]string
 }
 

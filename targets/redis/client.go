@@ -10,8 +10,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Client calls the primary that one member's sentinel reports, like any Sentinel client.
@@ -20,8 +22,13 @@ type Client struct {
 	wait  int
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+var _ interface {
+	workloads.KV
+	workloads.Leaser
+} = (*Client)(nil)
+
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return &Client{redis: t.failover([]string{n.Addr(portSentinel)}), wait: t.Wait}, nil
 }
 
@@ -35,7 +42,7 @@ func (t *Target) failover(sentinels []string) *redis.Client {
 	})
 }
 
-// Close implements [harness.Client].
+// Close implements [target.Client].
 func (c *Client) Close() error { return c.redis.Close() }
 
 // Read returns the value of a key, or nil if there is none.
@@ -81,7 +88,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		return history.Stamp{}, c.replicated(ctx, conn)
 	}
 	// Proof: the script's comparison failed.
-	refusal := harness.Refusal{Reason: history.Mismatch, Known: true}
+	refusal := target.Refusal{Reason: history.Mismatch, Known: true}
 	if found, ok := answer[0].(string); ok {
 		refusal.Found = &found
 	}
@@ -115,19 +122,19 @@ var proofs = []string{
 	"NOREPLICAS ", // fewer than min-replicas-to-write
 }
 
-// classify wraps err in [harness.ErrNotApplied] if it proves that the command had no effect.
+// classify wraps err in [target.ErrNotApplied] if it proves that the command had no effect.
 func classify(err error) error {
 	text := err.Error()
 	for _, p := range proofs {
 		if strings.HasPrefix(text, p) {
-			return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+			return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 		}
 	}
 	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "dial" {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // nothing is sent without a connection
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing is sent without a connection
 	}
 	if strings.Contains(text, "all sentinels specified in configuration are unreachable") {
-		return fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the primary's address is unknown
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // the primary's address is unknown
 	}
 	return err
 }

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Grant sets a key with a TTL, unless it exists.
@@ -18,7 +18,7 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 	case err != nil:
 		return 0, classify(err)
 	case !set:
-		return 0, harness.Refusal{Reason: history.Taken} // Proof: NX leaves an existing key unchanged
+		return 0, target.Refusal{Reason: history.Taken} // Proof: NX leaves an existing key unchanged
 	}
 	return ttl, c.replicated(ctx, conn)
 }
@@ -32,7 +32,7 @@ func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl ti
 	case err != nil:
 		return 0, classify(err)
 	case ours == 0:
-		return 0, harness.Refusal{Reason: history.Gone} // Proof: the script's comparison failed
+		return 0, target.Refusal{Reason: history.Gone} // Proof: the script's comparison failed
 	}
 	return ttl, c.replicated(ctx, conn)
 }
@@ -46,7 +46,7 @@ func (c *Client) Revoke(ctx context.Context, key string, value uint64) error {
 	case err != nil:
 		return classify(err)
 	case ours == 0:
-		return harness.Refusal{Reason: history.Gone}
+		return target.Refusal{Reason: history.Gone}
 	}
 	return c.replicated(ctx, conn)
 }

@@ -10,14 +10,16 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/targets/internal/tenure"
 )
 
-// Locker implements [harness.Locking] with the pattern in Redis's documentation of SET. A client sets an absent key to
-// a unique value with a TTL, and renews or deletes it only while it has that value. It finds the primary through the
+// Locker implements [target.LockProvider] with the pattern in Redis's documentation of SET. A client sets an absent key
+// to a unique value with a TTL, and renews or deletes it only while it has that value. It finds the primary through the
 // sentinels.
-func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
+func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker, error) {
 	var sentinels []string
 	for _, m := range members {
 		sentinels = append(sentinels, m.Addr[portSentinel])
@@ -53,7 +55,7 @@ return 0`)
 // renewalsPerTTL is how often a holder renews within one TTL. A waiter retries four times as often.
 const renewalsPerTTL = 5
 
-func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
+func (l *locker) Acquire(ctx context.Context, name string) (target.Tenure, error) {
 	value := rand.Text()
 	for {
 		asked := time.Now()
@@ -74,10 +76,7 @@ func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 		if err != nil {
 			value = rand.Text() // the failed attempt may have set the old value
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(l.ttl / renewalsPerTTL / 4):
-		}
+		wait.Sleep(ctx, l.ttl/renewalsPerTTL/4)
 	}
 }
 

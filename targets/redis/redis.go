@@ -18,8 +18,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // The ports of a member. Clients and replicas share the server's port.
@@ -44,19 +46,19 @@ const (
 )
 
 // Entry returns the catalogue entry of Redis with Sentinel.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About:     "Redis with Sentinel, as installed on this machine; a failover can lose acknowledged writes",
 		Installed: true,
-		Role: &harness.Role{
+		Role: &target.Subcommand{
 			Name: Command, About: "Run a Redis server with a sentinel beside it, as one member of a cluster",
 			Help: `'sunder run --target redis'
 starts such members itself; start one yourself to debug it. Both programs must be on PATH.`,
 			Example:   "  sunder redisd --server 127.0.0.1:7001 --sentinel 127.0.0.1:8001 --servers 127.0.0.1:7001 --dir /tmp",
 			Arguments: "-- [FLAGS OF REDIS-SERVER]",
-			New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {
+			New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
 				m := Options(flags)
-				return func(more []string) (harness.Serve, error) {
+				return func(more []string) (target.Serve, error) {
 					return func(ctx context.Context, out, _ io.Writer) error { return m.Serve(ctx, more, out) }, nil
 				}
 			},
@@ -76,11 +78,11 @@ starts such members itself; start one yourself to debug it. Both programs must b
 			host, port, _ := strings.Cut(clients[0], ":")
 			return "redis-cli -h " + host + " -p " + port + " info replication"
 		},
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			wait := flags.Int("wait", 0, "number of replicas that must confirm each write (WAIT)")
 			replicas := flags.Int("min-replicas-to-write", 0,
 				"number of connected replicas that the primary needs to accept writes")
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				redis.SetLogger(silent{}) // the client's errors have the same information
 				if *wait < 0 || *replicas < 0 {
 					return nil, fmt.Errorf("--wait %d, --min-replicas-to-write %d: neither may be negative", *wait, *replicas)
@@ -108,26 +110,37 @@ type Target struct {
 	addresses addressBook
 }
 
-// Caveat implements [harness.Caveater].
+var _ interface {
+	target.CaveatReporter
+	target.CheckerSelector
+	target.FaultExcluder
+	target.FleetRequirer
+	target.LockProvider
+	target.SizeChecker
+	target.StatusReporter
+	target.TimingReporter
+} = (*Target)(nil)
+
+// Caveat implements [target.CaveatReporter].
 func (*Target) Caveat() string {
 	return "Redis documents that its replication is asynchronous: acknowledged writes can be lost, and there can be two " +
 		"primaries during a partition (WAIT and min-replicas-to-write make it rarer)"
 }
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (*Target) Timing() history.Timing {
 	return history.Timing{Heartbeat: downAfter / 4, Election: downAfter}
 }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (*Target) Ports() []string { return []string{portServer, portSentinel} }
 
 // Command is the name of the command that runs a member.
 const Command = "redisd"
 
-// Spec implements [harness.Target]. The first member is the initial primary.
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
-	var self harness.Member
+// Spec implements [target.Target]. The first member is the initial primary.
+func (t *Target) Spec(p node.Placement) node.Spec {
+	var self node.Member
 	var servers []string
 	for _, m := range p.Members {
 		servers = append(servers, m.Addr[portServer])
@@ -140,26 +153,28 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 		"--servers", strings.Join(servers, ","), "--",
 		"--min-replicas-to-write", strconv.Itoa(t.MinReplicas), "--min-replicas-max-lag", "1",
 	}
-	return harness.NodeSpec{Name: p.Node, Self: true, Command: append(command, t.Flags...), DataDir: p.DataDir}
+	return node.Spec{Name: p.Node, Self: true, Command: append(command, t.Flags...), DataDir: p.DataDir}
 }
 
-// Can implements [harness.Target].
-func (*Target) Can() []harness.Capability {
-	return []harness.Capability{harness.KV, harness.CAS, harness.Lock, harness.Lease, harness.Leader}
+// Can implements [target.Target].
+func (*Target) Can() []capability.Name {
+	return []capability.Name{capability.KV, capability.CAS, capability.Lock, capability.Lease, capability.Leader}
 }
 
-// Spare implements [harness.Spared]. It rules out disk faults, because by default a server syncs only once a second.
-func (*Target) Spare() []harness.Capability {
-	return []harness.Capability{harness.NodeDisk, harness.NodeFileNames}
+// Spare implements [target.FaultExcluder]. It rules out disk faults, because by default a server syncs only once a
+// second.
+func (*Target) Spare() []capability.Name {
+	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 
-// Needs implements [harness.Needer]. Sentinels exchange addresses, so each server needs one that all peers can use.
-func (*Target) Needs() []harness.Capability { return []harness.Capability{harness.NodeAddress} }
+// Needs implements [target.FleetRequirer]. Sentinels exchange addresses, so each server needs one that all peers can
+// use.
+func (*Target) Needs() []capability.Name { return []capability.Name{capability.NodeAddress} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*Target) Checkers() []string { return []string{"leader:single"} }
 
-// Fits implements [harness.Sized].
+// Fits implements [target.SizeChecker].
 func (*Target) Fits(nodes int) error {
 	if nodes < 3 {
 		return fmt.Errorf("a failover needs at least 3 nodes, got %d", nodes)
@@ -167,9 +182,9 @@ func (*Target) Fits(nodes int) error {
 	return nil
 }
 
-// Ready implements [harness.Target]. The member's sentinel must know all others, or it could not fail over, and its
+// Ready implements [target.Target]. The member's sentinel must know all others, or it could not fail over, and its
 // server must be the primary or connected to it.
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	known, err := askSentinel(ctx, n)
 	if err != nil {
 		return err
@@ -181,16 +196,16 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	case known["flags"] != "master":
 		return fmt.Errorf("its sentinel says that the primary is %s", known["flags"])
 	case known["num-slaves"] != known["num-other-sentinels"] || known["num-slaves"] == "0":
-		return fmt.Errorf("its sentinel knows %s replicas and %s other sentinels", known["num-slaves"],
-			known["num-other-sentinels"])
+		return fmt.Errorf("its sentinel knows %s replicas and %s other sentinels",
+			known["num-slaves"], known["num-other-sentinels"])
 	case server["role"] == "slave" && server["master_link_status"] != "up":
 		return errors.New("it is not connected to the primary")
 	}
 	return t.addresses.learn(ctx, n)
 }
 
-// Status implements [harness.Reporter]. The role comes from the server, and the leader and term from its sentinel.
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+// Status implements [target.StatusReporter]. The role comes from the server, and the leader and term from its sentinel.
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	server, err := info(ctx, n.Addr(portServer), "replication")
 	if err != nil {
 		return history.Status{}, err
@@ -231,7 +246,7 @@ func parseInfo(text string) map[string]string {
 }
 
 // askSentinel asks a member's sentinel about the primary.
-func askSentinel(ctx context.Context, n harness.Node) (map[string]string, error) {
+func askSentinel(ctx context.Context, n node.Node) (map[string]string, error) {
 	c := redis.NewSentinelClient(options(n.Addr(portSentinel)))
 	defer c.Close()
 	return c.Master(ctx, primaryName).Result()

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -24,14 +24,14 @@ func TestOptionsOfTheTarget(t *testing.T) {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	newTarget := Entry().New(flags)
 	require.NoError(t, flags.Parse([]string{"--wait", "1", "--min-replicas-to-write", "2"}))
-	target, err := newTarget(harness.TargetConfig{Flags: map[string]string{"appendfsync": "always"}})
+	system, err := newTarget(target.Config{Flags: map[string]string{"appendfsync": "always"}})
 	require.NoError(t, err)
-	require.Equal(t, &Target{Wait: 1, MinReplicas: 2, Flags: []string{"--appendfsync=always"}}, target)
+	require.Equal(t, &Target{Wait: 1, MinReplicas: 2, Flags: []string{"--appendfsync=always"}}, system)
 	require.NoError(t, flags.Parse([]string{"--wait", "-1"}))
-	_, err = newTarget(harness.TargetConfig{})
+	_, err = newTarget(target.Config{})
 	require.ErrorContains(t, err, "neither may be negative")
-	require.Error(t, target.(*Target).Fits(2))
-	require.NoError(t, target.(*Target).Fits(3))
+	require.Error(t, system.(*Target).Fits(2))
+	require.NoError(t, system.(*Target).Fits(3))
 }
 
 func TestMissing(t *testing.T) {
@@ -52,7 +52,7 @@ func TestDefiniteFailures(t *testing.T) {
 		context.DeadlineExceeded:                                                      false,
 		errors.New("UNBLOCKED force unblock from blocking operation"):                 false,
 	} {
-		require.Equal(t, proof, errors.Is(classify(err), harness.ErrNotApplied), "%v", err)
+		require.Equal(t, proof, errors.Is(classify(err), target.ErrNotApplied), "%v", err)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestConfigure(t *testing.T) {
 	} {
 		bad := *m
 		spoil(&bad)
-		require.ErrorContains(t, bad.Serve(t.Context(), nil, os.Stderr), "missing port")
+		require.ErrorAs(t, bad.Serve(t.Context(), nil, os.Stderr), new(*net.AddrError))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Member holds the flags of one member, which is a server and a sentinel.
@@ -39,7 +39,7 @@ func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error 
 	if err := m.configure(); err != nil {
 		return err
 	}
-	ctx, err := harness.Watchdog(ctx)
+	ctx, err := node.Watchdog(ctx)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error 
 		group.Go(func() error {
 			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 			cmd.Stdout, cmd.Stderr = out, out
-			defer harness.DieTogether(cmd)()
+			defer node.KillWithParent(cmd)()
 			if err := cmd.Run(); err != nil {
 				return fmt.Errorf("%s: %w", command[0], err)
 			}

@@ -7,16 +7,17 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 const leaseTTL = 2 * time.Second
 
 // leases checks the behaviour that the lease workload relies on, with clients of two members.
-func leases(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
+func leases(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err error) {
 	var clients []workloads.Leaser
 	for _, name := range cluster.Nodes()[:2] {
 		c, dialErr := t.Dial(ctx, cluster.Node(name))
@@ -48,7 +49,7 @@ func leasesOf(ctx context.Context, one, other workloads.Leaser) error {
 		return nil
 	}
 	refused := func(err error, why string) error {
-		if r := (harness.Refusal{}); !errors.As(err, &r) || r.Reason != why {
+		if r := (target.Refusal{}); !errors.As(err, &r) || r.Reason != why {
 			return fmt.Errorf("want the refusal %s, got %w", why, err)
 		}
 		return nil

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // memory is an in-memory lease client with optional planted bugs.
@@ -44,7 +44,7 @@ func (m *memory) Grant(_ context.Context, _ string, value uint64, ttl time.Durat
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.now() != 0 && !m.careless {
-		return 0, harness.Refusal{Reason: history.Taken}
+		return 0, target.Refusal{Reason: history.Taken}
 	}
 	if m.short {
 		ttl /= 2
@@ -57,7 +57,7 @@ func (m *memory) KeepAlive(_ context.Context, _ string, value uint64, ttl time.D
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.now() != value && !m.wordy {
-		return 0, harness.Refusal{Reason: history.Gone}
+		return 0, target.Refusal{Reason: history.Gone}
 	}
 	m.until = time.Now().Add(ttl)
 	return ttl, nil
@@ -70,7 +70,7 @@ func (m *memory) Revoke(_ context.Context, _ string, value uint64) error {
 	case m.deaf:
 		return nil
 	case m.now() != value:
-		return harness.Refusal{Reason: history.Gone}
+		return target.Refusal{Reason: history.Gone}
 	}
 	m.value = 0
 	return nil

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -21,7 +23,7 @@ const modelCalls = 3000
 
 // revisions compares an MVCC store with the model that checks its histories. One client makes the calls of the kv
 // workload, and each result must match. Leases are made so long that they end only when revoked.
-func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
+func revisions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err error) {
 	c, err := t.Dial(ctx, cluster.Node("n2"))
 	if err != nil {
 		return err
@@ -42,7 +44,7 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 	}
 	known := avoidKnownBugs(t, mix)
 	r := rand.New(rand.NewPCG(7, 7))
-	turn := harness.Turn{Worker: 1, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+	turn := workload.Turn{Worker: 1, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 	compared := 0
 	for turn.Seq = range modelCalls {
 		call := mix.Next(r, turn)
@@ -59,10 +61,10 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 			op.Grant.TTL = max(op.Grant.TTL, 3600)
 		}
 		got, at, err := store.Do(ctx, op)
-		turn.Last = &harness.Outcome{Call: call, Kind: history.OK, Answer: harness.Answer{Stamp: at}, Err: err}
+		turn.Last = &workload.Outcome{Call: call, Kind: history.OK, Answer: workload.Answer{Stamp: at}, Err: err}
 		answer, _ := json.Marshal(got) // plain data always marshals
 		turn.Seen = func(string) (json.RawMessage, bool) { return answer, true }
-		var refusal harness.Refusal
+		var refusal target.Refusal
 		switch reasons := m.reasons(op); {
 		case errors.As(err, &refusal) && slices.Contains(reasons, refusal.Reason):
 			turn.Last.Kind = history.Fail
@@ -90,15 +92,15 @@ func revisions(ctx context.Context, t harness.Target, cluster *harness.Cluster) 
 
 // avoidKnownBugs makes a workload avoid the triggers of the target's upstream bugs. It returns the last element of each
 // of their signatures.
-func avoidKnownBugs(t harness.Target, w harness.Workload) (variants map[string]bool) {
-	tracked, ok := t.(harness.Tracked)
+func avoidKnownBugs(t target.Target, w workload.Workload) (variants map[string]bool) {
+	tracked, ok := t.(target.UpstreamBugLister)
 	if !ok {
 		return nil
 	}
 	variants = map[string]bool{}
 	bugs, _ := tracked.UpstreamBugs()
 	for _, b := range bugs {
-		if a, ok := w.(harness.Avoider); ok {
+		if a, ok := w.(workload.Avoider); ok {
 			a.Avoid(b.Trigger)
 		}
 		for _, signature := range b.Signatures {
@@ -145,7 +147,8 @@ func watched(ctx context.Context, store workloads.Store, at int64) error {
 	var events mvcc.Events
 	upToDate := int64(0)
 	for _, b := range r.Watched.Batches {
-		if events = append(events, b.Events...); len(b.Events) == 0 {
+		events = append(events, b.Events...)
+		if len(b.Events) == 0 {
 			upToDate = b.Revision
 		}
 	}

@@ -21,18 +21,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // Config names the target to test.
 type Config struct {
-	Target harness.Target
+	Target target.Target
 	// Fleet creates the fleet on which the target runs, and the test closes it. If Fleet is nil, only the checks
 	// without a running system are made.
-	Fleet func() (harness.Fleet, error)
+	Fleet func() (node.Fleet, error)
 }
 
 // patience limits each wait.
@@ -56,21 +59,21 @@ func Check(ctx context.Context, c Config) error {
 }
 
 // placement returns a placement in a fictitious cluster of three members.
-func placement(node string, ports []string) harness.Placement {
-	p := harness.Placement{Node: node, DataDir: "/data/" + node, Seed: 7, Program: "/program"}
-	for i, name := range harness.NodeNames(3) {
+func placement(nodeName string, ports []string) node.Placement {
+	p := node.Placement{Node: nodeName, DataDir: "/data/" + nodeName, Seed: 7, Program: "/program"}
+	for i, name := range node.Names(3) {
 		addr := map[string]string{}
 		for j, port := range ports {
 			addr[port] = fmt.Sprintf("10.0.0.%d:%d", i+1, 7001+j)
 		}
-		p.Members = append(p.Members, harness.Member{Name: name, Addr: addr})
+		p.Members = append(p.Members, node.Member{Name: name, Addr: addr})
 	}
 	return p
 }
 
 // absentNode is a node whose address has no listener.
 type absentNode struct {
-	harness.Node
+	node.Node
 	addr string
 }
 
@@ -78,12 +81,12 @@ func (n absentNode) Name() string       { return "n1" }
 func (n absentNode) Addr(string) string { return n.addr }
 
 // checkOffline makes the checks that need no running system.
-func checkOffline(ctx context.Context, t harness.Target) error {
+func checkOffline(ctx context.Context, t target.Target) error {
 	ports := t.Ports()
 	if len(ports) == 0 || len(ports) > 4 || len(slices.Compact(slices.Sorted(slices.Values(ports)))) != len(ports) {
 		return fmt.Errorf("a target needs 1 to 4 ports with distinct names, got %q", ports)
 	}
-	for _, node := range harness.NodeNames(3) {
+	for _, node := range node.Names(3) {
 		p := placement(node, ports)
 		spec := t.Spec(p)
 		if !reflect.DeepEqual(spec, t.Spec(placement(node, ports))) {
@@ -99,7 +102,7 @@ func checkOffline(ctx context.Context, t harness.Target) error {
 			}
 		}
 	}
-	if w, ok := t.(harness.Witness); ok {
+	if w, ok := t.(target.ClaimParser); ok {
 		for _, line := range []string{
 			"", "leader", "{", `{"msg":`, strings.Repeat("x", 1<<20), "\x00\xff", "became leader at term",
 		} {
@@ -112,7 +115,7 @@ func checkOffline(ctx context.Context, t harness.Target) error {
 }
 
 // checkAbsent checks that an absent member serves nothing, and that a call which was never sent fails definitely.
-func checkAbsent(ctx context.Context, t harness.Target) error {
+func checkAbsent(ctx context.Context, t target.Target) error {
 	var listen net.ListenConfig
 	l, err := listen.Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -127,7 +130,7 @@ func checkAbsent(ctx context.Context, t harness.Target) error {
 	if err := t.Ready(ctx, n); err == nil {
 		return errors.New("a member that is not there is ready")
 	}
-	if r, ok := t.(harness.Reporter); ok {
+	if r, ok := t.(target.StatusReporter); ok {
 		if s, err := r.Status(ctx, n); err == nil {
 			return fmt.Errorf("a member that is not there has the status %+v", s)
 		}
@@ -138,14 +141,14 @@ func checkAbsent(ctx context.Context, t harness.Target) error {
 	}
 	defer func() { _ = c.Close() }() // its error is irrelevant here
 	kv, ok := c.(workloads.KV)
-	if slices.Contains(t.Can(), harness.KV) != ok {
+	if slices.Contains(t.Can(), capability.KV) != ok {
 		return fmt.Errorf("the capabilities %v disagree with whether the client implements workloads.KV", t.Can())
 	}
 	if !ok {
 		return nil
 	}
-	if _, err := kv.Write(ctx, "k", "1"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("a write to a closed port must return harness.ErrNotApplied, got %w", err)
+	if _, err := kv.Write(ctx, "k", "1"); !errors.Is(err, target.ErrNotApplied) {
+		return fmt.Errorf("a write to a closed port must return target.ErrNotApplied, got %w", err)
 	}
 	if _, _, err := kv.Read(ctx, "k"); err == nil {
 		return errors.New("a read from a closed port succeeded")
@@ -177,68 +180,68 @@ func checkRunning(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
-	nodes := harness.NodeNames(3)
+	nodes := node.Names(3)
 	logs := map[string]*lines{}
 	for _, n := range nodes {
 		logs[n] = &lines{}
 	}
-	cluster := harness.NewCluster(c.Target, f, nodes, func(string) {})
-	defer func() { err = errors.Join(err, cluster.Close()) }()
+	running := cluster.New(c.Target, f, nodes, func(string) {})
+	defer func() { err = errors.Join(err, running.Close()) }()
 	ctx, cancel := context.WithTimeout(ctx, 2*patience)
 	defer cancel()
-	if err := cluster.Launch(ctx, 1, func(node string) io.Writer { return logs[node] }); err != nil {
+	if err := running.Launch(ctx, 1, func(node string) io.Writer { return logs[node] }); err != nil {
 		return err
 	}
 	serving, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	if err := cluster.Serving(serving); err != nil {
+	if err := running.Serving(serving); err != nil {
 		return err
 	}
-	if err := claims(ctx, c.Target, cluster, logs); err != nil {
+	if err := claims(ctx, c.Target, running, logs); err != nil {
 		return err
 	}
 	for _, suite := range []struct {
-		needs  harness.Capability
+		needs  capability.Name
 		prefix string
-		check  func(context.Context, harness.Target, *harness.Cluster) error
+		check  func(context.Context, target.Target, *cluster.Cluster) error
 	}{
-		{harness.KV, "", keyValue},
-		{harness.Lease, "leases: ", leases},
-		{harness.Await, "waiting for changes: ", waits},
-		{harness.Txn, "transactions: ", transactions},
-		{harness.MVCC, "revisions: ", revisions},
+		{capability.KV, "", keyValue},
+		{capability.Lease, "leases: ", leases},
+		{capability.Await, "waiting for changes: ", waits},
+		{capability.Txn, "transactions: ", transactions},
+		{capability.MVCC, "revisions: ", revisions},
 	} {
 		if slices.Contains(c.Target.Can(), suite.needs) {
-			if err := suite.check(ctx, c.Target, cluster); err != nil {
+			if err := suite.check(ctx, c.Target, running); err != nil {
 				return fmt.Errorf("%s%w", suite.prefix, err)
 			}
 		}
 	}
-	if h, ok := c.Target.(harness.Hasher); ok {
-		if err := hashes(ctx, h, cluster); err != nil {
+	if h, ok := c.Target.(target.Hasher); ok {
+		if err := hashes(ctx, h, running); err != nil {
 			return err
 		}
 	}
-	return operations(ctx, c.Target, cluster)
+	return operations(ctx, c.Target, running)
 }
 
 // operations requests each maintenance operation that the target declares, and one that it does not.
-func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error {
-	o, ok := t.(harness.Operated)
-	asked := slices.DeleteFunc([]harness.Capability{
-		harness.MoveLeader, harness.Defragment, harness.SaveSnapshot, harness.Compact,
-	}, func(what harness.Capability) bool { return !slices.Contains(t.Can(), what) })
+func operations(ctx context.Context, t target.Target, c *cluster.Cluster) error {
+	o, ok := t.(target.Operator)
+	asked := slices.DeleteFunc([]capability.Name{
+		capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,
+	}, func(what capability.Name) bool { return !slices.Contains(t.Can(), what) })
 	if len(asked) > 0 != ok {
-		return fmt.Errorf("the target declares the operations %v, but implements harness.Operated: %t", asked, ok)
+		return fmt.Errorf("the target declares the operations %v, but implements target.Operator: %t", asked, ok)
 	}
 	if !ok {
 		return nil
 	}
-	if err := o.Operate(ctx, c.Node("n1"), "leap"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("an unsupported operation must return harness.ErrNotApplied, got %w", err)
+	if err := o.Operate(ctx, c.Node("n1"), "leap"); !errors.Is(err, target.ErrNotApplied) {
+		return fmt.Errorf("an unsupported operation must return target.ErrNotApplied, got %w", err)
 	}
 	for _, what := range asked {
-		if what != harness.MoveLeader {
+		if what != capability.MoveLeader {
 			if err := o.Operate(ctx, c.Node("n1"), what); err != nil {
 				return fmt.Errorf("%s: %w", what, err)
 			}
@@ -267,9 +270,9 @@ func operations(ctx context.Context, t harness.Target, c *harness.Cluster) error
 }
 
 // claims checks that the leader's log records its election.
-func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[string]*lines) error {
-	w, ok := t.(harness.Witness)
-	if !ok || !slices.Contains(t.Can(), harness.Leader) {
+func claims(ctx context.Context, t target.Target, c *cluster.Cluster, logs map[string]*lines) error {
+	w, ok := t.(target.ClaimParser)
+	if !ok || !slices.Contains(t.Can(), capability.Leader) {
 		return nil
 	}
 	leader := c.View(ctx).Leaders
@@ -285,7 +288,7 @@ func claims(ctx context.Context, t harness.Target, c *harness.Cluster, logs map[
 }
 
 // keyValue checks the reads, writes and, if supported, compare-and-set that the workloads rely on.
-func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
+func keyValue(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err error) {
 	var clients []workloads.KV
 	for _, name := range cluster.Nodes() {
 		c, dialErr := t.Dial(ctx, cluster.Node(name))
@@ -319,7 +322,7 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 		return fmt.Errorf("at another member after a write: %w", err)
 	}
 	change := second.CompareAndSet
-	if !slices.Contains(t.Can(), harness.CAS) {
+	if !slices.Contains(t.Can(), capability.CAS) {
 		change = func(ctx context.Context, key, _, value string) (history.Stamp, error) {
 			return second.Write(ctx, key, value)
 		}
@@ -331,12 +334,12 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 	if one.Version > two.Version || one.Revision > two.Revision {
 		return fmt.Errorf("a change at %+v comes after one at %+v", two, one)
 	}
-	if slices.Contains(t.Can(), harness.CAS) {
+	if slices.Contains(t.Can(), capability.CAS) {
 		if err := refuses(ctx, first); err != nil {
 			return err
 		}
-	} else if _, err := first.CompareAndSet(ctx, "k", "2", "3"); !errors.Is(err, harness.ErrNotApplied) {
-		return fmt.Errorf("an unsupported compare-and-set must return harness.ErrNotApplied, got %w", err)
+	} else if _, err := first.CompareAndSet(ctx, "k", "2", "3"); !errors.Is(err, target.ErrNotApplied) {
+		return fmt.Errorf("an unsupported compare-and-set must return target.ErrNotApplied, got %w", err)
 	}
 	if err := holds(clients[2], "2"); err != nil {
 		return fmt.Errorf("after two changes, and one that was refused: %w", err)
@@ -357,7 +360,7 @@ func keyValue(ctx context.Context, t harness.Target, cluster *harness.Cluster) (
 func retry(ctx context.Context, call func() (history.Stamp, error)) (at history.Stamp, err error) {
 	_ = harnesstest.Eventually(ctx, patience, "a call is made", func() bool { // on a timeout, err has the reason
 		at, err = call()
-		return !errors.Is(err, harness.ErrNotApplied) || errors.As(err, new(harness.Refusal))
+		return !errors.Is(err, target.ErrNotApplied) || errors.As(err, new(target.Refusal))
 	})
 	return at, err
 }
@@ -375,10 +378,10 @@ func read(ctx context.Context, kv workloads.KV, key string) (value *string, err 
 
 // refuses checks that a compare-and-set with a wrong old value is refused. The key must hold 2.
 func refuses(ctx context.Context, kv workloads.KV) error {
-	var refusal harness.Refusal
+	var refusal target.Refusal
 	_, err := retry(ctx, func() (history.Stamp, error) { return kv.CompareAndSet(ctx, "k", "1", "3") })
 	if !errors.As(err, &refusal) {
-		return fmt.Errorf("a compare-and-set that finds another value must return a harness.Refusal, got %w", err)
+		return fmt.Errorf("a compare-and-set that finds another value must return a target.Refusal, got %w", err)
 	}
 	if refusal.Known && (refusal.Found == nil || *refusal.Found != "2") {
 		return fmt.Errorf("a compare-and-set found %s, and the key holds 2", shown(refusal.Found))
@@ -394,7 +397,7 @@ func shown(value *string) string {
 }
 
 // hashes checks that members in the same state report the same hash.
-func hashes(ctx context.Context, h harness.Hasher, cluster *harness.Cluster) error {
+func hashes(ctx context.Context, h target.Hasher, cluster *cluster.Cluster) error {
 	return harnesstest.Eventually(ctx, patience, "all members have the same hash at the same revision", func() bool {
 		sums := map[string]bool{}
 		for _, name := range cluster.Nodes() {

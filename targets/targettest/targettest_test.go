@@ -7,9 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/local"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -28,9 +30,9 @@ func TestTheSuite(t *testing.T) {
 		"is not given the address of n1":             func(w *wrong) { w.lonely = true },
 		"is mistaken for a claim":                    func(w *wrong) { w.claims = true },
 		"a member that is not there is ready":        func(w *wrong) { w.ready = true },
-		"must return harness.ErrNotApplied":          func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return doubtful{k} } },
-		"whether the client implements workloads.KV": func(w *wrong) { w.can = []harness.Capability{harness.Leader} },
-		"must return a harness.Refusal":              func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return blind{k} } },
+		"must return target.ErrNotApplied":           func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return doubtful{k} } },
+		"whether the client implements workloads.KV": func(w *wrong) { w.can = []capability.Name{capability.Leader} },
+		"must return a target.Refusal":               func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return blind{k} } },
 		"at another member after a write: the key":   func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return forgetful{k} } },
 		"a compare-and-set found \"17\"":             func(w *wrong) { w.client = func(k workloads.KV) workloads.KV { return liar{k} } },
 	} {
@@ -39,7 +41,7 @@ func TestTheSuite(t *testing.T) {
 			require.NoError(t, err)
 			w := &wrong{Target: right}
 			spoil(w)
-			err = Check(t.Context(), Config{Target: w, Fleet: func() (harness.Fleet, error) { return local.New(t.TempDir(), 0), nil }})
+			err = Check(t.Context(), Config{Target: w, Fleet: func() (node.Fleet, error) { return local.New(t.TempDir(), 0), nil }})
 			if want == "" {
 				require.NoError(t, err)
 			} else {
@@ -53,7 +55,7 @@ func TestTheSuite(t *testing.T) {
 type wrong struct {
 	*raft.Target
 	ports                         []string
-	can                           []harness.Capability
+	can                           []capability.Name
 	impure, lonely, claims, ready bool
 	specs                         int
 	client                        func(workloads.KV) workloads.KV
@@ -66,19 +68,20 @@ func (w *wrong) Ports() []string {
 	return w.Target.Ports()
 }
 
-func (w *wrong) Can() []harness.Capability {
+func (w *wrong) Can() []capability.Name {
 	if w.can != nil {
 		return w.can
 	}
 	return w.Target.Can()
 }
 
-func (w *wrong) Spec(p harness.Placement) harness.NodeSpec {
+func (w *wrong) Spec(p node.Placement) node.Spec {
 	if w.lonely {
 		p.Members = p.Members[2:]
 	}
 	s := w.Target.Spec(p)
-	if w.specs++; w.impure {
+	w.specs++
+	if w.impure {
 		s.Env = append(s.Env, fmt.Sprint("N=", w.specs))
 	}
 	return s
@@ -91,14 +94,14 @@ func (w *wrong) Claim(line []byte) (uint64, bool) {
 	return w.Target.Claim(line)
 }
 
-func (w *wrong) Ready(ctx context.Context, n harness.Node) error {
+func (w *wrong) Ready(ctx context.Context, n node.Node) error {
 	if w.ready {
 		return nil
 	}
 	return w.Target.Ready(ctx, n)
 }
 
-func (w *wrong) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (w *wrong) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := w.Target.Dial(ctx, n)
 	if err == nil && w.client != nil {
 		c = closing{w.client(c.(workloads.KV)), c}
@@ -109,7 +112,7 @@ func (w *wrong) Dial(ctx context.Context, n harness.Node) (harness.Client, error
 // closing closes what it wraps.
 type closing struct {
 	workloads.KV
-	harness.Client
+	target.Client
 }
 
 // doubtful turns every error into an indeterminate one.
@@ -145,7 +148,7 @@ func (l liar) CompareAndSet(ctx context.Context, key, old, value string) (histor
 	at, err := l.KV.CompareAndSet(ctx, key, old, value)
 	if err != nil {
 		other := "17"
-		err = harness.Refusal{Reason: history.Mismatch, Found: &other, Known: true}
+		err = target.Refusal{Reason: history.Mismatch, Found: &other, Known: true}
 	}
 	return at, err
 }

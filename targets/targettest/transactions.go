@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // transactions checks that several keys are read atomically, and written only if none has changed since.
-func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
+func transactions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err error) {
 	c, err := t.Dial(ctx, cluster.Node("n1"))
 	if err != nil {
 		return err
@@ -39,7 +40,7 @@ func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluste
 	if len(held) != 3 || held[0].Value != "a" || held[1].Value != "b" || held[2].Mod != 0 || held[1].Mod == 0 {
 		return fmt.Errorf("after two of three keys were set, %+v was read", held)
 	}
-	var refusal harness.Refusal
+	var refusal target.Refusal
 	for text, set := range map[string]map[string]string{
 		"a changed key": {"t1": "c"}, "an unchanged key": {"t3": "c"},
 	} {
@@ -50,8 +51,8 @@ func transactions(ctx context.Context, t harness.Target, cluster *harness.Cluste
 	if _, err := store.WriteAll(ctx, held, map[string]string{"t1": "c", "t3": "d"}); err != nil {
 		return err
 	}
-	if held, _, err = store.ReadAll(ctx, keys); err == nil &&
-		(held[0].Value != "c" || held[1].Value != "b" || held[2].Value != "d") {
+	held, _, err = store.ReadAll(ctx, keys)
+	if err == nil && (held[0].Value != "c" || held[1].Value != "b" || held[2].Value != "d") {
 		err = fmt.Errorf("after two transactions, and two that were refused, %+v was read", held)
 	}
 	return err

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // waits checks that a blocking read wakes when another client changes the key, and times out otherwise.
-func waits(ctx context.Context, t harness.Target, cluster *harness.Cluster) (err error) {
-	dial := func() (harness.Client, error) { return t.Dial(ctx, cluster.Node("n1")) }
+func waits(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err error) {
+	dial := func() (target.Client, error) { return t.Dial(ctx, cluster.Node("n1")) }
 	waiting, err := dial()
 	if err != nil {
 		return err

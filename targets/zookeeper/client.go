@@ -11,8 +11,10 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // sessionTime is the session timeout of a client.
@@ -31,8 +33,13 @@ type Client struct {
 	broken  bool // a call timed out, and may still occupy the connection
 }
 
-// Dial implements [harness.Target]. Nothing is sent yet.
-func (t *Target) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+var _ interface {
+	workloads.KV
+	workloads.Waiter
+} = (*Client)(nil)
+
+// Dial implements [target.Target]. Nothing is sent yet.
+func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return &Client{addr: n.Addr(portClient), consistency: t.Consistency}, nil
 }
 
@@ -209,7 +216,7 @@ func clientCall[T any](ctx context.Context, c *Client, call func(*zk.Conn) (T, e
 	if err != nil && ctx.Err() != nil && c.session.neverBegan() {
 		c.session.end(false)
 		c.session = nil // the next call starts a new session
-		return value, fmt.Errorf("there was no session yet: %w: %w", err, harness.ErrNotApplied)
+		return value, fmt.Errorf("there was no session yet: %w: %w", err, target.ErrNotApplied)
 	}
 	c.broken = c.broken || ctx.Err() != nil
 	return value, classify(err)
@@ -354,24 +361,24 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 	}
 	switch {
 	case err != nil:
-		return history.Stamp{}, fmt.Errorf("%w: %w", err, harness.ErrNotApplied) // the key was not written to
+		return history.Stamp{}, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // the key was not written to
 	case now == nil || *now != old:
 		if c.consistency != Linear {
-			return history.Stamp{}, fmt.Errorf("%s holds another value, according to a read that may be stale: %w", key,
-				harness.ErrNotApplied)
+			return history.Stamp{}, fmt.Errorf("%s holds another value, according to a read that may be stale: %w",
+				key, target.ErrNotApplied)
 		}
 		// Proof: a linearizable read, within the call, saw another value.
-		return history.Stamp{}, harness.Refusal{Reason: history.Mismatch, Found: now, Known: true}
+		return history.Stamp{}, target.Refusal{Reason: history.Mismatch, Found: now, Known: true}
 	}
 	at, err := c.set(ctx, key, value, stat.Version)
 	if errors.Is(err, zk.ErrBadVersion) {
 		// Proof: the comparison of versions failed. The value may still be the same.
-		return at, harness.Refusal{Reason: "written to in between"}
+		return at, target.Refusal{Reason: "written to in between"}
 	}
 	return at, err
 }
 
-// classify wraps err in [harness.ErrNotApplied] if it proves that the call had no effect.
+// classify wraps err in [target.ErrNotApplied] if it proves that the call had no effect.
 func classify(err error) error {
 	for _, proof := range []error{
 		zk.ErrNoServer,   // the library could not connect, and has not sent the call
@@ -380,7 +387,7 @@ func classify(err error) error {
 		errClosed,        // nothing was sent
 	} {
 		if errors.Is(err, proof) {
-			return fmt.Errorf("%w: %w", err, harness.ErrNotApplied)
+			return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 		}
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 func TestDefiniteFailures(t *testing.T) {
@@ -27,7 +27,7 @@ func TestDefiniteFailures(t *testing.T) {
 		zk.ErrClosing:            false,
 		context.DeadlineExceeded: false,
 	} {
-		require.Equal(t, proof, errors.Is(classify(err), harness.ErrNotApplied), "%v", err)
+		require.Equal(t, proof, errors.Is(classify(err), target.ErrNotApplied), "%v", err)
 		require.ErrorIs(t, classify(err), err)
 	}
 }
@@ -63,7 +63,7 @@ func TestACallThatIsGivenUp(t *testing.T) {
 		}()
 		_, err := within(ctx, func() (int, error) { return <-answer, nil })
 		require.ErrorIs(t, err, context.Canceled)
-		require.NotErrorIs(t, classify(err), harness.ErrNotApplied)
+		require.NotErrorIs(t, classify(err), target.ErrNotApplied)
 		answer <- 1 // the abandoned call still finishes
 	})
 }
@@ -73,7 +73,7 @@ func TestClosedAtOnce(t *testing.T) {
 	c := &Client{addr: "127.0.0.1:1"}
 	require.NoError(t, c.Close())
 	_, err := c.Write(t.Context(), "k", "1")
-	require.ErrorIs(t, err, harness.ErrNotApplied)
+	require.ErrorIs(t, err, target.ErrNotApplied)
 }
 
 func TestKeysAsPaths(t *testing.T) {
@@ -92,7 +92,7 @@ func TestACallBeforeThereIsASession(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err = c.Write(ctx, "k", "1")
 		cancel()
-		require.ErrorIs(t, err, harness.ErrNotApplied)
+		require.ErrorIs(t, err, target.ErrNotApplied)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	}
 	require.NoError(t, c.Close())

@@ -12,15 +12,17 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Locker implements [harness.Locking] with the recipe in ZooKeeper's documentation (Recipes and Solutions, Locks). Each
-// contender creates an ephemeral sequential znode. The lowest holds the lock, and each other watches its predecessor.
+// Locker implements [target.LockProvider] with the recipe in ZooKeeper's documentation (Recipes and Solutions, Locks).
+// Each contender creates an ephemeral sequential znode. The lowest holds the lock, and each other watches its
+// predecessor.
 //
 // Like Curator's LeaderLatch, a holder gives up the lock as soon as it is disconnected, because its session may have
 // expired. A paused holder cannot do that, and one whose server is partitioned finds out only when the server does.
-func (t *Target) Locker(members []harness.Member, ttl time.Duration) (harness.Locker, error) {
+func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker, error) {
 	var servers []string
 	for _, m := range members {
 		servers = append(servers, m.Addr[portClient])
@@ -66,8 +68,8 @@ func lockerCall[T any](ctx context.Context, l *locker, call func(*zk.Conn) (T, e
 	return within(ctx, func() (T, error) { return call(l.session.conn) })
 }
 
-// Acquire implements [harness.Locker]. The fencing token is the zxid that created the znode, which only increases.
-func (l *locker) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
+// Acquire implements [target.Locker]. The fencing token is the zxid that created the znode, which only increases.
+func (l *locker) Acquire(ctx context.Context, name string) (target.Tenure, error) {
 	dir := path(name)
 	_, err := lockerCall(ctx, l, func(c *zk.Conn) (string, error) { return c.Create(dir, nil, 0, openACL) })
 	if err != nil && !errors.Is(err, zk.ErrNodeExists) {
@@ -153,10 +155,12 @@ func (l *locker) awaitDeletion(ctx context.Context, before, own string) error {
 	}
 }
 
+var errSessionEnded = errors.New("the node is gone: the session ended while it waited")
+
 // nextLower returns the znode that precedes own, or "" if own is the lowest.
 func nextLower(nodes []string, own string) (string, error) {
 	if !slices.Contains(nodes, own) {
-		return "", errors.New("the node is gone: the session ended while it waited")
+		return "", errSessionEnded
 	}
 	mine, err := sequence(own)
 	if err != nil {
@@ -187,7 +191,7 @@ func sequence(node string) (int, error) {
 	return n, nil
 }
 
-// Close implements [harness.Locker] by letting the session expire. Ending it explicitly would free unreleased locks at
+// Close implements [target.Locker] by letting the session expire. Ending it explicitly would free unreleased locks at
 // once, while their holder's last writes may still be in flight.
 func (l *locker) Close(context.Context) error {
 	l.session.end(false)

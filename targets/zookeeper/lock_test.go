@@ -7,16 +7,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// node returns the name of an ephemeral, sequential node as the server makes it.
-func node(number string) string { return "_c_9f9d3b2a5f6f4f0e8f3a2b1c0d9e8f7a-lock-" + number }
+// lockNode returns the name of an ephemeral, sequential node as the server makes it.
+func lockNode(number string) string { return "_c_9f9d3b2a5f6f4f0e8f3a2b1c0d9e8f7a-lock-" + number }
 
 func TestNextLower(t *testing.T) {
-	all := []string{node("0000000012"), node("0000000003"), node("0000000009"), node("0000000010")}
+	all := []string{lockNode("0000000012"), lockNode("0000000003"), lockNode("0000000009"), lockNode("0000000010")}
 	for own, want := range map[string]string{
-		node("0000000003"): "",
-		node("0000000009"): node("0000000003"),
-		node("0000000010"): node("0000000009"),
-		node("0000000012"): node("0000000010"),
+		lockNode("0000000003"): "",
+		lockNode("0000000009"): lockNode("0000000003"),
+		lockNode("0000000010"): lockNode("0000000009"),
+		lockNode("0000000012"): lockNode("0000000010"),
 	} {
 		next, err := nextLower(all, own)
 		require.NoError(t, err)
@@ -24,9 +24,9 @@ func TestNextLower(t *testing.T) {
 	}
 	// The library silently starts a new session. A client whose node is gone does not hold the lock, even if no other
 	// node exists.
-	_, err := nextLower(nil, node("0000000001"))
-	require.ErrorContains(t, err, "the session ended while it waited")
-	_, err = nextLower(append(all, "lock-x"), node("0000000003"))
+	_, err := nextLower(nil, lockNode("0000000001"))
+	require.ErrorIs(t, err, errSessionEnded)
+	_, err = nextLower(append(all, "lock-x"), lockNode("0000000003"))
 	require.ErrorContains(t, err, `node "lock-x" has no number`)
 }
 

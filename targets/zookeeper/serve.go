@@ -15,7 +15,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Server holds the flags of one server.
@@ -78,7 +78,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 	); err != nil {
 		return err
 	}
-	ctx, err = harness.Watchdog(ctx)
+	ctx, err = node.Watchdog(ctx)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 		"-cp", p.classPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config)
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8") // Java encodes file names by the locale
-	defer harness.DieTogether(cmd)()
+	defer node.KillWithParent(cmd)()
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("java: %w", err)
 	}

@@ -20,8 +20,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // The ports of a server: for replication, for elections, and for clients.
@@ -58,8 +60,8 @@ var consistencies = []Consistency{Linear, Sync, Local}
 const Command = "zookeeperd"
 
 // Entry returns the catalogue entry of ZooKeeper.
-func Entry() harness.TargetEntry {
-	return harness.TargetEntry{
+func Entry() target.Entry {
+	return target.Entry{
 		About:     "ZooKeeper, as installed on this machine",
 		Installed: true,
 		Workloads: []string{"register,wait", "wait,register"},
@@ -70,7 +72,7 @@ func Entry() harness.TargetEntry {
 			}
 			return p.files()
 		},
-		Role: &harness.Role{
+		Role: &target.Subcommand{
 			Name: Command, About: "Run a ZooKeeper server, as one of an ensemble",
 			Help: `'sunder run --target zookeeper'
 starts such servers itself; start one yourself to debug it. It needs java on PATH, and ZooKeeper
@@ -78,9 +80,9 @@ from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME 
 			Example: `  sunder zookeeperd --id 1 --servers 1=127.0.0.1:2888:3888 --client 127.0.0.1:2181 --dir /tmp/zk
   echo srvr | nc 127.0.0.1 2181`,
 			Arguments: "-- [NAME=VALUE OF ZOO.CFG]",
-			New: func(flags *flag.FlagSet) func([]string) (harness.Serve, error) {
+			New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
 				s := Options(flags)
-				return func(more []string) (harness.Serve, error) {
+				return func(more []string) (target.Serve, error) {
 					return func(ctx context.Context, out, _ io.Writer) error { return s.Serve(ctx, more, out) }, s.check(more)
 				}
 			},
@@ -89,10 +91,10 @@ from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME 
 			host, port, _ := net.SplitHostPort(clients[0])
 			return "sh -c 'echo srvr | nc " + host + " " + port + "'"
 		},
-		New: func(flags *flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
+		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			consistency := flags.String("consistency", "",
 				"consistency of reads: linear (after a write by the same client), sync or local (default linear)")
-			return func(c harness.TargetConfig) (harness.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				t, err := New(Consistency(*consistency), c.Arguments(""))
 				if err != nil {
 					return nil, err
@@ -118,6 +120,20 @@ type Target struct {
 	leaders map[uint64]string // the nodes that reported leading, by epoch
 }
 
+var _ interface {
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.DirectCaller
+	target.FaultExcluder
+	target.FleetRequirer
+	target.LockProvider
+	target.SizeChecker
+	target.StatusReporter
+	target.StepParser
+	target.TimingReporter
+} = (*Target)(nil)
+
 // New returns a target for a consistency mode, which defaults to [Linear], and extra lines for zoo.cfg.
 func New(c Consistency, config []string) (*Target, error) {
 	c = cmp.Or(c, Linear)
@@ -127,7 +143,7 @@ func New(c Consistency, config []string) (*Target, error) {
 	return &Target{Consistency: c, Config: config, leaders: map[uint64]string{}}, nil
 }
 
-// Caveat implements [harness.Caveater].
+// Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string {
 	switch t.Consistency {
 	case Sync:
@@ -138,16 +154,16 @@ func (t *Target) Caveat() string {
 	return ""
 }
 
-// Timing implements [harness.Timed].
+// Timing implements [target.TimingReporter].
 func (*Target) Timing() history.Timing {
 	return history.Timing{Heartbeat: tick / 2, Election: syncLimit * tick}
 }
 
-// Ports implements [harness.Target].
+// Ports implements [target.Target].
 func (*Target) Ports() []string { return []string{portPeer, portElection, portClient} }
 
-// Spec implements [harness.Target].
-func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
+// Spec implements [target.Target].
+func (t *Target) Spec(p node.Placement) node.Spec {
 	var servers []string
 	command := []string{Command}
 	for i, m := range p.Members {
@@ -158,34 +174,35 @@ func (t *Target) Spec(p harness.Placement) harness.NodeSpec {
 		}
 	}
 	command = append(command, "--servers", strings.Join(servers, ","), "--dir", p.DataDir, "--")
-	spec := harness.NodeSpec{Name: p.Node, Self: true, Command: append(command, t.Config...), DataDir: p.DataDir}
+	spec := node.Spec{Name: p.Node, Self: true, Command: append(command, t.Config...), DataDir: p.DataDir}
 	if t.Home != "" {
 		spec.Env = []string{homeEnv + "=" + t.Home}
 	}
 	return spec
 }
 
-// DirectCalls implements [harness.Direct].
+// DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
 
-// Can implements [harness.Target].
-func (*Target) Can() []harness.Capability {
-	return []harness.Capability{harness.KV, harness.CAS, harness.Await, harness.Lock, harness.Leader}
+// Can implements [target.Target].
+func (*Target) Can() []capability.Name {
+	return []capability.Name{capability.KV, capability.CAS, capability.Await, capability.Lock, capability.Leader}
 }
 
-// Spare implements [harness.Spared]. It rules out disk faults: a server does not sync its first snapshot, so a power
-// failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
-func (*Target) Spare() []harness.Capability {
-	return []harness.Capability{harness.NodeDisk, harness.NodeFileNames}
+// Spare implements [target.FaultExcluder]. It rules out disk faults: a server does not sync its first snapshot, so a
+// power failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
+func (*Target) Spare() []capability.Name {
+	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 
-// Needs implements [harness.Needer]. Servers exchange addresses, so each needs one address that all peers can use.
-func (*Target) Needs() []harness.Capability { return []harness.Capability{harness.NodeAddress} }
+// Needs implements [target.FleetRequirer]. Servers exchange addresses, so each needs one address that all peers can
+// use.
+func (*Target) Needs() []capability.Name { return []capability.Name{capability.NodeAddress} }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (*Target) Checkers() []string { return []string{"leader"} }
 
-// Fits implements [harness.Sized].
+// Fits implements [target.SizeChecker].
 func (*Target) Fits(nodes int) error {
 	if nodes < 2 {
 		return errors.New("an ensemble needs at least 2 nodes to hold elections")
@@ -193,8 +210,8 @@ func (*Target) Fits(nodes int) error {
 	return nil
 }
 
-// Ready implements [harness.Target]. The server must follow or lead, and commit a new session and a write.
-func (t *Target) Ready(ctx context.Context, n harness.Node) error {
+// Ready implements [target.Target]. The server must follow or lead, and commit a new session and a write.
+func (t *Target) Ready(ctx context.Context, n node.Node) error {
 	if _, err := srvr(ctx, n); err != nil {
 		return err
 	}
@@ -206,9 +223,9 @@ func (t *Target) Ready(ctx context.Context, n harness.Node) error {
 	return c.(*Client).fence(ctx)
 }
 
-// Status implements [harness.Reporter]. A follower does not report its leader, so Status uses the server that reported
-// leading the epoch of the follower's last transaction.
-func (t *Target) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+// Status implements [target.StatusReporter]. A follower does not report its leader, so Status uses the server that
+// reported leading the epoch of the follower's last transaction.
+func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	said, err := srvr(ctx, n)
 	if errors.Is(err, errNotServing) {
 		return history.Status{Role: "looking", Vague: true}, nil
@@ -237,7 +254,7 @@ func epoch(zxid uint64) uint64 { return zxid >> 32 }
 var leads = regexp.MustCompile(`Leader.* - Have quorum of supporters, sids: \[[][0-9, ]*\]; ` +
 	`starting up and setting last processed zxid: 0x([0-9a-f]+)\s*$`)
 
-// Claim implements [harness.Witness]: a term is an epoch.
+// Claim implements [target.ClaimParser]: a term is an epoch.
 func (*Target) Claim(line []byte) (term uint64, ok bool) {
 	m := leads.FindSubmatch(line)
 	if m == nil {
@@ -253,12 +270,12 @@ var logEvents = map[string]*regexp.Regexp{
 	history.ToldInstalledSnapshot: regexp.MustCompile(`Learner.* - Getting a snapshot from leader `),
 }
 
-// Tells implements [harness.Teller].
+// Tells implements [target.StepParser].
 func (*Target) Tells() []string {
 	return []string{history.ToldSendsSnapshot, history.ToldInstalledSnapshot}
 }
 
-// Tell implements [harness.Teller].
+// Tell implements [target.StepParser].
 func (*Target) Tell(line []byte) (history.Told, bool) {
 	for what, text := range logEvents {
 		if text.Match(line) {
@@ -275,7 +292,7 @@ var errNotServing = errors.New("it is not serving requests")
 const maxAnswer = 1 << 16
 
 // srvr gets a server's status with the four-letter command of that name.
-func srvr(ctx context.Context, n harness.Node) (map[string]string, error) {
+func srvr(ctx context.Context, n node.Node) (map[string]string, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", n.Addr(portClient))
 	if err != nil {
 		return nil, err

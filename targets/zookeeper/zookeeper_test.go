@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
@@ -24,19 +25,19 @@ func TestConformance(t *testing.T) {
 func TestOptionsOfTheTarget(t *testing.T) {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	newTarget := Entry().New(flags)
-	made, err := newTarget(harness.TargetConfig{Flags: map[string]string{"snapCount": "500"}})
+	made, err := newTarget(target.Config{Flags: map[string]string{"snapCount": "500"}})
 	require.NoError(t, err)
 	require.Equal(t, Linear, made.(*Target).Consistency)
 	require.Equal(t, []string{"snapCount=500"}, made.(*Target).Config)
 	require.Empty(t, made.(*Target).Caveat())
 	for _, weaker := range []Consistency{Sync, Local} {
 		require.NoError(t, flags.Parse([]string{"--consistency", string(weaker)}))
-		made, err = newTarget(harness.TargetConfig{})
+		made, err = newTarget(target.Config{})
 		require.NoError(t, err)
 		require.NotEmpty(t, made.(*Target).Caveat())
 	}
 	require.NoError(t, flags.Parse([]string{"--consistency", "strong"}))
-	_, err = newTarget(harness.TargetConfig{})
+	_, err = newTarget(target.Config{})
 	require.ErrorContains(t, err, `no consistency "strong"; choose from [linear sync local]`)
 	require.Error(t, made.(*Target).Fits(1))
 	require.NoError(t, made.(*Target).Fits(2))
@@ -76,14 +77,14 @@ func TestServerLogLines(t *testing.T) {
 
 // answering is a node whose server gives the same answer to every request.
 type answering struct {
-	harness.Node
+	node.Node
 	name, addr string
 }
 
 func (n answering) Name() string       { return n.name }
 func (n answering) Addr(string) string { return n.addr }
 
-func answers(t *testing.T, name, text string) harness.Node {
+func answers(t *testing.T, name, text string) node.Node {
 	var config net.ListenConfig
 	l, err := config.Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -139,7 +140,7 @@ func TestSpec(t *testing.T) {
 	addr := func(host string) map[string]string {
 		return map[string]string{portPeer: host + ":7001", portElection: host + ":7002", portClient: host + ":7003"}
 	}
-	spec := target.Spec(harness.Placement{Node: "n2", DataDir: "/data", Members: []harness.Member{
+	spec := target.Spec(node.Placement{Node: "n2", DataDir: "/data", Members: []node.Member{
 		{Name: "n1", Addr: addr("10.0.0.1")}, {Name: "n2", Addr: addr("10.0.0.2")},
 	}})
 	require.True(t, spec.Self)

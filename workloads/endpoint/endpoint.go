@@ -14,7 +14,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // maxBody limits the size of requests and responses.
@@ -48,7 +48,7 @@ func Decode(w http.ResponseWriter, r *http.Request, into any) bool {
 }
 
 // Post sends JSON to an address, and returns the status of the answer and its body. An error wraps
-// [harness.ErrNotApplied] if nothing was sent.
+// [target.ErrNotApplied] if nothing was sent.
 func Post(ctx context.Context, c *http.Client, addr string, what any) (status int, body []byte, err error) {
 	content, err := json.Marshal(what)
 	if err != nil {
@@ -58,7 +58,7 @@ func Post(ctx context.Context, c *http.Client, addr string, what any) (status in
 	if err != nil {
 		return 0, nil, err
 	}
-	answer, err := harness.DoHTTP(c, r)
+	answer, err := target.DoHTTP(c, r)
 	if err != nil {
 		return 0, nil, err
 	}

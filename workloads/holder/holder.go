@@ -15,7 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/guard"
 )
 
@@ -31,7 +32,7 @@ type Config struct {
 	Options map[string]string `json:"options,omitempty"`
 	// Flags are the target flags that the target's clients need.
 	Flags   map[string]string `json:"flags,omitempty"`
-	Members []harness.Member  `json:"members"`
+	Members []node.Member     `json:"members"`
 	// Locks are the names of all locks, and Recipe selects their implementation.
 	Locks  []string `json:"locks"`
 	Recipe Recipe   `json:"recipe"`
@@ -68,7 +69,7 @@ type Lost struct {
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
 	Token   uint64 `json:"token"`
-	// Monotonic is the time of that, from [harness.Monotonic].
+	// Monotonic is the time of that, from [node.Monotonic].
 	Monotonic int64 `json:"monotonic_ns"`
 }
 
@@ -128,7 +129,7 @@ var (
 // Holder executes the calls of several logical processes, each with its own locker.
 type Holder struct {
 	// open returns a new locker for a process.
-	open  func(process int) (harness.Locker, error)
+	open  func(process int) (target.Locker, error)
 	guard *guard.Client
 	now   func() int64
 
@@ -146,13 +147,13 @@ type process struct {
 	client       string // see [Call].Client
 	called       time.Time
 	writePending bool // a write may still be in flight, so its lock must not be released early
-	locker       harness.Locker
+	locker       target.Locker
 	held         map[string]*tenure
 }
 
 // tenure is a lock that the process holds, or has not yet learned that it lost.
 type tenure struct {
-	harness.Tenure
+	target.Tenure
 	token uint64
 	over  chan struct{} // closed when it is released
 }
@@ -161,7 +162,7 @@ type tenure struct {
 const idle = 15 * time.Second
 
 // New returns a holder whose processes get their lockers from open. It logs lost locks to out, with times from now.
-func New(open func(process int) (harness.Locker, error), g *guard.Client, now func() int64, out io.Writer) *Holder {
+func New(open func(process int) (target.Locker, error), g *guard.Client, now func() int64, out io.Writer) *Holder {
 	return &Holder{open: open, guard: g, now: now, out: out, processes: map[int]*process{}}
 }
 
@@ -229,8 +230,8 @@ func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 	return Reply{Outcome: Done, Token: t.token}
 }
 
-func (h *Holder) begin(ctx context.Context, p *process, c Call) (harness.Tenure, error) {
-	if e, ok := p.locker.(harness.Elector); ok && c.F == Campaign {
+func (h *Holder) begin(ctx context.Context, p *process, c Call) (target.Tenure, error) {
+	if e, ok := p.locker.(target.Elector); ok && c.F == Campaign {
 		return e.Campaign(ctx, c.Lock, fmt.Sprint(c.Process))
 	}
 	return p.locker.Acquire(ctx, c.Lock)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
 )
@@ -46,7 +46,7 @@ func (f *fakeTenure) Release(context.Context) error {
 	return nil
 }
 
-func (f *fakeLocker) Acquire(ctx context.Context, _ string) (harness.Tenure, error) {
+func (f *fakeLocker) Acquire(ctx context.Context, _ string) (target.Tenure, error) {
 	if *f.refuse {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -85,7 +85,7 @@ func newHolding(t *testing.T) *holding {
 	t.Cleanup(g.Close)
 	h := &holding{out: &bytes.Buffer{}}
 	token := uint64(0)
-	open := func(int) (harness.Locker, error) {
+	open := func(int) (target.Locker, error) {
 		l := &fakeLocker{token: &token, refuse: &h.refuse}
 		h.lockers = append(h.lockers, l)
 		return l, nil
@@ -171,7 +171,7 @@ func TestTheEndOfAProcess(t *testing.T) {
 
 	server.Close()
 	_, err = c.Call(t.Context(), Call{F: Acquire, Process: 3, Lock: "a", Timeout: time.Second})
-	require.ErrorIs(t, err, harness.ErrNotApplied, "nobody was there")
+	require.ErrorIs(t, err, target.ErrNotApplied, "nobody was there")
 	require.Error(t, endpoint.Ready(t.Context(), addr))
 	require.NoError(t, c.Close())
 }
@@ -214,7 +214,7 @@ func TestAnIdleProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refuse, token := false, uint64(0)
 		l := &fakeLocker{token: &token, refuse: &refuse}
-		h := New(func(int) (harness.Locker, error) { return l, nil }, nil, func() int64 { return 0 }, &bytes.Buffer{})
+		h := New(func(int) (target.Locker, error) { return l, nil }, nil, func() int64 { return 0 }, &bytes.Buffer{})
 		call := func(f string) Reply {
 			return h.Call(t.Context(), Call{F: f, Process: 1, Lock: "a", Timeout: time.Second})
 		}

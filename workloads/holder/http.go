@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/endpoint"
 )
 
@@ -40,7 +40,7 @@ func Dial(addr string) *Client {
 	return &Client{addr: addr, name: rand.Text(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1}}}
 }
 
-// Call sends a call. An error means that there was no reply; it wraps [harness.ErrNotApplied] if nothing was sent.
+// Call sends a call. An error means that there was no reply; it wraps [target.ErrNotApplied] if nothing was sent.
 func (c *Client) Call(ctx context.Context, call Call) (r Reply, err error) {
 	c.process, c.hasCalled = call.Process, true
 	call.Client = c.name
@@ -51,7 +51,7 @@ func (c *Client) Call(ctx context.Context, call Call) (r Reply, err error) {
 	switch status {
 	case http.StatusOK:
 	case http.StatusServiceUnavailable: // not accepting calls yet
-		return r, fmt.Errorf("the holder is not ready: %w", harness.ErrNotApplied)
+		return r, fmt.Errorf("the holder is not ready: %w", target.ErrNotApplied)
 	default:
 		return r, fmt.Errorf("the holder answers %d", status)
 	}

@@ -9,8 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // registers is the client interface that leases need.
@@ -28,10 +30,10 @@ type registers interface {
 // Clocks are never compared, but must run at the same speed. A paused holder notices too late that it has lost the
 // lock; only a fencing token helps against that.
 type leases struct {
-	dial    func(ctx context.Context, member int) (harness.Client, error)
+	dial    func(ctx context.Context, member int) (target.Client, error)
 	members int
 	at      int // index of the current member
-	client  harness.Client
+	client  target.Client
 	ttl     time.Duration
 	who     string
 	recipe  Recipe // Lease or ClientGo
@@ -51,9 +53,9 @@ const (
 // NewLeases returns a locker with the identity who. It connects to member first, and moves to the next member after an
 // error. The recipe is [Lease] or [ClientGo].
 func NewLeases(
-	recipe Recipe, dial func(ctx context.Context, member int) (harness.Client, error), members, first int,
+	recipe Recipe, dial func(ctx context.Context, member int) (target.Client, error), members, first int,
 	ttl time.Duration, who string,
-) harness.Locker {
+) target.Locker {
 	closed, closing := context.WithCancel(context.Background())
 	return &leases{
 		dial: dial, members: members, at: first % members, ttl: ttl, who: who, recipe: recipe,
@@ -98,10 +100,10 @@ func (l *leases) call(ctx context.Context, do func(ctx context.Context, c regist
 	}
 	store, ok := l.client.(registers)
 	if !ok {
-		return fmt.Errorf("a %T cannot compare and set: %w", l.client, harness.ErrUnsupported)
+		return fmt.Errorf("a %T cannot compare and set: %w", l.client, capability.ErrUnsupported)
 	}
 	err := do(ctx, store)
-	if refusal := (harness.Refusal{}); err != nil && !errors.As(err, &refusal) {
+	if refusal := (target.Refusal{}); err != nil && !errors.As(err, &refusal) {
 		_ = l.client.Close() // the client is discarded
 		l.client, l.at = nil, (l.at+1)%l.members
 	}
@@ -139,7 +141,7 @@ func (l *leases) set(ctx context.Context, name string, old, to record) error {
 // Prepare creates an empty record for each lock that has none, because a compare-and-set needs an existing value. It
 // never repeats a write that may have been sent: a delayed write would take the lock from its holder.
 func Prepare(
-	ctx context.Context, dial func(ctx context.Context, member int) (harness.Client, error), members int, names []string,
+	ctx context.Context, dial func(ctx context.Context, member int) (target.Client, error), members int, names []string,
 ) error {
 	l := NewLeases(Lease, dial, members, 0, prepareTime, "").(*leases)
 	defer func() { _ = l.Close(ctx) }() // only closes connections
@@ -154,12 +156,10 @@ func Prepare(
 					_, err := c.Write(ctx, name, record{}.text())
 					return err
 				})
-				maybeSent = err == nil || !errors.Is(err, harness.ErrNotApplied)
+				maybeSent = err == nil || !errors.Is(err, target.ErrNotApplied)
 			}
-			select {
-			case <-ctx.Done():
+			if !wait.Sleep(ctx, prepareTime/100) {
 				return fmt.Errorf("%s could not be prepared: %w", name, errors.Join(ctx.Err(), err))
-			case <-time.After(prepareTime / 100):
 			}
 		}
 	}
@@ -169,8 +169,8 @@ func Prepare(
 // prepareTime is three times the timeout of one call in Prepare.
 const prepareTime = 3 * time.Second
 
-// Acquire implements [harness.Locker].
-func (l *leases) Acquire(ctx context.Context, name string) (harness.Tenure, error) {
+// Acquire implements [target.Locker].
+func (l *leases) Acquire(ctx context.Context, name string) (target.Tenure, error) {
 	seen, since := stored{}, time.Now()
 	for {
 		now, err := l.read(ctx, name)
@@ -199,12 +199,7 @@ func (l *leases) Acquire(ctx context.Context, name string) (harness.Tenure, erro
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%s was not acquired: %w", name, errors.Join(ctx.Err(), err))
 		}
-		wait := time.NewTimer(l.share(retryShare * (0.5 + rand.Float64()))) // jitter, as in client-go
-		select {
-		case <-ctx.Done():
-			wait.Stop()
-		case <-wait.C:
-		}
+		wait.Sleep(ctx, l.share(retryShare*(0.5+rand.Float64()))) // jitter, as in client-go
 	}
 }
 
@@ -218,7 +213,7 @@ func (l *leases) hold(name string, r record, asked time.Time) *lease {
 	return t
 }
 
-// Close implements [harness.Locker]. It stops the renewals, so the locks expire.
+// Close implements [target.Locker]. It stops the renewals, so the locks expire.
 func (l *leases) Close(context.Context) error {
 	l.closing()
 	l.renewal.Wait()
@@ -232,7 +227,7 @@ func (l *leases) Close(context.Context) error {
 	return c.Close()
 }
 
-// lease implements [harness.Tenure].
+// lease implements [target.Tenure].
 type lease struct {
 	*leases
 	name  string
@@ -260,12 +255,11 @@ func (t *lease) renew(asked time.Time) {
 	expiry := time.AfterFunc(time.Until(deadline), t.lose)
 	defer expiry.Stop()
 	for {
-		wait := time.NewTimer(t.share(retryShare))
 		select {
 		case <-t.over:
 		case <-t.closed.Done():
 		case <-t.lost:
-		case <-wait.C:
+		case <-time.After(t.share(retryShare)):
 			ctx, cancel := context.WithDeadline(t.closed, deadline)
 			at, known, err := t.renewOnce(ctx)
 			cancel()
@@ -278,7 +272,6 @@ func (t *lease) renew(asked time.Time) {
 			}
 			continue
 		}
-		wait.Stop()
 		return
 	}
 }
@@ -301,7 +294,7 @@ func (t *lease) renewOnce(ctx context.Context) (asked time.Time, known bool, err
 	if err == nil {
 		t.now = t.next
 	}
-	refusal := harness.Refusal{}
+	refusal := target.Refusal{}
 	return t.asked, errors.As(err, &refusal), err
 }
 
@@ -313,7 +306,7 @@ func (t *lease) Release(ctx context.Context) error {
 	close(t.over)
 	free := record{Transitions: t.now.Transitions, Renewals: t.now.Renewals + 1}
 	err := t.set(ctx, t.name, t.now, free)
-	if refusal := (harness.Refusal{}); errors.As(err, &refusal) && t.next != t.now { // next may have been written
+	if refusal := (target.Refusal{}); errors.As(err, &refusal) && t.next != t.now { // next may have been written
 		err = t.set(ctx, t.name, t.next, free)
 	}
 	return err

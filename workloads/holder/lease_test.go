@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -30,7 +30,7 @@ type store struct {
 
 func newStore() *store { return &store{values: map[string]string{}} }
 
-func (s *store) dial(context.Context, int) (harness.Client, error) { return storeClient{s}, nil }
+func (s *store) dial(context.Context, int) (target.Client, error) { return storeClient{s}, nil }
 
 type storeClient struct{ *store }
 
@@ -79,7 +79,7 @@ func (s *store) Write(_ context.Context, key, value string) (at history.Stamp, e
 func (s *store) CompareAndSet(_ context.Context, key, old, value string) (at history.Stamp, err error) {
 	return at, s.do(func() error {
 		if now := s.values[key]; now != old {
-			return harness.Refusal{Reason: history.Mismatch, Found: &now, Known: true}
+			return target.Refusal{Reason: history.Mismatch, Found: &now, Known: true}
 		}
 		s.values[key] = value
 		return nil
@@ -88,7 +88,7 @@ func (s *store) CompareAndSet(_ context.Context, key, old, value string) (at his
 
 const ttl = 3 * time.Second
 
-func leasesOf(s *store, who string) harness.Locker { return NewLeases(Lease, s.dial, 3, 0, ttl, who) }
+func leasesOf(s *store, who string) target.Locker { return NewLeases(Lease, s.dial, 3, 0, ttl, who) }
 
 func prepared(t *testing.T) *store {
 	s := newStore()
@@ -96,7 +96,7 @@ func prepared(t *testing.T) *store {
 	return s
 }
 
-func isLost(t harness.Tenure) bool {
+func isLost(t target.Tenure) bool {
 	select {
 	case <-t.Lost():
 		return true
@@ -170,7 +170,8 @@ func TestLateRenewalIsNotANewTenure(t *testing.T) {
 		s.mu.Lock()
 		calls := 0
 		s.lose = func() (before, after error) {
-			if calls++; calls == 2 { // between its read and its compare-and-set
+			calls++
+			if calls == 2 { // between its read and its compare-and-set
 				s.values["a"] = late
 			}
 			return nil, nil
@@ -190,7 +191,7 @@ func TestALeaseThatIsNotRenewedIsLost(t *testing.T) {
 		first, err := one.Acquire(t.Context(), "a")
 		require.NoError(t, err)
 		l := one.(*leases)
-		l.dial = func(context.Context, int) (harness.Client, error) { return nil, errors.New("cut off") }
+		l.dial = func(context.Context, int) (target.Client, error) { return nil, errors.New("cut off") }
 		l.calling.Lock()
 		l.client = nil
 		l.calling.Unlock()
@@ -289,7 +290,8 @@ func TestPrepare(t *testing.T) {
 		s := newStore()
 		tries := 0
 		s.lose = func() (before, after error) {
-			if tries++; tries == 2 {
+			tries++
+			if tries == 2 {
 				return errors.New("nobody leads"), nil // indeterminate, and never applied
 			}
 			return nil, nil
@@ -301,8 +303,9 @@ func TestPrepare(t *testing.T) {
 
 		s, tries = newStore(), 0
 		s.lose = func() (before, after error) {
-			if tries++; tries == 2 {
-				return fmt.Errorf("nobody leads: %w", harness.ErrNotApplied), nil
+			tries++
+			if tries == 2 {
+				return fmt.Errorf("nobody leads: %w", target.ErrNotApplied), nil
 			}
 			return nil, nil
 		}

@@ -7,22 +7,24 @@ import (
 	"net/http"
 	"sync/atomic"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
 )
 
 // Run runs a holder of a target's locks, and serves until ctx ends.
-func Run(ctx context.Context, c Config, target harness.Target, out io.Writer) error {
+func Run(ctx context.Context, c Config, target target.Target, out io.Writer) error {
 	impl := lockImplOf(c, target)
-	h := New(impl.open, guard.NewClient(c.Guard), harness.Monotonic, out)
+	h := New(impl.open, guard.NewClient(c.Guard), node.Monotonic, out)
 	defer h.Close()
 	var prepared atomic.Bool
 	serving, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
 		err := impl.prepare(ctx)
-		if prepared.Store(err == nil); err != nil {
+		prepared.Store(err == nil)
+		if err != nil {
 			cancel(fmt.Errorf("prepare the locks: %w", err))
 		}
 	}()
@@ -41,18 +43,18 @@ func Run(ctx context.Context, c Config, target harness.Target, out io.Writer) er
 
 type lockImpl struct {
 	prepare func(ctx context.Context) error
-	open    func(process int) (harness.Locker, error)
+	open    func(process int) (target.Locker, error)
 }
 
-func lockImplOf(c Config, target harness.Target) lockImpl {
-	if l, ok := target.(harness.Locking); ok && c.Recipe == Own {
+func lockImplOf(c Config, system target.Target) lockImpl {
+	if l, ok := system.(target.LockProvider); ok && c.Recipe == Own {
 		return lockImpl{
 			prepare: func(context.Context) error { return nil },
-			open:    func(int) (harness.Locker, error) { return l.Locker(c.Members, c.TTL) },
+			open:    func(int) (target.Locker, error) { return l.Locker(c.Members, c.TTL) },
 		}
 	}
-	dial := func(ctx context.Context, member int) (harness.Client, error) {
-		return target.Dial(ctx, remote(c.Members[member]))
+	dial := func(ctx context.Context, member int) (target.Client, error) {
+		return system.Dial(ctx, remote(c.Members[member]))
 	}
 	return lockImpl{
 		prepare: func(ctx context.Context) error {
@@ -61,18 +63,18 @@ func lockImplOf(c Config, target harness.Target) lockImpl {
 			}
 			return Prepare(ctx, dial, len(c.Members), c.Locks)
 		},
-		open: func(process int) (harness.Locker, error) {
+		open: func(process int) (target.Locker, error) {
 			return NewLeases(c.Recipe, dial, len(c.Members), process, c.TTL, fmt.Sprintf("p%d", process)), nil
 		},
 	}
 }
 
 // remote returns a node that supports only Name and Addr, which is enough to dial it.
-func remote(m harness.Member) harness.Node { return remoteNode{Node: nil, member: m} }
+func remote(m node.Member) node.Node { return remoteNode{Node: nil, member: m} }
 
 type remoteNode struct {
-	harness.Node
-	member harness.Member
+	node.Node
+	member node.Member
 }
 
 func (n remoteNode) Name() string { return n.member.Name }

@@ -24,7 +24,8 @@ const stepsPerPoll = 1 << 12
 
 // Step counts n units of work and reports whether the check may continue.
 func (b *Budget) Step(n int) bool {
-	if b.steps += n; b.steps >= stepsPerPoll {
+	b.steps += n
+	if b.steps >= stepsPerPoll {
 		b.steps = 0
 		return b.Err() == nil
 	}
@@ -33,7 +34,8 @@ func (b *Budget) Step(n int) bool {
 
 // Reserve counts memory that the caller is about to allocate and reports whether it may.
 func (b *Budget) Reserve(bytes int) bool {
-	if b.used += uint64(bytes); b.limit > 0 && b.used > b.limit && b.err == nil {
+	b.used += uint64(bytes)
+	if b.limit > 0 && b.used > b.limit && b.err == nil {
 		b.err = fmt.Errorf("the check needs more than %d MiB of memory (--check-memory)", b.limit>>20)
 	}
 	return b.err == nil

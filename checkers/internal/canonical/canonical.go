@@ -22,7 +22,8 @@ func Of(v history.Value) (text string, ok bool) {
 		return string(v.Text()), true
 	}
 	w := canon{in: v.Text()}
-	if w.value(); string(w.out) == "null" {
+	w.value()
+	if string(w.out) == "null" {
 		return "", true
 	}
 	return string(w.out), !w.extreme
@@ -48,7 +49,8 @@ func (c *canon) space() {
 
 // here skips white space and returns the next byte, or 0 at the end.
 func (c *canon) here() byte {
-	if c.space(); c.pos < len(c.in) {
+	c.space()
+	if c.pos < len(c.in) {
 		return c.in[c.pos]
 	}
 	return 0

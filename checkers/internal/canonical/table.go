@@ -10,7 +10,7 @@ import (
 // ID identifies a JSON value within a [Table]. Equal values have the same ID.
 type ID uint64
 
-// Null is the ID of null. Smaller IDs are natural numbers, which stand for themselves; greater ones index a table.
+// Null is the ID of null. A natural number below it is its own ID. All other values get greater IDs from a [Table].
 const Null ID = 1 << 63
 
 // Table assigns IDs to JSON values. The zero Table is ready to use.
@@ -39,7 +39,8 @@ func (t *Table) ID(text []byte) (ID, error) {
 	}
 	id, ok := natural([]byte(normal))
 	if !ok {
-		if id, ok = t.ids[normal]; !ok {
+		id, ok = t.ids[normal]
+		if !ok {
 			t.texts = append(t.texts, normal)
 			id = Null + ID(len(t.texts))
 			t.remember(normal, id)

@@ -22,7 +22,8 @@ func (c *classifier) replaced() Result {
 		return Result{}
 	}
 	r.Second = c.successor(r.Value, settled)
-	if r.First = c.reappeared(r.Value, r.Second); r.First != nil {
+	r.First = c.reappeared(r.Value, r.Second)
+	if r.First != nil {
 		r.Kind = Reappeared
 		return r
 	}
@@ -34,7 +35,8 @@ func (c *classifier) replaced() Result {
 	case r.Second != nil:
 		r.Kind = c.fate(r.Value, r.Second, settled)
 	default:
-		if r.First = c.rival(settled); r.First != nil {
+		r.First = c.rival(settled)
+		if r.First != nil {
 			r.Kind = Conflict
 		} else if c.minimal {
 			// The culprit would fit if the register had held its value at any time during the call.

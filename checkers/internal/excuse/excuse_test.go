@@ -29,14 +29,14 @@ func said[T any](list *[]history.Said[T], node string, at time.Duration, what T)
 	*list = append(*list, history.Said[T]{Node: node, At: at, What: what})
 }
 
-func faultAt(from, to time.Duration, impact history.Takes) event {
+func faultAt(from, to time.Duration, impact history.Impact) event {
 	return func(l *Ledger) {
 		l.notes.Faults = append(l.notes.Faults, history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Confirmed: true, Took: impact})
 	}
 }
 
 // fault lasts from 10 s to 12 s.
-func fault(impact history.Takes) event { return faultAt(10*s, 12*s, impact) }
+func fault(impact history.Impact) event { return faultAt(10*s, 12*s, impact) }
 
 func won(node string, term uint64, at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Claims, node, at, history.Claim{Term: term}) }
@@ -123,18 +123,18 @@ func expiry(ttl, gone time.Duration, renewals ...time.Duration) Expiry {
 func TestBoundaries(t *testing.T) {
 	var (
 		nothing   = func(*Ledger) {}
-		killed    = history.Takes{Down: n1, Killed: n1}
+		killed    = history.Impact{Down: n1, Killed: n1}
 		kill      = fault(killed)
-		unplug    = fault(history.Takes{Down: n1, Unplugged: n1})
-		pause     = fault(history.Takes{Down: n1, Paused: n1})
-		power     = fault(history.Takes{Down: n1, Killed: n1, Unsynced: n1})
-		erase     = fault(history.Takes{Down: n1, Killed: n1, Erased: n1})
-		diskError = fault(history.Takes{Down: n1, Disk: n1})
-		slowDisk  = fault(history.Takes{Disk: n1})
-		clock     = fault(history.Takes{Clock: n1})
-		cut       = fault(history.Takes{Cut: history.Link{From: "n1", To: "n2"}.Both()})
-		version   = fault(history.Takes{Version: n1})
-		upgrade   = fault(history.Takes{Version: n1, Upgraded: n1})
+		unplug    = fault(history.Impact{Down: n1, Unplugged: n1})
+		pause     = fault(history.Impact{Down: n1, Paused: n1})
+		power     = fault(history.Impact{Down: n1, Killed: n1, Unsynced: n1})
+		erase     = fault(history.Impact{Down: n1, Killed: n1, Erased: n1})
+		diskError = fault(history.Impact{Down: n1, Disk: n1})
+		slowDisk  = fault(history.Impact{Disk: n1})
+		clock     = fault(history.Impact{Clock: n1})
+		cut       = fault(history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()})
+		version   = fault(history.Impact{Version: n1})
+		upgrade   = fault(history.Impact{Version: n1, Upgraded: n1})
 		idleKill  = func(l *Ledger) { kill(l); l.notes.Faults[0].Nothing = true }
 		replace   = func(l *Ledger) { said(&l.notes.Memberships, "", 11*s, history.Members{Nodes: []string{"n2"}}) }
 		loads     = func(l *Ledger) { l.notes.Phases = []history.Span{{Phase: history.PhaseLoad, From: 3 * s}} }
@@ -187,7 +187,7 @@ func TestBoundaries(t *testing.T) {
 		WatchStart:      {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
 		QuietConnection: {begins(10*s, pause), ends(14*s, pause), onlyItsNode(pause), needs(pause, cut)},
 		AutoCompaction:  {decides(compacts("auto-compaction-retention=1"), compacts("snapshot-count=1"))},
-		NodeFault:       {ends(12*s, pause), onlyItsNode(pause), needs(pause, cut), needs(fault(history.Takes{}), cut)},
+		NodeFault:       {ends(12*s, pause), onlyItsNode(pause), needs(pause, cut), needs(fault(history.Impact{}), cut)},
 		AnyFault:        {begins(10*s, cut), ends(12*s, cut), needs(kill, idleKill)},
 		RecentFault:     {begins(10*s, cut), ends(17*s, cut)},
 		Election: {
@@ -233,7 +233,7 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
 			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
 			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),
-			explains(run(deposed, faultAt(9*s, 13*s, history.Takes{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
+			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
 			explains(run(deposed).Explain(expiry(learned-8*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(learned-8*s+1, 16*s, 8*s, 15*s))),
 			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
@@ -284,7 +284,7 @@ func TestBoundaries(t *testing.T) {
 }
 
 func TestUncovered(t *testing.T) {
-	var none history.Takes
+	var none history.Impact
 	l := run(faultAt(10*s, 14*s, none), faultAt(11*s, 12*s, none), faultAt(13*s, 15*s, none), faultAt(20*s, history.Never, none))
 	for _, c := range []struct{ from, to, want time.Duration }{
 		{5, 9, 4}, {5, 12, 5}, {5, 17, 7}, {11, 13, 0}, {14, 16, 1}, {15, 25, 5}, {21, 25, 0},
@@ -294,7 +294,7 @@ func TestUncovered(t *testing.T) {
 }
 
 func TestAnItemCountsOnce(t *testing.T) {
-	l := run(fault(history.Takes{Killed: n1}))
+	l := run(fault(history.Impact{Killed: n1}))
 	require.True(t, l.Excuses(1, "n1", 9*s, 13*s, Restart, Rejoin))
 	require.True(t, l.Excuses(1, "n1", 13*s, 14*s, Restart, Rejoin))
 	require.True(t, l.Excuses(2, "n1", 13*s, 14*s, Restart, Rejoin))

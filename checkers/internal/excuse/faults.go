@@ -14,7 +14,7 @@ const catchUp = 5 * time.Second
 
 // during returns a window for each fault and each node that hit selects, from the injection until the end of the heal.
 // A fault that reported that it did nothing is no evidence.
-func (l *Ledger) during(hit func(history.Takes) []string) (all []Window) {
+func (l *Ledger) during(hit func(history.Impact) []string) (all []Window) {
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
 			continue
@@ -51,7 +51,7 @@ func wholeRunIf(holds bool) []Window {
 }
 
 // failedDisk selects the nodes whose disk returns errors, as opposed to being slow.
-func failedDisk(t history.Takes) []string {
+func failedDisk(t history.Impact) []string {
 	return slices.DeleteFunc(slices.Clone(t.Disk), func(node string) bool { return !slices.Contains(t.Down, node) })
 }
 
@@ -63,7 +63,7 @@ func (l *Ledger) exits() (all []Window) {
 }
 
 func restarts(l *Ledger) []Window {
-	all := append(l.during(func(t history.Takes) []string { return slices.Concat(t.Killed, t.Erased) }), l.exits()...)
+	all := append(l.during(func(t history.Impact) []string { return slices.Concat(t.Killed, t.Erased) }), l.exits()...)
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
 			continue
@@ -140,14 +140,14 @@ func rejoins(l *Ledger) []Window {
 }
 
 func outages(l *Ledger) []Window {
-	all := l.during(func(t history.Takes) []string { return t.Down })
+	all := l.during(func(t history.Impact) []string { return t.Down })
 	for i := range all {
 		all[i].To = all[i].From
 	}
 	return append(all, l.exits()...)
 }
 
-func erased(t history.Takes) []string { return t.Erased }
+func erased(t history.Impact) []string { return t.Erased }
 
 func erasedDisks(l *Ledger) []Window {
 	all := l.during(erased)
@@ -166,7 +166,7 @@ func erasedVoters(l *Ledger) []Window {
 }
 
 func damagedData(l *Ledger) []Window {
-	hit := func(t history.Takes) []string { return slices.Concat(t.Erased, failedDisk(t)) }
+	hit := func(t history.Impact) []string { return slices.Concat(t.Erased, failedDisk(t)) }
 	return forGood(l.during(hit), "may have damaged its data")
 }
 
@@ -183,12 +183,13 @@ func lostSyncedData(l *Ledger) []Window {
 }
 
 func mixedVersions(l *Ledger) []Window {
-	return forGood(l.during(func(t history.Takes) []string {
+	return forGood(l.during(func(t history.Impact) []string {
 		return slices.DeleteFunc(slices.Clone(t.Version), func(n string) bool { return slices.Contains(t.Upgraded, n) })
 	}), "changed its version and back, which may leave data that it cannot read")
 }
 
-// powerFailures ends each window where the heal begins, because the heal reads a disk that has lost its data already.
+// powerFailures returns the windows in which a node may lose unsynced writes. That of a power failure ends when its
+// heal begins, because the data is lost by then.
 func powerFailures(l *Ledger) []Window {
 	all := failedDisks(l)
 	for _, f := range l.notes.Faults {
@@ -204,7 +205,7 @@ func powerFailures(l *Ledger) []Window {
 func failedDisks(l *Ledger) []Window { return l.during(failedDisk) }
 
 func clockFaults(l *Ledger) []Window {
-	all := l.during(func(t history.Takes) []string { return t.Clock })
+	all := l.during(func(t history.Impact) []string { return t.Clock })
 	for i := range all {
 		all[i].Node = AnyNode // any node may lead
 	}
@@ -212,7 +213,7 @@ func clockFaults(l *Ledger) []Window {
 }
 
 func anyFaults(l *Ledger) []Window {
-	return l.during(func(history.Takes) []string { return []string{AnyNode} })
+	return l.during(func(history.Impact) []string { return []string{AnyNode} })
 }
 
 func recentFaults(l *Ledger) []Window {
@@ -224,7 +225,7 @@ func recentFaults(l *Ledger) []Window {
 }
 
 func nodeFaults(l *Ledger) []Window {
-	return l.during(func(t history.Takes) []string {
+	return l.during(func(t history.Impact) []string {
 		if !t.Spares(AnyNode) { // the impact names no node
 			return []string{AnyNode}
 		}

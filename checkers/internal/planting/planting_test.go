@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -67,10 +68,10 @@ func historyOf(t *testing.T, events []history.Event) *history.History {
 }
 
 // check returns the checker's result for the site's workload.
-func (s *site) check(t *testing.T, h *history.History, workload string) checkers.Result {
-	results, err := checkers.Default().Run(t.Context(), h, []string{s.checker}, checkers.Options{})
+func (s *site) check(t *testing.T, h *history.History, workload string) checking.Result {
+	results, err := checkers.Default().Run(t.Context(), h, []string{s.checker}, checking.Options{})
 	require.NoError(t, err)
-	return results[slices.IndexFunc(results, func(r checkers.Result) bool { return r.Workload == "" || r.Workload == workload })]
+	return results[slices.IndexFunc(results, func(r checking.Result) bool { return r.Workload == "" || r.Workload == workload })]
 }
 
 // sitesOf also asserts that a real run is fully accounted for.
@@ -78,13 +79,13 @@ func sitesOf(t *testing.T, path string) (sites []*site) {
 	h, _, err := history.ReadFile(path)
 	require.NoError(t, err)
 	test := h.Notes().Test
-	results, err := checkers.Default().Run(t.Context(), h, test.Checkers, checkers.Options{})
+	results, err := checkers.Default().Run(t.Context(), h, test.Checkers, checking.Options{})
 	require.NoError(t, err)
 	for _, r := range results {
-		if test.Caveat != "" && r.Verdict == checkers.Invalid || r.Unchecked { // the target documents stale reads
+		if test.Caveat != "" && r.Verdict == checking.Invalid || r.Unchecked { // the target documents stale reads
 			continue
 		}
-		if !assert.Equal(t, checkers.Valid, r.Verdict, "%s: %s: %s", path, r.Checker, r.Why) ||
+		if !assert.Equal(t, checking.Valid, r.Verdict, "%s: %s: %s", path, r.Checker, r.Why) ||
 			!assert.NotNil(t, r.Tally, "%s: %s", path, r.Checker) {
 			continue
 		}
@@ -126,7 +127,7 @@ func (s *site) outcome(t *testing.T, v *violation) string {
 	}
 	h := historyOf(t, events)
 	r := s.check(t, h, s.notes.Test.WorkloadOf(s.ops[0].Call.Process))
-	if r.Verdict != checkers.Valid {
+	if r.Verdict != checking.Valid {
 		return r.Verdict.String()
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Tally.Excused)) {

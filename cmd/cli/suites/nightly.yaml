@@ -13,6 +13,10 @@ runs:
     nemesis: [partition, kill, pause, unplug, loss, watch]
     seed: [1, 2]
   - target: [raft, etcd, consul]
+    fleet: docker
+    nemesis: watch
+    flags: {disk-faults: true}
+  - target: [raft, etcd, consul]
     fleet: netns
     nemesis: [unplug, watch]
     seed: [1, 2]

@@ -114,6 +114,14 @@ runs:
       tls: true
       threshold: downtime.max<30s
       accept: example:accept.yaml
+  - target: etcd@v3.6.16,v3.7.5
+    fleet: docker
+    workload: kv,register
+    nemesis: upgrade=1s/3s+partition:isolate=4s/8s
+    flags:
+      time-limit: 40s
+      speed: 2
+      restore: true
   - target: consul
     fleet: netns
     workload: tree,register

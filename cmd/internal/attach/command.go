@@ -9,11 +9,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // A shell runs the user's commands. They die with sunder, and Ctrl-C does not reach them, because an undo must finish.
@@ -37,15 +37,9 @@ func (s shell) stream(ctx context.Context, args []string, line func(string)) err
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	output, input := io.Pipe()
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.dir, input, input, 100*time.Millisecond
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	thread := process.NewThread()
-	defer thread.Close()
-	if err := thread.Start(cmd); err != nil {
-		return err
-	}
 	ended := make(chan error, 1)
 	go func() {
-		ended <- cmd.Wait()
+		ended <- process.Run(cmd)
 		input.Close()
 	}()
 	lines := bufio.NewScanner(output)
@@ -68,9 +62,9 @@ func (s shell) run(ctx context.Context, args []string) error {
 	return nil
 }
 
-// acts runs a check. As with grep and test, the exit status 1 means no, and a higher one is an error: an ssh that
+// isActive runs a check. As with grep and test, the exit status 1 means no, and a higher one is an error: an ssh that
 // cannot connect must not pass for a fault that has ended.
-func (s shell) acts(ctx context.Context, check []string) (bool, error) {
+func (s shell) isActive(ctx context.Context, check []string) (bool, error) {
 	err := s.run(ctx, check)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 {
 		return false, nil
@@ -80,10 +74,11 @@ func (s shell) acts(ctx context.Context, check []string) (bool, error) {
 
 // await repeats a check until it says whether the fault acts as wanted.
 func (s shell) await(ctx context.Context, check []string, want bool) error {
-	return retry(ctx, func(ctx context.Context) error {
-		acts, err := s.acts(ctx, check)
-		if err == nil && acts != want {
-			err = fmt.Errorf("check still says that the fault is %s", map[bool]string{true: "active", false: "not active"}[acts])
+	return wait.Retry(ctx, retryInterval, func(ctx context.Context) error {
+		active, err := s.isActive(ctx, check)
+		if err == nil && active != want {
+			err = errUnconfirmed.errorf("check still says that the fault is %s",
+				map[bool]string{true: "active", false: "not active"}[active])
 		}
 		return err
 	})
@@ -105,26 +100,8 @@ func (s shell) undo(ctx context.Context, e entry) error {
 
 const retryInterval = 100 * time.Millisecond
 
-// retry repeats an attempt until it succeeds or ctx ends. It returns the last error that ctx did not cause, if any.
-func retry(ctx context.Context, attempt func(context.Context) error) (why error) {
-	for {
-		err := attempt(ctx)
-		if err == nil {
-			return nil
-		}
-		if why == nil || ctx.Err() == nil {
-			why = err
-		}
-		select {
-		case <-ctx.Done():
-			return why
-		case <-time.After(retryInterval):
-		}
-	}
-}
-
-// finds returns an error if a program does not exist.
-func (s shell) finds(program string) error {
+// lookPath returns an error if a program does not exist.
+func (s shell) lookPath(program string) error {
 	if strings.Contains(program, "/") && !filepath.IsAbs(program) {
 		program = filepath.Join(s.dir, program)
 	}

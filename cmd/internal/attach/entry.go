@@ -10,11 +10,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Name is the fleet's name in the catalogue, and that of its option.
@@ -24,32 +30,36 @@ const Name = "attach"
 const FileFact = "attach_file"
 
 // Entry is the fleet in a catalogue.
-func Entry() harness.FleetEntry {
-	return harness.FleetEntry{
+func Entry() provider.Entry {
+	return provider.Entry{
 		About:  "an etcd or Consul cluster that already runs; faults come from your commands",
-		Can:    []harness.Capability{harness.NodeKill, harness.NodePause},
+		Can:    []capability.Name{capability.NodeKill, capability.NodePause},
 		Weight: 5, MembersOnly: true, Explicit: true,
-		New: func(flags *flag.FlagSet) harness.FleetOptions {
-			o := &Options{}
+		New: func(flags *flag.FlagSet) provider.Options {
+			o := &options{}
 			flags.StringVar(&o.path, Name, "", "test the running cluster that this `file` describes")
 			return o
 		},
 	}
 }
 
-// Options are the fleet's options.
-type Options struct {
+// options are the fleet's options, and implement [spec.Mode].
+type options struct {
 	path   string
 	file   *File
 	target string  // its name
 	tenant *tenant // set by Restrict
 }
 
+var _ provider.DefaultsProvider = (*options)(nil)
+
+var _ spec.Mode = (*options)(nil)
+
 // defaultRate is the calls per second, low enough for a cluster that has other work.
 const defaultRate = 50
 
 // Implied returns cautious defaults, if a file is named.
-func (o *Options) Implied(fixed bool, nodes int) (settings map[string]string, err error) {
+func (o *options) Implied(fixed bool, nodes int) (settings map[string]string, err error) {
 	if o.path == "" {
 		return nil, nil
 	}
@@ -66,7 +76,7 @@ func (o *Options) Implied(fixed bool, nodes int) (settings map[string]string, er
 }
 
 // Restrict replaces the target and the faults of a specification with those that the file allows.
-func (o *Options) Restrict(s *spec.Spec, target *spec.Target, about *history.Test) error {
+func (o *options) Restrict(s *spec.Spec, target *spec.Target, about *history.Test) error {
 	sys, ok := target.Target.(system)
 	switch {
 	case o.file == nil:
@@ -86,7 +96,8 @@ func (o *Options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 	o.target, o.tenant = target.Name, &tenant{logReader: sys, system: sys, file: o.file}
 	target.Target, target.Versions, s.Parts.Nemeses = o.tenant, []string{""}, o.file.families()
 	about.Attached = true
-	if about.ExternalFaults = s.Nemesis == external; about.ExternalFaults {
+	about.ExternalFaults = s.Nemesis == external
+	if about.ExternalFaults {
 		about.Unchecked = []string{"whether any fault happened: the verdict covers only what clients saw"}
 	}
 	if !about.ExternalFaults && slices.Contains(strings.Split(strings.ReplaceAll(s.Nemesis, "+", ","), ","), external) {
@@ -95,33 +106,33 @@ func (o *Options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 	if name := o.file.lacks(s.Nemesis); name != "" {
 		return fmt.Errorf("--nemesis: %s has no commands for %s; add faults.%[2]s with do, undo and check", o.path, name)
 	}
-	lanes, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Build reports the error
-	if s.Schedule == "" && slices.ContainsFunc(lanes, func(l harness.Lane) bool { return l.Direct != nil }) {
+	streams, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Plan reports the error
+	if s.Schedule == "" && slices.ContainsFunc(streams, func(l fault.Stream) bool { return l.Direct != nil }) {
 		return fmt.Errorf("--nemesis: a running cluster gets only the faults that you name; choose from %s",
 			strings.Join(append(s.Parts.Nemeses.Names(), external), ", "))
 	}
 	return nil
 }
 
-// Check implements [harness.FleetOptions].
-func (o *Options) Check(harness.FleetConfig) error {
+// Check implements [provider.Options].
+func (o *options) Check(provider.Config) error {
 	if o.tenant == nil {
 		return errors.New("fleet attach needs --attach FILE")
 	}
 	return nil
 }
 
-// Available implements [harness.FleetOptions].
-func (*Options) Available(context.Context, harness.FleetConfig) error { return nil }
+// Available implements [provider.Options].
+func (*options) Available(context.Context, provider.Config) error { return nil }
 
-// Open implements [harness.FleetOptions]. It confirms the cluster's identity, and reserves it.
-func (o *Options) Open(ctx context.Context, c harness.FleetConfig) (harness.Fleet, map[string]string, error) {
+// Open implements [provider.Options]. It confirms the cluster's identity, and reserves it.
+func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[string]string, error) {
 	f, err := newFleet(o.tenant)
 	if err != nil {
 		return nil, nil, err
 	}
 	if c.Say != nil {
-		f.say = c.Say
+		f.warnings = c.Say
 	}
 	facts, err := f.open(ctx, o.target, c.Dir)
 	if err != nil {
@@ -131,7 +142,7 @@ func (o *Options) Open(ctx context.Context, c harness.FleetConfig) (harness.Flee
 }
 
 // Describe prints what a test may do to the cluster.
-func (o *Options) Describe(w io.Writer, t *harness.Test) error {
+func (o *options) Describe(w io.Writer, t *harness.Test) error {
 	f := o.file
 	var text strings.Builder
 	fmt.Fprintf(&text, "A run would check that these members report the cluster %s:\n", child.Quote(f.Cluster))
@@ -153,7 +164,7 @@ func (o *Options) Describe(w io.Writer, t *harness.Test) error {
 	if len(f.Logs) > 0 {
 		show("logs", f.Logs)
 	}
-	used := harness.Deeds{}
+	used := fault.ActionKinds{}
 	for _, l := range t.Lanes {
 		maps.Copy(used, l.Deeds)
 	}
@@ -165,7 +176,7 @@ func (o *Options) Describe(w io.Writer, t *harness.Test) error {
 			show(name+", do", one.Do)
 			show(name+", check", one.Check)
 			show(name+", undo", one.Undo)
-		} else if len(harness.Missing(used[name].Asks, o.tenant.Can())) == 0 {
+		} else if len(capability.Missing(used[name].Asks, o.tenant.Can())) == 0 {
 			fmt.Fprintf(&text, "%s: a request to a member\n", name)
 		}
 	}
@@ -179,7 +190,8 @@ func (o *Options) Describe(w io.Writer, t *harness.Test) error {
 // Heal finishes the journal that a run on a file's cluster has left, and returns what it did. The function open creates
 // the target of that run. With trustCheck, an undo may fail if its check finds no fault.
 func Heal(
-	ctx context.Context, path string, trustCheck bool, open func(target string) (harness.Target, error),
+	ctx context.Context, path string, trustCheck bool, warnings io.Writer,
+	open func(target string) (target.Target, error),
 ) (_ []string, err error) {
 	file, err := Read(path)
 	if err != nil {
@@ -203,7 +215,8 @@ func Heal(
 	if err != nil {
 		return nil, err
 	}
-	f.journal, f.tenant.shell.dir = j, j.Dir
+	f.journal, f.tenant.shell.dir, f.warnings = j, j.Dir, warnings
+	f.tenant.lastIndeterminate.Store(new(time.Now())) // the run may have died a moment ago, with writes under way
 	for _, n := range f.nodes {
 		n.id = j.Members[n.name]
 	}

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -32,11 +33,11 @@ func (f *File) families() nemesis.Families {
 		selectors = append(selectors, "majority", "all")
 	}
 	for name := range f.Faults {
-		deeds := builtin[name].Deeds // those of kill and pause call the node's methods
+		kinds := builtin[name].Deeds // those of kill and pause call the node's methods
 		if name != kill && name != pause {
-			deeds = harness.Deeds{name: f.action(name)}
+			kinds = fault.ActionKinds{name: f.action(name)}
 		}
-		all[name] = nemesis.Family{Aims: selectors, Deeds: deeds, New: func(_, selector string) harness.Nemesis {
+		all[name] = nemesis.Family{Aims: selectors, Deeds: kinds, New: func(_, selector string) fault.Nemesis {
 			return chooser{name, selector, selectors, builtin[kill]}
 		}}
 	}
@@ -66,7 +67,7 @@ type chooser struct {
 	kill           nemesis.Family
 }
 
-func (c chooser) Next(r *rand.Rand, v harness.View) *harness.Fault {
+func (c chooser) Next(r *rand.Rand, v fault.View) *fault.Fault {
 	if c.selector == "" {
 		c.selector = c.selectors[r.IntN(len(c.selectors))]
 	}
@@ -78,39 +79,39 @@ func (c chooser) Next(r *rand.Rand, v harness.View) *harness.Fault {
 }
 
 // action returns the fault action that runs the commands of a fault.
-func (f *File) action(name string) harness.DeedKind {
+func (f *File) action(name string) fault.ActionKind {
 	impact := f.Faults[name].Impact
-	state := harness.State{
+	state := node.State{
 		Name: name, Serves: impact != down,
-		Enter: func(ctx context.Context, n harness.Node) error { return n.(*node).inject(ctx, name) },
-		Leave: func(ctx context.Context, n harness.Node) error { return n.(*node).heal(ctx, name) },
+		Enter: func(ctx context.Context, n node.Node) error { return n.(*attachedNode).inject(ctx, name) },
+		Leave: func(ctx context.Context, n node.Node) error { return n.(*attachedNode).heal(ctx, name) },
 	}
-	return harness.DeedKind{
-		Takes: func(d harness.Deed) (history.Takes, error) {
+	return fault.ActionKind{
+		Takes: func(d fault.Action) (history.Impact, error) {
 			if len(d.Nodes) == 0 || len(d.Links)+len(d.With) > 0 {
-				return history.Takes{}, errors.New("the action needs nodes, and nothing else")
+				return history.Impact{}, errors.New("the action needs nodes, and nothing else")
 			}
 			switch links := f.linksOf(d.Nodes); impact {
 			case down:
-				return history.Takes{Down: d.Nodes}, nil
+				return history.Impact{Down: d.Nodes}, nil
 			case degraded:
-				return history.Takes{Lossy: links, Slow: links}, nil
+				return history.Impact{Lossy: links, Slow: links}, nil
 			default:
-				return history.Takes{Cut: links}, nil
+				return history.Impact{Cut: links}, nil
 			}
 		},
-		Do: func(ctx context.Context, in *harness.Injection, d harness.Deed) error {
+		Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 			return in.Hold(ctx, state, d.Nodes...)
 		},
 	}
 }
 
 // linksOf returns all links to and from some nodes.
-func (f *File) linksOf(nodes []string) (links []harness.Link) {
+func (f *File) linksOf(nodes []string) (links []node.Link) {
 	for _, from := range f.names() {
 		for _, to := range f.names() {
 			if from != to && (slices.Contains(nodes, from) || slices.Contains(nodes, to)) {
-				links = append(links, harness.Link{From: from, To: to})
+				links = append(links, node.Link{From: from, To: to})
 			}
 		}
 	}

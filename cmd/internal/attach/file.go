@@ -21,7 +21,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
@@ -45,10 +46,10 @@ type File struct {
 	// MaxBytes limits the keys and values that one run writes.
 	MaxBytes int64 `yaml:"max_bytes"`
 	// Exclusive says that the cluster has no other users, and allows operations that affect all keys.
-	Exclusive     bool             `yaml:"exclusive"`
-	AllowMajority bool             `yaml:"allow_majority"`
-	Faults        map[string]fault `yaml:"faults"`
-	Logs          []string         `yaml:"logs"`
+	Exclusive     bool                     `yaml:"exclusive"`
+	AllowMajority bool                     `yaml:"allow_majority"`
+	Faults        map[string]faultCommands `yaml:"faults"`
+	Logs          []string                 `yaml:"logs"`
 
 	path string // absolute
 }
@@ -60,8 +61,8 @@ type member struct {
 	addr string
 }
 
-// A fault is three commands on one node. Check succeeds while the fault is in effect.
-type fault struct {
+// A faultCommands is three commands on one node. Check succeeds while the fault is in effect.
+type faultCommands struct {
 	Do     []string `yaml:"do"`
 	Undo   []string `yaml:"undo"`
 	Check  []string `yaml:"check"`
@@ -165,7 +166,7 @@ func (f *File) checkCommands() (field string, err error) {
 	return "", nil
 }
 
-func (f *File) names() []string { return harness.NodeNames(len(f.Nodes)) }
+func (f *File) names() []string { return node.Names(len(f.Nodes)) }
 
 func (f *File) dir() string { return filepath.Dir(f.path) }
 
@@ -187,7 +188,7 @@ func (f *File) command(texts []string, node string) (args []string, err error) {
 }
 
 // access reads the secret and the certificates.
-func (f *File) access() (a harness.Access, err error) {
+func (f *File) access() (a target.Access, err error) {
 	at := func(name string) string {
 		if filepath.IsAbs(name) {
 			return name
@@ -211,7 +212,8 @@ func (f *File) access() (a harness.Access, err error) {
 	a.TLS = &tls.Config{ServerName: f.TLS.ServerName}
 	if f.TLS.CA != "" {
 		text, err := os.ReadFile(at(f.TLS.CA))
-		if a.TLS.RootCAs = x509.NewCertPool(); !a.TLS.RootCAs.AppendCertsFromPEM(text) {
+		a.TLS.RootCAs = x509.NewCertPool()
+		if !a.TLS.RootCAs.AppendCertsFromPEM(text) {
 			return a, fmt.Errorf("tls.ca: %w", cmp.Or(err, errors.New("it has no certificate")))
 		}
 	}

@@ -21,9 +21,10 @@ func read(t *testing.T, text string) (*File, error) {
 	return Read(path)
 }
 
+// An error names its field. Only those that share a field are told apart by their words.
 func TestBadFiles(t *testing.T) {
 	for text, want := range map[string]string{
-		"nodes: {}":   "the ID of the cluster is required",
+		"nodes: {}":   ": cluster: ",
 		"cluster: c1": "there is no default address",
 		"cluster: c1\nnodes: {n2: {client: 'http://a.example:1'}}":       "n1 is missing",
 		"cluster: c1\nnodes: {n1: {client: 'a.example:2379'}}":           "write http://HOST:PORT",
@@ -31,10 +32,10 @@ func TestBadFiles(t *testing.T) {
 		"cluster: c1\nnodes: {n1: {client: 'https://a.example:1'}}":      "https and the field tls go together",
 		threeNodes + "exclusiv: true":                                    "exclusiv",
 		threeNodes + "prefix: app":                                       "cluster.yaml:6:",
-		threeNodes + "max_bytes: 0":                                      "positive number of bytes",
+		threeNodes + "max_bytes: 0":                                      ": max_bytes: ",
 		threeNodes + "max_bytes: 16MiB":                                  "number",
-		threeNodes + "user: root":                                        "needs secret_env",
-		threeNodes + "logs: ['{{.Port}}']":                               "commands can use",
+		threeNodes + "user: root":                                        ": user: ",
+		threeNodes + "logs: ['{{.Port}}']":                               ": logs: ",
 		threeNodes + "faults: {kill: {do: [a], undo: [b]}}":              "do, undo and check are required",
 		threeNodes + "faults: {slow: {do: [a], undo: [b], check: [c]}}":  "impact must say",
 		threeNodes + "faults: {swarm: {do: [a], undo: [b], check: [c]}}": "choose another name",

@@ -6,15 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 const (
@@ -24,23 +26,18 @@ const (
 	renewInterval = 15 * time.Second
 	// callTimeout limits a request to one member, and clusterTimeout the attempts at all of them.
 	callTimeout, clusterTimeout = 3 * time.Second, 20 * time.Second
-	// undoTimeout limits the undo of one fault after the run.
-	undoTimeout = 30 * time.Second
 )
 
 // ErrUnfinished marks the error of a run that has left faults or keys in the cluster.
 var ErrUnfinished = errors.New("the run has not undone its changes")
 
-// errVoters means that the file's nodes no longer say which faults leave a quorum.
-var errVoters = errors.New("the voters have changed")
-
 // A fleet is a running cluster. It launches nothing.
 type fleet struct {
-	file    *File
-	tenant  *tenant
-	nodes   []*node
-	dataDir string    // the nodes keep nothing there
-	say     io.Writer // for warnings
+	file     *File
+	tenant   *tenant
+	nodes    []*attachedNode
+	dataDir  string // the nodes keep nothing there
+	warnings io.Writer
 
 	ctx        context.Context // ends the renewals and the commands for logs
 	cancel     context.CancelFunc
@@ -51,7 +48,13 @@ type fleet struct {
 	mu        sync.Mutex
 	journal   *journal // nil until the cluster may be changed, and after Close
 	unrenewed error    // why the last renewal of the reservation failed
+	lastUndo  time.Time
 }
+
+var _ interface {
+	node.Inspector
+	node.Remote
+} = (*fleet)(nil)
 
 func newFleet(t *tenant) (*fleet, error) {
 	access, err := t.file.access()
@@ -60,10 +63,10 @@ func newFleet(t *tenant) (*fleet, error) {
 	}
 	t.system.SetAccess(access)
 	t.shell = shell{dir: t.file.dir(), secret: access.Secret}
-	f := &fleet{file: t.file, tenant: t, say: io.Discard, lost: make(chan struct{})}
+	f := &fleet{file: t.file, tenant: t, warnings: io.Discard, lost: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	for _, name := range t.file.names() {
-		f.nodes = append(f.nodes, &node{fleet: f, name: name, exited: make(chan struct{})})
+		f.nodes = append(f.nodes, &attachedNode{fleet: f, name: name, exited: make(chan struct{})})
 	}
 	return f, nil
 }
@@ -77,7 +80,8 @@ func (f *fleet) open(ctx context.Context, target, dir string) (facts map[string]
 	j.Target, j.Owner, j.Dir = target, strings.ToLower(rand.Text()), f.file.dir()
 	j.Prefix = f.file.Prefix + j.Owner + "/"
 	if unfinished {
-		err = fmt.Errorf("an earlier run has not undone its changes; run: sunder heal %s", child.Quote(f.file.path))
+		err = errJournal.errorf("an earlier run has not undone its changes; run: sunder heal %s",
+			child.Quote(f.file.path))
 	} else if facts, err = f.examine(ctx, j.Prefix); err == nil {
 		j.Members = map[string]string{}
 		for _, n := range f.nodes {
@@ -94,7 +98,7 @@ func (f *fleet) open(ctx context.Context, target, dir string) (facts map[string]
 	case err != nil:
 		return nil, fmt.Errorf("reserve the cluster: %w", err)
 	case holder != j.Owner:
-		return nil, fmt.Errorf("another run is using the cluster: it holds the key %s", f.file.Prefix+lockKey)
+		return nil, errReserved.errorf("another run is using the cluster: it holds the key %s", f.file.Prefix+lockKey)
 	}
 	f.background.Go(func() { f.keepReserved(j.Owner) })
 	return facts, nil
@@ -109,17 +113,18 @@ func (f *fleet) examine(ctx context.Context, prefix string) (facts map[string]st
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		id, err := f.identify(ctx, n)
-		switch same := slices.IndexFunc(f.nodes[:i], func(other *node) bool { return other.id == id.Member }); {
+		switch same := slices.IndexFunc(f.nodes[:i], func(other *attachedNode) bool { return other.id == id.Member }); {
 		case err != nil:
 			return nil, err
 		case same >= 0:
-			return nil, fmt.Errorf("%s and %s are the same member; each address must lead to one", f.nodes[same].name, n.name)
+			return nil, errSameMember.errorf("%s and %s are the same member; each address must lead to one",
+				f.nodes[same].name, n.name)
 		case id.Voters != len(f.nodes):
-			return nil, fmt.Errorf("the cluster has %d voters, but the file lists %d nodes", id.Voters, len(f.nodes))
+			return nil, errVoters.errorf("the cluster has %d voters, but the file lists %d nodes", id.Voters, len(f.nodes))
 		}
 		n.id = id.Member
 		if err := f.tenant.Ready(ctx, n); err != nil {
-			return nil, fmt.Errorf("%s is not healthy: %w", n.name, err)
+			return nil, errUnhealthy.errorf("%s is not healthy: %w", n.name, err)
 		}
 		if facts["version_"+n.name], err = sys.VersionOf(ctx, n); err != nil {
 			return nil, fmt.Errorf("the version of %s: %w", n.name, err)
@@ -132,7 +137,7 @@ func (f *fleet) examine(ctx context.Context, prefix string) (facts map[string]st
 }
 
 // identify fails unless a node belongs to the file's cluster.
-func (f *fleet) identify(ctx context.Context, n *node) (harness.Identity, error) {
+func (f *fleet) identify(ctx context.Context, n *attachedNode) (target.Identity, error) {
 	id, err := f.tenant.system.Identify(ctx, n)
 	switch {
 	case err != nil:
@@ -140,15 +145,15 @@ func (f *fleet) identify(ctx context.Context, n *node) (harness.Identity, error)
 	case n.id != "" && id.Member == n.id && id.Voters != len(f.nodes):
 		// Consul's cluster ID changes with its voters. The run must still renew its lock and delete its keys.
 	case id.Cluster != f.file.Cluster:
-		return id, fmt.Errorf("%s at %s belongs to the cluster %.80q, but the file names %q", n.name, n.Addr(""), id.Cluster,
-			f.file.Cluster)
+		return id, errOtherCluster.errorf("%s at %s belongs to the cluster %.80q, but the file names %q",
+			n.name, n.Addr(""), id.Cluster, f.file.Cluster)
 	}
 	return id, nil
 }
 
-// votes fails unless a node serves, and reports the voters with which the run began. Knowing a leader is not enough:
-// Consul's autopilot removes a dead server, which returns without a vote.
-func (f *fleet) votes(ctx context.Context, n *node) error {
+// checkVoter fails unless a node serves, and reports the voters with which the run began. Knowing a leader is not
+// enough: Consul's autopilot removes a dead server, which returns without a vote.
+func (f *fleet) checkVoter(ctx context.Context, n *attachedNode) error {
 	id, err := f.tenant.system.Identify(ctx, n)
 	switch {
 	case err != nil:
@@ -161,15 +166,17 @@ func (f *fleet) votes(ctx context.Context, n *node) error {
 	return f.tenant.Ready(ctx, n)
 }
 
-// atAny makes a call at one member of the cluster after the other, until it succeeds.
-func (f *fleet) atAny(ctx context.Context, call func(context.Context, *node) error) error {
+// atAny makes a call at one of the nodes after the other, until it succeeds.
+func (f *fleet) atAny(
+	ctx context.Context, nodes []*attachedNode, call func(context.Context, *attachedNode) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	turn := 0
-	return f.tenant.redacted(retry(ctx, func(ctx context.Context) error {
+	return f.tenant.redacted(wait.Retry(ctx, retryInterval, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		n := f.nodes[turn%len(f.nodes)]
+		n := nodes[turn%len(nodes)]
 		turn++
 		if _, err := f.identify(ctx, n); err != nil {
 			return err
@@ -179,7 +186,7 @@ func (f *fleet) atAny(ctx context.Context, call func(context.Context, *node) err
 }
 
 func (f *fleet) reserve(ctx context.Context, owner string) (holder string, err error) {
-	err = f.atAny(ctx, func(ctx context.Context, n *node) error {
+	err = f.atAny(ctx, f.nodes, func(ctx context.Context, n *attachedNode) error {
 		holder, err = f.tenant.system.Reserve(ctx, n, f.file.Prefix+lockKey, owner)
 		return err
 	})
@@ -188,17 +195,12 @@ func (f *fleet) reserve(ctx context.Context, owner string) (holder string, err e
 
 // keepReserved renews the reservation. If it expires during a long outage and another run takes it, this run must end.
 func (f *fleet) keepReserved(owner string) {
-	for wait := renewInterval; ; {
-		select {
-		case <-f.ctx.Done():
-			return
-		case <-time.After(wait):
-		}
+	for next := renewInterval; wait.Sleep(f.ctx, next); {
 		switch holder, err := f.renew(f.ctx, owner); {
 		case err != nil:
-			wait = time.Second
+			next = time.Second
 		case holder == owner:
-			wait = renewInterval
+			next = renewInterval
 		default:
 			f.lostTo = holder
 			close(f.lost)
@@ -222,20 +224,20 @@ func (f *fleet) renew(ctx context.Context, owner string) (holder string, err err
 	f.unrenewed = err
 	f.mu.Unlock()
 	if err != nil && first && f.ctx.Err() == nil {
-		fmt.Fprintf(f.say, "warning: %s; no fault begins until it is\n", foreign.Printable(err.Error(), 400))
+		fmt.Fprintf(f.warnings, "warning: %s; no fault begins until it is\n", foreign.Printable(err.Error(), 400))
 	}
 	return holder, err
 }
 
-// Lost implements [harness.Remote].
+// Lost implements [node.Remote].
 func (f *fleet) Lost() <-chan struct{} { return f.lost }
 
-// Inspect implements [harness.Inspector]. A balancer in front of the members may repeat a write, which would look like
+// Inspect implements [node.Inspector]. A balancer in front of the members may repeat a write, which would look like
 // a bug of theirs.
 func (f *fleet) Inspect(ctx context.Context) error {
 	select {
 	case <-f.lost:
-		return fmt.Errorf("the run %.40q has reserved the cluster", f.lostTo)
+		return errReserved.errorf("the run %.40q has reserved the cluster", f.lostTo)
 	default:
 	}
 	for _, n := range f.nodes {
@@ -243,14 +245,15 @@ func (f *fleet) Inspect(ctx context.Context) error {
 		id, err := f.tenant.system.Identify(asking, n)
 		cancel()
 		if err == nil && id.Member != n.id {
-			return fmt.Errorf("the address of %s now leads to the member %.40q instead of %.40q", n.name, id.Member, n.id)
+			return errOtherMember.errorf("the address of %s now leads to the member %.40q instead of %.40q",
+				n.name, id.Member, n.id)
 		}
 	}
 	return nil
 }
 
-func (f *fleet) Can() (can []harness.Capability) {
-	for name, c := range map[string]harness.Capability{kill: harness.NodeKill, pause: harness.NodePause} {
+func (f *fleet) Can() (can []capability.Name) {
+	for name, c := range map[string]capability.Name{kill: capability.NodeKill, pause: capability.NodePause} {
 		if _, ok := f.file.Faults[name]; ok {
 			can = append(can, c)
 		}
@@ -265,10 +268,10 @@ func (f *fleet) Plan(_ context.Context, nodes, _ []string) error {
 	return nil
 }
 
-func (f *fleet) Placement(name string) harness.Placement {
-	p := harness.Placement{Node: name, DataDir: f.dataDir}
+func (f *fleet) Placement(name string) node.Placement {
+	p := node.Placement{Node: name, DataDir: f.dataDir}
 	for _, n := range f.nodes {
-		m := harness.Member{Name: n.name, Addr: map[string]string{}}
+		m := node.Member{Name: n.name, Addr: map[string]string{}}
 		for _, port := range f.tenant.Ports() {
 			m.Addr[port] = n.Addr(port)
 		}
@@ -278,13 +281,13 @@ func (f *fleet) Placement(name string) harness.Placement {
 }
 
 // Launch only begins to follow the node's log.
-func (f *fleet) Launch(_ context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
+func (f *fleet) Launch(_ context.Context, s node.Spec, log io.Writer) (node.Node, error) {
 	if f.ctx.Err() != nil {
 		return nil, errors.New("the fleet is closed")
 	}
 	n := f.nodes[slices.Index(f.file.names(), s.Name)]
 	if args, _ := f.file.command(f.file.Logs, n.name); args != nil { // Read has validated it
-		if err := f.tenant.shell.finds(args[0]); err != nil {
+		if err := f.tenant.shell.lookPath(args[0]); err != nil {
 			return nil, fmt.Errorf("logs: %w", err)
 		}
 		f.background.Go(func() { n.follow(f.ctx, args, log) })
@@ -307,55 +310,4 @@ func (f *fleet) Close() (err error) {
 		f.journal = nil
 	}
 	return err
-}
-
-// finish undoes the journal's faults, deletes the run's keys, and then removes the journal. It returns what it did.
-func (f *fleet) finish(ctx context.Context, trustCheck bool) (done []string, err error) {
-	j, sys := f.journal, f.tenant.system
-	for _, e := range slices.Backward(slices.Clone(j.Open)) {
-		e.MayBeGone = e.MayBeGone || trustCheck
-		undoing, cancel := context.WithTimeout(ctx, undoTimeout)
-		failed := f.undo(undoing, e)
-		cancel()
-		if failed == nil {
-			done = append(done, fmt.Sprintf("undid %s at %s", e.Fault, e.Node))
-		}
-		err = errors.Join(err, failed)
-	}
-	if err != nil {
-		return done, err
-	}
-	err = f.atAny(ctx, func(ctx context.Context, n *node) error {
-		if err := sys.DeletePrefix(ctx, n, j.Prefix); err != nil {
-			return err
-		}
-		return sys.Release(ctx, n, strings.TrimSuffix(j.Prefix, j.Owner+"/")+lockKey, j.Owner)
-	})
-	if err != nil {
-		return done, fmt.Errorf("delete the keys below %s: %w", j.Prefix, err)
-	}
-	return append(done, "deleted the keys below "+j.Prefix), os.Remove(j.path)
-}
-
-// undo undoes a fault, and then takes it out of the journal.
-func (f *fleet) undo(ctx context.Context, e entry) error {
-	if err := f.tenant.shell.undo(ctx, e); err != nil {
-		return err
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.journal.Open = slices.DeleteFunc(f.journal.Open, e.same)
-	return f.journal.save()
-}
-
-// mayBeGone records that the undo of a fault may find nothing to undo.
-func (f *fleet) mayBeGone(e entry) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	i := slices.IndexFunc(f.journal.Open, e.same)
-	if i < 0 {
-		return nil
-	}
-	f.journal.Open[i].MayBeGone = true
-	return f.journal.save()
 }

@@ -6,77 +6,90 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A mock is a cluster in memory. Methods that the guards do not use panic.
 type mock struct {
 	system
-	ids  map[string]harness.Identity
-	down string
-	keys map[string]string
+	ids      map[string]target.Identity
+	down     string
+	elected  time.Time // Identify hangs if it is called earlier
+	keys     map[string]string
+	writeErr error     // returned by writes, which take effect nevertheless
+	deleted  time.Time // the last call of DeletePrefix
 }
 
-func (*mock) SetAccess(harness.Access) {}
-func (*mock) Close() error             { return nil }
-func (*mock) Ports() []string          { return []string{"client"} }
+func (*mock) SetAccess(target.Access) {}
+func (*mock) Close() error            { return nil }
+func (*mock) Ports() []string         { return []string{"client"} }
 
-func (*mock) Can() []harness.Capability {
-	return []harness.Capability{harness.KV, harness.Compact, harness.ReplaceMember}
+func (*mock) Can() []capability.Name {
+	return []capability.Name{capability.KV, capability.Compact, capability.ReplaceMember}
 }
 
-func (*mock) VersionOf(context.Context, harness.Node) (string, error) { return "v1", nil }
+func (*mock) VersionOf(context.Context, node.Node) (string, error) { return "v1", nil }
 
-func (m *mock) Identify(_ context.Context, n harness.Node) (harness.Identity, error) {
+func (m *mock) Identify(ctx context.Context, n node.Node) (target.Identity, error) {
+	if time.Now().Before(m.elected) {
+		<-ctx.Done()
+		return target.Identity{}, ctx.Err()
+	}
 	return m.ids[n.Name()], nil
 }
 
-func (m *mock) Status(_ context.Context, n harness.Node) (history.Status, error) {
+func (m *mock) Status(_ context.Context, n node.Node) (history.Status, error) {
 	if n.Name() == m.down {
 		return history.Status{}, errors.New("the password hunter2 has expired")
 	}
 	return history.Status{Leader: "n1"}, nil
 }
 
-func (m *mock) Reserve(_ context.Context, _ harness.Node, key, owner string) (string, error) {
+func (m *mock) Reserve(_ context.Context, _ node.Node, key, owner string) (string, error) {
 	if m.keys[key] == "" {
 		m.keys[key] = owner
 	}
 	return m.keys[key], nil
 }
 
-func (m *mock) Release(_ context.Context, _ harness.Node, key, owner string) error {
+func (m *mock) Release(_ context.Context, _ node.Node, key, owner string) error {
 	maps.DeleteFunc(m.keys, func(k, v string) bool { return k == key && v == owner })
 	return nil
 }
 
-func (*mock) HasPrefix(context.Context, harness.Node, string) (bool, error) { return false, nil }
+func (*mock) HasPrefix(context.Context, node.Node, string) (bool, error) { return false, nil }
 
-func (m *mock) DeletePrefix(_ context.Context, _ harness.Node, prefix string) error {
+func (m *mock) DeletePrefix(_ context.Context, _ node.Node, prefix string) error {
+	m.deleted = time.Now()
 	maps.DeleteFunc(m.keys, func(k, _ string) bool { return strings.HasPrefix(k, prefix) })
 	return nil
 }
 
-func (m *mock) Dial(context.Context, harness.Node) (harness.Client, error) {
-	return mockClient{keys: m.keys}, nil
+func (m *mock) Dial(context.Context, node.Node) (target.Client, error) {
+	return mockClient{keys: m.keys, err: m.writeErr}, nil
 }
 
 type mockClient struct {
 	store
 	keys map[string]string
+	err  error
 }
 
 func (c mockClient) Write(_ context.Context, key, value string) (history.Stamp, error) {
 	c.keys[key] = value
-	return history.Stamp{}, nil
+	return history.Stamp{}, c.err
 }
 
 // pauses is a fault that is active while a file exists.
@@ -89,9 +102,9 @@ func attached(t *testing.T, fields string) (*mock, *fleet) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("XDG_CONFIG_HOME", "")
 	t.Setenv("PASSWORD", "hunter2")
-	m := &mock{ids: map[string]harness.Identity{}, keys: map[string]string{"sunder/other": "foreign"}}
-	for _, name := range harness.NodeNames(3) {
-		m.ids[name] = harness.Identity{Cluster: "c1", Member: name, Voters: 3}
+	m := &mock{ids: map[string]target.Identity{}, keys: map[string]string{"sunder/other": "foreign"}}
+	for _, name := range node.Names(3) {
+		m.ids[name] = target.Identity{Cluster: "c1", Member: name, Voters: 3}
 	}
 	file, err := read(t, threeNodes+"secret_env: PASSWORD\n"+fields)
 	require.NoError(t, err)
@@ -109,18 +122,19 @@ func opened(t *testing.T, fields string) (*mock, *fleet) {
 }
 
 func TestOnlyTheNamedHealthyClusterIsUsed(t *testing.T) {
-	for want, spoil := range map[string]func(m *mock){
-		`belongs to the cluster "c2"`:   func(m *mock) { m.ids["n3"] = harness.Identity{Cluster: "c2"} },
-		"n1 and n2 are the same member": func(m *mock) { m.ids["n2"] = m.ids["n1"] },
-		"the cluster has 5 voters":      func(m *mock) { m.ids["n1"] = harness.Identity{Cluster: "c1", Voters: 5} },
-		"the password [secret] has":     func(m *mock) { m.down = "n2" },
-		"another run is using":          func(m *mock) { m.keys["sunder/lock"] = "theirs" },
+	for want, spoil := range map[refusal]func(m *mock){
+		errOtherCluster: func(m *mock) { m.ids["n3"] = target.Identity{Cluster: "c2"} },
+		errSameMember:   func(m *mock) { m.ids["n2"] = m.ids["n1"] },
+		errVoters:       func(m *mock) { m.ids["n1"] = target.Identity{Cluster: "c1", Voters: 5} },
+		errUnhealthy:    func(m *mock) { m.down = "n2" },
+		errReserved:     func(m *mock) { m.keys["sunder/lock"] = "theirs" },
 	} {
 		m, f := attached(t, "")
 		spoil(m)
 		before := maps.Clone(m.keys)
 		_, err := f.open(t.Context(), "mock", t.TempDir())
-		require.ErrorContains(t, err, want)
+		require.ErrorIs(t, err, want)
+		require.Equal(t, want == errUnhealthy, strings.Contains(err.Error(), "password [secret]"))
 		require.NoError(t, f.Close())
 		require.Equal(t, before, m.keys, want)
 	}
@@ -130,7 +144,7 @@ func TestAnAddressMustKeepItsMember(t *testing.T) {
 	m, f := opened(t, "")
 	require.NoError(t, f.Inspect(t.Context()))
 	m.ids["n1"] = m.ids["n2"]
-	require.ErrorContains(t, f.Inspect(t.Context()), "now leads to")
+	require.ErrorIs(t, f.Inspect(t.Context()), errOtherMember)
 }
 
 func TestWritesStayBelowThePrefixAndTheLimit(t *testing.T) {
@@ -141,49 +155,64 @@ func TestWritesStayBelowThePrefixAndTheLimit(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "1", m.keys[f.journal.Prefix+"other"])
 	_, err = c.(store).Write(t.Context(), "large", strings.Repeat("x", 100))
-	require.Equal(t, harness.Refusal{Reason: history.OverLimit}, err)
+	require.Equal(t, target.Refusal{Reason: history.OverLimit}, err)
 	require.NoError(t, f.Close())
 	require.Equal(t, map[string]string{"sunder/other": "foreign"}, m.keys)
 }
 
 func TestCompactionNeedsExclusive(t *testing.T) {
 	_, f := attached(t, "")
-	require.Equal(t, []harness.Capability{harness.KV}, f.tenant.Can())
-	require.ErrorIs(t, f.tenant.Operate(t.Context(), f.nodes[0], harness.Compact), harness.ErrNotApplied)
+	require.Equal(t, []capability.Name{capability.KV}, f.tenant.Can())
+	require.ErrorIs(t, f.tenant.Operate(t.Context(), f.nodes[0], capability.Compact), target.ErrNotApplied)
 	f.file.Exclusive = true
-	require.Equal(t, []harness.Capability{harness.KV, harness.Compact}, f.tenant.Can())
+	require.Equal(t, []capability.Name{capability.KV, capability.Compact}, f.tenant.Can())
 }
 
 func TestFaultsSpareAMajority(t *testing.T) {
 	m, f := opened(t, pauses)
 	m.down = "n3"
-	require.ErrorContains(t, f.nodes[0].Pause(t.Context()), "2 of 3 members would be faulty")
+	require.ErrorIs(t, f.nodes[0].Pause(t.Context()), errMajority)
 	m.down = ""
 	require.NoError(t, f.nodes[0].Pause(t.Context()))
-	require.ErrorIs(t, f.nodes[1].Pause(t.Context()), harness.ErrDidNothing)
+	require.ErrorIs(t, f.nodes[1].Pause(t.Context()), node.ErrNoEffect)
 	require.NoFileExists(t, filepath.Join(f.file.dir(), "n2"))
 	f.file.AllowMajority = true
 	require.NoError(t, f.nodes[1].Pause(t.Context()))
 }
 
+// Consul's followers forward Identify to a paused leader, and such a call hangs beyond the election.
+func TestAPausedLeaderCanBeKilled(t *testing.T) {
+	for election, want := range map[time.Duration]error{time.Second: nil, 10 * time.Second: nil, time.Hour: errMajority} {
+		synctest.Test(t, func(t *testing.T) {
+			m, f := opened(t, "")
+			f.cancel() // no renewals
+			defer func() { m.elected, f.journal.Open = time.Time{}, nil }()
+			require.NoError(t, f.admit(t.Context(), entry{Fault: pause, Node: "n2"}))
+			m.elected = time.Now().Add(election)
+			require.ErrorIs(t, f.admit(t.Context(), entry{Fault: kill, Node: "n2"}), want, election)
+		})
+	}
+}
+
 func TestAFaultNeedsItsCheck(t *testing.T) {
-	for commands, want := range map[string]string{
-		`do: ["true"], check: ["true"]`:                                  "check succeeds before do",
-		`do: ["true"], check: ["false"]`:                                 "check still says that the fault is not active",
-		`do: ["true"], check: [sh, -c, "exit 255"]`:                      "exit status 255",
-		`do: [sh, -c, "echo denied $PASSWORD; false"], check: ["false"]`: "denied [secret]",
-	} {
+	inject := func(commands string) error {
 		_, f := opened(t, `faults: {pause: {undo: ["true"], `+commands+"}}")
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		require.ErrorContains(t, f.nodes[0].Pause(ctx), want)
-		cancel()
+		defer cancel()
+		return f.nodes[0].Pause(ctx)
 	}
+	require.ErrorIs(t, inject(`do: ["true"], check: ["true"]`), errAlreadyActive)
+	require.ErrorIs(t, inject(`do: ["true"], check: ["false"]`), errUnconfirmed)
+	var exit *exec.ExitError
+	require.ErrorAs(t, inject(`do: ["true"], check: [sh, -c, "exit 255"]`), &exit)
+	require.Equal(t, 255, exit.ExitCode())
+	require.ErrorContains(t, inject(`do: [sh, -c, "echo denied $PASSWORD; false"], check: ["false"]`), "denied [secret]")
 }
 
 // The journal of a run that has died blocks the next run until it is healed, with the commands that the run had.
 func TestHeal(t *testing.T) {
 	m, f := opened(t, pauses)
-	_, err := f.Launch(t.Context(), harness.NodeSpec{Name: "n2"}, io.Discard)
+	_, err := f.Launch(t.Context(), node.Spec{Name: "n2"}, io.Discard)
 	require.NoError(t, err)
 	require.NoError(t, f.nodes[1].Pause(t.Context()))
 	prefix := f.journal.Prefix
@@ -194,16 +223,61 @@ func TestHeal(t *testing.T) {
 	next, err := newFleet(f.tenant)
 	require.NoError(t, err)
 	_, err = next.open(t.Context(), "mock", t.TempDir())
-	require.ErrorContains(t, err, "sunder heal")
+	require.ErrorIs(t, err, errJournal)
 
 	require.NoError(t, os.WriteFile(f.file.path, []byte(threeNodes), 0o600))
 	for _, want := range [][]string{{"undid pause at n2", "deleted the keys below " + prefix}, nil} {
-		done, err := Heal(t.Context(), f.file.path, false, func(string) (harness.Target, error) { return m, nil })
+		done, err := heal(t, m, f, false)
 		require.NoError(t, err)
 		require.Equal(t, want, done)
 	}
 	require.NoFileExists(t, filepath.Join(f.file.dir(), "n2"))
 	require.Equal(t, map[string]string{"sunder/other": "foreign"}, m.keys)
+}
+
+// heal calls Heal with a fake clock.
+func heal(t *testing.T, m *mock, f *fleet, trustCheck bool) (done []string, err error) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		done, err = Heal(t.Context(), f.file.path, trustCheck, io.Discard, func(string) (target.Target, error) { return m, nil })
+		if done != nil && err == nil {
+			require.GreaterOrEqual(t, time.Since(began), writeLifetime, "the dead run's writes may be under way")
+		}
+	})
+	return done, err
+}
+
+// A member may apply a write long after its client has given up.
+func TestKeysAreDeletedAfterLateWrites(t *testing.T) {
+	for name, c := range map[string]struct {
+		err    error
+		paused time.Duration // after the write
+		want   time.Duration
+	}{
+		"acknowledged":       {},
+		"refused":            {err: target.ErrNotApplied},
+		"indeterminate":      {err: context.DeadlineExceeded, want: writeLifetime},
+		"at a paused member": {err: context.DeadlineExceeded, paused: time.Minute, want: writeLifetime},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m, f := opened(t, pauses)
+				m.writeErr = c.err
+				client, err := f.tenant.Dial(t.Context(), f.nodes[0])
+				require.NoError(t, err)
+				_, err = client.(store).Write(t.Context(), "k", "1")
+				require.ErrorIs(t, err, c.err)
+				if c.paused > 0 {
+					require.NoError(t, f.nodes[0].Pause(t.Context()))
+					time.Sleep(c.paused)
+				}
+				began := time.Now()
+				require.NoError(t, f.Close())
+				require.Equal(t, c.want, m.deleted.Sub(began))
+				require.Equal(t, map[string]string{"sunder/other": "foreign"}, m.keys)
+			})
+		})
+	}
 }
 
 // ended returns a context with which the fleet asks the mock only once.
@@ -215,7 +289,7 @@ func ended(t *testing.T) context.Context {
 
 func (m *mock) report(cluster string, voters int) {
 	for name := range m.ids {
-		m.ids[name] = harness.Identity{Cluster: cluster, Member: name, Voters: voters}
+		m.ids[name] = target.Identity{Cluster: cluster, Member: name, Voters: voters}
 	}
 }
 
@@ -236,7 +310,7 @@ func TestNoFaultBeginsWithOtherVoters(t *testing.T) {
 func TestNoFaultBeginsWithoutTheLock(t *testing.T) {
 	m, f := opened(t, pauses)
 	var said strings.Builder
-	f.say = &said
+	f.warnings = &said
 	m.report("other", 3)
 	_, failed := f.renew(ended(t), f.journal.Owner)
 	require.Error(t, failed)
@@ -253,7 +327,6 @@ func TestAFailedUndoStaysInTheJournal(t *testing.T) {
 	for _, trustCheck := range []bool{false, true} {
 		m, f := opened(t, `faults: {pause: {do: [touch, n1], undo: [sh, -c, "test ! -e broken && rm n1"],
   check: [sh, -c, "test ! -e broken && test -e n1"]}}`)
-		open := func(string) (harness.Target, error) { return m, nil }
 		journal, broken, fault := f.journal.path, filepath.Join(f.file.dir(), "broken"), filepath.Join(f.file.dir(), "n1")
 		require.NoError(t, f.nodes[0].Pause(t.Context()))
 		require.NoError(t, os.WriteFile(broken, nil, 0o600))
@@ -261,7 +334,7 @@ func TestAFailedUndoStaysInTheJournal(t *testing.T) {
 		err := f.Close()
 		require.ErrorIs(t, err, ErrUnfinished)
 		require.ErrorContains(t, err, "sunder heal "+f.file.path)
-		_, err = Heal(t.Context(), f.file.path, false, open)
+		_, err = heal(t, m, f, false)
 		require.Error(t, err)
 		require.FileExists(t, journal)
 
@@ -270,7 +343,7 @@ func TestAFailedUndoStaysInTheJournal(t *testing.T) {
 			require.NoError(t, os.Remove(fault))
 		}
 		m.report("shrunk", 2)
-		_, err = Heal(t.Context(), f.file.path, trustCheck, open)
+		_, err = heal(t, m, f, trustCheck)
 		require.NoError(t, err)
 		require.NoFileExists(t, fault)
 		require.NoFileExists(t, journal)

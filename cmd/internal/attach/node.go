@@ -9,11 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
-// A node is a member of the running cluster. Its faults are the file's commands.
-type node struct {
+// An attachedNode is a member of the running cluster. Its faults are the file's commands.
+type attachedNode struct {
 	fleet *fleet
 	name  string
 	id    string // as the member reported it at the start
@@ -22,18 +24,18 @@ type node struct {
 	exited chan struct{} // sunder learns only of the exits that it causes
 }
 
-func (n *node) Name() string { return n.name }
+func (n *attachedNode) Name() string { return n.name }
 
 // Addr returns the client address for every port, because the others are unknown.
-func (n *node) Addr(string) string { return n.fleet.file.Nodes[n.name].addr }
+func (n *attachedNode) Addr(string) string { return n.fleet.file.Nodes[n.name].addr }
 
-func (n *node) Exited() <-chan struct{} {
+func (n *attachedNode) Exited() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.exited
 }
 
-func (n *node) end() {
+func (n *attachedNode) end() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	select {
@@ -43,7 +45,7 @@ func (n *node) end() {
 	}
 }
 
-func (n *node) Kill(ctx context.Context) error {
+func (n *attachedNode) Kill(ctx context.Context) error {
 	if err := n.inject(ctx, kill); err != nil {
 		return err
 	}
@@ -51,20 +53,20 @@ func (n *node) Kill(ctx context.Context) error {
 	return n.fleet.mayBeGone(entry{Fault: pause, Node: n.name})
 }
 
-func (n *node) Start(ctx context.Context) error {
+func (n *attachedNode) Start(ctx context.Context) error {
 	n.mu.Lock()
 	n.exited = make(chan struct{})
 	n.mu.Unlock()
 	return errors.Join(n.heal(ctx, kill), n.heal(ctx, pause)) // a pause ends with its process
 }
 
-func (n *node) Pause(ctx context.Context) error  { return n.inject(ctx, pause) }
-func (n *node) Resume(ctx context.Context) error { return n.heal(ctx, pause) }
+func (n *attachedNode) Pause(ctx context.Context) error  { return n.inject(ctx, pause) }
+func (n *attachedNode) Resume(ctx context.Context) error { return n.heal(ctx, pause) }
 
 func (e entry) same(other entry) bool { return e.Fault == other.Fault && e.Node == other.Node }
 
 // commands returns the journal entry of a fault at this node, and its command do.
-func (n *node) commands(name string) (e entry, do []string) {
+func (n *attachedNode) commands(name string) (e entry, do []string) {
 	file := n.fleet.file
 	e = entry{Fault: name, Node: n.name}
 	do, _ = file.command(file.Faults[name].Do, n.name) // Read has validated all
@@ -81,24 +83,24 @@ func (f *fleet) active() []entry {
 }
 
 // inject runs a fault's command, and returns once its check confirms the effect.
-func (n *node) inject(ctx context.Context, name string) error {
+func (n *attachedNode) inject(ctx context.Context, name string) error {
 	f, shell := n.fleet, n.fleet.tenant.shell
 	e, do := n.commands(name)
 	if len(do) == 0 {
-		return fmt.Errorf("the file has no commands for %s: %w: %w", name, harness.ErrUnsupported, harness.ErrDidNothing)
+		return fmt.Errorf("the file has no commands for %s: %w: %w", name, capability.ErrUnsupported, node.ErrNoEffect)
 	}
 	if slices.ContainsFunc(f.active(), e.same) {
 		return nil
 	}
-	acts, err := shell.acts(ctx, e.Check)
-	if acts {
-		err = errors.New("check succeeds before do has run")
+	active, err := shell.isActive(ctx, e.Check)
+	if active {
+		err = errAlreadyActive.errorf("check succeeds before do has run")
 	}
 	if err == nil {
 		err = f.admit(ctx, e)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, harness.ErrDidNothing)
+		return fmt.Errorf("%w: %w", err, node.ErrNoEffect)
 	}
 	if err := shell.run(ctx, do); err != nil {
 		if ctx.Err() == nil { // a command that was cut short may well have acted
@@ -112,19 +114,26 @@ func (n *node) inject(ctx context.Context, name string) error {
 // admit writes a fault to the journal, unless the voters have changed or a majority of them would then be faulty. That
 // includes members that do not answer for reasons of their own.
 func (f *fleet) admit(ctx context.Context, e entry) error {
-	faulty := map[string]bool{e.Node: true}
-	for _, n := range f.nodes {
-		if n.name == e.Node || slices.ContainsFunc(f.active(), func(e entry) bool { return e.Node == n.name }) {
-			continue
-		}
-		asking, cancel := context.WithTimeout(ctx, callTimeout)
-		err := retry(asking, func(ctx context.Context) error { return f.votes(ctx, n) }) // it may be restarting
+	faulty, active := []string{e.Node}, f.active()
+	others, err := f.spared(faulty, active)
+	if err != nil {
+		return err
+	}
+	if len(active) > 0 && !f.file.AllowMajority {
+		// An active fault may have hit the leader. A Consul server forwards the request for the voters to the leader
+		// that it knows, and waits for a paused one even after the next is elected. Healthy members would then count as
+		// faulty, so first wait until one of them answers. If none does, the loop below finds that too.
+		_ = f.atAny(ctx, others, func(ctx context.Context, n *attachedNode) error { return f.tenant.Ready(ctx, n) })
+	}
+	for _, n := range others {
+		asking, cancel := context.WithTimeout(ctx, callTimeout) // it may be restarting
+		err := wait.Retry(asking, retryInterval, func(ctx context.Context) error { return f.checkVoter(ctx, n) })
 		cancel()
 		if errors.Is(err, errVoters) {
 			return err
 		}
 		if err != nil {
-			faulty[n.name] = true
+			faulty = append(faulty, n.name)
 		}
 	}
 	f.mu.Lock()
@@ -132,19 +141,28 @@ func (f *fleet) admit(ctx context.Context, e entry) error {
 	if f.unrenewed != nil {
 		return f.unrenewed
 	}
-	for _, open := range f.journal.Open {
-		faulty[open.Node] = true
-	}
-	if !f.file.AllowMajority && len(f.nodes)-len(faulty) <= len(f.nodes)/2 {
-		return fmt.Errorf("%d of %d members would be faulty, and the file does not say allow_majority", len(faulty),
-			len(f.nodes))
+	// A node that was healed meanwhile has not been asked, so it still counts as faulty.
+	if _, err := f.spared(faulty, append(active, f.journal.Open...)); err != nil {
+		return err
 	}
 	f.journal.Open = append(f.journal.Open, e)
 	return f.journal.save()
 }
 
+// spared returns the nodes that are neither faulty nor hit by an active fault. It fails if they are too few.
+func (f *fleet) spared(faulty []string, active []entry) ([]*attachedNode, error) {
+	rest := slices.DeleteFunc(slices.Clone(f.nodes), func(n *attachedNode) bool {
+		return slices.Contains(faulty, n.name) || slices.ContainsFunc(active, func(e entry) bool { return e.Node == n.name })
+	})
+	if !f.file.AllowMajority && len(rest) <= len(f.nodes)/2 {
+		return nil, errMajority.errorf("%d of %d members would be faulty, and the file does not say allow_majority",
+			len(f.nodes)-len(rest), len(f.nodes))
+	}
+	return rest, nil
+}
+
 // heal undoes a fault. After the last one, it waits until the node serves and votes: if that fails, the run ends.
-func (n *node) heal(ctx context.Context, name string) error {
+func (n *attachedNode) heal(ctx context.Context, name string) error {
 	f := n.fleet
 	active := f.active()
 	i := slices.IndexFunc(active, entry{Fault: name, Node: n.name}.same)
@@ -154,13 +172,13 @@ func (n *node) heal(ctx context.Context, name string) error {
 	if err := f.undo(ctx, active[i]); err != nil {
 		return err
 	}
-	err := retry(ctx, func(ctx context.Context) error {
+	err := wait.Retry(ctx, retryInterval, func(ctx context.Context) error {
 		if len(f.active()) > 0 {
 			return nil
 		}
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		return f.votes(ctx, n)
+		return f.checkVoter(ctx, n)
 	})
 	if err != nil {
 		return fmt.Errorf("it has not recovered from %s: %w", name, err)
@@ -169,17 +187,15 @@ func (n *node) heal(ctx context.Context, name string) error {
 }
 
 // follow copies the output of the command for logs until ctx ends. The command may end with the node's process.
-func (n *node) follow(ctx context.Context, args []string, log io.Writer) {
+func (n *attachedNode) follow(ctx context.Context, args []string, log io.Writer) {
 	for {
 		err := n.fleet.tenant.shell.stream(ctx, args, func(line string) { fmt.Fprintln(log, line) })
 		if ctx.Err() != nil {
 			return
 		}
 		fmt.Fprintf(log, "sunder: the command for logs has ended (%v), and is started again\n", err)
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Second) {
 			return
-		case <-time.After(time.Second):
 		}
 	}
 }

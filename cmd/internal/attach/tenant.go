@@ -2,33 +2,37 @@ package attach
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
 // system is what the fleet needs of a target.
 type system interface {
-	harness.Target
-	harness.Attachable
-	harness.Reporter
-	harness.VersionTeller
+	target.Target
+	target.Attachable
+	target.StatusReporter
+	target.VersionReporter
 	logReader
-	harness.Operated
-	harness.Caveater
+	target.Operator
+	target.CaveatReporter
 	io.Closer
 }
 
 type logReader interface {
-	harness.Witness
-	harness.Alarmer
+	target.ClaimParser
+	target.AlarmParser
 }
 
 // A tenant is a target as one user among others. It does not embed the system: the harness would then find the methods
@@ -42,40 +46,54 @@ type tenant struct {
 	shell  shell
 
 	written atomic.Int64 // bytes
+	// lastIndeterminate is when the last write with an unknown outcome returned, or nil.
+	lastIndeterminate atomic.Pointer[time.Time]
 }
+
+var _ interface {
+	target.Adviser
+	target.AlarmParser
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.DirectCaller
+	target.Operator
+	target.StatusReporter
+	target.UncheckedReporter
+} = (*tenant)(nil)
 
 func (t *tenant) Ports() []string { return t.system.Ports() }
 func (t *tenant) Caveat() string  { return t.system.Caveat() }
 func (t *tenant) Close() error    { return t.system.Close() }
 func (*tenant) DirectCalls() bool { return true }
 
-func (*tenant) Spec(p harness.Placement) harness.NodeSpec { return harness.NodeSpec{Name: p.Node} }
+func (*tenant) Spec(p node.Placement) node.Spec { return node.Spec{Name: p.Node} }
 
-func (t *tenant) Ready(ctx context.Context, n harness.Node) error {
-	return harness.KnowsLeader(ctx, t, n)
+func (t *tenant) Ready(ctx context.Context, n node.Node) error {
+	return target.KnowsLeader(ctx, t, n)
 }
 
-func (t *tenant) Status(ctx context.Context, n harness.Node) (history.Status, error) {
+func (t *tenant) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := t.system.Status(ctx, n)
 	return s, t.redacted(err)
 }
 
 // shared are the capabilities that leave other users' data alone, and exclusive those that do not.
 var (
-	shared = []harness.Capability{
-		harness.KV, harness.CAS, harness.Txn, harness.TxnRegister, harness.Leader, harness.MoveLeader,
+	shared = []capability.Name{
+		capability.KV, capability.CAS, capability.Txn, capability.TxnRegister, capability.Leader, capability.MoveLeader,
 	}
-	exclusive = []harness.Capability{harness.Compact, harness.Defragment, harness.SaveSnapshot}
+	exclusive = []capability.Name{capability.Compact, capability.Defragment, capability.SaveSnapshot}
 )
 
-func (t *tenant) Can() []harness.Capability {
-	return slices.DeleteFunc(t.system.Can(), func(c harness.Capability) bool {
+func (t *tenant) Can() []capability.Name {
+	return slices.DeleteFunc(t.system.Can(), func(c capability.Name) bool {
 		return !slices.Contains(shared, c) && (!t.file.Exclusive || !slices.Contains(exclusive, c))
 	})
 }
 
-// Advice implements [harness.Advised].
-func (t *tenant) Advice(c harness.Capability) string {
+// Advice implements [target.Adviser].
+func (t *tenant) Advice(c capability.Name) string {
 	if slices.Contains(exclusive, c) && !t.file.Exclusive {
 		return "it affects all users of the cluster, so the file must say exclusive: true"
 	}
@@ -85,15 +103,15 @@ func (t *tenant) Advice(c harness.Capability) string {
 	return ""
 }
 
-// Operate implements [harness.Operated].
-func (t *tenant) Operate(ctx context.Context, n harness.Node, what harness.Capability) error {
+// Operate implements [target.Operator].
+func (t *tenant) Operate(ctx context.Context, n node.Node, what capability.Name) error {
 	if !slices.Contains(t.Can(), what) {
-		return fmt.Errorf("%s is not allowed: %w", what, harness.ErrNotApplied) // nothing was sent
+		return fmt.Errorf("%s is not allowed: %w", what, target.ErrNotApplied) // nothing was sent
 	}
 	return t.redacted(t.system.Operate(ctx, n, what))
 }
 
-// Checkers implements [harness.Judged].
+// Checkers implements [target.CheckerSelector].
 func (t *tenant) Checkers() []string {
 	if len(t.file.Logs) == 0 {
 		return nil
@@ -101,7 +119,7 @@ func (t *tenant) Checkers() []string {
 	return []string{"leader"}
 }
 
-// Unchecked implements [harness.Partial].
+// Unchecked implements [target.UncheckedReporter].
 func (t *tenant) Unchecked() []string {
 	unchecked := []string{"the members' states, disks and messages: only sunder's own keys were read"}
 	if len(t.file.Logs) == 0 {
@@ -110,7 +128,7 @@ func (t *tenant) Unchecked() []string {
 	return unchecked
 }
 
-func (t *tenant) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (t *tenant) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := t.system.Dial(ctx, n)
 	if err != nil {
 		return nil, t.redacted(err)
@@ -118,25 +136,26 @@ func (t *tenant) Dial(ctx context.Context, n harness.Node) (harness.Client, erro
 	return &client{t, c.(store)}, nil
 }
 
-// redactedError hides the secret in an error, which a server or a proxy may have echoed.
-type redactedError struct {
+// rewordedError wraps an error, and has another text.
+type rewordedError struct {
 	error
 	text string
 }
 
-func (r redactedError) Error() string { return r.text }
-func (r redactedError) Unwrap() error { return r.error }
+func (r rewordedError) Error() string { return r.text }
+func (r rewordedError) Unwrap() error { return r.error }
 
+// redacted hides the secret in an error, which a server or a proxy may have echoed.
 func (t *tenant) redacted(err error) error {
 	if err == nil || t.shell.secret == "" || !strings.Contains(err.Error(), t.shell.secret) {
 		return err
 	}
-	return redactedError{err, t.shell.redact(err.Error())}
+	return rewordedError{err, t.shell.redact(err.Error())}
 }
 
 // store is a client of a [system].
 type store interface {
-	harness.Client
+	target.Client
 	workloads.KV
 	workloads.Transactor
 }
@@ -147,15 +166,28 @@ type client struct {
 	store  store
 }
 
+var _ interface {
+	workloads.KV
+	workloads.Transactor
+} = (*client)(nil)
+
 func (c *client) Close() error { return c.store.Close() }
 
 // spend returns an error if a write would exceed the file's limit.
 func (c *client) spend(key, value string) error {
 	t := c.tenant
 	if t.written.Add(int64(len(t.prefix)+len(key)+len(value))) > t.file.MaxBytes {
-		return harness.Refusal{Reason: history.OverLimit}
+		return target.Refusal{Reason: history.OverLimit}
 	}
 	return nil
+}
+
+// wrote notes the outcome of a write, and returns its error without the secret.
+func (c *client) wrote(err error) error {
+	if err != nil && !errors.Is(err, target.ErrNotApplied) {
+		c.tenant.lastIndeterminate.Store(new(time.Now()))
+	}
+	return c.tenant.redacted(err)
 }
 
 func (c *client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
@@ -167,14 +199,14 @@ func (c *client) Write(ctx context.Context, key, value string) (at history.Stamp
 	if err = c.spend(key, value); err == nil {
 		at, err = c.store.Write(ctx, c.tenant.prefix+key, value)
 	}
-	return at, c.tenant.redacted(err)
+	return at, c.wrote(err)
 }
 
 func (c *client) CompareAndSet(ctx context.Context, key, old, value string) (at history.Stamp, err error) {
 	if err = c.spend(key, value); err == nil {
 		at, err = c.store.CompareAndSet(ctx, c.tenant.prefix+key, old, value)
 	}
-	return at, c.tenant.redacted(err)
+	return at, c.wrote(err)
 }
 
 func (c *client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
@@ -201,5 +233,5 @@ func (c *client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 		prefixed[c.tenant.prefix+key] = value
 	}
 	at, err := c.store.WriteAll(ctx, read, prefixed)
-	return at, c.tenant.redacted(err)
+	return at, c.wrote(err)
 }

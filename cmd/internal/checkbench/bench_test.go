@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -85,10 +86,10 @@ func TestEveryCheckerHasAValidInput(t *testing.T) {
 	for _, in := range inputs {
 		h, _, err := history.ReadFile(in.file(t, 3000))
 		require.NoError(t, err, in.name)
-		results, err := checkers.Default().Run(t.Context(), h, in.checkers, checkers.Options{})
+		results, err := checkers.Default().Run(t.Context(), h, in.checkers, checking.Options{})
 		require.NoError(t, err)
 		for _, r := range results {
-			assert.Equal(t, checkers.Valid, r.Verdict, "%s of %s: %s", r.Checker, in.name, r.Why)
+			assert.Equal(t, checking.Valid, r.Verdict, "%s of %s: %s", r.Checker, in.name, r.Why)
 		}
 		measured = slices.Concat(measured, in.checkers)
 	}

@@ -65,7 +65,8 @@ type call struct {
 }
 
 func (s *simulation) invoke(c *call, process int) {
-	if s.calls++; s.onCall != nil {
+	s.calls++
+	if s.onCall != nil {
 		s.onCall()
 	}
 	c.Process, c.Kind = process, history.Invoke

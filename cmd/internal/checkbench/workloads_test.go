@@ -45,7 +45,8 @@ func registers(group, perGroup int, versions bool) workload {
 					revision++
 					held[key] = register{fresh.value, revision}
 				}
-				if e.Value = show(held[key]); versions {
+				e.Value = show(held[key])
+				if versions {
 					e.Stamp.Version = uint64(held[key].version)
 				}
 			}
@@ -265,7 +266,8 @@ func leases(s *simulation, n int) {
 			}})
 			for i := 0; f == "grant" && i < 10 || f == "keepalive" && value != nil; i++ {
 				s.do(1, call{history.Event{F: "read", Key: key}, func(e *history.Event) {
-					if e.Value = value; s.now > end {
+					e.Value = value
+					if s.now > end {
 						e.Value, value = null, nil
 					}
 				}})

@@ -3,11 +3,8 @@ package compat
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"go/ast"
 	"go/importer"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"io"
@@ -16,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/exp/apidiff"
 	"golang.org/x/tools/txtar"
 )
 
@@ -87,78 +83,4 @@ func (m *Module) API() (string, error) {
 		return "", err
 	}
 	return string(txtar.Format(archive)), nil
-}
-
-// Incompatible compares two results of [Module.API], and returns the changes that can break a program, in apidiff's
-// words: "./harness.Run: removed".
-func (m *Module) Incompatible(released, current string) ([]string, error) {
-	before, err := m.parse(released)
-	if err != nil {
-		return nil, fmt.Errorf("the released API: %w", err)
-	}
-	after, err := m.parse(current)
-	if err != nil {
-		return nil, fmt.Errorf("the current API: %w", err)
-	}
-	var changes []string
-	for _, c := range apidiff.ModuleChanges(before, after).Changes {
-		if !c.Compatible {
-			changes = append(changes, c.Message)
-		}
-	}
-	slices.Sort(changes)
-	return slices.Compact(changes), nil
-}
-
-// parse type-checks a result of [Module.API] against today's dependencies.
-func (m *Module) parse(api string) (*apidiff.Module, error) {
-	l := listingImporter{module: m, sources: map[string][]byte{}, checked: map[string]*types.Package{}}
-	files := txtar.Parse([]byte(api)).Files
-	if len(files) == 0 {
-		return nil, errors.New("the listing has no packages")
-	}
-	for _, f := range files {
-		l.sources[f.Name] = f.Data
-	}
-	parsed := &apidiff.Module{Path: m.path}
-	for _, f := range files {
-		pkg, err := l.Import(f.Name)
-		if err != nil {
-			return nil, err
-		}
-		parsed.Packages = append(parsed.Packages, pkg)
-	}
-	return parsed, nil
-}
-
-// listingImporter imports the module's own packages from an API listing, and all others from export data.
-type listingImporter struct {
-	module  *Module
-	sources map[string][]byte
-	checked map[string]*types.Package
-}
-
-// Import implements [types.Importer].
-func (l listingImporter) Import(path string) (*types.Package, error) {
-	if !l.module.owns(path) {
-		return l.module.compiled.Import(path)
-	}
-	if pkg := l.checked[path]; pkg != nil {
-		return pkg, nil
-	}
-	source, ok := l.sources[path]
-	if !ok {
-		return nil, fmt.Errorf("the listing has no package %s", path)
-	}
-	file, err := parser.ParseFile(l.module.fset, path, source, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, fmt.Errorf("parsing the listing: %w", err)
-	}
-	config := types.Config{Importer: l, IgnoreFuncBodies: true}
-	pkg, err := config.Check(path, l.module.fset, []*ast.File{file}, nil)
-	if err != nil {
-		return nil, fmt.Errorf("type-checking the listing: %w", err)
-	}
-	l.checked[path] = pkg
-	return pkg, nil
 }

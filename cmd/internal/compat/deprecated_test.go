@@ -35,12 +35,12 @@ func TestDeprecatedRunAndCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		workload, err := workloads.New("register", workloads.Options{Keys: 2, OpsPerKey: 50, Mix: map[string]int{"read": 1, "write": 1}})
 		require.NoError(t, err)
-		lanes, err := nemesis.Parse("kill", time.Second, time.Second)
+		streams, err := nemesis.Parse("kill", time.Second, time.Second)
 		require.NoError(t, err)
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		require.NoError(t, harness.Run(t.Context(), &harness.Test{
 			About:  history.Test{Checkers: checkers.Always()},
-			Target: fake, Fleet: fake, Workload: workload, Lanes: lanes, Dir: dir, Nodes: 3, Clients: 3, Rate: 100,
+			Target: fake, Fleet: fake, Workload: workload, Lanes: streams, Dir: dir, Nodes: 3, Clients: 3, Rate: 100,
 			TimeLimit: 5 * time.Second, OpTimeout: time.Second, LaunchTimeout: time.Minute, RecoverTimeout: time.Minute,
 		}))
 	})

@@ -20,9 +20,10 @@ import (
 //	route reports: GET /api/live
 //
 // Lines of the last two kinds name only the top-level directory, because such code may be renamed or moved. Files that
-// skip accepts, and tests, are left out.
+// skip accepts, and tests, are left out. A type that has moved is also listed under the alias that it left behind.
 func Formats(source fs.FS, skip func(path string) bool) (string, error) {
 	var lines []string
+	files := map[string][]*ast.File{} // by directory
 	err := fs.WalkDir(source, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -41,16 +42,73 @@ func Formats(source fs.FS, skip func(path string) bool) (string, error) {
 			return err
 		}
 		lines = append(lines, formatsOf(file, path.Dir(name))...)
+		files[path.Dir(name)] = append(files[path.Dir(name)], file)
 		return nil
 	})
 	if err != nil {
 		return "", fmt.Errorf("listing formats: %w", err)
 	}
-	return Listing(lines), nil
+	return Listing(append(lines, aliasFormats(files)...)), nil
 }
+
+// aliasFormats lists the fields of structs under their exported aliases.
+func aliasFormats(files map[string][]*ast.File) (lines []string) {
+	structs, aliases := map[string]*ast.StructType{}, map[string]string{} // by directory.Name
+	for dir, inDir := range files {
+		for _, file := range inDir {
+			for n := range ast.Preorder(file) {
+				spec, ok := n.(*ast.TypeSpec)
+				if !ok || !spec.Name.IsExported() {
+					continue
+				}
+				name := dir + "." + spec.Name.Name
+				switch to := spec.Type.(type) {
+				case *ast.StructType:
+					structs[name] = to
+				case *ast.Ident:
+					aliases[name] = dir + "." + to.Name
+				case *ast.SelectorExpr:
+					aliases[name] = importedAs(file, to.X.(*ast.Ident).Name) + "." + to.Sel.Name
+				}
+				if !spec.Assign.IsValid() || isInternal(dir) {
+					delete(aliases, name)
+				}
+			}
+		}
+	}
+	for alias, to := range aliases {
+		for to != "" && structs[to] == nil { // remove the module's path
+			_, to, _ = strings.Cut(to, "/")
+		}
+		if to == "" {
+			continue
+		}
+		for _, encoding := range encodings {
+			for _, key := range keysOf(structs[to], encoding) {
+				lines = append(lines, encoding+" "+alias+": "+key)
+			}
+		}
+	}
+	return lines
+}
+
+// importedAs returns the path of the package that a file knows by this name.
+func importedAs(file *ast.File, name string) string {
+	for _, spec := range file.Imports {
+		if imported := stringOf(spec.Path); spec.Name.String() == name || spec.Name == nil && path.Base(imported) == name {
+			return imported
+		}
+	}
+	return ""
+}
+
+var encodings = []string{"json", "yaml"}
 
 func formatsOf(file *ast.File, dir string) (lines []string) {
 	tree, _, _ := strings.Cut(dir, "/")
+	if strings.HasPrefix(dir, "harness/fleet/ssh") {
+		tree = "cmd" // where the releases list the hosts file
+	}
 	exported := map[ast.Expr]string{}
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -59,7 +117,7 @@ func formatsOf(file *ast.File, dir string) (lines []string) {
 				exported[n.Type] = dir + "." + n.Name.Name
 			}
 		case *ast.StructType:
-			for _, encoding := range []string{"json", "yaml"} {
+			for _, encoding := range encodings {
 				keys := keysOf(n, encoding)
 				if name, ok := exported[n]; ok {
 					for _, key := range keys {

@@ -22,6 +22,15 @@ func writeTree(t *testing.T, files map[string]string) string {
 	return dir
 }
 
+func listAPI(t *testing.T, files map[string]string) (*Module, string) {
+	files["go.mod"] = "module example.com/m\n\ngo 1.26\n"
+	m, err := Load(t.Context(), writeTree(t, files))
+	require.NoError(t, err)
+	api, err := m.API()
+	require.NoError(t, err)
+	return m, api
+}
+
 const library = `package a
 
 import "example.com/m/internal/b"
@@ -44,7 +53,7 @@ func Run(o Options, more ...string) <-chan error { return nil }
 
 func TestIncompatibleAPI(t *testing.T) {
 	load := func(t *testing.T, edit *strings.Replacer) (*Module, string) {
-		files := map[string]string{"go.mod": "module example.com/m\n\ngo 1.26\n"}
+		files := map[string]string{}
 		for name, text := range map[string]string{
 			"a/a.go":          library,
 			"gone/gone.go":    "package gone\n",
@@ -52,11 +61,7 @@ func TestIncompatibleAPI(t *testing.T) {
 		} {
 			files[edit.Replace(name)] = edit.Replace(text)
 		}
-		m, err := Load(t.Context(), writeTree(t, files))
-		require.NoError(t, err)
-		api, err := m.API()
-		require.NoError(t, err)
-		return m, api
+		return listAPI(t, files)
 	}
 	_, released := load(t, strings.NewReplacer())
 	for name, c := range map[string]struct {
@@ -91,6 +96,67 @@ func TestIncompatibleAPI(t *testing.T) {
 			}
 			require.Len(t, changes, 1)
 			require.Contains(t, changes[0], c.want)
+		})
+	}
+}
+
+// Types move from package a to package b, and Deed becomes Action. Package c uses them.
+func TestMovedTypes(t *testing.T) {
+	const declarations = `
+type Base struct{ ID int }
+type Deed struct {
+	Base
+	Kind string "json:\"kind\""
+}
+type Doer interface{ Do(Deed) }
+
+func (Deed) String() string { return "" }
+`
+	list := func(t *testing.T, files map[string]string) (m *Module, api, formats string) {
+		m, api = listAPI(t, files)
+		formats, err := Formats(os.DirFS(writeTree(t, files)), func(string) bool { return false })
+		require.NoError(t, err)
+		return m, api, formats
+	}
+	_, releasedAPI, releasedFormats := list(t, map[string]string{
+		"a/a.go": "package a" + declarations,
+		"c/c.go": `package c; import "example.com/m/a"; func Run(a.Deed) {}`,
+	})
+	for name, c := range map[string]struct{ edit, want []string }{
+		"only moved":            {nil, nil},
+		"to an internal one":    {[]string{"b/b.go", "internal/b/b.go", "m/b", "m/internal/b"}, nil},
+		"removed field":         {[]string{"ID int", ""}, []string{"a.Base.ID", "a.Deed.ID"}},
+		"removed method":        {[]string{"String()", "text()"}, []string{"a.Deed.String"}},
+		"larger interface":      {[]string{"Do(Action)", "Do(Action); Undo()"}, []string{"b.Doer.Undo"}},
+		"removed alias":         {[]string{"Doer = b.Doer", ""}, []string{"a.Doer"}},
+		"other parameter":       {[]string{"Run(b.Action)", "Run(b.Base)"}, []string{"c.Run"}},
+		"renamed embedded type": {[]string{"Base =", "Base =", "Base", "Core"}, []string{"a.Deed.Base"}},
+		"copy instead of alias": {[]string{"Base = b.Base", "Base b.Base"}, []string{"a.Deed.Base"}},
+		"pointer receiver":      {[]string{"func (Action)", "func (*Action)"}, []string{"a.Deed.String"}},
+		"no longer embedded":    {[]string{"\tBase\n", "\tBase Base\n"}, []string{"a.Deed.ID"}},
+		"internal, and smaller": {
+			[]string{"b/b.go", "internal/b/b.go", "m/b", "m/internal/b", "String()", "text()"}, []string{"a.Deed.String"},
+		},
+		"renamed key": {[]string{"kind", "sort"}, []string{"json a.Deed"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			files, edit := map[string]string{}, strings.NewReplacer(c.edit...)
+			for name, text := range map[string]string{
+				"a/a.go": `package a; import "example.com/m/b"; type (Base = b.Base; Deed = b.Action; Doer = b.Doer)`,
+				"b/b.go": "package b" + strings.ReplaceAll(declarations, "Deed", "Action"),
+				"c/c.go": `package c; import "example.com/m/b"; func Run(b.Action) {}`,
+			} {
+				files[edit.Replace(name)] = edit.Replace(text)
+			}
+			m, api, formats := list(t, files)
+			changes, err := m.Incompatible(releasedAPI, api)
+			require.NoError(t, err)
+			var got []string
+			for _, change := range append(changes, MissingFormats(releasedFormats, formats)...) {
+				got = append(got, subject(change))
+			}
+			require.Equal(t, c.want, got)
 		})
 	}
 }

@@ -34,8 +34,8 @@ func TestAPIListing(t *testing.T) {
 
 // notPromised is code whose JSON is either another project's format, or passes only between processes of one build.
 var notPromised = []string{
-	"docs", "harness/fleet", "targets/bully", "targets/consul", "targets/etcd", "targets/nats", "targets/paxos",
-	"targets/redis", "targets/zookeeper",
+	"docs", "harness/fleet/agent", "harness/fleet/docker", "harness/fleet/netns", "harness/fleet/packets",
+	"targets/bully", "targets/consul", "targets/etcd", "targets/nats", "targets/paxos", "targets/redis", "targets/zookeeper",
 }
 
 func TestFormatsListing(t *testing.T) {

@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // adapted reports how a run was fitted to its target, and whether it lacked the time for long faults.
@@ -20,14 +21,14 @@ func (s Summary) adapted() (rows []Row) {
 	}
 	long, longest := 0, time.Duration(0)
 	for _, f := range notes.Faults {
-		if held := f.Healing - f.InForce; f.Confirmed && f.Healing != history.Never && held > harness.LongFault {
+		if held := f.Healing - f.InForce; f.Confirmed && f.Healing != history.Never && held > target.LongFault {
 			long, longest = long+1, max(longest, held)
 		}
 	}
 	if long == 0 {
 		return append(rows, Row{"timeouts", fmt.Sprintf("not tested: the run was too short for faults of more than %s, "+
-			"after which retries can repeat writes; use --time-limit 5m", harness.LongFault)})
+			"after which retries can repeat writes; use --time-limit 5m", target.LongFault)})
 	}
 	return append(rows, Row{"timeouts", fmt.Sprintf("%s lasted more than %s, the longest %s",
-		Count(long, "fault"), harness.LongFault, longest.Round(time.Second))})
+		prose.Count(long, "fault"), target.LongFault, longest.Round(time.Second))})
 }

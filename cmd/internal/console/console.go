@@ -14,7 +14,7 @@ import (
 	"github.com/mitchellh/go-wordwrap"
 	"golang.org/x/term"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 // ClearLine makes a terminal erase the current line, so that it can be redrawn.
@@ -97,19 +97,22 @@ func Clip(text string, width int) string {
 	return head + "…"
 }
 
-// Count returns a number with its noun, such as "1 node" or "3 nodes".
-func Count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // colour gives text the colour of a verdict on terminals, unless NO_COLOR is set (https://no-color.org).
-func (p Printer) colour(v checkers.Verdict, text string) string {
+func (p Printer) colour(v checking.Verdict, text string) string {
 	if !IsTerminal(p.Writer) || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
 		return text
 	}
-	code := map[checkers.Verdict]string{checkers.Valid: "32", checkers.Invalid: "31", checkers.Unknown: "33"}[v]
+	code := map[checking.Verdict]string{checking.Valid: "32", checking.Invalid: "31", checking.Unknown: "33"}[v]
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
+}
+
+// Warn prints the first few warnings about a flag or a file, and counts the others.
+func Warn(w io.Writer, about string, warnings []string) {
+	const most = 10
+	if more := len(warnings) - most; more > 0 {
+		warnings = append(warnings[:most:most], fmt.Sprintf("and %d more", more))
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(w, "warning:", EscapeLine(about+": "+warning))
+	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -61,8 +61,8 @@ func TestNoColourInFiles(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "f"))
 	require.NoError(t, err)
 	defer f.Close()
-	require.Equal(t, "VALID", New(f).colour(checkers.Valid, "VALID"))
-	require.Equal(t, "VALID", New(&strings.Builder{}).colour(checkers.Valid, "VALID"))
+	require.Equal(t, "VALID", New(f).colour(checking.Valid, "VALID"))
+	require.Equal(t, "VALID", New(&strings.Builder{}).colour(checking.Valid, "VALID"))
 }
 
 func TestProgress(t *testing.T) {

@@ -6,19 +6,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/coordination"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // failover reports the failover time and the time without writes, with the size of each sample. It lists the kinds of
 // faults one by one if the user has chosen them, or asks for details.
 func (s Summary) failover() []Row {
-	all, notes := checkers.Failovers(s.History), s.History.Notes()
+	all, notes := liveness.Failovers(s.History), s.History.Notes()
 	if len(all) == 0 {
 		return nil
 	}
-	samples := checkers.FailoverSamples(s.History)
-	unnamed := func(f checkers.Failover) bool { return !strings.Contains(notes.Test.Nemesis, f.Fault) }
+	samples := liveness.FailoverSamples(s.History)
+	unnamed := func(f liveness.Failover) bool { return !strings.Contains(notes.Test.Nemesis, f.Fault) }
 	detailed := s.Verbose || !slices.ContainsFunc(all, unnamed) || strings.HasPrefix(notes.Test.Nemesis, "failover")
 	switch {
 	case !detailed:
@@ -26,7 +28,7 @@ func (s Summary) failover() []Row {
 	case len(all) == 2:
 		all = all[1:] // the total would repeat it
 	}
-	caveat := checkers.TimingCaveat(*notes.Test)
+	caveat := liveness.TimingCaveat(*notes.Test)
 	if caveat != "" {
 		caveat = ", " + caveat
 	}
@@ -39,12 +41,12 @@ func (s Summary) failover() []Row {
 		if f.NewLeader.N > f.Unfinished {
 			failover = append(failover, Row{"failover", kind + s.failoverTimes(f, samples) + caveat})
 		} else if f.Handovers > 0 {
-			failover = append(failover, Row{"failover", kind + "none; " + Count(f.Handovers, "graceful handover")})
+			failover = append(failover, Row{"failover", kind + "none; " + prose.Count(f.Handovers, "graceful handover")})
 		}
 		if t := f.Downtime; f.Faults == 0 {
 			downtime = append(downtime, Row{"downtime", fmt.Sprintf("max %s (external faults)", rounded(t.Most))})
 		} else if t.N > 0 {
-			downtime = append(downtime, Row{"downtime", kind + spread(t) + " (" + Count(t.N, "fault") + ")" + caveat})
+			downtime = append(downtime, Row{"downtime", kind + spread(t) + " (" + prose.Count(t.N, "fault") + ")" + caveat})
 		}
 	}
 	if failover == nil {
@@ -57,11 +59,12 @@ func (s Summary) failover() []Row {
 const fewSamples = 10
 
 // failoverTimes returns the statistics of one kind of fault, and each of its times if they are few.
-func (s Summary) failoverTimes(f checkers.Failover, samples []checkers.FailoverSample) string {
-	text := fmt.Sprintf("%s (%s in %s", spread(f.NewLeader), Count(f.NewLeader.N, "failover"), Count(f.Faults, "fault"))
+func (s Summary) failoverTimes(f liveness.Failover, samples []liveness.FailoverSample) string {
+	text := fmt.Sprintf("%s (%s in %s",
+		spread(f.NewLeader), prose.Count(f.NewLeader.N, "failover"), prose.Count(f.Faults, "fault"))
 	var times []string
 	for _, sample := range samples {
-		if sample.Fault == f.Fault && sample.Outcome == checkers.Elected {
+		if sample.Fault == f.Fault && sample.Outcome == liveness.Elected {
 			times = append(times, rounded(sample.Took).String())
 		}
 	}
@@ -72,7 +75,7 @@ func (s Summary) failoverTimes(f checkers.Failover, samples []checkers.FailoverS
 		text += fmt.Sprintf("; %d unfinished", f.Unfinished)
 	}
 	if f.Handovers > 0 {
-		text += "; " + Count(f.Handovers, "graceful handover")
+		text += "; " + prose.Count(f.Handovers, "graceful handover")
 	}
 	return text + ")"
 }
@@ -84,13 +87,13 @@ func whyNoFailover(notes *history.Notes) string {
 		return "the times of external faults are not known"
 	case len(notes.Claims) == 0:
 		return "sunder cannot see this target's elections, because no member reported one"
-	case len(checkers.Elections(notes)) > 0:
+	case len(coordination.Elections(notes)) > 0:
 		return "leaders changed, but not because a fault removed the leader; use sunder failover"
 	}
 	return "no fault led to a new leader; use sunder failover"
 }
 
-func spread(s checkers.Spread) string {
+func spread(s liveness.Distribution) string {
 	text := "median " + rounded(s.Median).String()
 	if s.N >= fewSamples {
 		text += ", p90 " + rounded(s.P90).String()

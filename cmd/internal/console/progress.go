@@ -52,7 +52,8 @@ func (d *Progress) Update(p harness.Progress) {
 		d.out.Linef("Checker %s found a violation%s: %s", f.Checker, when, f.Why)
 		d.announced = true
 	}
-	switch text = EscapeLine(text); {
+	text = EscapeLine(text)
+	switch {
 	case d.terminal: // a line that wraps cannot be redrawn
 		fmt.Fprint(d.out, ClearLine, Clip(text, d.out.Width-1))
 		d.drawn = true

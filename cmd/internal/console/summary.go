@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/waypoint"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
@@ -17,7 +19,7 @@ import (
 // Summary is the outcome of checking a history.
 type Summary struct {
 	History *history.History
-	Results []checkers.Result
+	Results []checking.Result
 	// Story explains the violation; it is nil if there is none.
 	Story *story.Story
 	// Verbose adds timings, all evidence, and the coverage goals that were missed, and shortens nothing.
@@ -66,7 +68,7 @@ func (p Printer) Summary(s Summary) {
 	}
 	fmt.Fprintln(p)
 	p.findings(s)
-	if checkers.Worst(s.Results) == checkers.Unknown {
+	if checking.Worst(s.Results) == checking.Unknown {
 		p.Item("why unknown: ", s.run().Sentence())
 	}
 }
@@ -79,7 +81,7 @@ func (s Summary) brief() (rows []Row) {
 }
 
 // result prints the line of a checker. Its excused shares are never shortened: they get a second line if need be.
-func (p Printer) result(s Summary, r checkers.Result, width, statusWidth int) {
+func (p Printer) result(s Summary, r checking.Result, width, statusWidth int) {
 	name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
 	status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
 	indent := len(name) + len(status)
@@ -90,7 +92,7 @@ func (p Printer) result(s Summary, r checkers.Result, width, statusWidth int) {
 	switch t := r.Tally; {
 	case t == nil || !s.Verbose && len(t.Excused) == 0 && t.Undecided == 0:
 		p.item(name+status, indent, s.reason(r, room))
-	case s.Verbose || r.Verdict != checkers.Valid:
+	case s.Verbose || r.Verdict != checking.Valid:
 		p.item(name+status, indent, s.reason(r, room))
 		p.Item(strings.Repeat(" ", indent), t.String())
 	case room == 0 || r.Checker == "stats": // it names the operations that were not tested
@@ -101,12 +103,12 @@ func (p Printer) result(s Summary, r checkers.Result, width, statusWidth int) {
 }
 
 // Verdict prints the verdict, and the test that it is about.
-func (p Printer) Verdict(h *history.History, v checkers.Verdict) {
+func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	word, about := strings.ToUpper(v.String()), ""
 	if t, ok := h.Test(); ok {
 		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, t.Nemesis, t.Seed)
 	}
-	if starved := checkers.Starved(h); starved != "" {
+	if starved := liveness.Starved(h); starved != "" {
 		about += "; " + starved
 	}
 	p.item(p.colour(v, word)+"  ", len(word)+2, about)
@@ -114,29 +116,29 @@ func (p Printer) Verdict(h *history.History, v checkers.Verdict) {
 
 // status returns the word for a result. Two results are about the run and not about the system under test: beside an
 // invalid verdict, "planted valid" and "progress unknown" would read as contradictions.
-func (s Summary) status(r checkers.Result) string {
+func (s Summary) status(r checking.Result) string {
 	notes := s.History.Notes()
 	failedFast := notes.Test != nil && notes.Test.FailFast && len(notes.Findings) > 0
 	switch {
-	case r.Checker == "planted" && r.Verdict == checkers.Valid:
+	case r.Checker == "planted" && r.Verdict == checking.Valid:
 		return "found"
 	case r.Checker == "planted":
 		return "missed"
-	case r.Checker == "progress" && r.Verdict == checkers.Unknown && failedFast:
+	case r.Checker == "progress" && r.Verdict == checking.Unknown && failedFast:
 		return "skipped"
 	}
 	return r.Status()
 }
 
 // reason returns the text of a result. Only a pass is shortened to fit one line of the given width.
-func (s Summary) reason(r checkers.Result, width int) string {
+func (s Summary) reason(r checking.Result, width int) string {
 	switch {
 	case s.Verbose:
 		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
-	case r.Verdict != checkers.Valid || r.Checker == "threshold":
+	case r.Verdict != checking.Valid || r.Checker == "threshold":
 		return r.Why
 	}
-	if counts := attached[map[string]checkers.Counts](checkers.KindCounts, r); len(counts) > 0 {
+	if counts := attached[map[string]liveness.Counts](liveness.KindCounts, r); len(counts) > 0 {
 		return totals(counts[0])
 	}
 	return Clip(EscapeLine(r.Why), width)
@@ -144,7 +146,7 @@ func (s Summary) reason(r checkers.Result, width int) string {
 
 // totals adds up the calls of all operations. A compare-and-set that found another value got a correct answer, so it
 // counts as completed.
-func totals(counts map[string]checkers.Counts) string {
+func totals(counts map[string]liveness.Counts) string {
 	var completed, failed, indeterminate int
 	var untested []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
@@ -155,7 +157,7 @@ func totals(counts map[string]checkers.Counts) string {
 		}
 	}
 	text := fmt.Sprintf("%s completed, %d without effect, %d indeterminate",
-		Count(completed, "call"), failed, indeterminate)
+		prose.Count(completed, "call"), failed, indeterminate)
 	if len(untested) > 0 {
 		text += "; not tested: " + strings.Join(untested, ", ")
 	}
@@ -211,7 +213,7 @@ func (s Summary) missed(names []string) string {
 
 // timelines prints the evidence of violations as text pictures, which wrapping would destroy.
 func (p Printer) timelines(s Summary) {
-	all := attached[checkers.Timeline](checkers.KindTimeline, s.Results...)
+	all := attached[checking.Timeline](checking.KindTimeline, s.Results...)
 	if i := slices.IndexFunc(all, s.tellsAbout); i > 0 {
 		all[0], all[i] = all[i], all[0]
 	}
@@ -225,10 +227,10 @@ func (p Printer) timelines(s Summary) {
 }
 
 // tellsAbout reports whether the story blames the same call as a timeline.
-func (s Summary) tellsAbout(t checkers.Timeline) bool {
+func (s Summary) tellsAbout(t checking.Timeline) bool {
 	return s.Story != nil && slices.ContainsFunc(s.Story.Facts, func(f story.Fact) bool {
 		return f.Culprit && s.History.Event(f.Index).Process >= 0 &&
-			slices.ContainsFunc(t.Ops, func(o checkers.TimelineOp) bool {
+			slices.ContainsFunc(t.Ops, func(o checking.TimelineOp) bool {
 				return o.Culprit && o.Index == s.History.Invocation(f.Index)
 			})
 	})
@@ -258,7 +260,7 @@ func (p Printer) findings(s Summary) {
 
 // attached decodes the attachments of one kind. An attachment that does not decode is left out: the verdict does not
 // depend on it.
-func attached[T any](kind string, results ...checkers.Result) (all []T) {
+func attached[T any](kind string, results ...checking.Result) (all []T) {
 	for _, r := range results {
 		for _, a := range r.Attach {
 			var value T

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 // edited returns a copy of the report in testdata, with one replacement in a file.
@@ -37,13 +38,13 @@ func TestVerdicts(t *testing.T) {
 			h, warning, err := Read(edited(t, filepath.Join("client-2", c.file), c.old, c.replacement))
 			require.NoError(t, err)
 			require.Contains(t, warning, "left out: 1")
-			results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checkers.Options{})
+			results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.Options{})
 			require.NoError(t, err)
 			require.Len(t, results, 2)
 			for _, r := range results {
-				want := checkers.Valid
+				want := checking.Valid
 				if r.Checker == c.invalid {
-					want = checkers.Invalid
+					want = checking.Invalid
 				}
 				require.Equal(t, want, r.Verdict, r.Why)
 			}

@@ -9,16 +9,19 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // setFaults sets the test's schedule or fault streams, and checks that the target supports them.
 func (s *Spec) setFaults(test *harness.Test, target Target) error {
 	test.Lanes = sunder.NoFaults()
-	flag, set := "--nemesis", s.setLanes
+	flag, set := "--nemesis", s.setStreams
 	if s.Schedule != "" {
 		flag, set = "--schedule", s.setSchedule
 	}
@@ -36,24 +39,24 @@ func (s *Spec) setFaults(test *harness.Test, target Target) error {
 	return nil
 }
 
-func (s *Spec) setLanes(test *harness.Test) error {
-	lanes, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
+func (s *Spec) setStreams(test *harness.Test) error {
+	streams, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
 	if err != nil {
 		return cmp.Or(s.mistypedFamily(), err)
 	}
-	test.Lanes = append(test.Lanes, lanes...)
-	for _, l := range lanes {
+	test.Lanes = append(test.Lanes, streams...)
+	for _, l := range streams {
 		if l.Series != nil && s.Nodes == 1 {
 			return errors.New("a failover needs another node that can lead; use --nodes 3")
 		}
-		if stock, ok := test.Target.(harness.StockTimed); ok && l.Series != nil {
+		if stock, ok := test.Target.(target.StockTimeoutSetter); ok && l.Series != nil {
 			stock.UseStockTimeouts()
 		}
-		if (l.Direct != nil || l.Series != nil) && len(lanes) == 1 && (s.Given["hold"] || s.Given["rest"]) {
+		if (l.Direct != nil || l.Series != nil) && len(streams) == 1 && (s.Given["hold"] || s.Given["rest"]) {
 			return fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
 				"remove them, or use another --nemesis, such as mix", l.Name)
 		}
-		if layout := test.Layout(); l.Direct == nil && s.Nodes >= 1 && !harness.CanAct(l.Nemesis, layout) {
+		if layout := test.Layout(); l.Direct == nil && s.Nodes >= 1 && !fault.CanAct(l.Nemesis, layout) {
 			return s.whyInapplicable(l, layout)
 		}
 	}
@@ -73,15 +76,16 @@ func (s *Spec) setSchedule(test *harness.Test) (err error) {
 }
 
 // whyInapplicable explains why a nemesis finds nothing to act on in a cluster.
-func (s *Spec) whyInapplicable(l harness.Lane, layout harness.Layout) error {
+func (s *Spec) whyInapplicable(l fault.Stream, layout fault.Layout) error {
 	if len(layout.Companions) == 0 {
-		if layout.Companions = []string{"c1"}; harness.CanAct(l.Nemesis, layout) {
+		layout.Companions = []string{"c1"}
+		if fault.CanAct(l.Nemesis, layout) {
 			return fmt.Errorf("--nemesis: %s selects a lock holder or an elected client, but workload %s has neither; "+
 				"use --workload lock or --workload election", l.Name, s.Workload)
 		}
 	}
 	return fmt.Errorf("--nemesis: %s cannot be applied to %s; use more nodes (--nodes), several "+
-		"sites (--sites), or another nemesis", l.Name, console.Count(s.Nodes, "node"))
+		"sites (--sites), or another nemesis", l.Name, prose.Count(s.Nodes, "node"))
 }
 
 // NemesisNames returns the names that a nemesis expression can consist of.
@@ -103,15 +107,15 @@ func (s *Spec) mistypedFamily() error {
 }
 
 // mayNeed returns the capabilities that the test's faults need, including faults that are only chosen during the run.
-func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []harness.Capability) {
+func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []capability.Name) {
 	for _, d := range known {
 		needs = append(needs, d.Needs...)
 	}
-	random := slices.ContainsFunc(test.Lanes, func(l harness.Lane) bool { return l.Direct != nil })
+	random := slices.ContainsFunc(test.Lanes, func(l fault.Stream) bool { return l.Direct != nil })
 	for _, family := range s.Parts.Nemeses {
 		if s.Manual || random && !family.Unsafe && !family.Explicit { // the random scheduler skips these two kinds
 			needs = append(needs, family.Needs()...)
 		}
 	}
-	return harness.CanOn(needs, test.Target) // the target may be exempt from some faults
+	return target.CapabilitiesOn(needs, test.Target) // the target may be exempt from some faults
 }

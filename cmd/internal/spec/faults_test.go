@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
@@ -16,12 +17,12 @@ func TestOptInFaultsAreNotAnticipated(t *testing.T) {
 	target, err := raft.New(nil)
 	require.NoError(t, err)
 	s := Spec{Parts: Parts{Nemeses: nemesis.Default()}}
-	lanes, err := s.Parts.Nemeses.Parse("watch", time.Second, time.Second)
+	streams, err := s.Parts.Nemeses.Parse("watch", time.Second, time.Second)
 	require.NoError(t, err)
-	test := &harness.Test{Target: target, Lanes: lanes}
+	test := &harness.Test{Target: target, Lanes: streams}
 
-	require.Contains(t, s.mayNeed(test, nil), harness.LinkDelay)
-	require.NotContains(t, s.mayNeed(test, nil), harness.QuotaAlarm)
+	require.Contains(t, s.mayNeed(test, nil), capability.LinkDelay)
+	require.NotContains(t, s.mayNeed(test, nil), capability.QuotaAlarm)
 	s.Manual = true
-	require.Contains(t, s.mayNeed(test, nil), harness.QuotaAlarm)
+	require.Contains(t, s.mayNeed(test, nil), capability.QuotaAlarm)
 }

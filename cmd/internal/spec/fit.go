@@ -8,12 +8,15 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 )
 
-func (t Target) fitWorkload(name string, w harness.Workload) error {
-	can := harness.ClientsCan(t.Target)
-	if err := harness.Fit("workload "+name, w.Needs(), "target "+t.Name, can); err != nil {
-		return fmt.Errorf("%w%s", err, t.advice(harness.Missing(w.Needs(), can)))
+func (t Target) fitWorkload(name string, w workload.Workload) error {
+	can := target.Capabilities(t.Target)
+	if err := capability.Check("workload "+name, w.Needs(), "target "+t.Name, can); err != nil {
+		return fmt.Errorf("%w%s", err, t.advice(capability.Missing(w.Needs(), can)))
 	}
 	return nil
 }
@@ -21,8 +24,8 @@ func (t Target) fitWorkload(name string, w harness.Workload) error {
 func (t Target) fitFaults(d harness.Demand) error { return d.FitTarget("target "+t.Name, t.Target) }
 
 // advice returns the target's advice on the first of the capabilities that it has any for, as the end of an error.
-func (t Target) advice(capabilities []harness.Capability) string {
-	if a, ok := t.Target.(harness.Advised); ok {
+func (t Target) advice(capabilities []capability.Name) string {
+	if a, ok := t.Target.(target.Adviser); ok {
 		for _, c := range capabilities {
 			if text := a.Advice(c); text != "" {
 				return "; " + text
@@ -32,7 +35,7 @@ func (t Target) advice(capabilities []harness.Capability) string {
 	return ""
 }
 
-func (p Parts) fitFleet(fleet string, t Target, demands ...harness.Demand) error {
+func (p *Parts) fitFleet(fleet string, t Target, demands ...harness.Demand) error {
 	return harness.FitFleet(demands, "target "+t.Name, t.Target, "fleet "+fleet, p.Fleets[fleet].Can)
 }
 
@@ -47,7 +50,7 @@ type Combination struct {
 }
 
 // Matrix returns every combination of a target with a workload, a fault family and a fleet.
-func (p Parts) Matrix(target Target) (all []Combination, err error) {
+func (p *Parts) Matrix(target Target) (all []Combination, err error) {
 	for _, workload := range slices.Sorted(maps.Keys(p.Workloads)) {
 		w, err := p.Workloads[workload](0)
 		if err != nil {

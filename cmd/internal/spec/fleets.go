@@ -9,6 +9,9 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // FleetAuto selects the lightest fleet that supports the test.
@@ -18,11 +21,11 @@ const FleetAuto = "auto"
 type Placement struct {
 	Fleets []string // the preferred one first
 	Why    string   // explains the preference
-	Config harness.FleetConfig
+	Config provider.Config
 }
 
 // ByWeight returns the names of the fleets that a run may choose by itself, the lightest first.
-func ByWeight(fleets map[string]harness.FleetEntry) []string {
+func ByWeight(fleets map[string]provider.Entry) []string {
 	names := slices.SortedFunc(maps.Keys(fleets), func(a, b string) int {
 		return cmp.Or(cmp.Compare(fleets[a].Weight, fleets[b].Weight), strings.Compare(a, b))
 	})
@@ -30,34 +33,37 @@ func ByWeight(fleets map[string]harness.FleetEntry) []string {
 }
 
 // place returns the fleets that meet the test's demands and accept its options. There is at least one.
-func (s *Spec) place(test *harness.Test, target Target) (p Placement, err error) {
+func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error) {
 	demands := test.Demands()
 	if test.Sites.Apart > 0 {
-		demands = append(demands, harness.Demand{Name: "--sites", Needs: []harness.Capability{harness.LinkDelay}})
+		demands = append(demands, harness.Demand{Name: "--sites", Needs: []capability.Name{capability.LinkDelay}})
 	}
 	if s.Speed > 1 && !s.randomSpeed { // otherwise the default nemesis asks for clocks, where the fleet has them
-		demands = append(demands, harness.Demand{Name: "--speed", Needs: []harness.Capability{harness.NodeClock}})
+		demands = append(demands, harness.Demand{Name: "--speed", Needs: []capability.Name{capability.NodeClock}})
 	}
 	if s.Restore {
-		localDisks := []harness.Capability{harness.NodeRot}
+		localDisks := []capability.Name{capability.NodeRot}
 		demands = append(demands, harness.Demand{Name: "--restore", Needs: localDisks})
 	}
-	p.Config = harness.FleetConfig{
-		Target: target.Entry, Version: target.Entry.Built(target.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
+	p.Config = provider.Config{
+		Target: system.Entry, Version: system.Entry.Built(system.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
 		Sunder: test.About.Build["sunder"], Nodes: s.Nodes, Faults: s.mayNeed(test, demands),
 	}
-	if r, ok := test.Target.(harness.Restorable); ok && s.Restore {
+	for _, d := range demands {
+		p.Config.Required = append(p.Config.Required, d.Needs...)
+	}
+	if r, ok := test.Target.(target.Restorable); ok && s.Restore {
 		p.Config.Tools = r.RestoreTools()
 	}
-	if timed, ok := test.Target.(harness.Timed); ok {
+	if timed, ok := test.Target.(target.TimingReporter); ok {
 		p.Config.Timing = new(timed.Timing())
 	}
-	if p.Fleets, p.Why, err = s.capableFleets(target, demands); err != nil {
+	if p.Fleets, p.Why, err = s.capableFleets(system, demands); err != nil {
 		return p, err
 	}
 	var first error
 	p.Fleets = slices.DeleteFunc(p.Fleets, func(fleet string) bool {
-		err := s.checkOptions(append(Owners("workload", s.Workload), Owner{"target", target.Name}, Owner{"fleet", fleet}))
+		err := s.checkOptions(append(Owners("workload", s.Workload), Owner{"target", system.Name}, Owner{"fleet", fleet}))
 		if err == nil {
 			err = s.Parts.FleetOptions[fleet].Check(p.Config)
 		}
@@ -91,7 +97,8 @@ func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []str
 	}
 	for _, name := range candidates {
 		unfit := s.Parts.fitFleet(name, target, demands...)
-		if err = cmp.Or(err, unfit); unfit == nil {
+		err = cmp.Or(err, unfit)
+		if unfit == nil {
 			fit = append(fit, name)
 		}
 	}
@@ -105,16 +112,16 @@ func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []str
 		why = cmp.Or(why, err.Error()+"; this is the lightest fleet that fits")
 	}
 	taps := slices.IndexFunc(fit, func(name string) bool {
-		return slices.Contains(s.Parts.Fleets[name].Can, harness.LinkTap)
+		return slices.Contains(s.Parts.Fleets[name].Can, capability.LinkTap)
 	})
-	if taps > 0 && slices.Contains(target.Can(), harness.RaftMessages) {
+	if taps > 0 && slices.Contains(target.Can(), capability.RaftMessages) {
 		fit, why = slices.Concat(fit[taps:taps+1], fit[:taps], fit[taps+1:]), "it can read the target's Raft messages"
 	}
 	return fit, cmp.Or(why, "the lightest fleet that supports this test"), nil
 }
 
 // suggestFleets names the fleets that meet the demands, as the end of an error.
-func (p Parts) suggestFleets(target Target, demands []harness.Demand) string {
+func (p *Parts) suggestFleets(target Target, demands []harness.Demand) string {
 	fit := slices.DeleteFunc(ByWeight(p.Fleets), func(name string) bool {
 		return p.fitFleet(name, target, demands...) != nil
 	})

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Overtime returns a generous estimate of how long a test may outlast its time limit, because a series of failovers
@@ -13,7 +15,7 @@ func Overtime(t *harness.Test) (most time.Duration) {
 	const step, turns = 5 * time.Minute, 10 // the harness gives up on a step sooner
 	for _, l := range t.Lanes {
 		most += time.Duration(len(l.Series)) * step
-		if slices.Contains(l.Needs(), harness.RollVersions) {
+		if slices.Contains(l.Needs(), capability.RollVersions) {
 			most += time.Duration(t.Nodes) * (step + turns*(l.Hold+l.Rest))
 		}
 	}
@@ -38,7 +40,7 @@ func fitReplay(t *harness.Test) {
 	var outlasts bool
 	var end time.Duration
 	for _, f := range t.Schedule.Faults {
-		if stock, ok := t.Target.(harness.StockTimed); ok && f.Lane == failoverStream {
+		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Lane == failoverStream {
 			stock.UseStockTimeouts()
 		}
 		outlasts = outlasts || f.Lane == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"

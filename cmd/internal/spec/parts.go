@@ -6,16 +6,29 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // Parts are the catalogue entries that a specification can name, with their options applied.
 type Parts struct {
-	Fleets       map[string]harness.FleetEntry
-	FleetOptions map[string]harness.FleetOptions
-	Workloads    map[string]func(seed uint64) (harness.Workload, error)
-	Nemeses      nemesis.Families
+	Targets  targetset.Set
+	Fleets   map[string]provider.Entry
+	Nemeses  nemesis.Families
+	Checkers checkers.Registry
+
+	// [Parts.Declare] sets the other fields.
+	NewTarget    map[string]func(target.Config) (target.Target, error)
+	FleetOptions map[string]provider.Options
+	Workloads    map[string]func(seed uint64) (workload.Workload, error)
+	// Declared has each entry's options, with its own help and defaults.
+	Declared map[Owner]*pflag.FlagSet
 	// Owners lists, for each option, the entries that declare it.
 	Owners map[string][]Owner
 }
@@ -34,12 +47,12 @@ func Owners(kind, list string) (owners []Owner) {
 }
 
 // Applies reports whether a name is a general setting, or an option of one of the listed workloads.
-func (p Parts) Applies(name, workloads string) bool {
+func (p *Parts) Applies(name, workloads string) bool {
 	return p.usedBy(name, Owners("workload", workloads))
 }
 
 // usedBy reports whether a name is a general setting, or an option of one of the chosen entries.
-func (p Parts) usedBy(name string, chosen []Owner) bool {
+func (p *Parts) usedBy(name string, chosen []Owner) bool {
 	owners := p.Owners[name]
 	return len(owners) == 0 || slices.ContainsFunc(owners, func(o Owner) bool { return slices.Contains(chosen, o) })
 }

@@ -12,13 +12,15 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Profile chooses the settings that the user did not give.
 type Profile struct {
 	About  string
-	choose func(r *rand.Rand, target harness.TargetEntry) Settings
+	choose func(r *rand.Rand, target target.Entry) Settings
 }
 
 // ProfileFixed is the profile that randomizes nothing.
@@ -31,11 +33,11 @@ const ProfileFailover = "failover"
 var Profiles = map[string]Profile{
 	ProfileFixed: {
 		"constant settings: five nodes, ten clients, 2000 calls per second, one fault at a time",
-		func(*rand.Rand, harness.TargetEntry) Settings { return Settings{"nemesis": "mix"} },
+		func(*rand.Rand, target.Entry) Settings { return Settings{"nemesis": "mix"} },
 	},
 	ProfileFailover: {
 		"the settings of sunder failover: three nodes, a light load, and faults that remove the leader",
-		func(*rand.Rand, harness.TargetEntry) Settings {
+		func(*rand.Rand, target.Entry) Settings {
 			// Most of the time goes to elections, so the required rate is low.
 			return Settings{"nemesis": "failover", "nodes": "3", "rate": "200", "min-rate": "1", "time-limit": "16s"}
 		},
@@ -47,7 +49,7 @@ var Profiles = map[string]Profile{
 }
 
 // Settings returns the profile's settings for a seed, regardless of those that the user gave.
-func (p Profile) Settings(seed uint64, target harness.TargetEntry) Settings {
+func (p Profile) Settings(seed uint64, target target.Entry) Settings {
 	const stream = 5 << 32 // independent of the other uses of the seed
 	return p.choose(rand.New(rand.NewPCG(seed, stream)), target)
 }
@@ -55,11 +57,11 @@ func (p Profile) Settings(seed uint64, target harness.TargetEntry) Settings {
 // swarm favours settings that are known to expose bugs (swarm testing: Groce and others, ISSTA 2012): small clusters,
 // sometimes of even size, and loads from a trickle to saturation. Stored commands rely on the order in which it uses r.
 // It also sets options that several workloads share; each applies only to a workload that declares it.
-func swarm(r *rand.Rand, target harness.TargetEntry) Settings {
+func swarm(r *rand.Rand, system target.Entry) Settings {
 	between := func(low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }
 	clients := int(between(sunder.SwarmMinClients, sunder.SwarmMaxClients))
-	if target.MostClients > 0 {
-		clients = min(clients, target.MostClients)
+	if system.MostClients > 0 {
+		clients = min(clients, system.MostClients)
 	}
 	chosen := Settings{
 		"nodes":      []string{"3", "3", "3", "3", "5", "5", "5", "5", "5", "4"}[r.IntN(10)],
@@ -72,18 +74,19 @@ func swarm(r *rand.Rand, target harness.TargetEntry) Settings {
 		"keys":       strconv.Itoa(int(between(4, 13))),
 		"vary":       "true",
 	}
-	if len(target.Workloads) > 0 {
-		chosen["workload"] = target.Workloads[r.IntN(len(target.Workloads))]
+	if len(system.Workloads) > 0 {
+		chosen["workload"] = system.Workloads[r.IntN(len(system.Workloads))]
 	}
-	var server harness.TargetConfig
-	if target.Draw != nil {
-		if server.Flags = target.Draw(r); len(server.Flags) > 0 {
+	var server target.Config
+	if system.Draw != nil {
+		server.Flags = system.Draw(r)
+		if len(server.Flags) > 0 {
 			chosen["target-flag"] = strings.Join(server.Arguments(""), ",")
 		}
 	}
 	chosen["ops-per-key"] = strconv.Itoa(int(between(200, 2000)))
-	if target.Speed != nil && r.IntN(realSpeedOneIn) > 0 {
-		chosen["speed"] = strconv.Itoa(target.Speed(server.Flags))
+	if system.Speed != nil && r.IntN(realSpeedOneIn) > 0 {
+		chosen["speed"] = strconv.Itoa(system.Speed(server.Flags))
 	}
 	return chosen
 }
@@ -98,8 +101,8 @@ const accessWorkload = "access"
 // clientsPerWorkload is the number of clients that a profile adds for each workload after the first.
 const clientsPerWorkload = 6
 
-// Randomize returns the profile's settings, without those that were given or that conflict with a given one.
-func (s *Spec) Randomize(target harness.TargetEntry) (Settings, error) {
+// randomize returns the profile's settings, without those that were given or that conflict with a given one.
+func (s *Spec) randomize(target target.Entry) (Settings, error) {
 	p, err := suggest.Find("profile", Profiles, s.Profile)
 	if err != nil {
 		return nil, fmt.Errorf("--profile: %w", err)
@@ -114,9 +117,9 @@ func (s *Spec) Randomize(target harness.TargetEntry) (Settings, error) {
 	if list := chosen["workload"]; list != "" {
 		names := s.suitable(strings.Split(list, ","))
 		if s.randomSpeed || s.Speed > 1 || s.Parts.Fleets[s.Fleet].MembersOnly {
-			names = s.without(names, harness.Lock)
+			names = s.without(names, capability.Lock)
 		}
-		if _, ok := s.Parts.Workloads[accessWorkload]; ok && s.Auth && len(names) > 1 {
+		if _, ok := s.Parts.Workloads[accessWorkload]; ok && s.auth && len(names) > 1 {
 			names = append(names, accessWorkload)
 		}
 		workloads = strings.Join(names, ",")
@@ -141,7 +144,7 @@ func (s *Spec) pins(name string) bool {
 	case "target-flag": // a short timeout may not tolerate the latency, and would not be the user's
 		return s.Given["latency"] || s.Given["sites"] || s.Given["server-config"] || s.Given["threshold"]
 	case "speed": // these settings have durations, or may name faults or locks, that are meant for real speed
-		if fleet, ok := s.Parts.Fleets[s.Fleet]; ok && !slices.Contains(fleet.Can, harness.NodeClock) {
+		if fleet, ok := s.Parts.Fleets[s.Fleet]; ok && !slices.Contains(fleet.Can, capability.NodeClock) {
 			return true
 		}
 		return slices.ContainsFunc(strings.Fields("nemesis hold rest workload target-flag"), func(other string) bool {
@@ -167,17 +170,19 @@ func (s *Spec) suitable(names []string) []string {
 	if s.Schedule != "" || s.Given["clients"] && s.Clients < clientsPerWorkload*len(names) {
 		return names[:1]
 	}
-	lanes, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Build reports the error
-	if !slices.ContainsFunc(lanes, func(l harness.Lane) bool { return slices.Contains(l.Needs(), harness.NodeClock) }) {
+	streams, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // build reports the error
+	if !slices.ContainsFunc(streams, func(l fault.Stream) bool {
+		return slices.Contains(l.Needs(), capability.NodeClock)
+	}) {
 		return names
 	}
-	return s.without(names, harness.Lease, harness.Lock) // they are safe only if clocks agree
+	return s.without(names, capability.Lease, capability.Lock) // they are safe only if clocks agree
 }
 
 // without returns the first workload, and those of the others that need none of the capabilities.
-func (s *Spec) without(names []string, lacking ...harness.Capability) []string {
+func (s *Spec) without(names []string, lacking ...capability.Name) []string {
 	return append(names[:1:1], slices.DeleteFunc(names[1:], func(name string) bool {
 		w, err := s.workload(name)
-		return err == nil && len(harness.Missing(lacking, w.Needs())) < len(lacking)
+		return err == nil && len(capability.Missing(lacking, w.Needs())) < len(lacking)
 	})...)
 }

@@ -1,11 +1,16 @@
-// Package spec turns the specification of a run into a [harness.Test]. It has no side effects and parses no flags, but
-// its errors name the flags that the user has to change.
+// Package spec decides the settings of a run on the command line, and builds its [harness.Test].
 //
-// The caller fills in a [Spec], applies the settings that [Spec.Implied], [Spec.Randomize] and [Spec.Fallbacks] return,
-// in this order, and calls [Spec.Build]. These settings are returned by name, because a run records them as a command
-// line, and because some are options of catalogue entries, which a Spec has no fields for.
+// [Spec.Declare] binds the settings to flags. After they are parsed, [Spec.Plan] takes each setting from the first of
+// these that has it:
 //
-// The defaults come from package sunder, whose Runner completes and runs the test.
+//  1. the user's flags;
+//  2. what those imply, such as the number of nodes in a fleet's file;
+//  3. the profile, which may randomize it;
+//  4. a fallback for a target that is slow or lacks an operation (it also replaces too short a randomized timeout);
+//  5. the flag's default.
+//
+// Each choice is written back to its flag, from which the run's recorded command is made. Defaults that Go tests share
+// come from package sunder, whose Runner finds no setting left to decide.
 package spec
 
 import (
@@ -18,10 +23,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -46,14 +56,17 @@ type Spec struct {
 	TargetFlags                   map[string]string
 	Expect                        reports.Expectation
 
-	// Auth says that the target's option auth is on.
-	Auth bool
+	// Lesson is text for the top of the report.
+	Lesson string
 	// Manual lets the user inject faults during the run.
 	Manual bool
 	// Given has the names of the settings and options that were chosen explicitly, even if with their default value.
 	Given map[string]bool
 	Parts Parts
 
+	flags *pflag.FlagSet
+	// auth says that the target's option auth is on.
+	auth bool
 	// randomSpeed says that the profile chose Speed, so a fleet that cannot provide it may run the test at real speed.
 	randomSpeed bool
 	// randomTimeout says that the profile chose OpTimeout.
@@ -65,10 +78,10 @@ type Settings map[string]string
 
 // Target is the target of a run, and the catalogue entry that it was created from.
 type Target struct {
-	harness.Target
+	target.Target
 	Name     string
 	Versions []string // the one that is launched, and then those that nodes may be restarted as
-	Entry    harness.TargetEntry
+	Entry    target.Entry
 }
 
 // Load patterns.
@@ -80,16 +93,9 @@ const (
 // ManualNemesis is the nemesis name that a run with manual faults records.
 const ManualNemesis = "by-hand"
 
-// implying is implemented by the options of a fleet whose nodes are listed in a file.
-type implying interface {
-	// Implied returns the defaults that suit the file, or nil if none was given. It fails if the number of nodes is
-	// fixed, and the file has another.
-	Implied(fixed bool, nodes int) (map[string]string, error)
-}
-
-// Implied returns the settings that follow from others: the number of nodes from the sites or a fleet's file, and the
+// implied returns the settings that follow from others: the number of nodes from the sites or a fleet's file, and the
 // workload of a target that has only one.
-func (s *Spec) Implied(target harness.TargetEntry) (Settings, error) {
+func (s *Spec) implied(target target.Entry) (Settings, error) {
 	implied, nodes := Settings{}, 0
 	for _, size := range s.Sites {
 		if err := harness.CheckSize(size, 0); err != nil { // the sum could overflow
@@ -111,7 +117,7 @@ func (s *Spec) Implied(target harness.TargetEntry) (Settings, error) {
 		implied["workload"] = target.Workloads[0]
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Parts.Fleets)) {
-		if fleet, ok := s.Parts.FleetOptions[name].(implying); ok {
+		if fleet, ok := s.Parts.FleetOptions[name].(provider.DefaultsProvider); ok {
 			settings, err := fleet.Implied(s.Given["nodes"] || len(s.Sites) > 0, nodes)
 			if err != nil {
 				return nil, err
@@ -129,9 +135,9 @@ func (s *Spec) Implied(target harness.TargetEntry) (Settings, error) {
 	return implied, harness.CheckSize(nodes, s.Clients)
 }
 
-// Build validates the specification, and returns the test and the fleets that can run it. The test has no fleet and no
+// build validates the specification, and returns the test and the fleets that can run it. The test has no fleet and no
 // directory yet. Its description extends about.
-func (s *Spec) Build(target Target, about history.Test) (*harness.Test, Placement, error) {
+func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placement, error) {
 	if s.Given["speed"] && s.Speed < 1 {
 		return nil, Placement{}, fmt.Errorf("--speed must be from 1 to %d, got %d", harness.MaxSpeed, s.Speed)
 	}
@@ -155,7 +161,7 @@ func (s *Spec) Build(target Target, about history.Test) (*harness.Test, Placemen
 		test.Workload, test.Workloads = chosen[0].Workload, nil
 	}
 	if len(s.Sites) > 0 {
-		test.Sites = harness.Sites{Sizes: s.Sites, Apart: s.SitesApart}
+		test.Sites = node.Sites{Sizes: s.Sites, Apart: s.SitesApart}
 	}
 	if err := s.setLoad(test); err != nil {
 		return nil, Placement{}, err
@@ -178,7 +184,7 @@ func (s *Spec) Build(target Target, about history.Test) (*harness.Test, Placemen
 	return test, placement, test.Validate()
 }
 
-// setLoad sets the load pattern and the minimum rate. A minimum of 0 leaves the choice to package sunder.
+// setLoad sets the load pattern and the minimum rate.
 func (s *Spec) setLoad(test *harness.Test) error {
 	switch {
 	case s.Load == LoadSteady:
@@ -189,7 +195,6 @@ func (s *Spec) setLoad(test *harness.Test) error {
 	default:
 		test.Tide = workloads.Tides(s.Seed, test.Clients)
 	}
-	_, paced := test.AllWorkloads()[0].Workload.(harness.Paced) // such a workload has its own minimum
 	switch given := s.Given["min-rate"]; {
 	case s.MinRate <= 0:
 		return fmt.Errorf("--min-rate must be above 0, got %v: a run without successful calls proves nothing", s.MinRate)
@@ -197,8 +202,8 @@ func (s *Spec) setLoad(test *harness.Test) error {
 		return fmt.Errorf("--min-rate %v is more than --rate %v allows; lower it", s.MinRate, s.Rate)
 	case given:
 		test.MinRate = s.MinRate
-	case s.Load == LoadTides && !paced && !harness.Adapts(test.Target):
-		test.MinRate = sunder.TidesMinRate
+	default:
+		test.MinRate = sunder.MinRate(test, s.Load == LoadTides)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package suggest words the errors for mistyped names.
+// Package suggest builds the error messages for mistyped names.
 package suggest
 
 import (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -19,20 +19,21 @@ func (t *Trial) tryFaults(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if slices.Contains(v.Can, harness.Leader) {
+	if slices.Contains(v.Can, capability.Leader) {
 		t.Report(t.findLeader(ctx))
 	}
 	others := slices.DeleteFunc(t.Families.Names(), func(name string) bool { return slices.Contains(basicFaults, name) })
 	for _, name := range slices.Concat(basicFaults, others) {
 		f, ok := t.Families[name]
-		if !ok || f.Unsafe || f.Explicit || len(harness.Missing(f.Needs(), v.Can)) > 0 {
+		if !ok || f.Unsafe || f.Explicit || len(capability.Missing(f.Needs(), v.Can)) > 0 {
 			continue
 		}
 		s, recovered, err := t.tryFault(ctx, name, f)
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		if t.Report(s); !recovered {
+		t.Report(s)
+		if !recovered {
 			break
 		}
 	}
@@ -55,11 +56,11 @@ func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s 
 	if slices.Contains(f.Aims, "one") {
 		selector = "one"
 	}
-	lane, err := t.Families.Pick(name, selector)
+	stream, err := t.Families.Pick(name, selector)
 	if err != nil {
 		return s, false, err
 	}
-	asked, unfit := t.Test.Hands.Inject(lane, 0)
+	asked, unfit := t.Test.Hands.Inject(stream, 0)
 	if unfit != nil {
 		//nolint:nilerr // the step reports it
 		return Step{What: name, Understood: "not tried: " + unfit.Error(), Skipped: true}, true, nil
@@ -72,7 +73,8 @@ func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s 
 	switch {
 	case s.Problem != "":
 		s.Problem = "the cluster did not recover within " + t.Test.RecoverTimeout.String() + " (--timeout)"
-		if s.Bug = !slices.Contains(basicFaults, name); s.Bug {
+		s.Bug = !slices.Contains(basicFaults, name)
+		if s.Bug {
 			s.Problem += " from this fault, or from a delayed effect of the one before it"
 		} else {
 			s.Problem += "; check the node logs, and the arguments of a restart"
@@ -91,7 +93,8 @@ func (t *Trial) serves(ctx context.Context) Step {
 		var s Step
 		asking, cancel := t.traced(ctx, &s)
 		err := t.Test.Target.Ready(asking, n)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			s.Understood, s.Problem = n.Name()+" is not ready: "+err.Error(), "expected it to be ready"
 			return s
 		}

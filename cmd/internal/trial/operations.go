@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -18,7 +20,7 @@ type operation struct {
 	what, want string
 	// hint names the fields of the target file that decide the result.
 	hint string
-	do   func(ctx context.Context, c harness.Client) (result string, err error)
+	do   func(ctx context.Context, c target.Client) (result string, err error)
 }
 
 // Results of operations, besides values.
@@ -29,7 +31,7 @@ const (
 )
 
 // call tries an operation at one node, on a new connection.
-func (t *Trial) call(ctx context.Context, n harness.Node, o operation) (s Step) {
+func (t *Trial) call(ctx context.Context, n node.Node, o operation) (s Step) {
 	s.What = o.what + " at " + n.Name()
 	ctx, cancel := t.traced(ctx, &s)
 	defer cancel()
@@ -38,10 +40,10 @@ func (t *Trial) call(ctx context.Context, n harness.Node, o operation) (s Step) 
 		defer c.Close()
 		s.Understood, err = o.do(ctx, c)
 	}
-	switch refusal, refused := errors.AsType[harness.Refusal](err); {
+	switch refusal, refused := errors.AsType[target.Refusal](err); {
 	case refused && refusal.Reason == history.Mismatch:
 		s.Understood = mismatch
-	case errors.Is(err, harness.ErrNotApplied):
+	case errors.Is(err, target.ErrNotApplied):
 		s.Understood = "failed: " + err.Error()
 	case err != nil:
 		s.Understood = "indeterminate: " + err.Error()
@@ -57,21 +59,21 @@ func (t *Trial) change() (write, read operation, key string) {
 	t.calls++
 	can := t.Test.Target.Can()
 	switch number := 1_000_000_000 + t.calls; {
-	case slices.Contains(can, harness.Txn):
+	case slices.Contains(can, capability.Txn):
 		return transaction("append", number, "1", "1"), transaction("r", number, "null", "[1]"), ""
-	case slices.Contains(can, harness.TxnRegister):
+	case slices.Contains(can, capability.TxnRegister):
 		return transaction("w", number, "1", "1"), transaction("r", number, "null", "1"), ""
 	}
 	key = fmt.Sprintf("trial.%d", t.calls)
 	return operation{"write 1", succeeded, "the request and the outcomes of write",
-		func(ctx context.Context, c harness.Client) (string, error) {
+		func(ctx context.Context, c target.Client) (string, error) {
 			_, err := c.(workloads.KV).Write(ctx, key, "1")
 			return succeeded, err
 		}}, reading("read", key, "value 1", "the request and the value of read"), key
 }
 
 func reading(what, key, want, hint string) operation {
-	return operation{what, want, hint, func(ctx context.Context, c harness.Client) (string, error) {
+	return operation{what, want, hint, func(ctx context.Context, c target.Client) (string, error) {
 		value, _, err := c.(workloads.KV).Read(ctx, key)
 		if value == nil {
 			return absent, err
@@ -82,7 +84,7 @@ func reading(what, key, want, hint string) operation {
 
 func swapping(key, old, value, want string) operation {
 	return operation{fmt.Sprintf("cas %s to %s", old, value), want, "the request and the outcomes of cas",
-		func(ctx context.Context, c harness.Client) (string, error) {
+		func(ctx context.Context, c target.Client) (string, error) {
 			_, err := c.(workloads.KV).CompareAndSet(ctx, key, old, value)
 			return succeeded, err
 		}}
@@ -92,7 +94,7 @@ func swapping(key, old, value, want string) operation {
 func transaction(f string, key int, value, result string) operation {
 	text := func(value string) string { return fmt.Sprintf("[[%q,%d,%s]]", f, key, value) }
 	return operation{"txn " + f, text(result), "the workload in the field maelstrom",
-		func(ctx context.Context, c harness.Client) (string, error) {
+		func(ctx context.Context, c target.Client) (string, error) {
 			answer, _, err := c.(workloads.TransactingClient).Transact(ctx, text(value))
 			if err != nil {
 				return "", err
@@ -104,7 +106,7 @@ func transaction(f string, key int, value, result string) operation {
 
 // A written is a write that some member has accepted.
 type written struct {
-	node harness.Node
+	node node.Node
 	read operation
 	key  string // empty for a transaction
 }
@@ -138,13 +140,13 @@ func (t *Trial) tryOperations(ctx context.Context) bool {
 	if !report(retry(ctx, callPatience, func() Step { return t.writeAnywhere(ctx, &w) })) {
 		return false
 	}
-	read := func(n harness.Node) Step { // a replica may lag
+	read := func(n node.Node) Step { // a replica may lag
 		return retry(ctx, callPatience, func() Step { return t.call(ctx, n, w.read) })
 	}
 	if !report(read(w.node)) {
 		return false
 	}
-	l, ok := t.Test.Target.(harness.LeaderServed)
+	l, ok := t.Test.Target.(target.LeaderServed)
 	for _, n := range t.nodes {
 		if n != w.node && works && (!ok || !l.OnlyLeaderServes()) {
 			w.read.hint = "that every member answers or forwards reads, or else set serves: leader"
@@ -155,7 +157,7 @@ func (t *Trial) tryOperations(ctx context.Context) bool {
 		return works
 	}
 	report(t.call(ctx, w.node, reading("read of a missing key", "trial.0", absent, "absent or absent_if of read")))
-	if slices.Contains(t.Test.Target.Can(), harness.CAS) {
+	if slices.Contains(t.Test.Target.Can(), capability.CAS) {
 		report(t.call(ctx, w.node, swapping(w.key, "7", "8", mismatch)))
 		report(t.call(ctx, w.node, swapping(w.key, "1", "2", succeeded)))
 	}
@@ -163,7 +165,7 @@ func (t *Trial) tryOperations(ctx context.Context) bool {
 }
 
 func (t *Trial) tryStatuses(ctx context.Context) {
-	reporter, ok := t.Test.Target.(harness.Reporter)
+	reporter, ok := t.Test.Target.(target.StatusReporter)
 	if !ok {
 		return
 	}

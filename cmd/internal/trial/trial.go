@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/targets/described"
 )
@@ -35,7 +37,7 @@ type Trial struct {
 	// Report receives each step.
 	Report func(Step)
 
-	nodes []harness.Node
+	nodes []node.Node
 	calls int // numbers the keys
 }
 
@@ -63,7 +65,7 @@ func (t *Trial) Run(ctx context.Context) error {
 }
 
 func (t *Trial) try(ctx context.Context) error {
-	for _, name := range harness.NodeNames(t.Test.Nodes) {
+	for _, name := range node.Names(t.Test.Nodes) {
 		n, err := t.Test.Hands.Node(name)
 		if err != nil {
 			return err
@@ -86,18 +88,13 @@ const (
 )
 
 // retry repeats a step until it has no problem or the time is up, and returns the last attempt.
-func retry(ctx context.Context, patience time.Duration, attempt func() Step) Step {
-	for deadline := time.Now().Add(patience); ; {
-		s := attempt()
-		if s.Problem == "" || time.Now().After(deadline) {
-			return s
-		}
-		select {
-		case <-ctx.Done():
-			return s
-		case <-time.After(retryDelay):
-		}
-	}
+func retry(ctx context.Context, patience time.Duration, attempt func() Step) (s Step) {
+	deadline := time.Now().Add(patience)
+	wait.Until(ctx, retryDelay, func() bool {
+		s = attempt()
+		return s.Problem == "" || time.Now().After(deadline)
+	})
+	return s
 }
 
 // traced returns a context for one call, whose request and response go to s.

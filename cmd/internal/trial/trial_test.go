@@ -13,6 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -21,7 +23,7 @@ type misread struct{ *harnesstest.Fake }
 
 type wholeBody struct{ *harnesstest.Client }
 
-func (m misread) Dial(ctx context.Context, n harness.Node) (harness.Client, error) {
+func (m misread) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := m.Fake.Dial(ctx, n)
 	if err != nil {
 		return nil, err
@@ -47,12 +49,12 @@ func TestTrial(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				fake, all := harnesstest.New(c.mistakes), nemesis.Default()
-				var target harness.Target = fake
+				var target target.Target = fake
 				if c.misreads {
 					target = misread{fake}
 				}
 				test, err := sunder.WithDefaults(harness.Test{
-					Target: target, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewHands(), Nodes: 3, Clients: 3,
+					Target: target, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
 					Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 				})
 				require.NoError(t, err)
@@ -61,7 +63,8 @@ func TestTrial(t *testing.T) {
 				err = (&Trial{
 					Test: &test, Families: nemesis.Families{"kill": all["kill"], "partition": all["partition"], "pause": all["pause"]},
 					Report: func(s Step) {
-						if last = s; s.Problem != "" {
+						last = s
+						if s.Problem != "" {
 							problems = append(problems, s.What+": "+s.Problem)
 						}
 					},
@@ -83,7 +86,7 @@ func TestAnUnusualFaultThatBreaksTheSystemIsNotBlamedOnTheFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{NoRecovery: true})
 		test, err := sunder.WithDefaults(harness.Test{
-			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewHands(), Nodes: 3, Clients: 3,
+			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
 			Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 		})
 		require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/targets/described"
 )
@@ -35,5 +35,5 @@ func TestLocalReadsAreFound(t *testing.T) {
 	test.FailFast = true
 	o, err := sunder.Run(t.Context(), test)
 	require.NoError(t, err)
-	require.Equal(t, checkers.Invalid, o.Verdict, o.Summary.Why)
+	require.Equal(t, checking.Invalid, o.Verdict, o.Summary.Why)
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -14,7 +14,7 @@ import (
 // that began before the read ended and did not definitely fail.
 type sums struct{}
 
-func (sums) Check(_ context.Context, h *history.History) checkers.Result {
+func (sums) Check(_ context.Context, h *history.History) checking.Result {
 	var acknowledged, asked []time.Duration // sorted times
 	for c := range h.Calls() {
 		if c.F() != "add" || c.Kind() == history.Fail {
@@ -38,21 +38,21 @@ func (sums) Check(_ context.Context, h *history.History) checkers.Result {
 		}
 		said, ok := c.Answer().Numeral()
 		if !ok {
-			return checkers.Result{Verdict: checkers.Unknown, Why: fmt.Sprintf("event %d: the sum is not a number", c.Index())}
+			return checking.Result{Verdict: checking.Unknown, Why: fmt.Sprintf("event %d: the sum is not a number", c.Index())}
 		}
 		n := int(said)
 		least, most := before(acknowledged, c.Begin()), before(asked, c.End())
 		if n < least || n > most {
-			return checkers.Result{Verdict: checkers.Invalid, Ops: []int{c.Index()}, Why: fmt.Sprintf(
+			return checking.Result{Verdict: checking.Invalid, Ops: []int{c.Index()}, Why: fmt.Sprintf(
 				"at %.3f s, the sum was %d at %s, and from %d to %d is right", c.End().Seconds(), n, c.Node(), least, most)}
 		}
 		checked++
 	}
 	if checked == 0 || len(acknowledged) == 0 {
-		return checkers.Result{Verdict: checkers.Unknown, Why: "no sum or no increment succeeded: a longer run may help"}
+		return checking.Result{Verdict: checking.Unknown, Why: "no sum or no increment succeeded: a longer run may help"}
 	}
-	return checkers.Result{
-		Verdict: checkers.Valid,
+	return checking.Result{
+		Verdict: checking.Valid,
 		Why:     fmt.Sprintf("%d sums have all of %d increments", checked, len(acknowledged)),
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/cli"
 )
 
@@ -17,9 +17,9 @@ func main() {
 	c := cli.Default()
 	c.Targets["tally"] = tallyEntry()
 	c.Workloads["counter"] = counterEntry()
-	c.Checkers["counter"] = checkers.Entry{
+	c.Checkers["counter"] = checking.Entry{
 		About: "a sum includes every acknowledged increment, and none that was never requested",
-		New:   func(checkers.Options, string) checkers.Checker { return sums{} },
+		New:   func(checking.Options, string) checking.Checker { return sums{} },
 	}
 	cli.Main(c)
 }

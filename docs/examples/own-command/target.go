@@ -8,11 +8,13 @@ import (
 	"os"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // canCount is the capability of targets whose clients are counters.
-const canCount harness.Capability = "counter"
+const canCount capability.Name = "counter"
 
 // tally is the target. It needs only five methods.
 type tally struct {
@@ -20,11 +22,11 @@ type tally struct {
 	flags   []string
 }
 
-func tallyEntry() harness.TargetEntry {
-	return harness.TargetEntry{
+func tallyEntry() target.Entry {
+	return target.Entry{
 		About: "a replicated counter", Installed: true,
-		New: func(*flag.FlagSet) func(harness.TargetConfig) (harness.Target, error) {
-			return func(c harness.TargetConfig) (harness.Target, error) {
+		New: func(*flag.FlagSet) func(target.Config) (target.Target, error) {
+			return func(c target.Config) (target.Target, error) {
 				program, err := os.Executable()
 				return &tally{program, c.Arguments("--")}, err
 			}
@@ -34,10 +36,10 @@ func tallyEntry() harness.TargetEntry {
 
 func (t *tally) Ports() []string { return []string{"peer", "client"} }
 
-func (t *tally) Can() []harness.Capability { return []harness.Capability{canCount} }
+func (t *tally) Can() []capability.Name { return []capability.Name{canCount} }
 
-func (t *tally) Spec(p harness.Placement) harness.NodeSpec {
-	var own harness.Member
+func (t *tally) Spec(p node.Placement) node.Spec {
+	var own node.Member
 	var others []string
 	for _, m := range p.Members {
 		if m.Name == p.Node {
@@ -46,18 +48,18 @@ func (t *tally) Spec(p harness.Placement) harness.NodeSpec {
 			others = append(others, m.Addr["peer"])
 		}
 	}
-	return harness.NodeSpec{Name: p.Node, DataDir: p.DataDir, Command: append([]string{
+	return node.Spec{Name: p.Node, DataDir: p.DataDir, Command: append([]string{
 		t.program, "member", "--peer", own.Addr["peer"], "--client", own.Addr["client"], "--peers", strings.Join(others, ","),
 		"--data", p.DataDir,
 	}, t.flags...)}
 }
 
-func (t *tally) Ready(ctx context.Context, n harness.Node) error {
+func (t *tally) Ready(ctx context.Context, n node.Node) error {
 	_, err := ask(ctx, "http://"+n.Addr("client")+"/sum")
 	return err
 }
 
-func (t *tally) Dial(_ context.Context, n harness.Node) (harness.Client, error) {
+func (t *tally) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return &client{"http://" + n.Addr("client"), &http.Client{Transport: &http.Transport{}}}, nil
 }
 
@@ -77,7 +79,7 @@ func (c *client) add(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	response, err := harness.DoHTTP(c.http, request) // its error says whether anything was sent
+	response, err := target.DoHTTP(c.http, request) // its error says whether anything was sent
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-// Package agent runs beside a node of the docker fleet, in the node's network namespace. It sets the impairments of the
-// node's incoming links, counts their traffic, and sends probes over its outgoing links. It is not meant for users.
+// Package agent serves the command "sunder agent", which sets the impairments of a node's incoming links, counts their
+// traffic, and sends probes over its outgoing links. No fleet uses it; it stays for programs that call its API.
 //
 // Its API is HTTP, and each request carries the token of the run. A request that changes links names the senders by
 // their addresses and always describes all links to the node, so it is idempotent. These requests are numbered, so that
@@ -17,7 +17,6 @@ package agent
 import (
 	"context"
 	"crypto/subtle"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,7 +28,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Port is where an agent listens: TCP for the API, UDP for other agents' probes.
@@ -41,9 +42,9 @@ const TokenEnv = "SUNDER_AGENT_TOKEN"
 // Firewall applies impairments to a node's incoming links.
 type Firewall interface {
 	// Set sets the impairments of all incoming links atomically. A link that is not named is healthy.
-	Set(links map[netip.Addr]harness.Impairment) error
+	Set(links map[netip.Addr]node.Impairment) error
 	// Traffic returns the counters of each link, by sender.
-	Traffic() (map[netip.Addr]harness.Traffic, error)
+	Traffic() (map[netip.Addr]node.Traffic, error)
 }
 
 // Config configures an agent.
@@ -53,7 +54,7 @@ type Config struct {
 	Peers []netip.Addr
 	Token string
 	// Lacks are the link capabilities that the kernel does not support.
-	Lacks []harness.Capability
+	Lacks []capability.Name
 }
 
 // Validate reports everything that is wrong with the configuration.
@@ -79,19 +80,16 @@ func Run(ctx context.Context, c Config, fw Firewall) error {
 		return err
 	}
 	var listen net.ListenConfig
-	// Listening also keeps the kernel from answering probes with "port unreachable".
-	probes, err := listen.ListenPacket(ctx, "udp", c.Listen.String())
+	probes, err := nodehost.ListenProbes(c.Listen, c.Peers)
 	if err != nil {
 		return err
 	}
 	defer probes.Close()
-	arrivals := &arrivals{}
-	go arrivals.read(probes)
 	api, err := listen.Listen(ctx, "tcp", c.Listen.String())
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: handler(c, fw, probes, arrivals), ReadHeaderTimeout: 5 * time.Second}
+	server := &http.Server{Handler: handler(c, fw, probes), ReadHeaderTimeout: 5 * time.Second}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(api); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -101,8 +99,8 @@ func Run(ctx context.Context, c Config, fw Firewall) error {
 
 // linksRequest is the body of PUT /links.
 type linksRequest struct {
-	Number uint64                            `json:"number"`
-	Links  map[netip.Addr]harness.Impairment `json:"links"`
+	Number uint64                         `json:"number"`
+	Links  map[netip.Addr]node.Impairment `json:"links"`
 }
 
 // Shaped is the answer to PUT /links. InForce is when the change took effect, in nanoseconds since 1970.
@@ -110,7 +108,7 @@ type Shaped struct {
 	InForce int64 `json:"in_force"`
 }
 
-func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) http.Handler {
+func handler(c Config, fw Firewall, probes *nodehost.Probes) http.Handler {
 	var mu sync.Mutex
 	var last uint64 // the number of the last request that was applied
 	mux := http.NewServeMux()
@@ -155,26 +153,17 @@ func handler(c Config, fw Firewall, probes net.PacketConn, arrivals *arrivals) h
 		if !read(w, r, &numbers) {
 			return
 		}
-		for to := range numbers {
-			if !slices.Contains(c.Peers, to) {
-				refuse(w, fmt.Errorf("%s is not a peer", to))
-				return
-			}
-		}
-		sent := make(map[netip.Addr]int64, len(numbers))
-		for to, number := range numbers {
-			sent[to] = monotonic()
-			for range copies { // a probe that cannot be sent counts as lost
-				_, _ = probes.WriteTo(binary.BigEndian.AppendUint64(nil, number),
-					net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, c.Listen.Port())))
-			}
+		sent, err := probes.Send(numbers)
+		if err != nil {
+			refuse(w, err)
+			return
 		}
 		answer(w, sent)
 	})
 	mux.HandleFunc("POST /arrived", func(w http.ResponseWriter, r *http.Request) {
 		var numbers []uint64
 		if read(w, r, &numbers) {
-			answer(w, arrivals.of(numbers))
+			answer(w, probes.Arrived(numbers))
 		}
 	})
 	mux.HandleFunc("GET /lacks", func(w http.ResponseWriter, _ *http.Request) { answer(w, c.Lacks) })
@@ -192,9 +181,6 @@ func guard(token string, next http.Handler) http.Handler {
 		next.ServeHTTP(w, r)
 	})
 }
-
-// copies is how many times each probe is sent, because a link may lose some. The first to arrive counts.
-const copies = 4
 
 const maxBody = 64 << 10
 

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"errors"
-	"net"
 	"net/http/httptest"
 	"net/netip"
 	"strings"
@@ -12,24 +11,26 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // memory is a fake firewall that only records its rules.
 type memory struct {
-	links map[netip.Addr]harness.Impairment
+	links map[netip.Addr]node.Impairment
 	err   error
 }
 
-func (m *memory) Set(links map[netip.Addr]harness.Impairment) error {
+func (m *memory) Set(links map[netip.Addr]node.Impairment) error {
 	m.links = links
 	return m.err
 }
 
-func (m *memory) Traffic() (map[netip.Addr]harness.Traffic, error) {
-	return map[netip.Addr]harness.Traffic{peer: {Passed: 1, Dropped: 2}}, m.err
+func (m *memory) Traffic() (map[netip.Addr]node.Traffic, error) {
+	return map[netip.Addr]node.Traffic{peer: {Passed: 1, Dropped: 2}}, m.err
 }
 
 var (
@@ -39,13 +40,11 @@ var (
 
 // anAgent serves the API on loopback, as an agent whose only peer is itself.
 func anAgent(t *testing.T) (*memory, *Client) {
-	probes, err := net.ListenPacket("udp", "127.0.0.1:0")
+	c := Config{Listen: netip.AddrPortFrom(peer, 0), Peers: []netip.Addr{peer}, Token: "secret", Lacks: []capability.Name{capability.LinkDelay}}
+	probes, err := nodehost.ListenProbes(c.Listen, c.Peers)
 	require.NoError(t, err)
 	fw := &memory{}
-	c := Config{Listen: probes.LocalAddr().(*net.UDPAddr).AddrPort(), Peers: []netip.Addr{peer}, Token: "secret", Lacks: []harness.Capability{harness.LinkDelay}}
-	arrived := &arrivals{}
-	go arrived.read(probes)
-	server := httptest.NewServer(handler(c, fw, probes, arrived))
+	server := httptest.NewServer(handler(c, fw, probes))
 	client := NewClient(strings.TrimPrefix(server.URL, "http://"), "secret")
 	t.Cleanup(func() { client.Close(); server.Close(); probes.Close() })
 	return fw, client
@@ -53,13 +52,13 @@ func anAgent(t *testing.T) (*memory, *Client) {
 
 func TestTheAgent(t *testing.T) {
 	fw, c := anAgent(t)
-	said, err := c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Loss: 0.5}})
+	said, err := c.Set(t.Context(), map[netip.Addr]node.Impairment{peer: {Loss: 0.5}})
 	require.NoError(t, err)
 	require.Positive(t, said.InForce)
-	require.Equal(t, map[netip.Addr]harness.Impairment{peer: {Loss: 0.5}}, fw.links)
+	require.Equal(t, map[netip.Addr]node.Impairment{peer: {Loss: 0.5}}, fw.links)
 	traffic, err := c.Traffic(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, harness.Traffic{Passed: 1, Dropped: 2}, traffic[peer])
+	require.Equal(t, node.Traffic{Passed: 1, Dropped: 2}, traffic[peer])
 	sent, err := c.Probe(t.Context(), map[netip.Addr]uint64{peer: 17})
 	require.NoError(t, err)
 	var at map[uint64]int64
@@ -70,36 +69,25 @@ func TestTheAgent(t *testing.T) {
 	require.Less(t, sent[peer], at[17])
 	lacks, err := c.Lacks(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, []harness.Capability{harness.LinkDelay}, lacks)
-}
-
-// The record of arrivals is bounded, and a duplicate probe does not change an arrival time.
-func TestArrivalsAreBounded(t *testing.T) {
-	var a arrivals
-	for n := range uint64(2 * maxArrivals) {
-		a.note(n, int64(n))
-		a.note(n, 7)
-	}
-	require.Len(t, a.at, maxArrivals)
-	require.Equal(t, map[uint64]int64{maxArrivals + 1: maxArrivals + 1}, a.of([]uint64{1, maxArrivals + 1}))
+	require.Equal(t, []capability.Name{capability.LinkDelay}, lacks)
 }
 
 // An abandoned request that arrives late does not override a newer one.
 func TestStaleRequestsAreRefused(t *testing.T) {
 	fw, c := anAgent(t)
-	_, err := c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Drop: true}})
+	_, err := c.Set(t.Context(), map[netip.Addr]node.Impairment{peer: {Drop: true}})
 	require.NoError(t, err)
 	_, err = c.Set(t.Context(), nil)
 	require.NoError(t, err)
 	c.requests.Store(0)
-	_, err = c.Set(t.Context(), map[netip.Addr]harness.Impairment{peer: {Drop: true}})
+	_, err = c.Set(t.Context(), map[netip.Addr]node.Impairment{peer: {Drop: true}})
 	require.ErrorContains(t, err, "request 1 arrived after request 2")
 	require.Empty(t, fw.links)
 }
 
 func TestTheAgentRefuses(t *testing.T) {
 	fw, c := anAgent(t)
-	for want, links := range map[string]map[netip.Addr]harness.Impairment{
+	for want, links := range map[string]map[netip.Addr]node.Impairment{
 		"127.0.0.2 is not a peer": {stranger: {Drop: true}},
 		"from 0 to 1":             {peer: {Loss: 1.5}},
 		"must not be negative":    {peer: {Delay: -1}},
@@ -112,9 +100,9 @@ func TestTheAgentRefuses(t *testing.T) {
 	require.Nil(t, fw.links)
 	fw.err = errors.New("the kernel is cross")
 	_, err = c.Set(t.Context(), nil)
-	require.ErrorContains(t, err, "the kernel is cross")
+	require.ErrorContains(t, err, fw.err.Error())
 	_, err = c.Traffic(t.Context())
-	require.ErrorContains(t, err, "the kernel is cross")
+	require.ErrorContains(t, err, fw.err.Error())
 	c.token = "guessed"
 	_, err = c.Set(t.Context(), nil)
 	require.ErrorContains(t, err, "401")

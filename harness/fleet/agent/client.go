@@ -11,7 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Client talks to one agent.
@@ -35,15 +36,15 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Set sets the impairments of all links to the agent's node, and returns when they are in effect. Calls must not
 // overlap, or the agent may refuse one.
-func (c *Client) Set(ctx context.Context, links map[netip.Addr]harness.Impairment) (Shaped, error) {
+func (c *Client) Set(ctx context.Context, links map[netip.Addr]node.Impairment) (Shaped, error) {
 	var s Shaped
 	err := c.do(ctx, http.MethodPut, "/links", linksRequest{c.requests.Add(1), links}, &s)
 	return s, err
 }
 
 // Traffic returns the counters of each link to the agent's node.
-func (c *Client) Traffic(ctx context.Context) (map[netip.Addr]harness.Traffic, error) {
-	var t map[netip.Addr]harness.Traffic
+func (c *Client) Traffic(ctx context.Context) (map[netip.Addr]node.Traffic, error) {
+	var t map[netip.Addr]node.Traffic
 	err := c.do(ctx, http.MethodGet, "/links", nil, &t)
 	return t, err
 }
@@ -63,7 +64,7 @@ func (c *Client) Arrived(ctx context.Context, numbers []uint64) (at map[uint64]i
 }
 
 // Lacks returns the link capabilities that the agent's kernel does not support.
-func (c *Client) Lacks(ctx context.Context) (lacks []harness.Capability, err error) {
+func (c *Client) Lacks(ctx context.Context) (lacks []capability.Name, err error) {
 	err = c.do(ctx, http.MethodGet, "/lacks", nil, &lacks)
 	return lacks, err
 }

@@ -3,13 +3,13 @@ package agent
 import (
 	"net/netip"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
 )
 
 // The names of kernel features. [Probe] no longer reports Netem, which sunder does not use.
 //
-// Deprecated: Use [harness.LinkCut], [harness.LinkLoss] and [harness.LinkDelay].
+// Deprecated: Use [capability.LinkCut], [capability.LinkLoss] and [capability.LinkDelay].
 const (
 	NFTables = "nftables"
 	Loss     = "loss"
@@ -29,7 +29,9 @@ type Capability struct {
 //
 // Deprecated: Use [packets.Probe].
 func Probe() (probed []Capability) {
-	names := map[harness.Capability]string{harness.LinkCut: NFTables, harness.LinkLoss: Loss, harness.LinkDelay: NFQueue}
+	names := map[capability.Name]string{
+		capability.LinkCut: NFTables, capability.LinkLoss: Loss, capability.LinkDelay: NFQueue,
+	}
 	for _, c := range packets.Probe() {
 		if name, ok := names[c.Name]; ok {
 			probed = append(probed, Capability{Name: name, Lack: c.Lack})

@@ -23,7 +23,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Disk is a file system that is mounted over the directory that stores its files.
@@ -111,7 +111,7 @@ func (d *Disk) refusePolls() error {
 
 // LoseUnsynced simulates a power failure, which discards unsynced writes. If torn is not nil, a random subset of their
 // pages survives. No process may have files open.
-func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost harness.DiskLoss, err error) {
+func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	share := 0.0
@@ -130,7 +130,8 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost harness.DiskLoss, err error) 
 		changed := !f.unsynced.idle()
 		pages, failed := f.unsynced.lose(f.below, func() bool { return torn != nil && torn.Float64() < share })
 		f.mu.Unlock()
-		if err = errors.Join(err, failed); changed {
+		err = errors.Join(err, failed)
+		if changed {
 			lost.Files++
 			lost.Pages += pages
 			if errno := f.cached.NotifyContent(0, 0); errno != 0 && errno != unix.ENOENT { // ENOENT: the file is not cached
@@ -155,9 +156,9 @@ func (d *Disk) synced(began time.Time) {
 func (d *Disk) SlowSyncs(by time.Duration) (felt <-chan struct{}) { return d.pace.set(by) }
 
 // Fail makes file operations fail, until it is called with "". The channel is closed at the first failure.
-func (d *Disk) Fail(how harness.DiskError) (felt <-chan struct{}) {
+func (d *Disk) Fail(how node.DiskError) (felt <-chan struct{}) {
 	felt = d.refusal.set(how)
-	if how != harness.ReadsFail {
+	if how != node.ReadsFail {
 		return felt
 	}
 	d.mu.Lock()

@@ -21,9 +21,9 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/disk"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // All tests run in namespaces of their own, where this process may mount.
@@ -97,7 +97,7 @@ func TestPowerFailure(t *testing.T) {
 
 	lost, err := d.LoseUnsynced(nil)
 	require.NoError(t, err)
-	require.Equal(t, harness.DiskLoss{Files: 3, Pages: 2}, lost)
+	require.Equal(t, node.DiskLoss{Files: 3, Pages: 2}, lost)
 	require.Equal(t, "synced,", read(t, dir, "renamed"))
 	require.Equal(t, "there before", read(t, dir, "before"))
 	require.Equal(t, "by itself.by itself.", read(t, dir, "each"))
@@ -241,7 +241,7 @@ func TestCallsThatFail(t *testing.T) {
 	require.NoError(t, write("synced,"))
 	require.NoError(t, f.Sync())
 
-	felt := d.Fail(harness.SyncFails)
+	felt := d.Fail(node.SyncFails)
 	require.NoError(t, f.Sync(), "there is nothing to write")
 	require.NoError(t, write("not synced"))
 	require.ErrorIs(t, f.Sync(), syscall.EIO)
@@ -249,17 +249,17 @@ func TestCallsThatFail(t *testing.T) {
 	require.NoError(t, f.Sync(), "it is told once")
 	require.Equal(t, "synced,not synced", read(t, dir, "log"))
 
-	felt = d.Fail(harness.ReadsFail)
+	felt = d.Fail(node.ReadsFail)
 	_, err = f.ReadAt(make([]byte, 1), 0)
 	require.ErrorIs(t, err, syscall.EIO, "although it was just written")
 	<-felt
 	d.Fail("")
 	require.Equal(t, "synced,not synced", read(t, dir, "log"))
 
-	felt = d.Fail(harness.WritesFail)
+	felt = d.Fail(node.WritesFail)
 	require.ErrorIs(t, write("more"), syscall.EIO)
 	<-felt
-	d.Fail(harness.DiskFull)
+	d.Fail(node.DiskFull)
 	require.ErrorIs(t, write("more"), syscall.ENOSPC)
 	_, err = os.Create(filepath.Join(dir, "new"))
 	require.ErrorIs(t, err, syscall.ENOSPC)
@@ -268,7 +268,7 @@ func TestCallsThatFail(t *testing.T) {
 
 	lost, err := d.LoseUnsynced(nil)
 	require.NoError(t, err)
-	require.Equal(t, harness.DiskLoss{Files: 1, Pages: 1}, lost)
+	require.Equal(t, node.DiskLoss{Files: 1, Pages: 1}, lost)
 	require.Equal(t, "synced,", read(t, dir, "log"))
 }
 
@@ -296,12 +296,12 @@ func TestOtherWaysToSync(t *testing.T) {
 	require.NoError(t, write("d", 3, "oflag=dsync", "conv=fsync"))
 	require.Equal(t, "bcd", survivors(), "an explicit sync is for the whole file")
 
-	felt := d.Fail(harness.SyncFails)
+	felt := d.Fail(node.SyncFails)
 	require.Error(t, write("e", 4, "oflag=sync"))
 	<-felt
 	require.Equal(t, "bcd", survivors())
 
-	felt = d.Fail(harness.SyncFails)
+	felt = d.Fail(node.SyncFails)
 	listing, err := os.Open(dir)
 	require.NoError(t, err)
 	require.ErrorIs(t, listing.Sync(), syscall.EIO)
@@ -318,7 +318,7 @@ func TestFullDisk(t *testing.T) {
 	require.NoError(t, syscall.Fallocate(int(f.Fd()), 0, 0, 4096))
 	require.NoError(t, syscall.Fallocate(int(f.Fd()), 0, 4096, 4096))
 	write := func(at int64) error { _, err := f.WriteAt([]byte("entry"), at); return err }
-	d.Fail(harness.DiskFull)
+	d.Fail(node.DiskFull)
 	require.NoError(t, write(4094))
 	require.ErrorIs(t, write(8192), syscall.ENOSPC)
 	require.NoError(t, f.Truncate(100))

@@ -17,7 +17,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // entry is a file or directory of the disk.
@@ -48,7 +48,7 @@ func (e *entry) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sy
 func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (
 	*fs.Inode, fs.FileHandle, uint32, syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
 		return nil, nil, 0, errno
 	}
 	var child *fs.Inode
@@ -166,8 +166,9 @@ func (d *Disk) forget() {
 // PassthroughFd implements [fs.FilePassthroughFder]. It refuses, because the disk must see every write.
 func (h *handle) PassthroughFd() (int, bool) { return 0, false }
 
-// Flush implements [fs.FileFlusher].
-func (h *handle) Flush(context.Context) syscall.Errno { return 0 }
+// Flush implements [fs.FileFlusher]. The error stops the kernel from asking. Otherwise this process, if it was killed
+// with a file of its own disk open, would wait for its own answer forever.
+func (h *handle) Flush(context.Context) syscall.Errno { return syscall.ENOSYS }
 
 // Release implements [fs.FileReleaser].
 func (h *handle) Release(context.Context) syscall.Errno {
@@ -179,7 +180,7 @@ func (h *handle) Release(context.Context) syscall.Errno {
 
 // Read implements [fs.FileReader].
 func (h *handle) Read(ctx context.Context, into []byte, at int64) (fuse.ReadResult, syscall.Errno) {
-	if errno := h.disk.refusal.strikes(harness.ReadsFail); errno != 0 {
+	if errno := h.disk.refusal.strikes(node.ReadsFail); errno != 0 {
 		return nil, errno
 	}
 	return h.LoopbackFile.Read(ctx, into, at)
@@ -187,7 +188,7 @@ func (h *handle) Read(ctx context.Context, into []byte, at int64) (fuse.ReadResu
 
 // Write implements [fs.FileWriter].
 func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {
-	failures := []harness.DiskError{harness.WritesFail, harness.DiskFull}
+	failures := []node.DiskError{node.WritesFail, node.DiskFull}
 	if h.disk.reserved.covers(h.id, extent{at, at + int64(len(data))}) {
 		failures = failures[:1]
 	}
@@ -252,7 +253,7 @@ func (h *handle) fsync(ctx context.Context) syscall.Errno {
 
 // syncFails returns the injected error of a sync, or 0. The caller holds the file's lock.
 func (f *file) syncFails() syscall.Errno {
-	errno := f.disk.refusal.strikes(harness.SyncFails)
+	errno := f.disk.refusal.strikes(node.SyncFails)
 	if errno == 0 {
 		return 0
 	}
@@ -302,7 +303,7 @@ func (h *handle) Allocate(ctx context.Context, at, length uint64, mode uint32) s
 	if mode&^unix.FALLOC_FL_KEEP_SIZE != 0 {
 		return syscall.EOPNOTSUPP // programs fall back if punching holes is not supported
 	}
-	if errno := h.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+	if errno := h.disk.refusal.strikes(node.DiskFull); errno != 0 {
 		return errno
 	}
 	allocate := func() error {
@@ -342,3 +343,20 @@ func (f *file) size() (int64, error) {
 	}
 	return info.Size(), nil
 }
+
+// go-fuse finds these methods by type assertion.
+var (
+	_ fs.NodeWrapChilder     = (*entry)(nil)
+	_ fs.NodeOpener          = (*entry)(nil)
+	_ fs.NodeCreater         = (*entry)(nil)
+	_ fs.NodeSetattrer       = (*entry)(nil)
+	_ fs.NodeCopyFileRanger  = (*entry)(nil)
+	_ fs.FilePassthroughFder = (*handle)(nil)
+	_ fs.FileFlusher         = (*handle)(nil)
+	_ fs.FileReleaser        = (*handle)(nil)
+	_ fs.FileReader          = (*handle)(nil)
+	_ fs.FileWriter          = (*handle)(nil)
+	_ fs.FileFsyncer         = (*handle)(nil)
+	_ fs.FileSetattrer       = (*handle)(nil)
+	_ fs.FileAllocater       = (*handle)(nil)
+)

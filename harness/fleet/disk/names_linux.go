@@ -16,7 +16,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // names tracks the unsynced changes of directories. POSIX allows a power failure to undo them: a file that was created,
@@ -272,7 +272,7 @@ type listing struct {
 
 // Fsyncdir implements [fs.FileFsyncdirer].
 func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
-	if errno := l.dir.disk.refusal.strikes(harness.SyncFails); errno != 0 {
+	if errno := l.dir.disk.refusal.strikes(node.SyncFails); errno != 0 {
 		return errno
 	}
 	return fs.ToErrno(l.dir.disk.names.Load().sync(l.dir.path()))
@@ -300,7 +300,7 @@ func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, s
 func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
 		return nil, errno
 	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
@@ -314,7 +314,7 @@ func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.E
 func (e *entry) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(harness.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
 		return nil, errno
 	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
@@ -384,3 +384,15 @@ func (d *Disk) replacing(from, to string) {
 		f.unsynced.hasten(time.Now().Add(committed))
 	}
 }
+
+// go-fuse finds these methods by type assertion.
+var (
+	_ fs.FileFsyncdirer     = (*listing)(nil)
+	_ fs.NodeOpendirHandler = (*entry)(nil)
+	_ fs.NodeMkdirer        = (*entry)(nil)
+	_ fs.NodeSymlinker      = (*entry)(nil)
+	_ fs.NodeLinker         = (*entry)(nil)
+	_ fs.NodeUnlinker       = (*entry)(nil)
+	_ fs.NodeRmdirer        = (*entry)(nil)
+	_ fs.NodeRenamer        = (*entry)(nil)
+)

@@ -45,7 +45,8 @@ func (r *reservations) truncate(id identity, size int64) {
 			rest = append(rest, extent{e.from, min(e.to, size)})
 		}
 	}
-	if delete(r.files, id); rest != nil {
+	delete(r.files, id)
+	if rest != nil {
 		r.files[id] = rest
 	}
 }

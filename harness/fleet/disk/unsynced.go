@@ -31,6 +31,22 @@ type storage interface {
 }
 
 // unsynced is the undo log of a file: its changes that are not durable yet, the oldest first.
+//
+// The underlying file plays the page cache: it always has the latest content. The content of the simulated disk is not
+// stored, but defined by an invariant. It is the file with all logged changes undone, the newest first, and those that
+// are marked durable done again. Each operation keeps that true:
+//
+//   - A change logs the bytes and the size that it replaces, before it happens. Undoing it gives the previous file, so
+//     the disk is unchanged.
+//   - Dropping the oldest change makes the undo stop one step earlier, so that change is now on the disk. A sync drops
+//     all changes.
+//   - A later change cannot be made durable by dropping it, because undoing an earlier one could overwrite it. A write
+//     with O_SYNC therefore stays in the log, with its data, until it is the oldest.
+//   - A failed sync empties the log without changing the disk. The difference moves to an [image], which is applied
+//     between the undo and the redo.
+//
+// The limits of age and size only make changes durable early, as a kernel may. They can hide a missing sync, but never
+// lose synced data.
 type unsynced struct {
 	changes []change
 	kept    int // bytes
@@ -170,10 +186,10 @@ func (u *unsynced) sync() {
 // fail is called when a sync fails, with the size of the file. Like sync, it forgets the changes, but it remembers
 // that the disk does not have them.
 func (u *unsynced) fail(f io.ReaderAt, size int64) error {
-	there := &image{file: f, size: size, pages: make(map[int64][]byte)}
-	lost, err := u.lose(there, func() bool { return false })
-	there.lost = lost
-	u.failed = there
+	onDisk := &image{file: f, size: size, pages: make(map[int64][]byte)}
+	lost, err := u.lose(onDisk, func() bool { return false })
+	onDisk.lost = lost
+	u.failed = onDisk
 	return err
 }
 
@@ -183,13 +199,15 @@ func (u *unsynced) idle() bool { return len(u.changes) == 0 && u.failed == nil }
 // lose undoes the changes, except on pages that reached the disk before the power failed, as reported by arrived.
 // Pages may have reached the disk in any order. It returns how many pages were lost.
 func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
+	// Step 1: save the pages that arrived, before the undo destroys them. Each has its latest content. The pages are
+	// sorted so that the same seed loses the same ones.
 	written := make(map[int64]bool)
 	for _, c := range u.changes {
 		for page := c.at / pageSize; !c.durable && c.length > 0 && page*pageSize < c.at+c.length; page++ {
 			written[page] = true
 		}
 	}
-	there := make(map[int64][]byte)
+	survivors := make(map[int64][]byte)
 	for _, page := range slices.Sorted(maps.Keys(written)) {
 		if !arrived() {
 			pages++
@@ -200,8 +218,10 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
-		there[page] = content[:n]
+		survivors[page] = content[:n]
 	}
+	// Step 2: undo all changes. The newest goes first, so that each finds the file as it left it. Restoring the size
+	// removes appended bytes, and brings back the zeros that a resize did not log.
 	for _, c := range slices.Backward(u.changes) {
 		if _, err := f.WriteAt(c.old, c.at); err != nil {
 			return 0, err
@@ -210,12 +230,14 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 			return 0, err
 		}
 	}
+	// Step 3: remove the data that a failed sync left in the cache. It is older than every change in the log.
 	if u.failed != nil {
 		pages += u.failed.lost
 		if err := u.failed.restore(f); err != nil {
 			return 0, err
 		}
 	}
+	// Step 4: redo the durable changes, in their original order.
 	for _, c := range u.changes {
 		if !c.durable {
 			continue
@@ -224,7 +246,8 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 			return 0, err
 		}
 	}
-	for page, content := range there {
+	// Step 5: put back the pages that arrived. They are at least as new as any durable change, so none is lost.
+	for page, content := range survivors {
 		if _, err := f.WriteAt(content, page*pageSize); err != nil {
 			return 0, err
 		}

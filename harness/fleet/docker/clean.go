@@ -14,6 +14,8 @@ import (
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/docker/api/types/volume"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // The labels of every container, network and volume of a run.
@@ -33,7 +35,7 @@ type Cleaned struct {
 
 // Clean removes the leftovers of dead runs. It leaves live runs alone.
 func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
-	done, err := oneCleaner(ctx)
+	done, err := lockCleanUp(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -149,10 +151,8 @@ func (e *Engine) remove(ctx context.Context, lease string) (c Cleaned, err error
 			clean = 0
 			err = e.removeResources(ctx, t, &c)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, removeAgain) {
 			return c, errors.Join(err, ctx.Err())
-		case <-time.After(removeAgain):
 		}
 	}
 	return c, nil

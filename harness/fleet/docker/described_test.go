@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/described"
 )
 
@@ -38,7 +39,7 @@ roles: {other: {program: /sunder, arguments: [guardd, '{"listen": "{{.Self.Addr 
 	require.NoError(t, err)
 	fleet := New(engine, Config{Name: t.Name(), Agent: image, Image: d.Image})
 	exits := make(chan string, 2)
-	c := harness.NewCluster(target, fleet, harness.NodeNames(1), func(node string) { exits <- node })
+	c := cluster.New(target, fleet, node.Names(1), func(node string) { exits <- node })
 	defer func() { require.NoError(t, c.Close()) }()
 	var log fleettest.Output
 	require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return &log }), log.String())
@@ -48,6 +49,5 @@ roles: {other: {program: /sunder, arguments: [guardd, '{"listen": "{{.Self.Addr 
 	require.Equal(t, "n1", <-exits)
 	require.NoError(t, c.Node("n1").Start(t.Context()))
 	<-c.Node("n1").Exited()
-	c.Node("n1").(harness.Drainer).Drain(t.Context())
 	require.Contains(t, log.String(), "never")
 }

@@ -10,15 +10,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
-var storeExamination = harness.Examination{Say: io.Discard, Targets: map[string]harness.TargetEntry{
+var storeExamination = provider.Examination{Say: io.Discard, Targets: map[string]target.Entry{
 	"store": {Version: "v1", Image: func(string) string { return "store" }},
 }}
 
-func byName(findings []harness.Finding) map[string]harness.Finding {
-	all := map[string]harness.Finding{}
+func byName(findings []provider.Prerequisite) map[string]provider.Prerequisite {
+	all := map[string]provider.Prerequisite{}
 	for _, f := range findings {
 		all[f.What] = f
 	}
@@ -49,7 +50,7 @@ func TestDoctorTimeoutIsNotAMissingFeature(t *testing.T) {
 				return hang{}
 			})
 			found := byName(examine(ctx, storeExamination))
-			require.Equal(t, harness.Finding{What: what, Unknown: "the container engine did not answer in time"}, found[what])
+			require.Equal(t, provider.Prerequisite{What: what, Unknown: "the container engine did not answer in time"}, found[what])
 			require.Empty(t, found["containers"].Lack)
 		})
 	}

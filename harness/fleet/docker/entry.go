@@ -6,23 +6,29 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"path/filepath"
-	"time"
+	"slices"
+	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/programs"
 )
 
 // Entry is the docker fleet in a catalogue.
-func Entry() harness.FleetEntry {
-	return harness.FleetEntry{
+func Entry() provider.Entry {
+	return provider.Entry{
 		About:  "containers in a private network, with packet rules on each link",
 		Can:    Can(),
 		Weight: 3,
-		New: func(flags *flag.FlagSet) harness.FleetOptions {
+		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
-			flags.StringVar(&o.image, "image", "",
-				"container image to run, instead of the official one or the one that sunder built")
+			flags.Var(&o.images, "image", "container `image` to run, instead of the official one or the one that sunder "+
+				"builds; with several versions, repeat it as VERSION=IMAGE")
+			flags.BoolVar(&o.diskFaults, "disk-faults", false,
+				"let the nemesis choose disk faults, for which the containers' agents get /dev/fuse and SYS_ADMIN")
+			flags.BoolVar(&o.noTap, "no-tap", false, "do not read the Raft messages between members; saves some CPU time")
 			return o
 		},
 		Examine: examine,
@@ -53,107 +59,205 @@ func clean(ctx context.Context) (removed []string, err error) {
 	return removed, errors.Join(err, imagesErr)
 }
 
-type options struct{ image string }
+type options struct {
+	images            programs.Supplied
+	diskFaults, noTap bool
+}
 
-// Check implements [harness.FleetOptions].
-func (o *options) Check(c harness.FleetConfig) error {
-	if c.Target.Installed && c.Target.Files == nil {
-		return errors.New("no image can be made of the target's program, " +
-			"because the files that it needs are unknown")
+var _ provider.Preparer = (*options)(nil)
+
+// named returns the images that --image names, by version.
+func (o *options) named(c provider.Config) (map[string]string, error) {
+	if n := len(o.images); n > 1 && len(c.OtherVersions) == 0 { // like other flags, the last one counts
+		return new(o.images[n-1:]).ByVersion("image", c.Version, nil)
 	}
-	if !c.Target.Self && !c.Target.Installed && c.Target.Image == nil && c.Target.Recipe == nil && o.image == "" {
+	return o.images.ByVersion("image", c.Version, c.OtherVersions)
+}
+
+// Check implements [provider.Options].
+func (o *options) Check(c provider.Config) error {
+	named, err := o.named(c)
+	switch t := c.Target; {
+	case err != nil:
+		return err
+	case t.Installed && t.Files == nil:
+		return errors.New("no image can be made of the target's program, because the files that it needs are unknown")
+	case !t.Self && !t.Installed && t.Image == nil && t.Recipe == nil && len(named) == 0:
 		return errors.New("the target has no image; name one with --image")
+	case len(c.OtherVersions) > 0 && t.Recipe == nil:
+		return errors.New("the target has no recipe, so the path of its program in the image of another version is unknown")
+	case o.noTap && slices.Contains(c.Faults, capability.LinkTap):
+		return errors.New("--no-tap: a trigger waits for a Raft message, which only the tap can see")
+	}
+	for _, version := range versionsOf(c) {
+		_, built := Images(c.Target, version)
+		needs := instrumentation(c.Target, version, c.Required)
+		if ref := named[version]; ref != "" && ref != built && len(needs) > 0 {
+			return fmt.Errorf("--image %s rules out %s, because sunder did not build it; remove --image", ref, features(needs))
+		}
 	}
 	return nil
 }
 
-// Available implements [harness.FleetOptions]: an engine answers, and has the image of the nodes or can pull it.
-func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
+func versionsOf(c provider.Config) []string { return append([]string{c.Version}, c.OtherVersions...) }
+
+// Available implements [provider.Options]: an engine answers, and the image of the nodes is there or can be had.
+func (o *options) Available(ctx context.Context, c provider.Config) error {
 	engine, err := Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer engine.Close()
-	if c.Target.Self && o.image == "" {
+	named, _ := o.named(c) // Check has reported the error
+	switch ref := named[c.Version]; {
+	case ref != "":
+		return engine.reachable(ctx, ref)
+	case c.Target.Self:
 		return nil
-	}
-	if c.Target.Installed && o.image == "" {
+	case c.Target.Installed:
 		_, err := c.Target.Files()
 		return cmp.Or(err, runsHere(engine))
 	}
-	official, built := Images(c.Target, c.Version)
-	candidates := []string{official, built}
-	if o.image != "" {
-		candidates = []string{o.image}
-	}
-	for _, ref := range candidates {
-		if _, ok, err := engine.HasImage(ctx, ref); ref != "" && (ok || err != nil) {
-			return err
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
-	defer cancel()
-	switch _, err := engine.client.DistributionInspect(ctx, candidates[0], ""); {
-	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("the registry of %s has not answered: %w", candidates[0], ctx.Err())
-	case err != nil:
-		return fmt.Errorf("the engine has no image of %s, and the registry of %s cannot be reached",
-			cmp.Or(c.Version, candidates[0]), cmp.Or(candidates[0], "none"))
-	}
-	return nil
+	return newServer(engine, c, c.Version).available(ctx)
 }
 
-// registryTimeout limits the check whether a registry has an image.
-const registryTimeout = 5 * time.Second
+// Prepare implements [provider.Preparer].
+func (o *options) Prepare(ctx context.Context, c provider.Config) error {
+	engine, err := Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer engine.Close()
+	_, err = o.servers(ctx, engine, c)
+	return err
+}
 
-// Open implements [harness.FleetOptions]. It connects to the engine, and pulls or makes the images.
-func (o *options) Open(ctx context.Context, c harness.FleetConfig) (_ harness.Fleet, _ map[string]string, err error) {
+// servers returns the image of each version, and builds the run's tools. A version has none if its image is made of
+// sunder or of this machine's files.
+func (o *options) servers(ctx context.Context, engine *Engine, c provider.Config) (map[string]serverImage, error) {
+	named, err := o.named(c)
+	if err != nil {
+		return nil, err
+	}
+	images := map[string]serverImage{}
+	for _, version := range versionsOf(c) {
+		if named[version] == "" && (c.Target.Self || c.Target.Installed) {
+			continue
+		}
+		if images[version], err = newServer(engine, c, version).image(ctx, named[version]); err != nil {
+			return nil, err
+		}
+	}
+	return images, c.BuildTools(ctx)
+}
+
+// Open implements [provider.Options]. It connects to the engine, gets the images, and refuses a run that needs more
+// than the engine allows.
+func (o *options) Open(ctx context.Context, c provider.Config) (_ node.Fleet, _ map[string]string, err error) {
 	engine, err := Connect(ctx)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w\n'sunder doctor' says what is missing; the built-in Raft runs without containers: "+
 			"--target raft --fleet local", err)
 	}
+	f := New(engine, Config{Name: filepath.Base(c.Dir)})
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, engine.Close())
+			err = errors.Join(err, f.Close())
 		}
 	}()
-	own, err := o.ownImage(ctx, engine, c)
+	images, err := o.servers(ctx, engine, c)
 	if err != nil {
 		return nil, nil, err
 	}
-	config := Config{Name: filepath.Base(c.Dir), Agent: own, Image: own}
+	if f.Agent, err = agentImage(ctx, engine, c, images[c.Version].ref); err != nil {
+		return nil, nil, err
+	}
+	f.Image, f.noTap = cmp.Or(images[c.Version].ref, f.Agent), o.noTap
 	switch {
-	case c.Target.Installed: // ownImage has both sunder and the server
-	case o.image != "":
-		config.Image, err = o.image, needImage(ctx, engine, o.image, c.Say)
-	case !c.Target.Self:
-		config.Image, err = serverImage(ctx, engine, c.Target, c.Version, c.Say)
+	case c.Target.Installed:
+		f.Image = f.Agent // it has both sunder and the server
+	case c.Target.Self:
+		f.Program = agentProgram
 	}
+	for _, version := range c.OtherVersions {
+		f.AddVersion(version, images[version].ref, c.Target.Source(version).Path)
+	}
+	limits, err := o.offer(ctx, f, c, images)
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.Target.Self {
-		config.Program = agentProgram
+	e := engine.Facts()
+	facts := map[string]string{
+		"engine": e.Version, "engine_api": e.API, "kernel": e.Kernel, "cgroup": e.Cgroup, "storage": e.Storage,
+		"agent": f.Agent, "image": f.Image,
 	}
-	id, _, err := engine.HasImage(ctx, config.Image)
-	if err != nil {
+	if facts["image_id"], _, err = engine.HasImage(ctx, f.Image); err != nil {
 		return nil, nil, err
 	}
-	facts := engine.Facts()
-	return New(engine, config), map[string]string{
-		"engine": facts.Version, "engine_api": facts.API, "kernel": facts.Kernel, "cgroup": facts.Cgroup,
-		"storage": facts.Storage, "agent": own, "image": config.Image, "image_id": id,
-	}, nil
+	used := []string{f.Image}
+	for _, version := range c.OtherVersions {
+		facts["image_"+version], used = images[version].ref, append(used, images[version].ref)
+	}
+	fmt.Fprintf(c.Say, "Image: %s.\n", strings.Join(used, ", "))
+	if f.can(capability.NodeDisk) {
+		facts["privileges"] = diskPrivileges
+		fmt.Fprintf(c.Say, "For disk faults, the agents have %s. The servers have no capabilities.\n", diskPrivileges)
+	}
+	if len(limits) > 0 {
+		facts["ruled_out"] = strings.Join(limits, " ")
+		fmt.Fprintln(c.Say, strings.Join(limits, "\n"))
+	}
+	fmt.Fprintln(c.Say)
+	return f, facts, nil
 }
 
-// ownImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the image
-// also has that server, from this machine or from --image.
-func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetConfig) (string, error) {
+// offer enables the capabilities that the run's faults may need, as far as the user, the images and the engine allow.
+// It returns a sentence for each limit, or an error if the run cannot do without a capability.
+func (o *options) offer(
+	ctx context.Context, f *Fleet, c provider.Config, images map[string]serverImage,
+) (limits []string, err error) {
+	wanted, required := slices.Concat(c.Faults, c.Required), c.Required
+	for _, version := range versionsOf(c) {
+		image := images[version]
+		if lost := instrumentation(c.Target, version, wanted); image.plain && len(lost) > 0 {
+			limits = append(limits, fmt.Sprintf("%s rules out %s, because this sunder did not build it.", image.ref,
+				features(lost)))
+		}
+		if image.plain {
+			wanted = capability.Missing(wanted, []capability.Name{capability.NodeClock, capability.NodeFailpoint})
+		}
+	}
+	switch {
+	case !slices.Contains(wanted, capability.NodeDisk) || slices.Contains(required, capability.NodeDisk):
+	case o.diskFaults:
+		required = append(slices.Clip(required), capability.NodeDisk)
+	default:
+		wanted = capability.Missing(wanted, []capability.Name{capability.NodeDisk, capability.NodeFileNames})
+		limits = append(limits, "There are no power failures or disk faults; --disk-faults allows them.")
+	}
+	f.Offer(wanted...)
+	if err := f.prepare(ctx); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(wanted))) {
+		switch lack := f.lacks[name]; {
+		case lack == "":
+		case slices.Contains(required, name):
+			return nil, fmt.Errorf("the container engine lacks %s (%s): %w; %s", name, lack, capability.ErrUnsupported,
+				remedy(name))
+		default:
+			limits = append(limits, fmt.Sprintf("The engine lacks %s; 'sunder doctor' says why.", name))
+		}
+	}
+	return limits, nil
+}
+
+// agentImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the image
+// also has that server, from the image base or else from this machine.
+func agentImage(ctx context.Context, engine *Engine, c provider.Config, base string) (string, error) {
 	if !c.Target.Installed {
 		return engine.OwnImage(ctx, c.Sunder, c.Say)
 	}
-	base := o.image
 	if base != "" {
 		if err := needImage(ctx, engine, base, c.Say); err != nil {
 			return "", err
@@ -168,68 +272,4 @@ func (o *options) ownImage(ctx context.Context, engine *Engine, c harness.FleetC
 		}
 	}
 	return engine.withSelf(ctx, base, c.Say)
-}
-
-// Images returns the possible image names of a server's version: the official one, and the one that sunder builds.
-// Versions with planted bugs have no official image.
-func Images(t harness.TargetEntry, version string) (official, built string) {
-	if t.Recipe != nil {
-		recipe := t.Source(version)
-		if built = recipe.Ref(); recipe.Edition != "" {
-			return "", built
-		}
-	}
-	if t.Image != nil {
-		official = t.Image(version)
-	}
-	return official, built
-}
-
-// serverImage returns a local image of a server, official or built by sunder, or else pulls the official one.
-func serverImage(
-	ctx context.Context, engine *Engine, t harness.TargetEntry, version string, say io.Writer,
-) (string, error) {
-	official, built := Images(t, version)
-	for _, ref := range []string{official, built} {
-		if ref == "" {
-			continue
-		}
-		if _, ok, err := engine.HasImage(ctx, ref); ok || err != nil {
-			return ref, err
-		}
-	}
-	err := errors.New("there is no official image")
-	if official != "" {
-		err = pull(ctx, engine, official, say)
-	}
-	if err != nil {
-		if t.Recipe == nil {
-			return "", fmt.Errorf("there is no local image of %s: %w", cmp.Or(version, official), err)
-		}
-		r := t.Source(version)
-		return "", fmt.Errorf("there is no local image of %s %s, and the official one cannot be pulled (%w).\nBuild one "+
-			"from source, once: sunder images build %s@%s", r.Name, r.Called(), err, r.Name, r.Called())
-	}
-	return official, nil
-}
-
-// needImage pulls an image unless it exists.
-func needImage(ctx context.Context, engine *Engine, ref string, say io.Writer) error {
-	if _, ok, err := engine.HasImage(ctx, ref); ok || err != nil {
-		return err
-	}
-	return pull(ctx, engine, ref, say)
-}
-
-// pull pulls an image. It gives up if there is no progress for a while, because an engine can take long to notice that
-// it reaches no registry.
-func pull(ctx context.Context, engine *Engine, ref string, say io.Writer) error {
-	fmt.Fprintf(say, "pulling %s\n", ref)
-	ctx, stalled := newStall(ctx, pullPatience)
-	defer stalled.stop()
-	err := engine.Pull(ctx, ref, func(string) { stalled.moved() })
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("pull %s: %w", ref, context.Cause(ctx))
-	}
-	return err
 }

@@ -3,26 +3,100 @@
 package docker
 
 import (
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// A version with planted bugs has no official image, and its official name would not be a valid reference.
-func TestBugEditionsHaveNoOfficialImage(t *testing.T) {
-	entry := harness.TargetEntry{
-		Image:  func(version string) string { return "example.com/store:" + version },
-		Recipe: func(version string) programs.Recipe { return programs.Recipe{Name: "store", Version: version} },
-		Bugs:   []harness.Bug{{Name: "forget"}},
+type names = []capability.Name
+
+var (
+	clocks = names{capability.NodeClock}
+	disks  = names{capability.NodeDisk}
+	deep   = names{capability.NodeClock, capability.NodeDisk, capability.NodeFailpoint}
+)
+
+func TestNamedImages(t *testing.T) {
+	for name, c := range map[string]struct {
+		images   programs.Supplied
+		others   []string
+		required names
+		want     map[string]string // nil if the options are refused
+	}{
+		"one":                      {images: []string{"a"}, want: map[string]string{"v1.0.0": "a"}},
+		"the last counts":          {images: []string{"a", "b"}, want: map[string]string{"v1.0.0": "b"}},
+		"in order":                 {[]string{"a", "b"}, []string{"v2.0.0"}, nil, map[string]string{"v1.0.0": "a", "v2.0.0": "b"}},
+		"by version":               {[]string{"v2.0.0=b"}, []string{"v2.0.0"}, nil, map[string]string{"v2.0.0": "b"}},
+		"too few":                  {images: []string{"a"}, others: []string{"v2.0.0"}},
+		"of another version":       {images: []string{"v3.0.0=a"}},
+		"without a clock":          {images: []string{"a"}, required: clocks},
+		"a second without a clock": {[]string{"v2.0.0=b"}, []string{"v2.0.0"}, clocks, nil},
+		"sunder's has a clock":     {[]string{builtStore}, nil, clocks, map[string]string{"v1.0.0": builtStore}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := &options{images: c.images}
+			run := provider.Config{Target: store, Version: store.Version, OtherVersions: c.others, Required: c.required}
+			if c.want == nil {
+				require.ErrorContains(t, o.Check(run), "--image")
+				return
+			}
+			require.NoError(t, o.Check(run))
+			named, err := o.named(run)
+			require.NoError(t, err)
+			require.Equal(t, c.want, named)
+		})
 	}
-	official, built := Images(entry, "v1.0.0")
-	require.Equal(t, []string{"example.com/store:v1.0.0", "sunder/store:v1.0.0"}, []string{official, built})
-	official, built = Images(entry, "v1.0.0+bugs")
-	require.Empty(t, official)
-	require.Regexp(t, "^sunder/store:v1.0.0-bugs-", built)
+}
+
+// Containers get privileges only if the user asks for disk faults, and no fault is dropped without a word.
+func TestOfferedCapabilities(t *testing.T) {
+	noFUSE := []packets.Capability{{Name: capability.NodeDisk, Lack: "no FUSE"}}
+	noLoss := []packets.Capability{{Name: capability.LinkLoss, Lack: "no numgen"}}
+	loss := names{capability.LinkLoss}
+	for name, c := range map[string]struct {
+		faults, required  names
+		diskFaults, plain bool
+		lacks             []packets.Capability
+		want              names // of those in deep
+		limits            int
+		refused           bool
+	}{
+		"a default run":                {faults: deep, want: names{capability.NodeClock, capability.NodeFailpoint}, limits: 1},
+		"with the flag":                {faults: deep, diskFaults: true, want: deep},
+		"the flag without such faults": {faults: clocks, diskFaults: true, want: clocks},
+		"a named disk fault":           {faults: disks, required: disks, want: disks},
+		"a plain image":                {faults: deep, diskFaults: true, plain: true, want: disks, limits: 1},
+		"a named fault without FUSE":   {faults: disks, required: disks, lacks: noFUSE, refused: true},
+		"the flag without FUSE":        {faults: deep, diskFaults: true, lacks: noFUSE, refused: true},
+		"an optional fault is lacking": {faults: loss, lacks: noLoss, limits: 1},
+		"a named fault is lacking":     {faults: loss, required: loss, lacks: noLoss, refused: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fake := newFakeEngine(t, nativeInfo(t))
+			fake.runAgents(t, c.lacks...)
+			f := New(fake.connect(t), Config{Agent: "image"})
+			defer func() { require.NoError(t, f.Close()) }()
+			run := provider.Config{Target: store, Version: store.Version, Faults: c.faults, Required: c.required, Say: io.Discard}
+			images := map[string]serverImage{store.Version: {"image", c.plain}}
+			limits, err := (&options{diskFaults: c.diskFaults}).offer(t.Context(), f, run, images)
+			if c.refused {
+				require.ErrorIs(t, err, capability.ErrUnsupported)
+				return
+			}
+			require.NoError(t, err)
+			require.Len(t, limits, c.limits)
+			require.ElementsMatch(t, c.want, capability.Missing(deep, capability.Missing(deep, f.Can())))
+			privileged := strings.Contains(fake.bodyOf("POST /containers/create"), "SYS_ADMIN")
+			require.Equal(t, f.can(capability.NodeDisk), privileged)
+		})
+	}
 }
 
 // Derived images are removed before their bases.

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/rpc"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,8 +19,12 @@ import (
 	"testing"
 
 	"github.com/docker/docker/api/types/system"
+	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 )
 
 // fakeEngine speaks the engine's API on a socket of its own, and records the requests.
@@ -27,7 +32,7 @@ type fakeEngine struct {
 	host string
 
 	mu       sync.Mutex
-	replies  map[string]any // by method and path: a value for JSON, a func(filters string) any, or hang
+	replies  map[string]any // by method and path: a value for JSON, a func(filters string) any, a handler, or hang
 	requests []fakeRequest
 }
 
@@ -94,6 +99,10 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if answer, ok := reply.(func(filters string) any); ok {
 		reply = answer(r.URL.Query().Get("filters"))
 	}
+	if handler, ok := reply.(http.HandlerFunc); ok {
+		handler(w, r)
+		return
+	}
 	if _, ok := reply.(hang); ok {
 		<-r.Context().Done()
 		return
@@ -114,9 +123,9 @@ func (f *fakeEngine) changes() []fakeRequest {
 	})
 }
 
-// bodyOf returns the body of the first change with a route; empty if there was none.
+// bodyOf returns the body of the last change with a route; empty if there was none.
 func (f *fakeEngine) bodyOf(route string) string {
-	for _, r := range f.changes() {
+	for _, r := range slices.Backward(f.changes()) {
 		if r.route == route {
 			return r.body
 		}
@@ -130,3 +139,37 @@ func (f *fakeEngine) connect(t *testing.T) *Engine {
 	t.Cleanup(func() { require.NoError(t, e.Close()) })
 	return e
 }
+
+// runAgents lets the engine start containers of "image", whose agents accept the calls of [Fleet.Plan].
+func (f *fakeEngine) runAgents(t *testing.T, lacks ...packets.Capability) {
+	id, server := strings.Repeat("a0", 32), rpc.NewServer()
+	require.NoError(t, server.RegisterName("Container", fakeAgent{lacks}))
+	f.on("GET /images/image/json", object{"Config": object{}})
+	f.on("POST /containers/create", object{"Id": id})
+	f.on("POST /containers/"+id+"/start", "")
+	f.on("GET /containers/"+id+"/json", object{
+		"State": object{}, "NetworkSettings": object{"Ports": object{"7001/tcp": []object{{"HostPort": "40001"}}}},
+	})
+	f.on("POST /containers/"+id+"/attach", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		conn, input, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			return // the client reports it
+		}
+		fmt.Fprint(conn, "HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n")
+		_ = nodeagent.Serve(t.Context(), server, input, struct {
+			io.Writer
+			io.Closer
+		}{stdcopy.NewStdWriter(conn, stdcopy.Stdout), conn})
+	}))
+}
+
+type fakeAgent struct{ lacks []packets.Capability }
+
+func (a fakeAgent) Examine(_ nodeagent.None, tried *[]packets.Capability) error {
+	*tried = a.lacks
+	return nil
+}
+
+func (fakeAgent) Now(nodeagent.None, *int64) error              { return nil }
+func (fakeAgent) Install(nodeagent.None, *nodeagent.None) error { return nil }
+func (fakeAgent) Join(nodeagent.Network, *nodeagent.None) error { return nil }

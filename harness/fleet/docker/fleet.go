@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,94 +17,135 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
-	"github.com/sunder-dev/sunder/harness/fleet/agent"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 const (
 	// containerData is where a node finds its data.
-	containerData = "/data"
+	containerData = nodeagent.DataDir
 	// agentProgram is the path of sunder in the agent's image.
 	agentProgram = "/sunder"
 	// firstPort is the first of a node's ports; every node has an address of its own.
 	firstPort = 7001
 )
 
-// Fleet runs every node in two containers. The pod runs sunder's agent and owns the network namespace, the address and
-// the packet rules. The node's own container, with an unmodified image, joins that namespace. A restarted node
-// therefore keeps its address and its impaired links.
+// Fleet runs every node in a container of the server's unmodified image. The container's first process is sunder's
+// agent, which comes from a volume. It starts the server as its child, without any capabilities. The container outlives
+// the server's process, so a restarted node keeps its address, its impaired links and its unsynced writes.
+//
+// The agent mounts a disk that can fail in its own container, so no mount has to propagate. A node that changes to
+// another image gets a further container, with the network and the volumes of its first.
 type Fleet struct {
 	Config
-	engine *Engine
-	token  string
+	engine   *Engine
+	wanted   []capability.Name // see [Fleet.Offer]
+	noTap    bool
+	versions map[string]imageProgram // by the result of [Fleet.ProgramOf]
+	speed    int
+	origin   time.Time
 
 	lease *lease
 	place string // the ID of the lease's directory
 	id    string // a short random part of all resource names
+	// control ends when an agent does before the fleet is closed, with the reason as its cause.
+	control context.Context
+	lose    context.CancelCauseFunc
+
+	// These do not change after Plan.
+	prepared bool
+	lacks    map[capability.Name]string // why the engine cannot provide each
+	ahead    time.Duration              // of the engine's clock
+	order    []string
+	ports    []string
+	network  string // its id
+	subnet   netip.Prefix
+	pods     map[string]*pod
 
 	mu      sync.Mutex
-	order   []string
-	ports   []string
-	network string // its id
-	pods    map[string]*pod
-	nodes   map[string]*dockerNode
+	agents  []*agent
+	nodes   []*dockerNode
+	tapped  []string // the members, if there is a tap
+	sources []nodeagent.Source
 	closed  bool
-	lacks   []harness.Capability                // link capabilities that the engine's kernel lacks
-	links   map[harness.Link]harness.Impairment // the desired state
+	links   map[node.Link]node.Impairment // the desired state
 }
+
+var _ interface {
+	node.Accelerator
+	node.Inspector
+	node.LatencyMeter
+	node.LocalDisks
+	node.Prober
+	node.Remote
+	node.Shaper
+	node.VersionProvider
+} = (*Fleet)(nil)
 
 // Config configures a docker fleet.
 type Config struct {
 	Name  string // of the run; 'sunder clean' shows it
-	Agent string // image with sunder at [agentProgram], for the pods
+	Agent string // image of this build of sunder; see [Engine.OwnImage]
 	Image string // image of the nodes
 	// Program is the path of the nodes' program in their image. If it is empty, the target chooses.
 	Program string
 }
 
-// pod is the container that owns a node's network.
-type pod struct {
-	id    string
-	addr  netip.Addr
-	reach map[string]string // where the controller reaches a port
-	agent *agent.Client
-	began string // the start time, as the engine reports it
-
-	// talk is held while the agent is called, and while the pod is unplugged or plugged in, so that changes of links
-	// arrive in order.
-	talk      sync.Mutex
-	unplugged bool
-	lastSeen  map[netip.Addr]harness.Traffic // the counters when it was unplugged
-}
-
 // New returns a fleet on an engine, which it closes.
 func New(engine *Engine, c Config) *Fleet {
-	return &Fleet{
-		Config: c, engine: engine, token: rand.Text(), id: strings.ToLower(rand.Text()[:8]),
-		pods: map[string]*pod{}, nodes: map[string]*dockerNode{}, links: map[harness.Link]harness.Impairment{},
+	f := &Fleet{
+		Config: c, engine: engine, id: strings.ToLower(rand.Text()[:8]), versions: map[string]imageProgram{},
+		pods: map[string]*pod{}, links: map[node.Link]node.Impairment{},
 	}
+	f.control, f.lose = context.WithCancelCause(context.Background())
+	return f
 }
 
-// Can returns the capabilities of the fleet, if the engine's kernel has all features.
-func Can() []harness.Capability {
-	can := slices.DeleteFunc(packets.Can(), func(c harness.Capability) bool { return c == harness.LinkDuplicate })
-	return append(can, // duplicating packets needs a raw socket, and pods lack CAP_NET_RAW
-		harness.NodeAddress, harness.NodeProgram, harness.NodeImage,
-		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug)
+// Offer enables the capabilities that have an overhead, and ignores others. Call it before any other method.
+//
+// Clock faults and failpoints need a server that sunder has built. For disk faults, the agents get /dev/fuse and the
+// capability SYS_ADMIN, and the containers run without AppArmor's profile, which forbids mounts.
+func (f *Fleet) Offer(wanted ...capability.Name) { f.wanted = wanted }
+
+// imageProgram is a program in an image.
+type imageProgram struct{ image, path string }
+
+// AddVersion gives the fleet the image of another version, and the path of the program in it. Call it before Plan.
+func (f *Fleet) AddVersion(version, image, program string) {
+	f.versions[f.ProgramOf(version)] = imageProgram{image, program}
 }
 
-// Can implements [harness.Fleet]. After Plan, it leaves out what the pods' kernel lacks. With forwarded ports a node
-// cannot be unplugged, because it would come back at other ports.
-func (f *Fleet) Can() []harness.Capability {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.DeleteFunc(Can(), func(c harness.Capability) bool {
-		return slices.Contains(f.lacks, c) || c == harness.NodeUnplug && !f.engine.direct()
+// ProgramOf implements [node.VersionProvider]. Images usually have their programs at the same path, so the result is a
+// placeholder that also names the version.
+func (f *Fleet) ProgramOf(version string) string { return "/.sunder/versions/" + version }
+
+// SetSpeed implements [node.Accelerator].
+func (f *Fleet) SetSpeed(times int, origin time.Time) { f.speed, f.origin = times, origin }
+
+// Can returns the capabilities of the fleet, if the engine allows all features.
+func Can() []capability.Name {
+	return slices.Concat(packets.Can(), nodehost.Costly, []capability.Name{
+		capability.NodeAddress, capability.NodeProgram, capability.NodeImage, capability.NodeKill, capability.NodeStop,
+		capability.NodePause, capability.NodeUnplug, capability.NodeWipe, capability.NodeRot, capability.NodeRelaunch,
+		capability.ClientCut, capability.LinkTap,
 	})
 }
 
-// Plan implements [harness.Fleet]. It cleans up after dead runs, creates the network, and starts all pods concurrently.
+// Can implements [node.Fleet]. From Plan on at the latest, it leaves out what the engine does not allow.
+func (f *Fleet) Can() []capability.Name {
+	return slices.DeleteFunc(Can(), func(c capability.Name) bool {
+		return f.lacks[c] != "" || f.noTap && c == capability.LinkTap ||
+			slices.Contains(nodehost.Costly, c) && !slices.Contains(f.wanted, c)
+	})
+}
+
+func (f *Fleet) can(c capability.Name) bool { return slices.Contains(f.Can(), c) }
+
+// Plan implements [node.Fleet]. It cleans up after dead runs, creates the network, and starts the nodes' containers
+// concurrently.
 func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if len(ports) == 0 {
 		return errors.New("a node without ports cannot be reached")
@@ -111,54 +153,48 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if _, err := f.engine.Clean(ctx); err != nil {
 		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // not fatal
 	}
-	if f.lease, err = takeLease(f.id); err != nil {
-		return fmt.Errorf("lease: %w", err)
-	}
-	if f.place, err = leasePlace(); err != nil {
-		return fmt.Errorf("lease: %w", err)
-	}
-	f.order, f.ports = nodes, ports
-	subnet, err := f.makeNetwork(ctx)
-	if err != nil {
+	if err := f.prepare(ctx); err != nil {
 		return err
 	}
-	addr := subnet.Addr().Next() // the gateway
+	f.order, f.ports = nodes, ports
+	if f.subnet, err = f.makeNetwork(ctx); err != nil {
+		return err
+	}
+	addr := f.gateway()
 	for _, name := range nodes {
 		addr = addr.Next()
-		f.pods[name] = &pod{addr: addr}
+		f.pods[name] = &pod{name: name, addr: addr}
 	}
 	if err := f.joinNetwork(ctx, addr.Next()); err != nil {
 		return err
 	}
 	var group errgroup.Group
-	for _, name := range nodes {
+	for _, p := range f.pods {
 		group.Go(func() error {
-			if err := f.startPod(ctx, name); err != nil {
-				return fmt.Errorf("pod of %s: %w", name, err)
+			if err := f.startPod(ctx, p); err != nil {
+				return fmt.Errorf("container of %s: %w", p.name, err)
 			}
 			return nil
 		})
 	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	lacks, err := f.pods[nodes[0]].agent.Lacks(ctx)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.lacks = lacks
-	return err
+	return group.Wait()
 }
+
+func (f *Fleet) gateway() netip.Addr { return f.subnet.Addr().Next() }
+
+// DataDir implements [node.LocalDisks]. The directory has only what was last copied from the node.
+func (f *Fleet) DataDir(name string) string { return filepath.Join(f.lease.scratch(), name) }
 
 // labels returns the labels for the run's resources.
 func (f *Fleet) labels() map[string]string {
 	return map[string]string{labelRun: f.Name, labelLease: f.lease.run, labelPlace: f.place}
 }
 
-// Placement implements [harness.Fleet]: all nodes see each other at the same addresses.
-func (f *Fleet) Placement(name string) harness.Placement {
-	place := harness.Placement{Node: name, DataDir: containerData, Program: f.Program}
+// Placement implements [node.Fleet]: all nodes see each other at the same addresses.
+func (f *Fleet) Placement(name string) node.Placement {
+	place := node.Placement{Node: name, DataDir: containerData, Program: f.Program}
 	for _, other := range f.order {
-		m := harness.Member{Name: other, Addr: map[string]string{}}
+		m := node.Member{Name: other, Addr: map[string]string{}}
 		for i, port := range f.ports {
 			m.Addr[port] = netip.AddrPortFrom(f.pods[other].addr, uint16(firstPort+i)).String()
 		}
@@ -174,33 +210,34 @@ const (
 	closeTimeout = time.Minute
 )
 
-// Close implements [harness.Fleet]. The nodes' logs are read to their ends before they are removed.
-func (f *Fleet) Close() error {
+// Close implements [node.Fleet]. The nodes' logs are read to their ends before they are removed.
+func (f *Fleet) Close() error { return errors.Join(f.release(), f.engine.Close()) }
+
+// release removes all resources of the run.
+func (f *Fleet) release() error {
 	f.mu.Lock()
-	if f.closed {
-		f.mu.Unlock()
+	closed, nodes, agents := f.closed, f.nodes, f.agents
+	f.closed = true
+	f.mu.Unlock()
+	if closed {
 		return nil
 	}
-	f.closed = true
-	nodes := f.nodes
-	f.mu.Unlock()
-	ending, cancel := context.WithTimeout(context.Background(), endTimeout)
+	ending, cancel := context.WithTimeout(f.control, endTimeout)
 	defer cancel()
-	var group errgroup.Group
+	var killing sync.WaitGroup
 	for _, n := range nodes {
-		group.Go(func() error { return n.end(ending) })
+		killing.Go(func() { _ = n.Kill(ending) }) // the removal kills it otherwise
 	}
-	errs := []error{group.Wait()}
-	for _, p := range f.pods {
-		if p.agent != nil {
-			p.agent.Close()
-		}
+	killing.Wait()
+	for _, a := range agents {
+		a.disconnect()
 	}
-	if f.lease != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-		defer cancel()
-		_, err := f.engine.remove(ctx, f.lease.run)
-		errs = append(errs, err, f.lease.release())
+	for _, n := range nodes {
+		n.Disconnected()
 	}
-	return errors.Join(append(errs, f.engine.Close())...)
+	if f.lease == nil {
+		return nil
+	}
+	_, err := f.engine.removeIn(context.Background(), closeTimeout, f.lease.run)
+	return errors.Join(err, f.lease.release())
 }

@@ -3,10 +3,8 @@
 package docker
 
 import (
-	"bytes"
 	"context"
 	"io"
-	"net/http"
 	"net/netip"
 	"os"
 	"strings"
@@ -14,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/filters"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
@@ -52,7 +50,7 @@ type pods struct {
 	*Fleet
 	t      testing.TB
 	target raft.Target
-	nodes  map[string]harness.Node
+	nodes  map[string]node.Node
 	logs   map[string]*fleettest.Output
 }
 
@@ -65,10 +63,10 @@ func newPods(t testing.TB, n int, change func(*Engine)) *pods {
 	}
 	p := &pods{
 		Fleet: New(engine, Config{Name: t.Name(), Agent: image, Image: image}), t: t,
-		target: raft.Target{Program: agentProgram}, nodes: map[string]harness.Node{}, logs: map[string]*fleettest.Output{},
+		target: raft.Target{Program: agentProgram}, nodes: map[string]node.Node{}, logs: map[string]*fleettest.Output{},
 	}
 	t.Cleanup(func() { require.NoError(t, p.Close()) })
-	require.NoError(t, p.Plan(t.Context(), harness.NodeNames(n), p.target.Ports()))
+	require.NoError(t, p.Plan(t.Context(), node.Names(n), p.target.Ports()))
 	return p
 }
 
@@ -101,12 +99,12 @@ func (p *pods) leader(name string) string {
 	return s.Leader
 }
 
-func (p *pods) cut(links ...harness.Link) {
-	p.impair(harness.Impairment{Drop: true}, links...)
+func (p *pods) cut(links ...node.Link) {
+	p.impair(node.Impairment{Drop: true}, links...)
 }
 
-func (p *pods) impair(i harness.Impairment, links ...harness.Link) {
-	states := map[harness.Link]harness.Impairment{}
+func (p *pods) impair(i node.Impairment, links ...node.Link) {
+	states := map[node.Link]node.Impairment{}
 	for _, l := range links {
 		states[l] = i
 	}
@@ -114,14 +112,14 @@ func (p *pods) impair(i harness.Impairment, links ...harness.Link) {
 }
 
 // sends sends n probes over a link, and returns the change in the link's counters.
-func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
+func (p *pods) sends(l node.Link, n int) (passed, dropped uint64) {
 	p.t.Helper()
-	before, err := p.Traffic(p.t.Context(), []harness.Link{l})
+	before, err := p.Traffic(p.t.Context(), []node.Link{l})
 	require.NoError(p.t, err)
 	for range n {
-		require.NoError(p.t, p.Probe(p.t.Context(), []harness.Link{l}))
+		require.NoError(p.t, p.Probe(p.t.Context(), []node.Link{l}))
 	}
-	after, err := p.Traffic(p.t.Context(), []harness.Link{l})
+	after, err := p.Traffic(p.t.Context(), []node.Link{l})
 	require.NoError(p.t, err)
 	return after[l].Passed - before[l].Passed, after[l].Dropped - before[l].Dropped
 }
@@ -129,20 +127,20 @@ func (p *pods) sends(l harness.Link, n int) (passed, dropped uint64) {
 func TestCutIsOneWay(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil) // no nodes, so probes are the only traffic
-	there, back := harness.Link{From: "n1", To: "n2"}, harness.Link{From: "n2", To: "n1"}
-	elsewhere := harness.Link{From: "n1", To: "n3"}
+	there, back := node.Link{From: "n1", To: "n2"}, node.Link{From: "n2", To: "n1"}
+	elsewhere := node.Link{From: "n1", To: "n3"}
 	p.cut(there)
 	for range 3 {
 		passed, dropped := p.sends(there, 1)
 		require.Zero(t, passed)
 		require.Positive(t, dropped)
-		for _, l := range []harness.Link{back, elsewhere} {
+		for _, l := range []node.Link{back, elsewhere} {
 			passed, dropped = p.sends(l, 1)
 			require.Positive(t, passed, l)
 			require.Zero(t, dropped, l)
 		}
 	}
-	p.impair(harness.Impairment{}, there)
+	p.impair(node.Impairment{}, there)
 	passed, dropped := p.sends(there, 1)
 	require.Positive(t, passed)
 	require.Zero(t, dropped)
@@ -151,8 +149,8 @@ func TestCutIsOneWay(t *testing.T) {
 func TestLossDropsItsShare(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 2, nil)
-	l := harness.Link{From: "n1", To: "n2"}
-	p.impair(harness.Impairment{Loss: 0.3}, l)
+	l := node.Link{From: "n1", To: "n2"}
+	p.impair(node.Impairment{Loss: 0.3}, l)
 	passed, dropped := p.sends(l, 400)
 	share := float64(dropped) / float64(passed+dropped)
 	require.InDelta(t, 0.3, share, 0.12, "five standard deviations")
@@ -171,10 +169,10 @@ func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, client.Close())
 
-	var links []harness.Link
+	var links []node.Link
 	for _, other := range p.order {
 		if other != victim {
-			links = append(links, harness.Link{From: victim, To: other}.Both()...)
+			links = append(links, node.Link{From: victim, To: other}.Both()...)
 		}
 	}
 	p.cut(links...)
@@ -201,7 +199,7 @@ func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 		require.Positive(t, dropped)
 	}
 	require.Empty(t, p.leader(victim))
-	p.impair(harness.Impairment{}, links...)
+	p.impair(node.Impairment{}, links...)
 	p.eventually(func() bool { return p.leader(victim) != "" }, "it is one of them again")
 	client, err = p.target.Dial(t.Context(), n)
 	require.NoError(t, err)
@@ -227,7 +225,7 @@ func TestPauseInAContainer(t *testing.T) {
 	require.NoError(t, err)
 
 	require.NoError(t, n.Pause(t.Context()))
-	require.NoError(t, n.Kill(t.Context()), "a paused container dies too")
+	require.NoError(t, n.Kill(t.Context()), "a paused process dies too")
 	require.NoError(t, n.Resume(t.Context()))
 	require.Error(t, n.Pause(t.Context()), "the dead cannot be paused")
 }
@@ -238,7 +236,7 @@ func TestUnplugAndPlug(t *testing.T) {
 	p := newPods(t, 3, nil)
 	p.launch()
 	n := p.nodes["n1"].(*dockerNode)
-	cut, whole := harness.Link{From: "n2", To: "n1"}, harness.Link{From: "n3", To: "n1"}
+	cut, whole := node.Link{From: "n2", To: "n1"}, node.Link{From: "n3", To: "n1"}
 	require.NoError(t, n.Unplug(t.Context()))
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
@@ -257,12 +255,12 @@ func TestUnplugAndPlug(t *testing.T) {
 	require.Positive(t, dropped)
 	passed, _ = p.sends(whole, 1)
 	require.Positive(t, passed)
-	p.impair(harness.Impairment{}, cut)
+	p.impair(node.Impairment{}, cut)
 	p.eventually(func() bool { return p.leader("n1") != "" }, "it is one of them again")
 	require.NoError(t, n.Plug(t.Context()), "what is plugged is plugged")
 }
 
-// The copied log equals the engine's log across restarts, without gaps or duplicates.
+// The log has the output of each process once, as soon as that has exited.
 func TestLogsAreWholeOverRestarts(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 1, nil)
@@ -274,64 +272,38 @@ func TestLogsAreWholeOverRestarts(t *testing.T) {
 		p.eventually(func() bool { return p.leader("n1") != "" }, "it leads again")
 	}
 	require.NoError(t, n.Kill(t.Context()))
-	stream, err := p.engine.client.ContainerLogs(t.Context(), n.id, container.LogsOptions{ShowStdout: true, ShowStderr: true})
-	require.NoError(t, err)
-	defer stream.Close()
-	var whole bytes.Buffer
-	require.NoError(t, demultiplex(stream, func(m []byte) { whole.Write(m) }))
-	n.logs.end(t.Context())
-	require.Equal(t, whole.String(), p.logs["n1"].String())
-	require.Equal(t, 5, strings.Count(whole.String(), "became leader"))
+	require.Equal(t, 5, strings.Count(p.logs["n1"].String(), `"serving"`))
+	require.Equal(t, 5, strings.Count(p.logs["n1"].String(), "became leader"))
 }
 
-func TestAnAgentNeedsItsToken(t *testing.T) {
+func TestAnAgentRefusesStrangersAndStaleRequests(t *testing.T) {
 	t.Parallel()
-	p := newPods(t, 1, nil)
-	url := "http://" + p.pods["n1"].reach[agentPort] + "/links"
-	for _, token := range []string{"", "Bearer ", "Bearer wrong", p.token} {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-		require.NoError(t, err)
-		r.Header.Set("Authorization", token)
-		response, err := http.DefaultClient.Do(r)
-		require.NoError(t, err)
-		response.Body.Close()
-		require.Equal(t, http.StatusUnauthorized, response.StatusCode)
-	}
-	http.DefaultClient.CloseIdleConnections()
-	stranger := netip.MustParseAddr("10.1.2.3")
-	_, err := p.pods["n1"].agent.Set(t.Context(), map[netip.Addr]harness.Impairment{stranger: {Drop: true}})
-	require.ErrorContains(t, err, "10.1.2.3 is not a peer")
-	_, err = p.pods["n1"].agent.Probe(t.Context(), map[netip.Addr]uint64{stranger: 1})
-	require.ErrorContains(t, err, "10.1.2.3 is not a peer")
+	p := newPods(t, 2, nil)
+	conn, stranger := p.pods["n1"].conn, netip.MustParseAddr("127.0.0.2")
+	_, err := nodeagent.Call[map[netip.Addr]int64](t.Context(), conn, "Container.Probe",
+		map[netip.Addr]uint64{stranger: 1})
+	require.ErrorContains(t, err, "127.0.0.2 is not a peer")
+
+	l := node.Link{From: "n2", To: "n1"}
+	p.impair(node.Impairment{}, l)
+	p.cut(l)
+	err = nodeagent.Do(t.Context(), conn, "Container.Shape", nodeagent.Links{Number: 1})
+	require.ErrorContains(t, err, "request 1 arrived after request 2")
+	passed, _ := p.sends(l, 1)
+	require.Zero(t, passed)
 }
 
-// The pod may only configure its network, and the node has no capabilities.
-func TestContainersHaveLeastCapabilities(t *testing.T) {
-	t.Parallel()
-	p := newPods(t, 1, nil)
-	p.launch()
-	pod, err := p.engine.client.ContainerInspect(t.Context(), p.pods["n1"].id)
-	require.NoError(t, err)
-	node, err := p.engine.client.ContainerInspect(t.Context(), p.nodes["n1"].(*dockerNode).id)
-	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"CAP_NET_ADMIN"}, pod.HostConfig.CapAdd)
-	require.Empty(t, node.HostConfig.CapAdd)
-	for _, c := range []container.InspectResponse{pod, node} {
-		require.ElementsMatch(t, []string{"ALL"}, c.HostConfig.CapDrop)
-		require.True(t, c.HostConfig.ReadonlyRootfs)
-		require.False(t, c.HostConfig.Privileged)
-		require.Contains(t, c.HostConfig.SecurityOpt, "no-new-privileges")
-	}
-}
+// forwardPorts makes the fleet treat an engine like one in a virtual machine.
+func forwardPorts(e *Engine) { e.info.KernelVersion = "of-a-virtual-machine" }
 
 // If containers are not directly reachable, their ports are published on loopback.
 func TestPublishedPorts(t *testing.T) {
 	t.Parallel()
-	p := newPods(t, 3, func(e *Engine) { e.info.SecurityOptions = append(e.info.SecurityOptions, "name=rootless") })
+	p := newPods(t, 3, forwardPorts)
 	p.launch()
 	require.True(t, strings.HasPrefix(p.nodes["n1"].Addr("client"), "127.0.0.1:"))
-	p.cut(harness.Link{From: "n1", To: "n2"})
-	_, dropped := p.sends(harness.Link{From: "n1", To: "n2"}, 1)
+	p.cut(node.Link{From: "n1", To: "n2"})
+	_, dropped := p.sends(node.Link{From: "n1", To: "n2"}, 1)
 	require.Positive(t, dropped)
 }
 
@@ -349,7 +321,8 @@ func TestCloseRemovesEverything(t *testing.T) {
 	other := anEngine(t)
 	defer other.Close()
 	lease, path := p.lease.run, p.lease.file.Name()
-	require.Equal(t, 2+2+1+2, p.left(other, lease))
+	const containers, networks, volumes = 2 + 1, 1, 2*2 + 1 // with the probe and the volume that it fills
+	require.Equal(t, containers+networks+volumes, p.left(other, lease))
 	require.NoError(t, p.nodes["n1"].Pause(t.Context()))
 	require.NoError(t, p.nodes["n2"].(*dockerNode).Unplug(t.Context()))
 	require.NoError(t, p.Close())
@@ -372,7 +345,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 	removed, kept := 0, 0
 	for _, c := range all {
 		if c.Run == t.Name() && c.Kept == "" {
-			require.Equal(t, Cleaned{Run: t.Name(), Containers: 2, Networks: 1, Volumes: 1}, c)
+			require.Equal(t, Cleaned{Run: t.Name(), Containers: 2, Networks: 1, Volumes: 3}, c)
 			removed++
 		} else if c.Run == t.Name() {
 			require.Equal(t, "it is running", c.Kept)

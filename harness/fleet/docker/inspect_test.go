@@ -3,20 +3,24 @@
 package docker
 
 import (
-	"context"
-	"errors"
 	"io"
+	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/client"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/targets/raft"
 )
 
-// Inspect reports outside changes to a pod or a node, but not sunder's own.
+// Inspect reports outside changes to a container, but not sunder's own.
 func TestInspectReportsOutsideChanges(t *testing.T) {
 	t.Parallel()
 	p := newPods(t, 3, nil)
@@ -25,60 +29,66 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 	c := p.engine.client
 	require.NoError(t, p.Inspect(ctx))
 	require.NoError(t, p.nodes["n1"].Pause(ctx))
-	require.NoError(t, p.nodes["n2"].(harness.Unplugger).Unplug(ctx))
+	require.NoError(t, p.nodes["n2"].(node.Unplugger).Unplug(ctx))
 	require.NoError(t, p.nodes["n3"].Kill(ctx))
 	require.NoError(t, p.Inspect(ctx), "that is our own doing")
 	require.NoError(t, p.nodes["n1"].Resume(ctx))
-	require.NoError(t, p.nodes["n2"].(harness.Unplugger).Plug(ctx))
+	require.NoError(t, p.nodes["n2"].(node.Unplugger).Plug(ctx))
 	require.NoError(t, p.nodes["n3"].Start(ctx))
 	require.NoError(t, p.Inspect(ctx))
 
-	node := p.nodes["n1"].(*dockerNode)
-	require.NoError(t, c.ContainerPause(ctx, node.id))
+	require.NoError(t, c.ContainerPause(ctx, p.pods["n1"].id))
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused")
-	require.NoError(t, c.ContainerUnpause(ctx, node.id))
-
-	require.NoError(t, c.ContainerPause(ctx, node.pod.id))
-	require.ErrorContains(t, p.Inspect(ctx), "the pod of n1, which owns its network, was paused")
-	require.NoError(t, c.ContainerUnpause(ctx, node.pod.id))
+	require.NoError(t, c.ContainerUnpause(ctx, p.pods["n1"].id))
+	require.NoError(t, p.Inspect(ctx))
 
 	require.NoError(t, c.NetworkDisconnect(ctx, p.network, p.pods["n2"].id, true))
-	require.ErrorContains(t, p.Inspect(ctx), "the pod of n2 was disconnected from the run's network")
+	require.ErrorContains(t, p.Inspect(ctx), "the container of n2 was disconnected from the run's network")
 
 	require.NoError(t, c.ContainerKill(ctx, p.pods["n3"].id, "SIGKILL"))
-	p.eventually(func() bool { return p.Inspect(ctx) != nil }, "the end is seen")
-	require.ErrorContains(t, p.Inspect(ctx), "the pod of n3, which owns its network, exited with code 137")
-	require.NoError(t, c.ContainerStart(ctx, p.pods["n3"].id, container.StartOptions{}))
-	require.ErrorContains(t, p.Inspect(ctx), "the pod of n3, which owns its network, was restarted at")
-}
-
-// freezing is an engine whose freezer fails a few times.
-type freezing struct {
-	client.APIClient
-	fails int
-}
-
-func (f *freezing) ContainerPause(ctx context.Context, id string) error {
-	if f.fails--; f.fails >= 0 {
-		return errors.New("unable to freeze")
+	<-p.Lost()
+	p.eventually(func() bool {
+		return strings.Contains(p.Inspect(ctx).Error(), "the container of n3 exited with code 137")
+	}, "the engine reports the exit")
+	select {
+	case <-p.nodes["n3"].Exited():
+		t.Fatal("the end of a container must not pass for a crash of the server")
+	default:
 	}
-	return f.APIClient.ContainerPause(ctx, id)
+	require.NoError(t, c.ContainerStart(ctx, p.pods["n3"].id, container.StartOptions{}))
+	require.ErrorContains(t, p.Inspect(ctx), "the container of n3 has ended", "a restart does not hide it")
 }
 
-// A pause that fails on a busy machine is retried until the deadline, and then reported as having had no effect.
-func TestAPauseIsTriedAgain(t *testing.T) {
+// A run whose container is hit from outside ends with an error, and does not blame the server.
+func TestInterferenceGivesNoVerdict(t *testing.T) {
 	t.Parallel()
-	p := newPods(t, 1, func(e *Engine) { e.client = &freezing{e.client, 2} })
-	p.launch()
-	require.NoError(t, p.nodes["n1"].Pause(t.Context()))
-	require.NoError(t, p.nodes["n1"].Resume(t.Context()))
-
-	p.engine.client.(*freezing).fails = 1 << 30
-	ctx, cancel := context.WithTimeout(t.Context(), 3*pauseAgain)
-	defer cancel()
-	err := p.nodes["n1"].Pause(ctx)
-	require.ErrorIs(t, err, harness.ErrDidNothing)
-	require.ErrorContains(t, err, "unable to freeze")
+	for want, hit := range map[string]func(e *Engine, id string) error{
+		"has ended":  func(e *Engine, id string) error { return e.client.ContainerKill(t.Context(), id, "SIGKILL") },
+		"was paused": func(e *Engine, id string) error { return e.client.ContainerPause(t.Context(), id) },
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			engine := anEngine(t)
+			image, err := ownImage()
+			require.NoError(t, err)
+			target, err := raft.New(nil)
+			require.NoError(t, err)
+			f := New(engine, Config{Name: t.Name(), Agent: image, Image: image, Program: agentProgram})
+			interfere := sync.OnceValue(func() error { return hit(engine, f.containerName("n2")) })
+			outcome, err := sunder.Run(t.Context(), harness.Test{
+				Target: target, Fleet: f, Nodes: 3, Lanes: sunder.NoFaults(), Rate: 50, Dir: t.TempDir(),
+				TimeLimit: 3 * time.Second, RecoverTimeout: time.Second,
+				Progress: func(p harness.Progress) {
+					if p.OK > 0 {
+						_ = interfere() // checked below
+					}
+				},
+			})
+			require.NoError(t, interfere())
+			require.ErrorContains(t, err, "the container of n2 "+want)
+			require.Equal(t, checking.Unknown, outcome.Verdict)
+		})
+	}
 }
 
 // Images of other sunder builds are removed, and this build's image is kept.

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A host program runs in an image that has only its dependencies and this build of sunder.
@@ -21,9 +23,8 @@ func TestHostProgramInAnImage(t *testing.T) {
 	require.NoError(t, err)
 	both, err := e.withSelf(t.Context(), files, &said)
 	require.NoError(t, err)
-	out, err := e.runInPod(t.Context(), both, ls, agentProgram)
-	require.NoError(t, err)
-	require.Equal(t, agentProgram, strings.TrimSpace(out))
+	f := planned(t, Config{Agent: both, Image: both})
+	require.Equal(t, agentProgram+"\n", outputOf(t, f, node.Spec{Command: []string{ls, agentProgram}}))
 
 	said.Reset()
 	again, err := e.filesImage(t.Context(), []string{ls}, &said)

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // lease is a locked file that shows that a run is alive. The lock is released however its process dies, so it
@@ -78,8 +80,15 @@ func lock(f *os.File) error {
 	return nil
 }
 
+const scratchSuffix = ".files"
+
+// scratch returns a directory that is removed with the lease, even if the run is killed.
+func (l *lease) scratch() string { return l.file.Name() + scratchSuffix }
+
 // release removes the lease.
-func (l *lease) release() error { return errors.Join(os.Remove(l.file.Name()), l.file.Close()) }
+func (l *lease) release() error {
+	return errors.Join(os.RemoveAll(l.scratch()), os.Remove(l.file.Name()), l.file.Close())
+}
 
 // runForm matches the name of a lease. The name is read from a label, which anyone could have set, and becomes part of
 // a path.
@@ -113,11 +122,12 @@ func leaseEnded(run string) (bool, error) {
 func forgetLease(run string) {
 	if dir, err := leaseDir(); err == nil && runForm.MatchString(run) {
 		_ = os.Remove(filepath.Join(dir, run)) // a stale file is harmless
+		_ = os.RemoveAll(filepath.Join(dir, run+scratchSuffix))
 	}
 }
 
-// oneCleaner takes the lock that serializes clean-ups. The function done releases it.
-func oneCleaner(ctx context.Context) (done func(), err error) {
+// lockCleanUp takes the lock that serializes clean-ups. The function done releases it.
+func lockCleanUp(ctx context.Context) (done func(), err error) {
 	dir, err := leaseDir()
 	if err != nil {
 		return nil, err
@@ -134,10 +144,8 @@ func oneCleaner(ctx context.Context) (done func(), err error) {
 		if !errors.Is(err, syscall.EWOULDBLOCK) {
 			return nil, errors.Join(err, f.Close())
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 20*time.Millisecond) {
 			return nil, errors.Join(ctx.Err(), f.Close())
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

@@ -1,122 +1,158 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"net"
 	"net/netip"
-	"sync"
+	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/sunder-dev/sunder/harness"
-	"github.com/sunder-dev/sunder/harness/fleet/agent"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/internal/panics"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
-// Shape implements [harness.Shaper]. It calls the agents of all affected nodes concurrently.
-func (f *Fleet) Shape(ctx context.Context, links map[harness.Link]harness.Impairment) error {
-	_, err := f.shape(ctx, links)
+// owner returns the node whose rules control a link: its receiver, unless that is a client.
+func owner(l node.Link) string {
+	if l.To == history.Clients {
+		return l.From
+	}
+	return l.To
+}
+
+func sender(l node.Link) string { return l.From }
+
+// byPod groups links by a node, calls ask for each group concurrently, and merges the answers.
+func byPod[T any](
+	f *Fleet, links []node.Link, key func(node.Link) string, ask func(*pod, []node.Link) (map[node.Link]T, error),
+) (map[node.Link]T, error) {
+	groups := map[string][]node.Link{}
+	for _, l := range links {
+		groups[key(l)] = append(groups[key(l)], l)
+	}
+	answers, err := panics.Collect(slices.Collect(maps.Keys(groups)), func(name string) (map[node.Link]T, error) {
+		if f.pods[name] == nil {
+			return nil, fmt.Errorf("the fleet has no node %q", name)
+		}
+		return ask(f.pods[name], groups[name])
+	})
+	merged := map[node.Link]T{}
+	for _, answer := range answers {
+		maps.Copy(merged, answer)
+	}
+	return merged, err
+}
+
+// Shape implements [node.Shaper]. It calls the agents of all affected nodes concurrently.
+func (f *Fleet) Shape(ctx context.Context, links map[node.Link]node.Impairment) error {
+	for l, i := range links {
+		can := f.Can()
+		if l.From == history.Clients || l.To == history.Clients {
+			can = []capability.Name{capability.LinkCut}
+		}
+		if err := cmp.Or(i.Validate(), capability.Check("link "+l.String(), i.Needs(), "the docker fleet", can)); err != nil {
+			return err
+		}
+	}
+	f.mu.Lock()
+	maps.Copy(f.links, links)
+	f.mu.Unlock()
+	_, err := byPod(f, slices.Collect(maps.Keys(links)), owner, func(p *pod, _ []node.Link) (map[node.Link]bool, error) {
+		p.shaping.Lock()
+		defer p.shaping.Unlock()
+		p.lastRequest++
+		return nil, nodeagent.Do(ctx, p.conn, "Container.Shape", f.desired(p))
+	})
 	return err
 }
 
-// shape is Shape, and also returns when each agent applied the change.
-func (f *Fleet) shape(ctx context.Context, links map[harness.Link]harness.Impairment) ([]agent.Shaped, error) {
-	for l, i := range links {
-		if err := harness.Fit("link "+l.String(), i.Needs(), "the docker fleet", f.Can()); err != nil {
-			return nil, err
-		}
-	}
-	receivers := map[string]bool{}
-	f.mu.Lock()
-	for l, i := range links {
-		f.links[l] = i
-		receivers[l.To] = true
-	}
-	f.mu.Unlock()
-	var mu sync.Mutex
-	var said []agent.Shaped
-	err := f.each(receivers, func(to string, p *pod) error {
-		if p.unplugged {
-			return nil // Plug applies the links later
-		}
-		s, err := p.agent.Set(ctx, f.incoming(to))
-		if err != nil {
-			return fmt.Errorf("links to %s: %w", to, err)
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		said = append(said, s)
-		return nil
-	})
-	return said, err
-}
-
-// each calls talk for the named pods concurrently, with each pod's lock held.
-func (f *Fleet) each(names map[string]bool, talk func(name string, p *pod) error) error {
-	var group errgroup.Group
-	for name := range names {
-		group.Go(func() error {
-			p := f.pods[name]
-			p.talk.Lock()
-			defer p.talk.Unlock()
-			return talk(name, p)
-		})
-	}
-	return group.Wait()
-}
-
-// incoming returns the desired impairments of the links to a node, by the sender's address.
-func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
+// desired returns the state that the links of a pod should have. The caller holds its lock.
+func (f *Fleet) desired(p *pod) nodeagent.Links {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	state := map[netip.Addr]harness.Impairment{}
-	for l, i := range f.links {
-		if l.To == to && i != (harness.Impairment{}) {
-			state[f.pods[l.From].addr] = i
-		}
+	state := nodeagent.Links{
+		Number: p.lastRequest, From: map[netip.Addr]node.Impairment{},
+		CutRequests: f.links[node.Link{From: history.Clients, To: p.name}].Drop,
+		CutAnswers:  f.links[node.Link{From: p.name, To: history.Clients}].Drop,
+	}
+	for _, from := range f.pods {
+		state.From[from.addr] = f.links[node.Link{From: from.name, To: p.name}]
 	}
 	return state
 }
 
-// Patience implements [harness.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
+// Traffic implements [node.Shaper] with the counters of the packet rules.
+func (f *Fleet) Traffic(ctx context.Context, links []node.Link) (map[node.Link]node.Traffic, error) {
+	return byPod(f, links, owner, func(p *pod, links []node.Link) (map[node.Link]node.Traffic, error) {
+		counted, err := nodeagent.Call[nodeagent.Traffic](ctx, p.conn, "Container.Traffic", nodeagent.None{})
+		traffic := map[node.Link]node.Traffic{}
+		for _, l := range links {
+			switch history.Clients {
+			case l.From:
+				traffic[l] = counted.Requests
+			case l.To:
+				traffic[l] = counted.Answers
+			default:
+				traffic[l] = counted.From[f.pods[l.From].addr]
+			}
+		}
+		return traffic, err
+	})
+}
+
+// Patience implements [node.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
 func (f *Fleet) Patience() time.Duration { return 0 }
 
-// Probe implements [harness.Prober]: the agents send, whether the nodes run or not.
-func (f *Fleet) Probe(ctx context.Context, links []harness.Link) error {
-	_, _, err := f.send(ctx, links)
+// Probe implements [node.Prober]: the agents send, whether the nodes run or not. The controller probes for the clients,
+// by trying to connect as they do.
+func (f *Fleet) Probe(ctx context.Context, links []node.Link) error {
+	var ofNodes []node.Link
+	for _, l := range links {
+		if l.From != history.Clients {
+			ofNodes = append(ofNodes, l)
+			continue
+		}
+		reach, dialer := f.pods[l.To].reach, net.Dialer{Timeout: 5 * probeAgain}
+		if conn, err := dialer.DialContext(ctx, "tcp", cmp.Or(reach["client"], reach[f.ports[0]])); err == nil {
+			conn.Close()
+		}
+	}
+	_, err := f.send(ctx, ofNodes)
 	return err
 }
 
-// send sends a probe over each link. It returns their numbers, and the times of those that were sent.
-func (f *Fleet) send(
-	ctx context.Context, links []harness.Link,
-) (numbers map[harness.Link]uint64, sent map[harness.Link]int64, err error) {
-	numbers, sent = map[harness.Link]uint64{}, map[harness.Link]int64{}
-	probes, senders := map[string]map[netip.Addr]uint64{}, map[string]bool{}
-	for _, l := range links {
-		if probes[l.From] == nil {
-			probes[l.From] = map[netip.Addr]uint64{}
+// A probe is a datagram that was sent at a time of the engine's monotonic clock.
+type probe struct {
+	number uint64 // random, so that a node's own datagrams cannot pass for it
+	sent   int64
+}
+
+// send sends a probe over each link.
+func (f *Fleet) send(ctx context.Context, links []node.Link) (map[node.Link]probe, error) {
+	receiver := func(l node.Link) netip.Addr {
+		if l.To == history.Clients {
+			return f.gateway()
 		}
-		numbers[l] = rand.Uint64() // random, so that a node's own datagrams cannot pass for it
-		senders[l.From], probes[l.From][f.pods[l.To].addr] = true, numbers[l]
+		return f.pods[l.To].addr
 	}
-	var mu sync.Mutex
-	err = f.each(senders, func(from string, p *pod) error {
-		if p.unplugged {
-			return nil
-		}
-		at, err := p.agent.Probe(ctx, probes[from])
-		mu.Lock()
-		defer mu.Unlock()
+	return byPod(f, links, sender, func(p *pod, links []node.Link) (map[node.Link]probe, error) {
+		numbers, probes := map[netip.Addr]uint64{}, map[node.Link]probe{}
 		for _, l := range links {
-			if t, ok := at[f.pods[l.To].addr]; ok && l.From == from {
-				sent[l] = t
-			}
+			numbers[receiver(l)] = rand.Uint64()
 		}
-		return err
+		sent, err := nodeagent.Call[map[netip.Addr]int64](ctx, p.conn, "Container.Probe", numbers)
+		for _, l := range links {
+			probes[l] = probe{numbers[receiver(l)], sent[receiver(l)]}
+		}
+		return probes, err
 	})
-	return numbers, sent, err
 }
 
 // probePatience is how long a probe may take beyond its link's delay. probeAgain is the interval between checks.
@@ -125,86 +161,38 @@ const (
 	probeAgain    = 2 * time.Millisecond
 )
 
-// Delays implements [harness.Timer]. All agents are on one machine, and read one clock.
-func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
-	wait := probePatience
+// Delays implements [node.LatencyMeter]. All agents are on one machine, and read one clock.
+func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
+	patience := probePatience
 	f.mu.Lock()
 	for _, l := range links {
-		wait = max(wait, probePatience+f.links[l].Delay+f.links[l].Jitter)
+		patience = max(patience, probePatience+f.links[l].Delay+f.links[l].Jitter)
 	}
 	f.mu.Unlock()
-	numbers, sent, err := f.send(ctx, links)
+	probes, err := f.send(ctx, links)
 	if err != nil {
 		return nil, err
 	}
-	took := make(map[harness.Link]time.Duration, len(links))
-	timeout := time.After(wait)
-	for {
-		receivers, open := map[string]bool{}, map[string][]uint64{}
-		for l := range sent {
-			if _, seen := took[l]; !seen {
-				receivers[l.To] = true
-				open[l.To] = append(open[l.To], numbers[l])
+	arrived := func(p *pod, links []node.Link) (map[node.Link]time.Duration, error) {
+		var numbers []uint64
+		for _, l := range links {
+			numbers = append(numbers, probes[l].number)
+		}
+		times, err := nodeagent.Call[map[uint64]int64](ctx, p.conn, "Container.Arrived", numbers)
+		took := map[node.Link]time.Duration{}
+		for _, l := range links {
+			if at, ok := times[probes[l].number]; ok {
+				took[l] = time.Duration(at - probes[l].sent)
 			}
 		}
-		if len(receivers) == 0 {
-			return took, nil
-		}
-		var mu sync.Mutex
-		err := f.each(receivers, func(to string, p *pod) error {
-			if p.unplugged {
-				return nil
-			}
-			at, err := p.agent.Arrived(ctx, open[to])
-			mu.Lock()
-			defer mu.Unlock()
-			for l, began := range sent {
-				if t, ok := at[numbers[l]]; ok {
-					took[l] = time.Duration(t - began)
-				}
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-		select {
-		case <-ctx.Done():
-			return took, nil
-		case <-timeout:
-			return took, nil
-		case <-time.After(probeAgain):
-		}
+		return took, err
 	}
-}
-
-// Traffic implements [harness.Shaper] with the counters of the receivers' packet rules.
-func (f *Fleet) Traffic(ctx context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
-	receivers := map[string]bool{}
-	for _, l := range links {
-		receivers[l.To] = true
-	}
-	var mu sync.Mutex
-	seen := map[string]map[netip.Addr]harness.Traffic{}
-	err := f.each(receivers, func(to string, p *pod) error {
-		t := p.lastSeen
-		if !p.unplugged {
-			var err error
-			if t, err = p.agent.Traffic(ctx); err != nil {
-				return fmt.Errorf("traffic to %s: %w", to, err)
-			}
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		seen[to] = t
-		return nil
+	waiting, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var took map[node.Link]time.Duration
+	wait.Until(waiting, probeAgain, func() bool {
+		took, err = byPod(f, links, owner, arrived)
+		return err != nil || len(took) == len(probes)
 	})
-	if err != nil {
-		return nil, err
-	}
-	traffic := make(map[harness.Link]harness.Traffic, len(links))
-	for _, l := range links {
-		traffic[l] = seen[l.To][f.pods[l.From].addr]
-	}
-	return traffic, nil
+	return took, err
 }

@@ -16,8 +16,10 @@ import (
 	"github.com/docker/docker/api/types/image"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/redis"
 )
@@ -50,9 +52,9 @@ func likeOfficial(t *testing.T) string {
 }
 
 // launchAll starts three members of a target and waits until they are ready.
-func launchAll(t *testing.T, f *Fleet, target harness.Target) (nodes []harness.Node) {
+func launchAll(t *testing.T, f *Fleet, target target.Target) (nodes []node.Node) {
 	t.Cleanup(func() { require.NoError(t, f.Close()) })
-	require.NoError(t, f.Plan(t.Context(), harness.NodeNames(3), target.Ports()))
+	require.NoError(t, f.Plan(t.Context(), node.Names(3), target.Ports()))
 	log := &fleettest.Output{}
 	for _, name := range f.order {
 		n, err := f.Launch(t.Context(), target.Spec(f.Placement(name)), log)
@@ -70,12 +72,31 @@ func TestAnImageWhoseDataBelongsToAnotherUser(t *testing.T) {
 	t.Parallel()
 	ref := likeOfficial(t)
 	f := New(anEngine(t), Config{Name: t.Name(), Agent: ref, Image: ref, Program: agentProgram})
-	launchAll(t, f, &raft.Target{})
+	f.Offer(capability.NodeDisk, capability.NodeFileNames)
+	n := launchAll(t, f, &relativeRaft{})[0].(*dockerNode)
 	pod, err := f.engine.client.ContainerInspect(t.Context(), f.pods["n1"].id)
 	require.NoError(t, err)
 	if f.engine.direct() {
 		require.Empty(t, pod.HostConfig.PortBindings, "the ports that the image exposes are not published")
 	}
+
+	require.NoError(t, n.Kill(t.Context()))
+	require.NoError(t, n.Download(t.Context(), f.DataDir("n1")))
+	require.DirExists(t, f.DataDir("n1")+"/relative", "the image's working directory is on the disk that can fail")
+	if f.can(capability.NodeFileNames) {
+		_, err = n.LoseNames()
+		require.NoError(t, err, "the agent does not keep the disk busy")
+	}
+}
+
+// relativeRaft stores its data below the working directory.
+type relativeRaft struct{ raft.Target }
+
+func (r *relativeRaft) Spec(p node.Placement) node.Spec {
+	p.DataDir = "relative"
+	s := r.Target.Spec(p)
+	s.DataDir = containerData
+	return s
 }
 
 func TestRedisBehindForwardedPorts(t *testing.T) {
@@ -96,7 +117,7 @@ func TestRedisBehindForwardedPorts(t *testing.T) {
 
 	status, err := target.Status(t.Context(), nodes[1])
 	require.NoError(t, err)
-	require.Contains(t, harness.NodeNames(3), status.Leader, "the primary is known by the address that it announces")
+	require.Contains(t, node.Names(3), status.Leader, "the primary is known by the address that it announces")
 	client, err := target.Dial(t.Context(), nodes[1])
 	require.NoError(t, err)
 	defer client.Close()

@@ -1,48 +1,54 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
-	"time"
+	"sync"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/go-connections/nat"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/sunder-dev/sunder/harness/fleet/agent"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 )
 
-// logLimits limits the output that the engine keeps of a container. The follower has copied it long before.
-var logLimits = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "32m", "max-file": "2"}}
+// A pod is the network and the volumes of one node, and the containers that share them.
+type pod struct {
+	*agent  // of the first container, which owns the network
+	name    string
+	addr    netip.Addr
+	reach   map[string]string // where the controller reaches a port
+	byImage map[string]*agent // only the start of the node uses it
 
-// startPod starts the pod of a node and waits until its agent answers.
-func (f *Fleet) startPod(ctx context.Context, name string) error {
-	p := f.pods[name]
-	listen := netip.AddrPortFrom(p.addr, agent.Port)
-	var peers []string
-	for _, other := range f.order {
-		if other != name {
-			peers = append(peers, f.pods[other].addr.String())
-		}
+	// shaping is held while the state of the links is computed and sent, so that changes arrive in order.
+	shaping     sync.Mutex
+	lastRequest uint64 // the number of the last state that was sent
+}
+
+// volumes returns the mounts of each container of a node.
+func (f *Fleet) volumes(p *pod) testcontainers.ContainerMounts {
+	program := f.volume(programVolume, nodeagent.ProgramDir)
+	program.ReadOnly = true
+	return testcontainers.ContainerMounts{
+		program, f.volume(p.name, nodeagent.DataDir), f.volume(p.name+".scratch", nodeagent.ScratchDir),
 	}
+}
+
+// startPod starts the first container of a node, and sets up its packet rules.
+func (f *Fleet) startPod(ctx context.Context, p *pod) (err error) {
 	request := testcontainers.ContainerRequest{
-		Name: f.containerName(name) + "-pod", Image: f.Agent, Labels: f.labels(),
-		Entrypoint: []string{agentProgram, "agent", "--listen", listen.String(), "--peers", strings.Join(peers, ",")},
-		Env:        map[string]string{agent.TokenEnv: f.token},
-		Networks:   []string{"sunder-" + f.id},
-		ConfigModifier: func(c *container.Config) {
-			c.Hostname = name
-			c.User = "0:0"
-		},
+		Name: p.name, Image: cmp.Or(f.Image, f.Agent), Mounts: f.volumes(p), Networks: []string{"sunder-" + f.id},
+		ConfigModifier: func(c *container.Config) { c.Hostname = p.name },
 		HostConfigModifier: func(h *container.HostConfig) {
-			harden(h)
-			h.CapAdd = []string{"NET_ADMIN"}
-			// So that a node can start, and listen on its address, while its network is unplugged.
-			h.Sysctls = map[string]string{"net.ipv4.ip_nonlocal_bind": "1"}
+			h.CapAdd = append(h.CapAdd, networkCapabilities...)
+			h.Sysctls = map[string]string{
+				"net.ipv4.ip_nonlocal_bind":         "1", // so that a node can start while it is unplugged
+				"net.ipv4.tcp_thin_linear_timeouts": "1", // so that a healed link is used again soon
+			}
 			h.PortBindings = f.published()
 		},
 		EndpointSettingsModifier: func(e map[string]*network.EndpointSettings) {
@@ -54,90 +60,46 @@ func (f *Fleet) startPod(ctx context.Context, name string) error {
 	for port := range f.published() {
 		request.ExposedPorts = append(request.ExposedPorts, string(port))
 	}
-	c, err := f.create(ctx, request)
-	if err != nil {
+	if p.agent, err = f.startNodeAgent(ctx, request); err != nil {
 		return err
 	}
-	p.id = c
-	if err := f.engine.client.ContainerStart(ctx, p.id, container.StartOptions{}); err != nil {
+	p.byImage = map[string]*agent{request.Image: p.agent}
+	if p.reach, err = f.portAddresses(ctx, p); err != nil {
 		return err
 	}
-	if c, err := f.engine.client.ContainerInspect(ctx, p.id); err == nil {
-		p.began = c.State.StartedAt
+	n := nodeagent.Network{Own: netip.PrefixFrom(p.addr, f.subnet.Bits()), Clients: f.gateway()}
+	for _, other := range f.order {
+		if other != p.name {
+			n.Peers = append(n.Peers, f.pods[other].addr)
+		}
 	}
-	if p.reach, err = f.reach(ctx, p); err != nil {
-		return err
-	}
-	p.agent = agent.NewClient(p.reach[agentPort], f.token)
-	return f.awaitAgent(ctx, p)
+	return nodeagent.Do(ctx, p.conn, "Container.Join", n)
 }
 
-// uncancelled returns a context for creating a resource, which does not end with ctx. The engine finishes a request
-// even if the caller gives up, and a resource that appears after the clean-up would leak.
-func uncancelled(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.WithoutCancel(ctx), makeTimeout)
-}
-
-const makeTimeout = 30 * time.Second
-
-// create makes a container and does not start it.
-func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (id string, err error) {
-	if err := ctx.Err(); err != nil {
-		return "", err
+// agentIn returns the agent of a node's container of an image, and starts that container at its first use.
+func (f *Fleet) agentIn(ctx context.Context, p *pod, image string) (*agent, error) {
+	if a := p.byImage[image]; a != nil {
+		return a, nil
 	}
-	provider, err := f.engine.provider(ctx)
-	if err != nil {
-		return "", err
-	}
-	publishOnlyRequested(&r)
-	ctx, cancel := uncancelled(ctx)
+	ctx, cancel := uncancelled(ctx) // a second attempt would find the container's name taken
 	defer cancel()
-	c, err := provider.CreateContainer(ctx, r)
-	if err != nil {
-		return "", err
-	}
-	return c.GetContainerID(), nil
-}
-
-// publishOnlyRequested keeps testcontainers from publishing, on all of the machine's addresses, the ports that an image
-// exposes. It does that for every request that names no ports.
-func publishOnlyRequested(r *testcontainers.ContainerRequest) {
-	if len(r.ExposedPorts) > 0 {
-		return
-	}
-	var host *container.HostConfig
-	modify := r.HostConfigModifier
-	r.HostConfigModifier = func(h *container.HostConfig) {
-		modify(h)
-		host = h
-	}
-	r.LifecycleHooks = append(r.LifecycleHooks, testcontainers.ContainerLifecycleHooks{
-		PreCreates: []testcontainers.ContainerRequestHook{ // they run after the library's own
-			func(context.Context, testcontainers.ContainerRequest) error {
-				host.PortBindings = nil
-				return nil
-			},
-		},
+	a, err := f.startNodeAgent(ctx, testcontainers.ContainerRequest{
+		Name: fmt.Sprintf("%s.%d", p.name, len(p.byImage)+1), Image: image, Mounts: f.volumes(p),
+		HostConfigModifier: func(h *container.HostConfig) { h.NetworkMode = container.NetworkMode("container:" + p.id) },
 	})
+	if err == nil {
+		err = f.addSource(ctx, p.name, a, 0)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("container of image %s: %w", image, err)
+	}
+	p.byImage[image] = a
+	return a, nil
 }
-
-// harden drops all privileges that a container does not need.
-func harden(h *container.HostConfig) {
-	h.CapDrop = []string{"ALL"}
-	h.SecurityOpt = []string{"no-new-privileges"}
-	h.ReadonlyRootfs = true
-	h.Tmpfs = map[string]string{"/tmp": "size=64m"}
-	h.LogConfig = logLimits
-}
-
-func (f *Fleet) containerName(node string) string { return "sunder-" + f.id + "-" + node }
-
-// agentPort is the name of the agent's port beside those of the target.
-const agentPort = "(agent)"
 
 // numbers returns the number of each port by name.
 func (f *Fleet) numbers() map[string]int {
-	numbers := map[string]int{agentPort: agent.Port}
+	numbers := map[string]int{}
 	for i, name := range f.ports {
 		numbers[name] = firstPort + i
 	}
@@ -157,8 +119,8 @@ func (f *Fleet) published() nat.PortMap {
 	return ports
 }
 
-// reach finds out where the controller reaches the ports of a pod.
-func (f *Fleet) reach(ctx context.Context, p *pod) (map[string]string, error) {
+// portAddresses finds out where the controller reaches the ports of a pod.
+func (f *Fleet) portAddresses(ctx context.Context, p *pod) (map[string]string, error) {
 	reach := map[string]string{}
 	if f.engine.direct() {
 		for name, n := range f.numbers() {
@@ -178,45 +140,4 @@ func (f *Fleet) reach(ctx context.Context, p *pod) (map[string]string, error) {
 		reach[name] = net.JoinHostPort("127.0.0.1", bound[0].HostPort)
 	}
 	return reach, nil
-}
-
-// awaitAgent waits until the agent of a pod answers.
-func (f *Fleet) awaitAgent(ctx context.Context, p *pod) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		_, err := p.agent.Traffic(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("the agent does not answer: %w%s", err, f.lastWords(p.id))
-		case <-tick.C:
-		}
-		if c, inspectErr := f.engine.client.ContainerInspect(ctx, p.id); inspectErr == nil && !c.State.Running {
-			return fmt.Errorf("the agent exited with code %d%s", c.State.ExitCode, f.lastWords(p.id))
-		}
-	}
-}
-
-// lastWords returns the end of a container's output, for error messages.
-func (f *Fleet) lastWords(id string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
-	defer cancel()
-	logs, err := f.engine.client.ContainerLogs(
-		ctx,
-		id,
-		container.LogsOptions{ShowStdout: true, ShowStderr: true, Tail: "5"},
-	)
-	if err != nil {
-		return ""
-	}
-	defer logs.Close()
-	var words strings.Builder
-	_ = demultiplex(logs, func(m []byte) { words.Write(m) }) // partial output still helps
-	if words.Len() == 0 {
-		return ""
-	}
-	return "; its last output was: " + strings.TrimSpace(words.String())
 }

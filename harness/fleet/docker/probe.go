@@ -1,13 +1,16 @@
 package docker
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 )
 
 // Facts describes the engine and its machine.
@@ -27,56 +30,52 @@ func (e *Engine) Facts() Facts {
 	}
 }
 
-// runInPod runs a command in a container like a pod's, with no network but its own loopback, and
-// returns what it printed.
-func (e *Engine) runInPod(ctx context.Context, image string, command ...string) (said string, err error) {
-	f := New(e, Config{Name: "probe", Agent: image})
+// programVolume has the copy of sunder that the agents run.
+const programVolume = "program.bin"
+
+// prepare takes the run's lease, and runs one short-lived container of sunder's own image, without a network. It fills
+// [programVolume], and finds out what the engine allows before any node exists. A second call does nothing.
+func (f *Fleet) prepare(ctx context.Context) (err error) {
+	if f.prepared {
+		return nil
+	}
 	if f.place, err = leasePlace(); err != nil {
-		return "", err
+		return fmt.Errorf("lease: %w", err)
 	}
 	if f.lease, err = takeLease(f.id); err != nil {
-		return "", err
+		return fmt.Errorf("lease: %w", err)
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
-		defer cancel()
-		_, removeErr := e.remove(ctx, f.lease.run)
-		err = errors.Join(err, removeErr, f.lease.release())
-	}()
-	id, err := f.create(ctx, testcontainers.ContainerRequest{
-		Name: f.containerName("probe"), Image: image, Labels: f.labels(), Entrypoint: command,
-		ConfigModifier: func(c *container.Config) { c.User = "0:0" },
+	f.lacks = map[capability.Name]string{}
+	request := testcontainers.ContainerRequest{
+		Name: "probe.1", Image: f.Agent,
+		Mounts: testcontainers.ContainerMounts{f.volume(programVolume, nodeagent.ProgramDir)},
 		HostConfigModifier: func(h *container.HostConfig) {
-			harden(h)
-			h.CapAdd = []string{"NET_ADMIN"}
-			h.NetworkMode = "none"
+			h.CapAdd, h.NetworkMode = append(h.CapAdd, networkCapabilities...), "none"
 		},
+	}
+	a, err := f.startAgent(ctx, agentProgram, request)
+	if err != nil && f.can(capability.NodeDisk) { // the engine may lack the device, or refuse the privileges
+		f.lacks[capability.NodeDisk], request.Name = err.Error(), "probe.2"
+		a, err = f.startAgent(ctx, agentProgram, request)
+	}
+	if err != nil {
+		return fmt.Errorf("container of %s: %w", f.Agent, err)
+	}
+	defer a.disconnect()
+	tried, err := nodeagent.Call[[]packets.Capability](ctx, a.conn, "Container.Examine", nodeagent.None{})
+	if err != nil {
+		return err
+	}
+	for _, c := range tried {
+		f.lacks[c.Name] = cmp.Or(f.lacks[c.Name], c.Lack)
+	}
+	f.lacks[capability.NodeFileNames] = f.lacks[capability.NodeDisk]
+	f.ahead, err = nodeagent.ClockOffset(func() (int64, error) {
+		return nodeagent.Call[int64](ctx, a.conn, "Container.Now", nodeagent.None{})
 	})
-	if err != nil {
-		return "", err
+	if err == nil {
+		err = nodeagent.Do(ctx, a.conn, "Container.Install", nodeagent.None{})
 	}
-	if err := e.client.ContainerStart(ctx, id, container.StartOptions{}); err != nil {
-		return "", err
-	}
-	ended, failed := e.client.ContainerWait(ctx, id, container.WaitConditionNotRunning)
-	var code int64
-	select {
-	case end := <-ended:
-		code = end.StatusCode
-	case err := <-failed:
-		return "", err
-	}
-	logs, err := e.client.ContainerLogs(ctx, id, container.LogsOptions{ShowStdout: true, ShowStderr: true})
-	if err != nil {
-		return "", err
-	}
-	defer logs.Close()
-	var out strings.Builder
-	if err := demultiplex(logs, func(m []byte) { out.Write(m) }); err != nil {
-		return "", err
-	}
-	if code != 0 {
-		return "", fmt.Errorf("%s exited with code %d: %s", command, code, out.String())
-	}
-	return out.String(), nil
+	f.prepared = err == nil
+	return err
 }

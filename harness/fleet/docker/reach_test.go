@@ -3,20 +3,12 @@
 package docker
 
 import (
-	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/docker/docker/api/types/system"
 	"github.com/stretchr/testify/require"
-
-	"github.com/sunder-dev/sunder/harness"
-	"github.com/sunder-dev/sunder/harness/fleet/agent"
 )
 
 var containerID = strings.Repeat("c0", 32)
@@ -24,14 +16,9 @@ var containerID = strings.Repeat("c0", 32)
 func TestAnEngineOnThisKernelIsReachedDirectly(t *testing.T) {
 	f := New(newFakeEngine(t, nativeInfo(t)).connect(t), Config{})
 	require.Equal(t, runtime.GOOS == "linux", f.engine.direct())
-	require.Equal(t, runtime.GOOS == "linux", slices.Contains(f.Can(), harness.NodeUnplug))
 }
 
 func TestEnginesThatForwardPorts(t *testing.T) {
-	pod := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "null") }))
-	defer pod.Close()
-	podURL, err := url.Parse(pod.URL)
-	require.NoError(t, err)
 	for name, change := range map[string]func(*system.Info){
 		"Docker Desktop": func(i *system.Info) { i.OperatingSystem = "Docker Desktop" },
 		"Colima":         func(i *system.Info) { i.KernelVersion = "6.8.0-of-a-virtual-machine" },
@@ -42,17 +29,9 @@ func TestEnginesThatForwardPorts(t *testing.T) {
 			change(&info)
 			fake := newFakeEngine(t, info)
 			fake.on("POST /networks/create", object{"Id": "net"})
-			fake.on("GET /images/image/json", object{"Config": object{}})
-			fake.on("POST /containers/create", object{"Id": containerID})
-			fake.on("POST /containers/"+containerID+"/start", "")
-			fake.on("GET /containers/"+containerID+"/json", object{"State": object{}, "NetworkSettings": object{"Ports": object{
-				"7001/tcp":                        []object{{"HostPort": "40001"}},
-				fmt.Sprintf("%d/tcp", agent.Port): []object{{"HostPort": podURL.Port()}},
-			}}})
+			fake.runAgents(t)
 			f := New(fake.connect(t), Config{Agent: "image", Image: "image"})
 			defer func() { require.NoError(t, f.Close()) }()
-			require.NotContains(t, f.Can(), harness.NodeUnplug, "the default faults would choose it")
-
 			require.NoError(t, f.Plan(t.Context(), []string{"n1"}, []string{"client"}))
 			require.Equal(t, "127.0.0.1:40001", f.pods["n1"].reach["client"])
 			require.Contains(t, fake.bodyOf("POST /containers/create"), `"7001/tcp":[{"HostIp":"127.0.0.1"`)
@@ -77,7 +56,7 @@ func TestAControllerInAContainer(t *testing.T) {
 			}
 			fake.on("POST /networks/create", object{"Id": "net"})
 			fake.on("POST /networks/net/connect", "")
-			fake.on("GET /images/image/json", object{"Config": object{}})
+			fake.runAgents(t)
 			e := fake.connect(t)
 			require.NoError(t, e.findController(t.Context(), mounts))
 			require.Equal(t, c.direct, e.direct())
@@ -85,8 +64,7 @@ func TestAControllerInAContainer(t *testing.T) {
 
 			f := New(e, Config{Agent: "image"})
 			defer func() { require.NoError(t, f.Close()) }()
-			// Plan fails at the first pod, because the fake engine cannot create containers.
-			require.ErrorContains(t, f.Plan(t.Context(), []string{"n1"}, []string{"client"}), "no POST /containers/create")
+			require.NoError(t, f.Plan(t.Context(), []string{"n1"}, []string{"client"}))
 			connected := fake.bodyOf("POST /networks/net/connect")
 			if !c.joins {
 				require.Empty(t, connected)

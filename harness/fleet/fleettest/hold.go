@@ -6,23 +6,24 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-func held(t harness.Traffic) uint64    { return t.Held }
-func stalled(t harness.Traffic) uint64 { return t.Stalled }
+func held(t node.Traffic) uint64    { return t.Held }
+func stalled(t node.Traffic) uint64 { return t.Stalled }
 
 // hold holds the links of one node. They must pass nothing and lose nothing, and the heal must restore them.
 func hold(ctx context.Context, u *underTest) error {
-	if !u.can(harness.LinkHold) {
+	if !u.can(capability.LinkHold) {
 		return nil
 	}
-	s, ok := u.fleet.(harness.Shaper)
+	s, ok := u.fleet.(node.Shaper)
 	if !ok {
 		return errors.New("the fleet declares link.hold, but does not implement Shaper")
 	}
-	if err := shape(ctx, s, harness.Impairment{Hold: true}, around()); err != nil {
+	if err := shape(ctx, s, node.Impairment{Hold: true}, around()); err != nil {
 		return err
 	}
 	before, err := s.Traffic(ctx, around())
@@ -31,7 +32,7 @@ func hold(ctx context.Context, u *underTest) error {
 	}
 	err = errors.Join(
 		u.grows(ctx, s, "held links hold something", around(), held),
-		u.grows(ctx, s, "something passes the links that are not held", harness.Link{From: "n1", To: "n2"}.Both(), passed),
+		u.grows(ctx, s, "something passes the links that are not held", node.Link{From: "n1", To: "n2"}.Both(), passed),
 	)
 	if err != nil {
 		return err
@@ -50,19 +51,19 @@ func hold(ctx context.Context, u *underTest) error {
 
 // holdConnection holds a connection on the links of one node. Some link must have one, and all must pass other traffic.
 func holdConnection(ctx context.Context, u *underTest) error {
-	if !u.can(harness.LinkHoldConnection) {
+	if !u.can(capability.LinkHoldConnection) {
 		return nil
 	}
-	s, ok := u.fleet.(harness.Shaper)
+	s, ok := u.fleet.(node.Shaper)
 	if !ok {
 		return errors.New("the fleet declares link.hold-connection, but does not implement Shaper")
 	}
-	if err := shape(ctx, s, harness.Impairment{HoldConnection: 1}, around()); err != nil {
+	if err := shape(ctx, s, node.Impairment{HoldConnection: 1}, around()); err != nil {
 		return err
 	}
 	err := harnesstest.Eventually(ctx, patience, "a connection is held", func() bool {
 		now, err := s.Traffic(ctx, around())
-		return err == nil && slices.ContainsFunc(around(), func(l harness.Link) bool { return stalled(now[l]) > 0 })
+		return err == nil && slices.ContainsFunc(around(), func(l node.Link) bool { return stalled(now[l]) > 0 })
 	})
 	if err != nil {
 		return err
@@ -74,8 +75,8 @@ func holdConnection(ctx context.Context, u *underTest) error {
 }
 
 // release heals the links of n3, and checks that a counter of held traffic stops and that the cluster serves.
-func (u *underTest) release(ctx context.Context, s harness.Shaper, of func(harness.Traffic) uint64) error {
-	if err := shape(ctx, s, harness.Impairment{}, around()); err != nil {
+func (u *underTest) release(ctx context.Context, s node.Shaper, of func(node.Traffic) uint64) error {
+	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {
 		return err
 	}
 	err := harnesstest.Eventually(ctx, patience, "nothing is held any more", func() bool { return u.quiet(ctx, s, of) })

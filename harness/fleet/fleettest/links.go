@@ -7,19 +7,20 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // around returns the links of n3, both ways.
-func around() []harness.Link {
-	return slices.Concat(harness.Link{From: "n3", To: "n1"}.Both(), harness.Link{From: "n3", To: "n2"}.Both())
+func around() []node.Link {
+	return slices.Concat(node.Link{From: "n3", To: "n1"}.Both(), node.Link{From: "n3", To: "n2"}.Both())
 }
 
 // shape sets the impairment of links.
-func shape(ctx context.Context, s harness.Shaper, i harness.Impairment, links []harness.Link) error {
-	states := make(map[harness.Link]harness.Impairment)
+func shape(ctx context.Context, s node.Shaper, i node.Impairment, links []node.Link) error {
+	states := make(map[node.Link]node.Impairment)
 	for _, l := range links {
 		states[l] = i
 	}
@@ -28,35 +29,35 @@ func shape(ctx context.Context, s harness.Shaper, i harness.Impairment, links []
 
 // grows waits until a counter has risen on each of the links.
 func (u *underTest) grows(
-	ctx context.Context, s harness.Shaper, what string, links []harness.Link, of func(harness.Traffic) uint64,
+	ctx context.Context, s node.Shaper, what string, links []node.Link, of func(node.Traffic) uint64,
 ) error {
 	before, err := s.Traffic(ctx, links)
 	if err != nil {
 		return err
 	}
 	return harnesstest.Eventually(ctx, patience, what, func() bool {
-		if p, ok := u.fleet.(harness.Prober); ok {
+		if p, ok := u.fleet.(node.Prober); ok {
 			_ = p.Probe(ctx, links) // a failed probe shows in the counters
 		}
 		now, err := s.Traffic(ctx, links)
-		return err == nil && !slices.ContainsFunc(links, func(l harness.Link) bool { return of(now[l]) <= of(before[l]) })
+		return err == nil && !slices.ContainsFunc(links, func(l node.Link) bool { return of(now[l]) <= of(before[l]) })
 	})
 }
 
-func passed(t harness.Traffic) uint64  { return t.Passed }
-func dropped(t harness.Traffic) uint64 { return t.Dropped }
+func passed(t node.Traffic) uint64  { return t.Passed }
+func dropped(t node.Traffic) uint64 { return t.Dropped }
 
 // cut isolates one node. Its links must drop everything, the others must be unaffected, and the heal must restore them.
 func cut(ctx context.Context, u *underTest) error {
-	if !u.can(harness.LinkCut) {
+	if !u.can(capability.LinkCut) {
 		return nil
 	}
-	s, ok := u.fleet.(harness.Shaper)
+	s, ok := u.fleet.(node.Shaper)
 	if !ok {
 		return errors.New("the fleet declares link.cut, but does not implement Shaper")
 	}
-	others := harness.Link{From: "n1", To: "n2"}.Both()
-	if err := shape(ctx, s, harness.Impairment{Drop: true}, around()); err != nil {
+	others := node.Link{From: "n1", To: "n2"}.Both()
+	if err := shape(ctx, s, node.Impairment{Drop: true}, around()); err != nil {
 		return err
 	}
 	before, err := s.Traffic(ctx, around())
@@ -78,7 +79,7 @@ func cut(ctx context.Context, u *underTest) error {
 			return fmt.Errorf("%d bytes have passed %v, which is cut", after[l].Passed-before[l].Passed, l)
 		}
 	}
-	if err := shape(ctx, s, harness.Impairment{}, around()); err != nil {
+	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {
 		return err
 	}
 	if err := u.grows(ctx, s, "something passes the links that are healed", around(), passed); err != nil {
@@ -89,13 +90,13 @@ func cut(ctx context.Context, u *underTest) error {
 
 // clients cuts clients off from a node that the other nodes still reach, and heals that.
 func clients(ctx context.Context, u *underTest) error {
-	if !u.can(harness.ClientCut) {
+	if !u.can(capability.ClientCut) {
 		return nil
 	}
-	s := u.fleet.(harness.Shaper)
-	for _, way := range []harness.Link{{From: history.Clients, To: "n2"}, {From: "n2", To: history.Clients}} {
-		lost := []harness.Link{way}
-		if err := shape(ctx, s, harness.Impairment{Drop: true}, lost); err != nil {
+	s := u.fleet.(node.Shaper)
+	for _, way := range []node.Link{{From: history.Clients, To: "n2"}, {From: "n2", To: history.Clients}} {
+		lost := []node.Link{way}
+		if err := shape(ctx, s, node.Impairment{Drop: true}, lost); err != nil {
 			return err
 		}
 		if u.answers(ctx, u.cluster.Node("n2")) {
@@ -106,8 +107,8 @@ func clients(ctx context.Context, u *underTest) error {
 		}
 		err := errors.Join(
 			u.grows(ctx, s, "traffic between clients and the node is dropped", lost, dropped),
-			u.grows(ctx, s, "nodes reach each other", harness.Link{From: "n1", To: "n2"}.Both(), passed),
-			shape(ctx, s, harness.Impairment{}, lost),
+			u.grows(ctx, s, "nodes reach each other", node.Link{From: "n1", To: "n2"}.Both(), passed),
+			shape(ctx, s, node.Impairment{}, lost),
 			u.serves(ctx),
 		)
 		if err != nil {
@@ -119,36 +120,36 @@ func clients(ctx context.Context, u *underTest) error {
 
 // loss checks that lossy links drop some traffic and pass some.
 func loss(ctx context.Context, u *underTest) error {
-	if !u.can(harness.LinkLoss) {
+	if !u.can(capability.LinkLoss) {
 		return nil
 	}
-	s := u.fleet.(harness.Shaper)
-	if err := shape(ctx, s, harness.Impairment{Loss: 0.5}, around()); err != nil {
+	s := u.fleet.(node.Shaper)
+	if err := shape(ctx, s, node.Impairment{Loss: 0.5}, around()); err != nil {
 		return err
 	}
 	err := errors.Join(
 		u.grows(ctx, s, "lossy links lose something", around(), dropped),
 		u.grows(ctx, s, "something passes lossy links", around(), passed),
-		shape(ctx, s, harness.Impairment{}, around()),
+		shape(ctx, s, node.Impairment{}, around()),
 	)
 	return errors.Join(err, u.serves(ctx))
 }
 
 // delay checks that links have the requested latency, and lose it when they are healed.
 func delay(ctx context.Context, u *underTest) error {
-	if !u.can(harness.LinkDelay) {
+	if !u.can(capability.LinkDelay) {
 		return nil
 	}
 	const by, most = 40 * time.Millisecond, 2 * time.Second
-	s := u.fleet.(harness.Shaper)
-	timer, ok := u.fleet.(harness.Timer)
+	s := u.fleet.(node.Shaper)
+	timer, ok := u.fleet.(node.LatencyMeter)
 	if !ok {
 		return errors.New("the fleet declares link.delay, but does not implement Timer")
 	}
 	within := func(low, high time.Duration) error {
 		return harnesstest.Eventually(ctx, patience, fmt.Sprintf("links take from %v to %v", low, high), func() bool {
 			took, err := timer.Delays(ctx, around())
-			return err == nil && len(took) == len(around()) && !slices.ContainsFunc(around(), func(l harness.Link) bool {
+			return err == nil && len(took) == len(around()) && !slices.ContainsFunc(around(), func(l node.Link) bool {
 				return took[l] < low || took[l] > high
 			})
 		})
@@ -156,7 +157,7 @@ func delay(ctx context.Context, u *underTest) error {
 	if err := within(0, by-1); err != nil {
 		return err
 	}
-	if err := shape(ctx, s, harness.Impairment{Delay: by}, around()); err != nil {
+	if err := shape(ctx, s, node.Impairment{Delay: by}, around()); err != nil {
 		return err
 	}
 	took, err := timer.Delays(ctx, around())
@@ -168,7 +169,7 @@ func delay(ctx context.Context, u *underTest) error {
 			return fmt.Errorf("%v should take %v, but took %v", l, by, took[l])
 		}
 	}
-	if err := shape(ctx, s, harness.Impairment{}, around()); err != nil {
+	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {
 		return err
 	}
 	return within(0, by-1)
@@ -177,19 +178,19 @@ func delay(ctx context.Context, u *underTest) error {
 // packets checks rate limits, reordering, duplication and corruption: each is counted, traffic still passes, and the
 // counter stops after the heal.
 func packets(ctx context.Context, u *underTest) error {
-	s, ok := u.fleet.(harness.Shaper)
+	s, ok := u.fleet.(node.Shaper)
 	if !ok {
 		return nil
 	}
 	for _, p := range []struct {
-		can  harness.Capability
-		with harness.Impairment
-		of   func(harness.Traffic) uint64
+		can  capability.Name
+		with node.Impairment
+		of   func(node.Traffic) uint64
 	}{
-		{harness.LinkRate, harness.Impairment{Rate: 2000}, func(t harness.Traffic) uint64 { return t.Queued }},
-		{harness.LinkReorder, harness.Impairment{Reorder: 0.5}, func(t harness.Traffic) uint64 { return t.Overtaken }},
-		{harness.LinkDuplicate, harness.Impairment{Duplicate: 0.5}, func(t harness.Traffic) uint64 { return t.Duplicated }},
-		{harness.LinkCorrupt, harness.Impairment{Corrupt: 0.5}, func(t harness.Traffic) uint64 { return t.Corrupted }},
+		{capability.LinkRate, node.Impairment{Rate: 2000}, func(t node.Traffic) uint64 { return t.Queued }},
+		{capability.LinkReorder, node.Impairment{Reorder: 0.5}, func(t node.Traffic) uint64 { return t.Overtaken }},
+		{capability.LinkDuplicate, node.Impairment{Duplicate: 0.5}, func(t node.Traffic) uint64 { return t.Duplicated }},
+		{capability.LinkCorrupt, node.Impairment{Corrupt: 0.5}, func(t node.Traffic) uint64 { return t.Corrupted }},
 	} {
 		if !u.can(p.can) {
 			continue
@@ -198,7 +199,7 @@ func packets(ctx context.Context, u *underTest) error {
 			shape(ctx, s, p.with, around()),
 			u.grows(ctx, s, fmt.Sprintf("%s is counted", p.can), around(), p.of),
 			u.grows(ctx, s, "something passes", around(), passed),
-			shape(ctx, s, harness.Impairment{}, around()),
+			shape(ctx, s, node.Impairment{}, around()),
 		)
 		if err != nil {
 			return err
@@ -214,7 +215,7 @@ func packets(ctx context.Context, u *underTest) error {
 }
 
 // quiet reports whether a counter stays unchanged while many packets pass the links of n3.
-func (u *underTest) quiet(ctx context.Context, s harness.Shaper, of func(harness.Traffic) uint64) bool {
+func (u *underTest) quiet(ctx context.Context, s node.Shaper, of func(node.Traffic) uint64) bool {
 	before, err := s.Traffic(ctx, around())
 	if err != nil {
 		return false
@@ -225,5 +226,5 @@ func (u *underTest) quiet(ctx context.Context, s harness.Shaper, of func(harness
 		}
 	}
 	after, err := s.Traffic(ctx, around())
-	return err == nil && !slices.ContainsFunc(around(), func(l harness.Link) bool { return of(after[l]) > of(before[l]) })
+	return err == nil && !slices.ContainsFunc(around(), func(l node.Link) bool { return of(after[l]) > of(before[l]) })
 }

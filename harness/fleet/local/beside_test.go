@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A companion reaches members at their client ports and other companions at their peer ports. Each link has its own
@@ -33,8 +33,8 @@ func TestCompanions(t *testing.T) {
 	require.NotEqual(t, own("n2", "peer"), seen("n1", "n2", "peer"))
 	require.Equal(t, own("c1", "peer"), seen("n1", "c1", "peer"), "members have no way of their own to companions")
 
-	links := []harness.Link{{From: "c1", To: "n1"}, {From: "n1", To: "c1"}}
-	require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{
+	links := []node.Link{{From: "c1", To: "n1"}, {From: "n1", To: "c1"}}
+	require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{
 		links[0]: {Delay: 30 * time.Millisecond}, links[1]: {Delay: 60 * time.Millisecond},
 	}))
 	took, err := f.Delays(t.Context(), links)
@@ -42,7 +42,7 @@ func TestCompanions(t *testing.T) {
 	require.GreaterOrEqual(t, took[links[0]], 30*time.Millisecond)
 	require.GreaterOrEqual(t, took[links[1]], 60*time.Millisecond)
 
-	require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{links[0]: {Drop: true}, links[1]: {Drop: true}}))
+	require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{links[0]: {Drop: true}, links[1]: {Drop: true}}))
 	require.NoError(t, f.Probe(t.Context(), links))
 	require.Eventually(t, func() bool {
 		traffic, err := f.Traffic(t.Context(), links)

@@ -8,17 +8,18 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Entry is the local fleet in a catalogue.
-func Entry() harness.FleetEntry {
-	return harness.FleetEntry{
+func Entry() provider.Entry {
+	return provider.Entry{
 		About:  "child processes on the loopback interface, with a TCP proxy on each link",
 		Can:    Can(),
 		Weight: 1,
-		New: func(flags *flag.FlagSet) harness.FleetOptions {
+		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
 			flags.DurationVar(&o.latency, "latency", 0,
 				"one-way latency between nodes (on other fleets, see --sites-apart and --nemesis delay)")
@@ -29,9 +30,9 @@ func Entry() harness.FleetEntry {
 
 type options struct{ latency time.Duration }
 
-// Check implements [harness.FleetOptions]. It refuses a latency at which a heartbeat, or the round trip of a vote,
+// Check implements [provider.Options]. It refuses a latency at which a heartbeat, or the round trip of a vote,
 // would take longer than an election timeout.
-func (o *options) Check(c harness.FleetConfig) error {
+func (o *options) Check(c provider.Config) error {
 	switch {
 	case o.latency < 0:
 		return fmt.Errorf("--latency must not be negative, got %s", o.latency)
@@ -54,11 +55,11 @@ func (o *options) Check(c harness.FleetConfig) error {
 	return nil
 }
 
-// Available implements [harness.FleetOptions].
-func (o *options) Available(context.Context, harness.FleetConfig) error { return nil }
+// Available implements [provider.Options].
+func (o *options) Available(context.Context, provider.Config) error { return nil }
 
-// Open implements [harness.FleetOptions].
-func (o *options) Open(_ context.Context, c harness.FleetConfig) (harness.Fleet, map[string]string, error) {
+// Open implements [provider.Options].
+func (o *options) Open(_ context.Context, c provider.Config) (node.Fleet, map[string]string, error) {
 	data, err := filepath.Abs(filepath.Join(c.Dir, history.DataDir))
 	if err != nil {
 		return nil, nil, err

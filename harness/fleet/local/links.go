@@ -5,30 +5,30 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // links has the impairments and the counters of all links.
 type links struct {
 	mu     sync.Mutex
 	chance *rand.Rand
-	state  map[harness.Link]*linkState
+	state  map[node.Link]*linkState
 	// changed is closed and replaced whenever an impairment changes.
 	changed chan struct{}
 }
 
 type linkState struct {
-	harness.Impairment
+	node.Impairment
 	free time.Time // when a rate-limited link has sent its backlog
-	harness.Traffic
+	node.Traffic
 }
 
 func newLinks() *links {
-	return &links{chance: rand.New(rand.NewPCG(0, 0)), state: map[harness.Link]*linkState{}, changed: make(chan struct{})}
+	return &links{chance: rand.New(rand.NewPCG(0, 0)), state: map[node.Link]*linkState{}, changed: make(chan struct{})}
 }
 
 // of returns the state of a link; the caller holds mu.
-func (s *links) of(l harness.Link) *linkState {
+func (s *links) of(l node.Link) *linkState {
 	state, ok := s.state[l]
 	if !ok {
 		state = &linkState{}
@@ -38,7 +38,7 @@ func (s *links) of(l harness.Link) *linkState {
 }
 
 // shape sets the impairment of a link, and reports whether that cut or healed it.
-func (s *links) shape(l harness.Link, i harness.Impairment) bool {
+func (s *links) shape(l node.Link, i node.Impairment) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := s.of(l)
@@ -46,7 +46,8 @@ func (s *links) shape(l harness.Link, i harness.Impairment) bool {
 	if i.Rate == 0 {
 		state.free = time.Time{}
 	}
-	if state.Impairment = i; i != before {
+	state.Impairment = i
+	if i != before {
 		close(s.changed)
 		s.changed = make(chan struct{})
 	}
@@ -54,7 +55,7 @@ func (s *links) shape(l harness.Link, i harness.Impairment) bool {
 }
 
 // pass counts n bytes on a link and reports whether they get through.
-func (s *links) pass(l harness.Link, n int) bool {
+func (s *links) pass(l node.Link, n int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := s.of(l)
@@ -67,21 +68,21 @@ func (s *links) pass(l harness.Link, n int) bool {
 }
 
 // cut reports whether a link loses everything.
-func (s *links) cut(l harness.Link) bool {
+func (s *links) cut(l node.Link) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.of(l).Drop
 }
 
 // now returns the impairment of a link, and a channel that is closed at the next change of any link.
-func (s *links) now(l harness.Link) (harness.Impairment, <-chan struct{}) {
+func (s *links) now(l node.Link) (node.Impairment, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.of(l).Impairment, s.changed
 }
 
 // queue adds n bytes to a link's backlog, and returns when they will have been sent. Without a rate limit, that is now.
-func (s *links) queue(l harness.Link, n int) time.Time {
+func (s *links) queue(l node.Link, n int) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state, now := s.of(l), time.Now()
@@ -108,10 +109,10 @@ func (s *links) random() float64 {
 	return s.chance.Float64()
 }
 
-func (s *links) traffic(links []harness.Link) map[harness.Link]harness.Traffic {
+func (s *links) traffic(links []node.Link) map[node.Link]node.Traffic {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	seen := make(map[harness.Link]harness.Traffic, len(links))
+	seen := make(map[node.Link]node.Traffic, len(links))
 	for _, l := range links {
 		seen[l] = s.of(l).Traffic
 	}

@@ -17,8 +17,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Fleet runs nodes as child processes of the controller on loopback. Every directed link between
@@ -26,7 +27,7 @@ import (
 // an address per peer. It needs no root, no Docker and no kernel module.
 type Fleet struct {
 	dir     string
-	program string // this program, for nodes with [harness.NodeSpec].Self
+	program string // this program, for nodes with [node.Spec].Self
 	latency time.Duration
 
 	mu      sync.Mutex
@@ -42,6 +43,14 @@ type Fleet struct {
 	closed  bool
 }
 
+var _ interface {
+	node.CompanionPlanner
+	node.LatencyMeter
+	node.LocalDisks
+	node.Prober
+	node.Shaper
+} = (*Fleet)(nil)
+
 // New returns a fleet whose nodes keep their data in directories under dir, and whose links have the given one-way
 // latency.
 func New(dir string, latency time.Duration) *Fleet {
@@ -50,36 +59,39 @@ func New(dir string, latency time.Duration) *Fleet {
 }
 
 // Can returns the capabilities of the fleet.
-func Can() []harness.Capability {
-	return []harness.Capability{
-		harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeWipe, harness.NodeRot, harness.NodeRelaunch,
-		harness.LinkCut, harness.LinkDelay, harness.LinkRate,
+func Can() []capability.Name {
+	return []capability.Name{
+		capability.NodeKill, capability.NodeStop, capability.NodePause, capability.NodeWipe, capability.NodeRot,
+		capability.NodeRelaunch,
+		capability.LinkCut, capability.LinkDelay, capability.LinkRate,
 	}
 }
 
-// Can implements [harness.Fleet].
-func (f *Fleet) Can() []harness.Capability { return Can() }
+// Can implements [node.Fleet].
+func (f *Fleet) Can() []capability.Name { return Can() }
 
 // clientPort is the port of a member that clients and companions call. Companions are called at their first port.
 const clientPort = "client"
 
-// PlanBeside implements [harness.Beside].
+// PlanBeside implements [node.CompanionPlanner].
 func (f *Fleet) PlanBeside(companions []string) { f.beside = companions }
 
 // port returns the port that a link leads to.
-func (f *Fleet) port(l harness.Link) string {
+func (f *Fleet) port(l node.Link) string {
 	if slices.Contains(f.beside, l.From) && !slices.Contains(f.beside, l.To) {
 		return clientPort
 	}
 	return f.peer
 }
 
-// Plan implements [harness.Fleet]. The first port is the one that nodes talk to each other on.
+var errNoPorts = errors.New("a node without ports cannot be reached")
+
+// Plan implements [node.Fleet]. The first port is the one that nodes talk to each other on.
 func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(ports) == 0 {
-		return errors.New("a node without ports cannot be reached")
+		return errNoPorts
 	}
 	f.order, f.peer = nodes, ports[0]
 	f.thread, f.planned = process.NewThread(), true // Close ends the thread
@@ -98,12 +110,12 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) error {
 			if from == to || slices.Contains(f.beside, to) && !slices.Contains(f.beside, from) {
 				continue // members do not call companions
 			}
-			link := harness.Link{From: from, To: to}
+			link := node.Link{From: from, To: to}
 			p, err := newProxy(ctx, link, f.plan[to][f.port(link)], f.links)
 			if err != nil {
 				return fmt.Errorf("proxy %s>%s: %w", from, to, err)
 			}
-			f.links.shape(p.link, harness.Impairment{Delay: f.latency})
+			f.links.shape(p.link, node.Impairment{Delay: f.latency})
 			f.proxies = append(f.proxies, p)
 		}
 	}
@@ -128,7 +140,8 @@ func freeAddrs(ctx context.Context, host string, n int) ([]string, error) {
 			continue
 		}
 		defer l.Close()
-		if addrs = append(addrs, addr); len(addrs) == n {
+		addrs = append(addrs, addr)
+		if len(addrs) == n {
 			return addrs, nil
 		}
 	}
@@ -148,20 +161,20 @@ func loopback(ctx context.Context) string {
 	return host
 }
 
-// Placement implements [harness.Fleet]. A node reaches each peer through its own proxy.
-func (f *Fleet) Placement(node string) harness.Placement {
+// Placement implements [node.Fleet]. A node reaches each peer through its own proxy.
+func (f *Fleet) Placement(nodeName string) node.Placement {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	place := harness.Placement{Node: node, DataDir: f.DataDir(node), Program: f.program}
+	place := node.Placement{Node: nodeName, DataDir: f.DataDir(nodeName), Program: f.program}
 	for _, name := range f.order {
-		member := harness.Member{Name: name, Addr: map[string]string{}}
+		member := node.Member{Name: name, Addr: map[string]string{}}
 		for port, addr := range f.plan[name] {
-			if port == f.peer || name == node {
+			if port == f.peer || name == nodeName {
 				member.Addr[port] = addr
 			}
 		}
 		for _, p := range f.proxies {
-			if p.link == (harness.Link{From: node, To: name}) {
+			if p.link == (node.Link{From: nodeName, To: name}) {
 				member.Addr[f.port(p.link)] = p.addr()
 			}
 		}
@@ -170,15 +183,17 @@ func (f *Fleet) Placement(node string) harness.Placement {
 	return place
 }
 
-// DataDir implements [harness.LocalDisks].
+// DataDir implements [node.LocalDisks].
 func (f *Fleet) DataDir(node string) string { return filepath.Join(f.dir, node) }
 
-// Launch implements [harness.Fleet].
-func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (harness.Node, error) {
+var errClosed = errors.New("the fleet is closed")
+
+// Launch implements [node.Fleet].
+func (f *Fleet) Launch(ctx context.Context, s node.Spec, log io.Writer) (node.Node, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
-		return nil, errors.New("the fleet is closed")
+		return nil, errClosed
 	}
 	if err := os.MkdirAll(s.DataDir, 0o755); err != nil {
 		return nil, err
@@ -194,15 +209,15 @@ func (f *Fleet) Launch(ctx context.Context, s harness.NodeSpec, log io.Writer) (
 	return p, nil
 }
 
-// Shape implements [harness.Shaper].
-func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairment) error {
+// Shape implements [node.Shaper].
+func (f *Fleet) Shape(_ context.Context, links map[node.Link]node.Impairment) error {
 	for l, i := range links {
-		if err := harness.Fit("link "+l.String(), i.Needs(), "the local fleet", Can()); err != nil {
+		if err := capability.Check("link "+l.String(), i.Needs(), "the local fleet", Can()); err != nil {
 			return err
 		}
 	}
 	for l, i := range links {
-		if !f.links.shape(l, i.And(harness.Impairment{Delay: f.latency})) || i.Drop {
+		if !f.links.shape(l, i.And(node.Impairment{Delay: f.latency})) || i.Drop {
 			continue
 		}
 		for _, p := range f.proxies {
@@ -216,19 +231,19 @@ func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairme
 // evidence than a dropped probe, because it shows that the nodes do not bypass the proxies.
 const patience = 500 * time.Millisecond
 
-// Patience implements [harness.Prober].
+// Patience implements [node.Prober].
 func (f *Fleet) Patience() time.Duration { return patience }
 
-// Probe implements [harness.Prober].
-func (f *Fleet) Probe(ctx context.Context, links []harness.Link) error {
-	return f.each(links, func(p *proxy, l harness.Link) error { return p.probe(ctx, l, nil) })
+// Probe implements [node.Prober].
+func (f *Fleet) Probe(ctx context.Context, links []node.Link) error {
+	return f.each(links, func(p *proxy, l node.Link) error { return p.probe(ctx, l, nil) })
 }
 
-// Delays implements [harness.Timer].
-func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
+// Delays implements [node.LatencyMeter].
+func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
 	var mu sync.Mutex
-	took := make(map[harness.Link]time.Duration, len(links))
-	err := f.each(links, func(p *proxy, l harness.Link) error {
+	took := make(map[node.Link]time.Duration, len(links))
+	err := f.each(links, func(p *proxy, l node.Link) error {
 		return p.probe(ctx, l, func(d time.Duration) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -240,7 +255,7 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 
 // each calls do for the proxies of links, concurrently. A member sends only answers to a companion, and they travel
 // through the companion's proxy.
-func (f *Fleet) each(links []harness.Link, do func(*proxy, harness.Link) error) error {
+func (f *Fleet) each(links []node.Link, do func(*proxy, node.Link) error) error {
 	var group errgroup.Group
 	for _, p := range f.proxies {
 		for _, l := range p.link.Both() {
@@ -252,12 +267,12 @@ func (f *Fleet) each(links []harness.Link, do func(*proxy, harness.Link) error) 
 	return group.Wait()
 }
 
-// Traffic implements [harness.Shaper].
-func (f *Fleet) Traffic(_ context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
+// Traffic implements [node.Shaper].
+func (f *Fleet) Traffic(_ context.Context, links []node.Link) (map[node.Link]node.Traffic, error) {
 	return f.links.traffic(links), nil
 }
 
-// Close implements [harness.Fleet]. The data directories stay: they belong to the run.
+// Close implements [node.Fleet]. The data directories stay: they belong to the run.
 func (f *Fleet) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -21,18 +21,19 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
 // The test binary is also the node that the tests launch, and a controller that can be killed.
 func TestMain(m *testing.M) {
 	raft.ServeIfNode()
+	fleettest.ServeIfStub()
 	switch os.Getenv("FLEET_TEST_ROLE") {
 	case "node":
-		node()
+		serveNode()
 	case "controller":
 		controller()
 	default:
@@ -40,11 +41,11 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// node prints each line that its peers send, and answers "ok". It forwards a line from its client port to the peer that
+// serveNode prints each line that its peers send, and answers "ok". It forwards a line from its client port to the peer that
 // the line names, and then confirms it.
-func node() {
+func serveNode() {
 	go func() { // the watchdog
-		fd, _ := strconv.Atoi(os.Getenv(harness.WatchdogEnv))
+		fd, _ := strconv.Atoi(os.Getenv(node.WatchdogEnv))
 		_, _ = io.Copy(io.Discard, os.NewFile(uintptr(fd), "watchdog"))
 		os.Exit(0)
 	}()
@@ -123,14 +124,14 @@ func serve(addr string, handle func(string, net.Conn)) {
 type rig struct {
 	t     *testing.T
 	fleet *Fleet
-	nodes map[string]harness.Node
+	nodes map[string]node.Node
 	logs  map[string]*fleettest.Output
 }
 
 func newRig(t *testing.T, n int, latency time.Duration) *rig {
-	r := &rig{t: t, fleet: New(t.TempDir(), latency), nodes: map[string]harness.Node{}, logs: map[string]*fleettest.Output{}}
+	r := &rig{t: t, fleet: New(t.TempDir(), latency), nodes: map[string]node.Node{}, logs: map[string]*fleettest.Output{}}
 	t.Cleanup(func() { require.NoError(t, r.fleet.Close()) })
-	names := harness.NodeNames(n)
+	names := node.Names(n)
 	require.NoError(t, r.fleet.Plan(t.Context(), names, []string{"peer", "client"}))
 	for _, name := range names {
 		r.logs[name] = &fleettest.Output{}
@@ -152,24 +153,24 @@ func newRig(t *testing.T, n int, latency time.Duration) *rig {
 	return r
 }
 
-func (r *rig) spec(name string) harness.NodeSpec {
+func (r *rig) spec(name string) node.Spec {
 	p := r.fleet.Placement(name)
 	self := r.member(name, name).Addr
-	return harness.NodeSpec{
+	return node.Spec{
 		Name: name, Command: []string{os.Args[0]}, DataDir: p.DataDir,
 		Env: []string{"FLEET_TEST_ROLE=node", "SELF=" + self["peer"], "CLIENT=" + self["client"]},
 	}
 }
 
 // member returns how one node sees another.
-func (r *rig) member(viewer, name string) harness.Member {
+func (r *rig) member(viewer, name string) node.Member {
 	for _, m := range r.fleet.Placement(viewer).Members {
 		if m.Name == name {
 			return m
 		}
 	}
 	r.t.Fatalf("%s does not know %s", viewer, name)
-	return harness.Member{}
+	return node.Member{}
 }
 
 // tell makes one node send a line to another.
@@ -212,7 +213,7 @@ func (r *rig) arrives(from, to, text string) {
 // vanishes sends a line once, and waits until the link has dropped it.
 func (r *rig) vanishes(from, to, text string) {
 	r.t.Helper()
-	l := harness.Link{From: from, To: to}
+	l := node.Link{From: from, To: to}
 	before := r.dropped(l)
 	r.tell(from, to, text)
 	r.eventually(func() bool { return r.dropped(l) > before }, "%v swallows %q", l, text)
@@ -220,12 +221,12 @@ func (r *rig) vanishes(from, to, text string) {
 }
 
 func (r *rig) shape(from, to string, drop bool) {
-	links := map[harness.Link]harness.Impairment{{From: from, To: to}: {Drop: drop}}
+	links := map[node.Link]node.Impairment{{From: from, To: to}: {Drop: drop}}
 	require.NoError(r.t, r.fleet.Shape(r.t.Context(), links))
 }
 
-func (r *rig) dropped(l harness.Link) uint64 {
-	seen, err := r.fleet.Traffic(r.t.Context(), []harness.Link{l})
+func (r *rig) dropped(l node.Link) uint64 {
+	seen, err := r.fleet.Traffic(r.t.Context(), []node.Link{l})
 	require.NoError(r.t, err)
 	return seen[l].Dropped
 }
@@ -256,7 +257,7 @@ func TestOneWayIsOneWay(t *testing.T) {
 	r.arrives("n1", "n2", "hello")
 	r.vanishes("n2", "n1", "hello back")
 	require.Zero(t, r.logs["n1"].Count("answer ok"), "the answer goes over the cut link")
-	r.eventually(func() bool { return r.dropped(harness.Link{From: "n2", To: "n1"}) > 0 }, "the answer is lost")
+	r.eventually(func() bool { return r.dropped(node.Link{From: "n2", To: "n1"}) > 0 }, "the answer is lost")
 	r.shape("n2", "n1", false)
 	r.arrives("n2", "n1", "healed")
 }
@@ -299,36 +300,36 @@ func TestLatencyDelaysAndKeepsOrder(t *testing.T) {
 // A rate limit and jitter take effect and preserve order. Healing them delivers in-flight data immediately.
 func TestRateLimitAndJitter(t *testing.T) {
 	r := newRig(t, 2, 0)
-	l := harness.Link{From: "n1", To: "n2"}
-	shape := func(i harness.Impairment) {
-		require.NoError(t, r.fleet.Shape(t.Context(), map[harness.Link]harness.Impairment{l: i}))
+	l := node.Link{From: "n1", To: "n2"}
+	shape := func(i node.Impairment) {
+		require.NoError(t, r.fleet.Shape(t.Context(), map[node.Link]node.Impairment{l: i}))
 	}
 	r.arrives("n1", "n2", "before")
-	shape(harness.Impairment{Rate: 10_000})
+	shape(node.Impairment{Rate: 10_000})
 	start := time.Now()
 	for i := range 5 {
 		r.tell("n1", "n2", fmt.Sprint(strings.Repeat("x", 1000), " ", i))
 	}
 	r.eventually(func() bool { return r.logs["n2"].Count("got "+strings.Repeat("x", 1000)+" 4") > 0 }, "the last line")
 	require.GreaterOrEqual(t, time.Since(start), 500*time.Millisecond)
-	seen, err := r.fleet.Traffic(t.Context(), []harness.Link{l})
+	seen, err := r.fleet.Traffic(t.Context(), []node.Link{l})
 	require.NoError(t, err)
 	require.Positive(t, seen[l].Queued, "pieces, which several lines may be in")
 
-	shape(harness.Impairment{Jitter: 100 * time.Millisecond})
+	shape(node.Impairment{Jitter: 100 * time.Millisecond})
 	var took []time.Duration
 	for range 20 {
-		late, err := r.fleet.Delays(t.Context(), []harness.Link{l})
+		late, err := r.fleet.Delays(t.Context(), []node.Link{l})
 		require.NoError(t, err)
 		require.Contains(t, late, l)
 		took = append(took, late[l])
 	}
 	require.Greater(t, slices.Max(took)-slices.Min(took), 20*time.Millisecond)
 
-	shape(harness.Impairment{Rate: 1})
+	shape(node.Impairment{Rate: 1})
 	long := strings.Repeat("y", 3600) // takes an hour at this rate
 	r.tell("n1", "n2", long)
-	shape(harness.Impairment{})
+	shape(node.Impairment{})
 	r.eventually(func() bool { return r.logs["n2"].Count("got "+long) > 0 }, "what was on its way")
 }
 
@@ -369,14 +370,14 @@ func TestCloseLeavesNothing(t *testing.T) {
 	_, err := net.Dial("tcp", r.member("n1", "n2").Addr["peer"])
 	require.Error(t, err, "a proxy still listens")
 	_, err = r.fleet.Launch(t.Context(), r.spec("n1"), io.Discard)
-	require.ErrorContains(t, err, "closed")
+	require.ErrorIs(t, err, errClosed)
 }
 
 // controller launches nodes, prints their pids, and waits to be killed.
 func controller() {
 	f := New(os.Getenv("DIR"), 0)
 	ctx := context.Background()
-	names := harness.NodeNames(2)
+	names := node.Names(2)
 	if err := f.Plan(ctx, names, []string{"peer", "client"}); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
@@ -428,9 +429,9 @@ func TestAFailedLaunchIsAnError(t *testing.T) {
 	f := New(t.TempDir(), 0)
 	defer f.Close()
 	require.NoError(t, f.Plan(t.Context(), []string{"n1"}, []string{"peer"}))
-	_, err := f.Launch(t.Context(), harness.NodeSpec{Name: "n1", Command: []string{"/no/such/program"}, DataDir: t.TempDir()}, io.Discard)
+	_, err := f.Launch(t.Context(), node.Spec{Name: "n1", Command: []string{"/no/such/program"}, DataDir: t.TempDir()}, io.Discard)
 	require.ErrorContains(t, err, "/no/such/program")
 	f2 := New(t.TempDir(), 0)
 	defer f2.Close()
-	require.ErrorContains(t, f2.Plan(t.Context(), []string{"n1"}, nil), "without ports")
+	require.ErrorIs(t, f2.Plan(t.Context(), []string{"n1"}, nil), errNoPorts)
 }

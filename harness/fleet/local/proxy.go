@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // proxy carries the connections that one node dials to another. Each direction is subject to its own link.
@@ -21,7 +21,7 @@ import (
 // bytes is useless afterwards, so the heal closes it, and the nodes dial again. A connection that lost nothing
 // survives.
 type proxy struct {
-	link     harness.Link
+	link     node.Link
 	target   string
 	links    *links
 	listener net.Listener
@@ -36,12 +36,12 @@ type proxy struct {
 
 // pipe is one connection through a proxy.
 type pipe struct {
-	down, up net.Conn              // to the dialler and to the target; up is nil while not dialled
-	lost     map[harness.Link]bool // the links that discarded some of its bytes, or its close
-	ended    bool                  // one direction was closed
+	down, up net.Conn           // to the dialler and to the target; up is nil while not dialled
+	lost     map[node.Link]bool // the links that discarded some of its bytes, or its close
+	ended    bool               // one direction was closed
 }
 
-func newProxy(ctx context.Context, l harness.Link, target string, links *links) (*proxy, error) {
+func newProxy(ctx context.Context, l node.Link, target string, links *links) (*proxy, error) {
 	var listen net.ListenConfig
 	listener, err := listen.Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -57,7 +57,7 @@ func newProxy(ctx context.Context, l harness.Link, target string, links *links) 
 
 func (p *proxy) addr() string { return p.listener.Addr().String() }
 
-func (p *proxy) back() harness.Link { return harness.Link{From: p.link.To, To: p.link.From} }
+func (p *proxy) back() node.Link { return node.Link{From: p.link.To, To: p.link.From} }
 
 func (p *proxy) accept() {
 	for {
@@ -65,7 +65,7 @@ func (p *proxy) accept() {
 		if err != nil {
 			return
 		}
-		c := &pipe{down: down, lost: map[harness.Link]bool{}}
+		c := &pipe{down: down, lost: map[node.Link]bool{}}
 		p.mu.Lock()
 		if p.over {
 			p.mu.Unlock()
@@ -107,7 +107,7 @@ func (p *proxy) carry(c *pipe, dial func() (net.Conn, error)) {
 
 // lose notes that a cut link discarded a part of a connection, so that the heal closes it. It reports false if the link
 // is not cut.
-func (p *proxy) lose(c *pipe, l harness.Link) bool {
+func (p *proxy) lose(c *pipe, l node.Link) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.links.cut(l) { // checked under mu, which heal takes after the link has changed
@@ -118,7 +118,7 @@ func (p *proxy) lose(c *pipe, l harness.Link) bool {
 }
 
 // pump copies one direction of a connection until it ends.
-func (p *proxy) pump(c *pipe, from, to net.Conn, l harness.Link) {
+func (p *proxy) pump(c *pipe, from, to net.Conn, l node.Link) {
 	gap := false
 	deliver := func(b []byte) {
 		switch {
@@ -130,7 +130,7 @@ func (p *proxy) pump(c *pipe, from, to net.Conn, l harness.Link) {
 		case gap: // the link was healed, but [proxy.heal] has not run yet: the bytes after a gap must not arrive
 			c.close()
 		case to != nil:
-			back := harness.Link{From: l.To, To: l.From}
+			back := node.Link{From: l.To, To: l.From}
 			if _, err := to.Write(b); err != nil && !p.lose(c, back) { // the receiver is gone, and no cut hides that
 				c.close()
 			}
@@ -154,10 +154,10 @@ func (p *proxy) pump(c *pipe, from, to net.Conn, l harness.Link) {
 // probe sends a byte through the proxy in the direction of l, by the same path as the nodes' traffic. If arrived is
 // nil, it returns once the byte is sent. Otherwise it waits, and calls arrived with the latency unless the byte is
 // lost.
-func (p *proxy) probe(ctx context.Context, l harness.Link, arrived func(time.Duration)) error {
+func (p *proxy) probe(ctx context.Context, l node.Link, arrived func(time.Duration)) error {
 	ours, in := net.Pipe()
 	out, sink := net.Pipe()
-	c := &pipe{down: in, lost: map[harness.Link]bool{}}
+	c := &pipe{down: in, lost: map[node.Link]bool{}}
 	carry := func() { p.carry(c, func() (net.Conn, error) { return out, nil }) }
 	if l == p.back() {
 		c.down, c.up = out, in
@@ -207,7 +207,7 @@ const probeSlack = 200 * time.Millisecond
 type delayLine struct {
 	deliver  func([]byte)
 	links    *links
-	link     harness.Link
+	link     node.Link
 	quit     <-chan struct{} // closed when the proxy is
 	pieces   chan piece      // nil until the first piece is delayed
 	inFlight atomic.Int64
@@ -277,7 +277,7 @@ func (w *delayLine) drain() {
 
 // pumped passes on the end of one direction, now or when the link is healed. It supports half-closed connections: both
 // sides are closed only when both directions have ended, or one has failed.
-func (p *proxy) pumped(c *pipe, to net.Conn, l harness.Link, err error) {
+func (p *proxy) pumped(c *pipe, to net.Conn, l node.Link, err error) {
 	if p.lose(c, l) {
 		return
 	}
@@ -299,7 +299,7 @@ func (c *pipe) close() {
 }
 
 // heal closes the connections that lost bytes or a close on link l.
-func (p *proxy) heal(l harness.Link) {
+func (p *proxy) heal(l node.Link) {
 	if l != p.link && l != p.back() {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Healing a link closes the connections that lost data, including an in-flight probe's. Probe must not report that as
@@ -20,7 +20,7 @@ func TestProbesWhileLinksComeAndGo(t *testing.T) {
 	f := New(t.TempDir(), 0)
 	require.NoError(t, f.Plan(t.Context(), []string{"n1", "n2"}, []string{"peer"}))
 	defer func() { require.NoError(t, f.Close()) }()
-	links := []harness.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
+	links := []node.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
 	ended := make(chan struct{})
 	var group errgroup.Group
 	for range 4 {
@@ -38,8 +38,8 @@ func TestProbesWhileLinksComeAndGo(t *testing.T) {
 		})
 	}
 	for range 2000 {
-		for _, i := range []harness.Impairment{{Drop: true}, {}} {
-			require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{links[0]: i, links[1]: i}))
+		for _, i := range []node.Impairment{{Drop: true}, {}} {
+			require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{links[0]: i, links[1]: i}))
 		}
 	}
 	close(ended)
@@ -47,11 +47,11 @@ func TestProbesWhileLinksComeAndGo(t *testing.T) {
 }
 
 // connected returns both ends of a connection that goes through a proxy, and its link.
-func connected(t *testing.T) (from, to *net.TCPConn, l harness.Link, state *links) {
+func connected(t *testing.T) (from, to *net.TCPConn, l node.Link, state *links) {
 	target, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer target.Close()
-	state, l = newLinks(), harness.Link{From: "n1", To: "n2"}
+	state, l = newLinks(), node.Link{From: "n1", To: "n2"}
 	p, err := newProxy(t.Context(), l, target.Addr().String(), state)
 	require.NoError(t, err)
 	t.Cleanup(p.close)
@@ -74,11 +74,11 @@ func TestNothingFollowsAGap(t *testing.T) {
 	require.NoError(t, err)
 	_, err = io.ReadFull(to, make([]byte, 1))
 	require.NoError(t, err)
-	state.shape(l, harness.Impairment{Drop: true})
+	state.shape(l, node.Impairment{Drop: true})
 	_, err = from.Write([]byte("b"))
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return state.traffic([]harness.Link{l})[l].Dropped > 0 }, 20*time.Second, time.Millisecond)
-	state.shape(l, harness.Impairment{})
+	require.Eventually(t, func() bool { return state.traffic([]node.Link{l})[l].Dropped > 0 }, 20*time.Second, time.Millisecond)
+	state.shape(l, node.Impairment{})
 	_, err = from.Write([]byte("c"))
 	require.NoError(t, err)
 	got, _ := io.ReadAll(to)

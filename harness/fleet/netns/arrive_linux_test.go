@@ -10,5 +10,5 @@ import (
 func TestAProgramThatDoesNotCallArriveIsNotStartedAgain(t *testing.T) {
 	defer arrived.Store(arrived.Swap(false))
 	_, err := Enter(t.Context(), nil, nil, io.Discard, io.Discard)
-	require.ErrorContains(t, err, "must call netns.Arrive")
+	require.ErrorIs(t, err, errNotArrived)
 }

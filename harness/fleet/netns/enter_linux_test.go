@@ -14,13 +14,16 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -33,6 +36,7 @@ const (
 // All tests run inside the namespaces, because the fleet works only there.
 func TestMain(m *testing.M) {
 	raft.ServeIfNode()
+	fleettest.ServeIfStub()
 	Arrive()
 	switch {
 	case Inside() && os.Getenv(controllerEnv) != "":
@@ -59,14 +63,14 @@ func TestNoWayOut(t *testing.T) {
 	launch(t, 3)
 	d := net.Dialer{Timeout: time.Second}
 	_, err := d.DialContext(t.Context(), "tcp", "192.0.2.1:80") // an address for documentation
-	require.ErrorContains(t, err, "network is unreachable")
+	require.ErrorIs(t, err, syscall.ENETUNREACH)
 }
 
 // controller launches nodes, prints the result, and waits to be killed.
 func controller() {
 	target, err := raft.New(nil)
 	if err == nil {
-		c := harness.NewCluster(target, New(os.Getenv(controllerEnv), os.Args[0]), harness.NodeNames(3), func(string) {})
+		c := cluster.New(target, New(os.Getenv(controllerEnv), os.Args[0]), node.Names(3), func(string) {})
 		err = c.Launch(context.Background(), 1, func(string) io.Writer { return io.Discard })
 	}
 	fmt.Printf("launched: %v\n", err)

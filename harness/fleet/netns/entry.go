@@ -16,19 +16,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Entry is the netns fleet in a catalogue.
-func Entry() harness.FleetEntry {
-	return harness.FleetEntry{
+func Entry() provider.Entry {
+	return provider.Entry{
 		About:  "processes in network namespaces, with packet rules on each link; needs Linux, but no root or containers",
 		Can:    Can(),
 		Weight: 2,
-		New: func(flags *flag.FlagSet) harness.FleetOptions {
+		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
 			flags.Var(&o.programs, "program", programs.SuppliedUsage)
 			flags.BoolVar(&o.noTap, "no-tap", false,
@@ -40,11 +43,12 @@ func Entry() harness.FleetEntry {
 }
 
 // Can returns the capabilities of the fleet, if the kernel has all features.
-func Can() []harness.Capability {
+func Can() []capability.Name {
 	return append(packets.Can(),
-		harness.NodeAddress, harness.NodeProgram, harness.NodeKill, harness.NodeStop, harness.NodePause, harness.NodeUnplug,
-		harness.NodeWipe, harness.NodeRot, harness.NodeDisk, harness.NodeFileNames, harness.NodeClock,
-		harness.NodeFailpoint, harness.NodeRelaunch, harness.ClientCut, harness.LinkTap,
+		capability.NodeAddress, capability.NodeProgram, capability.NodeKill, capability.NodeStop, capability.NodePause,
+		capability.NodeUnplug,
+		capability.NodeWipe, capability.NodeRot, capability.NodeDisk, capability.NodeFileNames, capability.NodeClock,
+		capability.NodeFailpoint, capability.NodeRelaunch, capability.ClientCut, capability.LinkTap,
 	)
 }
 
@@ -53,8 +57,14 @@ type options struct {
 	noTap    bool
 }
 
-// Check implements [harness.FleetOptions].
-func (o *options) Check(c harness.FleetConfig) error {
+var _ interface {
+	provider.Preparer
+	provider.SandboxJoiner
+	provider.Sandboxed
+} = (*options)(nil)
+
+// Check implements [provider.Options].
+func (o *options) Check(c provider.Config) error {
 	switch {
 	case runtime.GOOS != "linux":
 		return errors.New("network namespaces need Linux")
@@ -62,22 +72,22 @@ func (o *options) Check(c harness.FleetConfig) error {
 		return errors.New("sunder cannot build this target; name its program with --program")
 	case len(o.programs) > 0 && c.Target.Installed:
 		return errors.New("--program is for targets that sunder builds; this one names its own program")
-	case len(o.programs) > 0 && strings.HasSuffix(c.Version, "+"+harness.BugsEdition):
+	case len(o.programs) > 0 && strings.HasSuffix(c.Version, "+"+target.BugsEdition):
 		return errors.New("--bug needs a server that sunder builds, and --program names another one")
-	case o.noTap && slices.Contains(c.Faults, harness.LinkTap):
+	case o.noTap && slices.Contains(c.Faults, capability.LinkTap):
 		return errors.New("--no-tap: a trigger waits for a Raft message, which only the tap can see")
 	case c.Nodes > maxNodes:
 		return fmt.Errorf("--nodes: the netns fleet supports at most %d nodes", maxNodes)
 	}
-	_, err := o.programs.ByVersion(c.Version, c.OtherVersions)
+	_, err := o.programs.ByVersion("program", c.Version, c.OtherVersions)
 	return err
 }
 
 // maxNodes is limited by the size of the subnet.
 const maxNodes = 200
 
-// Available implements [harness.FleetOptions].
-func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
+// Available implements [provider.Options].
+func (o *options) Available(ctx context.Context, c provider.Config) error {
 	if _, err := works(ctx); err != nil {
 		return err
 	}
@@ -85,7 +95,7 @@ func (o *options) Available(ctx context.Context, c harness.FleetConfig) error {
 }
 
 // installed returns an error if the target's program is not installed.
-func installed(c harness.FleetConfig) error {
+func installed(c provider.Config) error {
 	if !c.Target.Installed || c.Target.Files == nil {
 		return nil
 	}
@@ -93,31 +103,35 @@ func installed(c harness.FleetConfig) error {
 	return err
 }
 
-// Inside implements [harness.Enclosed].
+// Inside implements [provider.Sandboxed].
 func (o *options) Inside() bool { return Inside() }
 
-// Enter implements [harness.Enclosed]. It builds the program first, because no module proxy can be reached inside.
-func (o *options) Enter(
-	ctx context.Context, c harness.FleetConfig, args []string, stdout, stderr io.Writer,
-) (code int, err error) {
+// Prepare implements [provider.Preparer].
+func (o *options) Prepare(ctx context.Context, c provider.Config) error {
 	for _, version := range append([]string{c.Version}, c.OtherVersions...) {
 		if _, _, err := o.find(ctx, c, version, true); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	for _, recipe := range slices.Concat(c.Target.RoleRecipes, c.Tools) {
-		if _, err := programs.Program(ctx, recipe, runtime.GOARCH, false, c.Say); err != nil {
-			return 0, err
-		}
+	c.Tools = slices.Concat(c.Target.RoleRecipes, c.Tools)
+	return c.BuildTools(ctx)
+}
+
+// Enter implements [provider.Sandboxed]. It builds the program first, because no module proxy can be reached inside.
+func (o *options) Enter(
+	ctx context.Context, c provider.Config, args []string, stdout, stderr io.Writer,
+) (code int, err error) {
+	if err := o.Prepare(ctx, c); err != nil {
+		return 0, err
 	}
 	return Enter(ctx, args, c.Typed, stdout, stderr)
 }
 
-// Door implements [harness.Doored].
+// Door implements [provider.SandboxJoiner].
 func (o *options) Door() string { return Door() }
 
-// Open implements [harness.FleetOptions].
-func (o *options) Open(ctx context.Context, c harness.FleetConfig) (harness.Fleet, map[string]string, error) {
+// Open implements [provider.Options].
+func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[string]string, error) {
 	if !Inside() {
 		return nil, nil, errors.New("the netns fleet works inside namespaces only; see netns.Enter")
 	}
@@ -148,10 +162,10 @@ const (
 
 // wanted returns the capabilities that the run's faults may need and its programs support. A program that sunder did
 // not build has neither clock faults nor failpoints.
-func wanted(c harness.FleetConfig, facts map[string]string) []harness.Capability {
+func wanted(c provider.Config, facts map[string]string) []capability.Name {
 	for _, from := range facts {
 		if from == fromFlag || from == fromPath {
-			return harness.Missing(c.Faults, []harness.Capability{harness.NodeClock, harness.NodeFailpoint})
+			return capability.Missing(c.Faults, []capability.Name{capability.NodeClock, capability.NodeFailpoint})
 		}
 	}
 	return c.Faults
@@ -160,9 +174,9 @@ func wanted(c harness.FleetConfig, facts map[string]string) []harness.Capability
 // find returns the nodes' program and its origin: --program, sunder itself, or the cache. If build is set, it builds a
 // program that is not cached. Without Go, it falls back to PATH.
 func (o *options) find(
-	ctx context.Context, c harness.FleetConfig, version string, build bool,
+	ctx context.Context, c provider.Config, version string, build bool,
 ) (program, from string, err error) {
-	supplied, err := o.programs.ByVersion(c.Version, c.OtherVersions)
+	supplied, err := o.programs.ByVersion("program", c.Version, c.OtherVersions)
 	if err != nil {
 		return "", "", err
 	}

@@ -13,16 +13,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // twoNodes returns a fleet without processes, the link from n1 to n2, and a function that impairs that link.
-func twoNodes(t *testing.T) (*Fleet, harness.Link, func(harness.Impairment)) {
-	f, l := New(t.TempDir(), ""), harness.Link{From: "n1", To: "n2"}
+func twoNodes(t *testing.T) (*Fleet, node.Link, func(node.Impairment)) {
+	f, l := New(t.TempDir(), ""), node.Link{From: "n1", To: "n2"}
 	t.Cleanup(func() { require.NoError(t, f.Close()) })
-	require.NoError(t, f.Plan(t.Context(), harness.NodeNames(2), []string{"peer"}))
-	return f, l, func(i harness.Impairment) {
-		require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{l: i}))
+	require.NoError(t, f.Plan(t.Context(), node.Names(2), []string{"peer"}))
+	return f, l, func(i node.Impairment) {
+		require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{l: i}))
 	}
 }
 
@@ -39,7 +39,7 @@ func TestHeldPacketsArriveInOrder(t *testing.T) {
 	go a.read(to)
 
 	const sent, size = 100, 4 + 28 // with headers
-	impair(harness.Impairment{Hold: true})
+	impair(node.Impairment{Hold: true})
 	var want []uint32
 	for i := range uint32(sent) {
 		_, err := from.Write(binary.BigEndian.AppendUint32(nil, i))
@@ -47,17 +47,17 @@ func TestHeldPacketsArriveInOrder(t *testing.T) {
 		want = append(want, i)
 	}
 	require.Eventually(t, func() bool {
-		now, err := f.Traffic(t.Context(), []harness.Link{l})
-		return err == nil && now[l] == harness.Traffic{Held: sent * size}
+		now, err := f.Traffic(t.Context(), []node.Link{l})
+		return err == nil && now[l] == node.Traffic{Held: sent * size}
 	}, 10*time.Second, time.Millisecond)
 	require.Zero(t, a.count())
-	impair(harness.Impairment{})
+	impair(node.Impairment{})
 	require.Eventually(t, func() bool { return a.count() == sent }, 10*time.Second, time.Millisecond)
 	require.Equal(t, want, a.order)
 }
 
 // stream writes size bytes to a new TCP connection every few milliseconds, and counts the messages that arrive.
-func stream(t *testing.T, f *Fleet, l harness.Link, port uint16, size int) (received *atomic.Int64) {
+func stream(t *testing.T, f *Fleet, l node.Link, port uint16, size int) (received *atomic.Int64) {
 	at := netip.AddrPortFrom(f.places[l.To].addr, port).String()
 	var listener net.Listener
 	var from net.Conn
@@ -93,19 +93,19 @@ func TestOneConnectionIsHeldWhileAnotherPasses(t *testing.T) {
 		require.Eventually(t, func() bool { return received.Load() >= enough }, 10*time.Second, time.Millisecond)
 	}
 	stalled := func() uint64 {
-		now, err := f.Traffic(t.Context(), []harness.Link{l})
+		now, err := f.Traffic(t.Context(), []node.Link{l})
 		require.NoError(t, err)
 		return now[l].Stalled
 	}
 	for i, held := range streams {
 		other, before := streams[1-i], stalled()
-		impair(harness.Impairment{HoldConnection: i + 1})
+		impair(node.Impairment{HoldConnection: i + 1})
 		require.Eventually(t, func() bool { return stalled() > before }, 10*time.Second, time.Millisecond)
 		flows(other) // meanwhile, the receiver reads what arrived before the hold
 		stuck := held.Load()
 		flows(other)
 		require.Equal(t, stuck, held.Load())
-		impair(harness.Impairment{})
+		impair(node.Impairment{})
 		flows(held)
 	}
 }

@@ -7,13 +7,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// Shape implements [harness.Shaper]. It sets the rules of all receivers concurrently.
-func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairment) error {
+// Shape implements [node.Shaper]. It sets the rules of all receivers concurrently.
+func (f *Fleet) Shape(_ context.Context, links map[node.Link]node.Impairment) error {
 	for l, i := range links {
-		if err := harness.Fit("link "+l.String(), i.Needs(), "the netns fleet", f.Can()); err != nil {
+		if err := capability.Check("link "+l.String(), i.Needs(), "the netns fleet", f.Can()); err != nil {
 			return err
 		}
 	}
@@ -40,22 +41,22 @@ func (f *Fleet) Shape(_ context.Context, links map[harness.Link]harness.Impairme
 }
 
 // incoming returns the desired impairments of the links to a node, by the sender's address.
-func (f *Fleet) incoming(to string) map[netip.Addr]harness.Impairment {
+func (f *Fleet) incoming(to string) map[netip.Addr]node.Impairment {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	state := map[netip.Addr]harness.Impairment{}
+	state := map[netip.Addr]node.Impairment{}
 	for l, i := range f.links {
-		if l.To == to && i != (harness.Impairment{}) {
+		if l.To == to && i != (node.Impairment{}) {
 			state[f.places[l.From].addr] = i
 		}
 	}
 	return state
 }
 
-// Traffic implements [harness.Shaper] with the counters of the receivers' packet rules.
-func (f *Fleet) Traffic(_ context.Context, links []harness.Link) (map[harness.Link]harness.Traffic, error) {
-	counted := map[string]map[netip.Addr]harness.Traffic{}
-	traffic := make(map[harness.Link]harness.Traffic, len(links))
+// Traffic implements [node.Shaper] with the counters of the receivers' packet rules.
+func (f *Fleet) Traffic(_ context.Context, links []node.Link) (map[node.Link]node.Traffic, error) {
+	counted := map[string]map[netip.Addr]node.Traffic{}
+	traffic := make(map[node.Link]node.Traffic, len(links))
 	for _, l := range links {
 		if counted[l.To] == nil {
 			seen, err := f.places[l.To].rules.Traffic()

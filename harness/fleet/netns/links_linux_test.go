@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // arrivals records the numbered datagrams received over a link.
@@ -45,7 +45,7 @@ func (a *arrivals) count() int {
 }
 
 // over sends numbered datagrams over a link, and returns the arrivals once the link is idle.
-func over(t *testing.T, f *Fleet, l harness.Link, count, size int, apart time.Duration) *arrivals {
+func over(t *testing.T, f *Fleet, l node.Link, count, size int, apart time.Duration) *arrivals {
 	t.Helper()
 	const port = 9099
 	var from, to *net.UDPConn
@@ -84,37 +84,37 @@ func over(t *testing.T, f *Fleet, l harness.Link, count, size int, apart time.Du
 func TestPacketFaultsAreMeasured(t *testing.T) {
 	f := New(t.TempDir(), "")
 	defer func() { require.NoError(t, f.Close()) }()
-	require.NoError(t, f.Plan(t.Context(), harness.NodeNames(2), []string{"peer"}))
-	l := harness.Link{From: "n1", To: "n2"}
+	require.NoError(t, f.Plan(t.Context(), node.Names(2), []string{"peer"}))
+	l := node.Link{From: "n1", To: "n2"}
 	const sent = 1000
-	with := func(i harness.Impairment, size int, apart time.Duration) (*arrivals, harness.Traffic) {
-		before, err := f.Traffic(t.Context(), []harness.Link{l})
+	with := func(i node.Impairment, size int, apart time.Duration) (*arrivals, node.Traffic) {
+		before, err := f.Traffic(t.Context(), []node.Link{l})
 		require.NoError(t, err)
-		require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{l: i}))
+		require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{l: i}))
 		a := over(t, f, l, sent, size, apart)
-		require.NoError(t, f.Shape(t.Context(), map[harness.Link]harness.Impairment{l: {}}))
-		after, err := f.Traffic(t.Context(), []harness.Link{l})
+		require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{l: {}}))
+		after, err := f.Traffic(t.Context(), []node.Link{l})
 		require.NoError(t, err)
-		return a, harness.Traffic{
+		return a, node.Traffic{
 			Queued: after[l].Queued - before[l].Queued, Overtaken: after[l].Overtaken - before[l].Overtaken,
 			Duplicated: after[l].Duplicated - before[l].Duplicated, Corrupted: after[l].Corrupted - before[l].Corrupted,
 		}
 	}
 	const often = 200 * time.Microsecond
 
-	a, did := with(harness.Impairment{}, 100, often)
+	a, did := with(node.Impairment{}, 100, often)
 	require.Len(t, a.order, sent)
 	require.Zero(t, did)
 
-	a, did = with(harness.Impairment{Duplicate: 0.3}, 100, often)
+	a, did = with(node.Impairment{Duplicate: 0.3}, 100, often)
 	require.InDelta(t, 1.3*sent, len(a.order), 0.05*sent)
 	require.EqualValues(t, len(a.order)-sent, did.Duplicated)
 
-	a, did = with(harness.Impairment{Corrupt: 0.3}, 100, often)
+	a, did = with(node.Impairment{Corrupt: 0.3}, 100, often)
 	require.InDelta(t, 0.7*sent, len(a.order), 0.05*sent, "their checksums are wrong")
 	require.EqualValues(t, sent-len(a.order), did.Corrupted)
 
-	a, did = with(harness.Impairment{Reorder: 0.1}, 100, often)
+	a, did = with(node.Impairment{Reorder: 0.1}, 100, often)
 	require.Len(t, a.order, sent)
 	newest, overtaken := uint32(0), 0
 	for _, n := range a.order {
@@ -127,7 +127,7 @@ func TestPacketFaultsAreMeasured(t *testing.T) {
 	require.EqualValues(t, overtaken, did.Overtaken)
 
 	const rate = 500_000
-	a, did = with(harness.Impairment{Rate: rate}, 972, often) // 1000 bytes with its headers
+	a, did = with(node.Impairment{Rate: rate}, 972, often) // 1000 bytes with its headers
 	require.Len(t, a.order, sent)
 	took := a.times[sent-1].Sub(a.times[0]).Seconds()
 	require.InDelta(t, rate, 1000*(sent-1)/took, 0.1*rate)

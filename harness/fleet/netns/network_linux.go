@@ -3,21 +3,17 @@ package netns
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"strings"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 )
-
-// inside is the name of a node's interface in its namespace.
-const inside = "eth0"
 
 // bridge is the network of one fleet. It is in the controller's namespace, and the controller has its first address.
 type bridge struct {
@@ -41,7 +37,8 @@ func newBridge() (*bridge, error) {
 		case err != nil:
 			return nil, fmt.Errorf("make a bridge: %w", err)
 		}
-		err := errors.Join(addAddr(netlink.AddrAdd, b.link, b.controller(), b.subnet), netlink.LinkSetUp(b.link))
+		own := nodehost.Address(netip.PrefixFrom(b.controller(), b.subnet.Bits()))
+		err := errors.Join(netlink.AddrAdd(b.link, own), netlink.LinkSetUp(b.link))
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bring the bridge up: %w", err), b.remove())
 		}
@@ -97,7 +94,7 @@ func (b *bridge) join(thread process.Thread, addr netip.Addr) (namespace *os.Fil
 	attributes.Name = fmt.Sprintf("%s-%d", b.link.Name, addr.As4()[3])
 	attributes.MasterIndex = b.link.Index
 	cable := &netlink.Veth{
-		LinkAttrs: attributes, PeerName: inside, PeerNamespace: netlink.NsFd(int(namespace.Fd())),
+		LinkAttrs: attributes, PeerName: nodehost.InterfaceName, PeerNamespace: netlink.NsFd(int(namespace.Fd())),
 	}
 	if err := netlink.LinkAdd(cable); err != nil {
 		return namespace, fmt.Errorf("make a pair of interfaces (veth): %w", err)
@@ -106,22 +103,8 @@ func (b *bridge) join(thread process.Thread, addr netip.Addr) (namespace *os.Fil
 	if err := netlink.LinkSetUp(cable); err != nil {
 		return namespace, err
 	}
-	return namespace, within(namespace, func(h *netlink.Handle) error {
-		end, err := h.LinkByName(inside)
-		if err != nil {
-			return err
-		}
-		loopback, err := h.LinkByName("lo")
-		if err != nil {
-			return err
-		}
-		return errors.Join(
-			h.LinkSetUp(loopback), addAddr(h.AddrAdd, end, addr, b.subnet), h.LinkSetUp(end),
-			// So that a node can start, and listen on its address, while its network is unplugged.
-			addAddr(h.AddrAdd, loopback, addr, netip.PrefixFrom(addr, addr.BitLen())),
-			retransmitSooner(h, end),
-		)
-	})
+	end := nodehost.Interface{Namespace: namespace}
+	return namespace, end.Configure(netip.PrefixFrom(addr, b.subnet.Bits()))
 }
 
 // onlyIPv4 disables IPv6 in the thread's network namespace, because the packet rules cover only IPv4. It ignores a
@@ -130,49 +113,6 @@ func onlyIPv4() {
 	for _, which := range []string{"all", "default"} {
 		_ = os.WriteFile("/proc/sys/net/ipv6/conf/"+which+"/disable_ipv6", []byte("1"), 0)
 	}
-}
-
-// setUp brings the interface of a node up or down, and confirms that.
-func setUp(namespace *os.File, up bool) error {
-	return within(namespace, func(h *netlink.Handle) error {
-		end, err := h.LinkByName(inside)
-		if err != nil {
-			return err
-		}
-		set := h.LinkSetDown
-		if up {
-			set = h.LinkSetUp
-		}
-		if err := set(end); err != nil {
-			return err
-		}
-		if end, err = h.LinkByName(inside); err != nil {
-			return err
-		}
-		if is := end.Attrs().Flags&net.FlagUp != 0; is != up {
-			return fmt.Errorf("the interface did not change its state: up is %t", is)
-		}
-		if !up {
-			return nil
-		}
-		return retransmitSooner(h, end) // the kernel has made the route anew
-	})
-}
-
-// within calls do with a netlink handle for a namespace.
-func within(namespace *os.File, do func(*netlink.Handle) error) error {
-	h, err := netlink.NewHandleAt(netns.NsHandle(namespace.Fd()), unix.NETLINK_ROUTE)
-	if err != nil {
-		return err
-	}
-	defer h.Close()
-	return do(h)
-}
-
-func addAddr(add func(netlink.Link, *netlink.Addr) error, to netlink.Link, addr netip.Addr, subnet netip.Prefix) error {
-	return add(to, &netlink.Addr{IPNet: &net.IPNet{
-		IP: addr.AsSlice(), Mask: net.CIDRMask(subnet.Bits(), addr.BitLen()),
-	}})
 }
 
 // upLoopback brings the loopback interface of the controller's namespace up.
@@ -191,4 +131,10 @@ func setting(name string) string {
 		return ""
 	}
 	return strings.TrimSpace(string(text))
+}
+
+// retransmitLinearly makes connections with few packets in flight retransmit six times before they begin to double
+// their timeout, in the thread's network namespace. It ignores a failure, as in containers, which only costs time.
+func retransmitLinearly() {
+	_ = os.WriteFile("/proc/sys/net/ipv4/tcp_thin_linear_timeouts", []byte("1"), 0)
 }

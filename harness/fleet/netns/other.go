@@ -8,29 +8,30 @@ import (
 	"io"
 	"os"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 var errNotLinux = errors.New("network namespaces need Linux")
 
-// Arrive does nothing here.
+// Arrive does nothing on systems other than Linux.
 func Arrive() {}
 
-// Inside is false here.
+// Inside is false on systems other than Linux.
 func Inside() bool { return false }
 
-// Enter fails here.
+// Enter fails on systems other than Linux.
 func Enter(context.Context, []string, *os.File, io.Writer, io.Writer) (code int, err error) {
 	return 0, errNotLinux
 }
 
-// Door returns "" here.
+// Door returns "" on systems other than Linux.
 func Door() string { return "" }
 
 // New returns nil: no process is ever inside namespaces on this system.
-func New(string, string) harness.Fleet { return nil }
+func New(string, string) node.Fleet { return nil }
 
-func newStocked(dir, program string, _ map[string]string, _ []harness.Capability, _ bool) harness.Fleet {
+func newStocked(dir, program string, _ map[string]string, _ []capability.Name, _ bool) node.Fleet {
 	return New(dir, program)
 }
 

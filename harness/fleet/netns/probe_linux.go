@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // probePort is the UDP port for probes.
@@ -83,11 +83,11 @@ func (s *probes) forget(numbers []uint64) {
 	}
 }
 
-// Patience implements [harness.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
+// Patience implements [node.Prober]. Nodes cannot bypass the packet rules, so a probe is enough.
 func (f *Fleet) Patience() time.Duration { return 0 }
 
-// Probe implements [harness.Prober]. It sends from the sender's namespace, even if that node is down.
-func (f *Fleet) Probe(_ context.Context, links []harness.Link) error {
+// Probe implements [node.Prober]. It sends from the sender's namespace, even if that node is down.
+func (f *Fleet) Probe(_ context.Context, links []node.Link) error {
 	for _, l := range links {
 		f.probes.send(f.places[l.From], f.places[l.To], nil)
 	}
@@ -97,8 +97,8 @@ func (f *Fleet) Probe(_ context.Context, links []harness.Link) error {
 // patience is how long a probe may take beyond its link's delay.
 const patience = 200 * time.Millisecond
 
-// Delays implements [harness.Timer]. Both ends of a link are in this process, so they share a clock.
-func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.Link]time.Duration, error) {
+// Delays implements [node.LatencyMeter]. Both ends of a link are in this process, so they share a clock.
+func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
 	wait := patience
 	f.mu.Lock()
 	for _, l := range links {
@@ -108,7 +108,7 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	var mu sync.Mutex
-	took := make(map[harness.Link]time.Duration, len(links))
+	took := make(map[node.Link]time.Duration, len(links))
 	var numbers []uint64
 	for _, l := range links {
 		sent := time.Now()
@@ -118,7 +118,8 @@ func (f *Fleet) Delays(ctx context.Context, links []harness.Link) (map[harness.L
 			if took == nil { // Delays has already returned
 				return
 			}
-			if took[l] = arrived.Sub(sent); len(took) == len(links) {
+			took[l] = arrived.Sub(sent)
+			if len(took) == len(links) {
 				cancel()
 			}
 		})

@@ -12,9 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // tapOutput delivers a digest's messages and losses.
@@ -30,11 +31,11 @@ func (tapOutput) Committed(string)    {}
 
 // connected returns a fleet with a tap that is not being read yet, and a connection from n1 to n2's peer port.
 func connected(t *testing.T) (read func(), out tapOutput, client, server net.Conn) {
-	f, names := New(t.TempDir(), os.Args[0]), harness.NodeNames(2)
+	f, names := New(t.TempDir(), os.Args[0]), node.Names(2)
 	t.Cleanup(func() { require.NoError(t, f.Close()) })
 	require.NoError(t, f.Plan(t.Context(), names, []string{"peer"}))
 	out = make(tapOutput, 8)
-	loop, err := f.Tap(harness.RaftWire{Protocol: harness.HashicorpRaft}, names, digest.New(names, time.Now(), false, out))
+	loop, err := f.Tap(target.RaftWire{Protocol: target.HashicorpRaft}, names, digest.New(names, time.Now(), false, out))
 	require.NoError(t, err)
 	var listener net.Listener
 	addr := f.addrs("n2")["peer"]
@@ -67,12 +68,12 @@ func TestTapSeesBothDirections(t *testing.T) {
 func TestTapReportsAFullRing(t *testing.T) {
 	read, out, client, server := connected(t)
 	go func() {
-		_, _ = client.Write(append([]byte("\x01\x81\xa4Term\x07"), make([]byte, 2*ringBlocks*blockSize)...))
+		_, _ = client.Write(append([]byte("\x01\x81\xa4Term\x07"), make([]byte, 2*ringBytes)...))
 		client.Close()
 	}()
 	n, err := server.(*net.TCPConn).WriteTo(io.Discard)
 	require.NoError(t, err)
-	require.Greater(t, n, int64(2*ringBlocks*blockSize))
+	require.Greater(t, n, int64(2*ringBytes))
 	read()
 	require.Contains(t, <-out, "the kernel dropped")
 }

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Steps of a [trial].
@@ -57,33 +57,36 @@ func try(ownPID bool) *trial {
 	if err := f.Plan(ctx, []string{"n1", "n2"}, []string{"peer"}); err != nil {
 		return failed(stepNetwork, err)
 	}
-	link := harness.Link{From: "n1", To: "n2"}
-	counts := func(what string, of func(harness.Traffic) uint64) *trial {
+	link := node.Link{From: "n1", To: "n2"}
+	counts := func(what string, of func(node.Traffic) uint64) *trial {
 		for ctx.Err() == nil {
-			seen, err := f.Traffic(ctx, []harness.Link{link})
+			seen, err := f.Traffic(ctx, []node.Link{link})
 			if err == nil && of(seen[link]) > 0 {
 				return nil
 			}
-			if err = errors.Join(err, f.Probe(ctx, []harness.Link{link})); err != nil {
+			if err = errors.Join(err, f.Probe(ctx, []node.Link{link})); err != nil {
 				return failed(what, err)
 			}
 			time.Sleep(time.Millisecond)
 		}
 		return failed(what, ctx.Err())
 	}
-	if t := counts(stepPacket, func(t harness.Traffic) uint64 { return t.Passed }); t != nil {
+	if t := counts(stepPacket, func(t node.Traffic) uint64 { return t.Passed }); t != nil {
 		return t
 	}
-	if err := f.Shape(ctx, map[harness.Link]harness.Impairment{link: {Drop: true}}); err != nil {
+	if err := f.Shape(ctx, map[node.Link]node.Impairment{link: {Drop: true}}); err != nil {
 		return failed(stepCut, err)
 	}
-	return counts(stepCut, func(t harness.Traffic) uint64 { return t.Dropped })
+	return counts(stepCut, func(t node.Traffic) uint64 { return t.Dropped })
 }
+
+var errNotArrived = errors.New(
+	"this program cannot enter namespaces: it must call netns.Arrive first, in main or TestMain")
 
 // works checks whether namespaces work by entering them, and returns the role in which a run can.
 func works(ctx context.Context) (role string, err error) {
 	if !arrived.Load() {
-		return "", errors.New("this program cannot enter namespaces: it must call netns.Arrive first, in main or TestMain")
+		return "", errNotArrived
 	}
 	first := attempt(ctx, roleTry)
 	if first == nil {
@@ -91,7 +94,8 @@ func works(ctx context.Context) (role string, err error) {
 	}
 	last := first
 	if first.Step == stepMount { // containers mask parts of /proc, which forbids mounting another one
-		if last = attempt(ctx, roleTryNoPID); last == nil {
+		last = attempt(ctx, roleTryNoPID)
+		if last == nil {
 			return roleRunNoPID, nil
 		}
 		err = fmt.Errorf("; without a process namespace: %w", last)

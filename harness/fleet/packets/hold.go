@@ -29,12 +29,12 @@ func (p *parking) add(held packet) {
 }
 
 // holds reports whether the packets of a connection are kept back. The zero connection stands for other protocols.
-func (l *line) holds(c connection) bool {
+func (l *linkQueue) holds(c connection) bool {
 	return l.state.Hold || c != connection{} && c == l.choice.chosen
 }
 
 // park keeps back the packets in flight to which a hold applies. They have been accepted already, so they always fit.
-func (l *line) park() {
+func (l *linkQueue) park() {
 	l.held = slices.DeleteFunc(l.held, func(p packet) bool {
 		if !l.holds(p.connection) {
 			return false
@@ -46,7 +46,7 @@ func (l *line) park() {
 }
 
 // unpark lets all parked packets wait for their due times again, which restores their order.
-func (l *line) unpark() {
+func (l *linkQueue) unpark() {
 	l.held = append(l.held, l.parked.packets...)
 	l.parked = parking{}
 	heap.Init(&l.held)

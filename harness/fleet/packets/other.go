@@ -7,31 +7,31 @@ import (
 	"net/netip"
 	"os"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 var errNotLinux = errors.New("packet rules need Linux")
 
-// Probe finds nothing here.
+// Probe finds nothing on systems other than Linux.
 func Probe() []Capability { return nil }
 
 // Rules are not supported on this system.
 type Rules struct{}
 
-// NewRules fails here.
+// NewRules fails on systems other than Linux.
 func NewRules([]netip.Addr) (*Rules, error) { return nil, errNotLinux }
 
-// NewRulesIn fails here.
+// NewRulesIn fails on systems other than Linux.
 func NewRulesIn(*os.File, []netip.Addr) (*Rules, error) { return nil, errNotLinux }
 
-// NewNamedRules fails here.
+// NewNamedRules fails on systems other than Linux.
 func NewNamedRules(string, []netip.Addr) (*Rules, error) { return nil, errNotLinux }
 
-// Set fails here.
-func (*Rules) Set(map[netip.Addr]harness.Impairment) error { return errNotLinux }
+// Set fails on systems other than Linux.
+func (*Rules) Set(map[netip.Addr]node.Impairment) error { return errNotLinux }
 
-// Traffic fails here.
-func (*Rules) Traffic() (map[netip.Addr]harness.Traffic, error) { return nil, errNotLinux }
+// Traffic fails on systems other than Linux.
+func (*Rules) Traffic() (map[netip.Addr]node.Traffic, error) { return nil, errNotLinux }
 
-// Close does nothing here.
+// Close does nothing on systems other than Linux.
 func (*Rules) Close() error { return nil }

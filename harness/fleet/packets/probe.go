@@ -2,24 +2,25 @@
 // namespace, and counts their traffic. It is not meant for users.
 package packets
 
-import "github.com/sunder-dev/sunder/harness"
+import "github.com/sunder-dev/sunder/harness/capability"
 
 // Capability is the result of probing the kernel for one link capability.
 type Capability struct {
-	Name harness.Capability `json:"name"`
-	Lack string             `json:"lack,omitempty"` // why it is unsupported; empty if it works
+	Name capability.Name `json:"name"`
+	Lack string          `json:"lack,omitempty"` // why it is unsupported; empty if it works
 }
 
 // Can returns the capabilities of packet rules, if the kernel has all features.
-func Can() []harness.Capability {
-	return []harness.Capability{
-		harness.LinkCut, harness.LinkLoss, harness.LinkDelay, harness.LinkRate, harness.LinkReorder, harness.LinkDuplicate,
-		harness.LinkCorrupt, harness.LinkHold, harness.LinkHoldConnection,
+func Can() []capability.Name {
+	return []capability.Name{
+		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate, capability.LinkReorder,
+		capability.LinkDuplicate,
+		capability.LinkCorrupt, capability.LinkHold, capability.LinkHoldConnection,
 	}
 }
 
 // Lacks returns the names of the unsupported capabilities.
-func Lacks(probed []Capability) (lacks []harness.Capability) {
+func Lacks(probed []Capability) (lacks []capability.Name) {
 	for _, c := range probed {
 		if c.Lack != "" {
 			lacks = append(lacks, c.Name)

@@ -13,7 +13,7 @@ import (
 	"github.com/mdlayher/socket"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Numbers of the kernel's nfnetlink_queue (include/uapi/linux/netfilter/nfnetlink_queue.h).
@@ -42,7 +42,7 @@ const (
 	verdictAccept = 1
 )
 
-// queue holds the packets that the rules of one link send to it, and releases them when its line says so. Each link has
+// queue holds the packets that the rules of one link send to it, and releases them when its link says so. Each link has
 // its own queue number and socket, because a socket's buffer is limited (to net.core.rmem_max, unless the process is
 // root on the host), and packets beyond it are lost.
 type queue struct {
@@ -55,7 +55,7 @@ type queue struct {
 	releasing sync.Mutex // held while packets are released, so that they stay in order
 
 	mu     sync.Mutex
-	line   *line
+	link   *linkQueue
 	wake   chan struct{} // signals that a packet may be due sooner
 	closed chan struct{}
 }
@@ -67,7 +67,7 @@ func newQueue(namespace int, number uint16, whole, twice bool) (*queue, error) {
 		return nil, fmt.Errorf("packet queue: %w", err)
 	}
 	q := &queue{
-		number: number, whole: whole, conn: conn, line: newLine(number),
+		number: number, whole: whole, conn: conn, link: newLinkQueue(number),
 		wake: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
 	// Packets that arrive faster than they are read are lost, as on a real link. This is not an error.
@@ -145,9 +145,9 @@ func message(
 
 // become changes the link's impairment. It returns after releasing the packets that are now due, so that they are not
 // overtaken once the rules bypass the queue.
-func (q *queue) become(i harness.Impairment) {
+func (q *queue) become(i node.Impairment) {
 	q.mu.Lock()
-	q.line.become(i, time.Now())
+	q.link.become(i, time.Now())
 	q.mu.Unlock()
 	if !i.Drop {
 		q.releaseDue()
@@ -158,7 +158,7 @@ func (q *queue) become(i harness.Impairment) {
 // lose drops the held packets, because a cut also stops those in flight.
 func (q *queue) lose() {
 	q.mu.Lock()
-	lost := q.line.lose()
+	lost := q.link.lose()
 	q.mu.Unlock()
 	for _, id := range lost {
 		q.judge(id, verdictDrop, nil)
@@ -166,10 +166,10 @@ func (q *queue) lose() {
 }
 
 // did returns the queue's counters.
-func (q *queue) did() harness.Traffic {
+func (q *queue) did() node.Traffic {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.line.did
+	return q.link.did
 }
 
 func (q *queue) awake() {
@@ -199,7 +199,7 @@ func (q *queue) read() {
 		q.mu.Lock()
 		for _, m := range messages {
 			id, size, payload, ok := parsePacket(m)
-			if ok && !q.line.arrive(now, id, size, payload) {
+			if ok && !q.link.arrive(now, id, size, payload) {
 				lost = append(lost, id)
 			}
 		}
@@ -254,7 +254,7 @@ func (q *queue) releaseDue() time.Duration {
 	q.releasing.Lock()
 	defer q.releasing.Unlock()
 	q.mu.Lock()
-	due, next := q.line.due(time.Now())
+	due, next := q.link.due(time.Now())
 	q.mu.Unlock()
 	for _, p := range due {
 		q.accept(p)
@@ -266,9 +266,9 @@ func (q *queue) releaseDue() time.Duration {
 func (q *queue) accept(p packet) {
 	var changed []byte
 	q.mu.Lock()
-	if p.corrupt && q.line.flip(p.whole) {
+	if p.corrupt && q.link.flip(p.whole) {
 		changed = p.whole
-		q.line.did.Corrupted++
+		q.link.did.Corrupted++
 	}
 	q.mu.Unlock()
 	q.judge(p.id, verdictAccept, changed)
@@ -276,7 +276,7 @@ func (q *queue) accept(p packet) {
 		to := unix.SockaddrInet4{Addr: [4]byte(p.whole[16:20])}
 		if err := q.raw.Sendto(context.Background(), p.whole, 0, &to); err == nil {
 			q.mu.Lock()
-			q.line.did.Duplicated++
+			q.link.did.Duplicated++
 			q.mu.Unlock()
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/google/nftables/xt"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Rules are the packet rules of one receiving node, in an nftables table of their own in the node's network
@@ -88,7 +88,7 @@ const (
 )
 
 // Set sets the impairments of all links in one transaction. A link that is not named is healthy.
-func (f *Rules) Set(links map[netip.Addr]harness.Impairment) (err error) {
+func (f *Rules) Set(links map[netip.Addr]node.Impairment) (err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i, p := range f.peers {
@@ -105,7 +105,7 @@ func (f *Rules) Set(links map[netip.Addr]harness.Impairment) (err error) {
 
 // queue opens the queue that a link needs for its new state, if it needs one that is not open yet. It then tells all
 // queues of the link about the change.
-func (f *Rules) queue(link int, i harness.Impairment) (err error) {
+func (f *Rules) queue(link int, i node.Impairment) (err error) {
 	number, whole, needed := f.number(link, i)
 	if needed && f.queues[number] == nil {
 		if f.queues[number], err = newQueue(f.namespace, number, whole, i.Duplicate > 0); err != nil {
@@ -117,7 +117,7 @@ func (f *Rules) queue(link int, i harness.Impairment) (err error) {
 		if n == number && needed {
 			q.become(i)
 		} else {
-			q.become(harness.Impairment{Drop: i.Drop, Hold: i.Hold}) // for its remaining packets
+			q.become(node.Impairment{Drop: i.Drop, Hold: i.Hold}) // for its remaining packets
 		}
 		if i.Drop {
 			q.lose()
@@ -139,7 +139,7 @@ func (f *Rules) queuesOf(link int) map[uint16]*queue {
 
 // number returns the number of the queue for a link, whether the queue gets whole packets, and whether it is needed
 // at all. Packets are copied, and handled one by one, only for impairments that require it.
-func (f *Rules) number(link int, i harness.Impairment) (number uint16, whole, needed bool) {
+func (f *Rules) number(link int, i node.Impairment) (number uint16, whole, needed bool) {
 	switch {
 	case i.Duplicate > 0:
 		return uint16(link + 2*len(f.peers)), true, true
@@ -150,7 +150,7 @@ func (f *Rules) number(link int, i harness.Impairment) (number uint16, whole, ne
 	}
 }
 
-func (f *Rules) set(links map[netip.Addr]harness.Impairment) error {
+func (f *Rules) set(links map[netip.Addr]node.Impairment) error {
 	f.conn.FlushChain(f.chain)
 	f.rule([]expr.Any{ // duplicates
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: register1},
@@ -228,7 +228,7 @@ func count(what string, p netip.Addr) expr.Any {
 }
 
 // Traffic returns the counters of each link, by sender.
-func (f *Rules) Traffic() (map[netip.Addr]harness.Traffic, error) {
+func (f *Rules) Traffic() (map[netip.Addr]node.Traffic, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	objects, err := f.conn.GetObjects(f.table)
@@ -241,9 +241,9 @@ func (f *Rules) Traffic() (map[netip.Addr]harness.Traffic, error) {
 			bytes[c.Name] = c.Bytes
 		}
 	}
-	traffic := make(map[netip.Addr]harness.Traffic, len(f.peers))
+	traffic := make(map[netip.Addr]node.Traffic, len(f.peers))
 	for link, p := range f.peers {
-		t := harness.Traffic{Passed: bytes[passed+p.String()], Dropped: bytes[dropped+p.String()]}
+		t := node.Traffic{Passed: bytes[passed+p.String()], Dropped: bytes[dropped+p.String()]}
 		for _, q := range f.queuesOf(link) {
 			t = t.And(q.did())
 		}

@@ -4,6 +4,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -13,14 +14,16 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // pageSize is the unit of damage.
 const pageSize = 4096
 
-// Damage implements [harness.Rotting].
-func (p *Node) Damage(how harness.Damage, r *rand.Rand) (what string, err error) {
+var errNoFiles = errors.New("it has stored nothing")
+
+// Damage implements [node.Corruptible].
+func (p *Node) Damage(how node.Damage, r *rand.Rand) (what string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.running() {
@@ -34,7 +37,7 @@ func (p *Node) Damage(how harness.Damage, r *rand.Rand) (what string, err error)
 	case err != nil:
 		return "", err
 	case len(files) == 0:
-		return "", errors.New("it has stored nothing")
+		return "", errNoFiles
 	}
 	if err := errors.Join(os.RemoveAll(p.copies()), copyAll(p.spec.DataDir, p.copies())); err != nil {
 		return "", fmt.Errorf("back up the files: %w", err)
@@ -52,7 +55,7 @@ func (p *Node) Damage(how harness.Damage, r *rand.Rand) (what string, err error)
 	return chosen.name + ": " + where, f.Sync() // or a power failure would undo it
 }
 
-// Restore implements [harness.Rotting].
+// Restore implements [node.Corruptible].
 func (p *Node) Restore() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +71,7 @@ func (p *Node) Restore() error {
 	return os.RemoveAll(p.copies())
 }
 
-// Accept implements [harness.Rotting].
+// Accept implements [node.Corruptible].
 func (p *Node) Accept() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,7 +79,11 @@ func (p *Node) Accept() error {
 }
 
 // copies returns the directory for the undamaged files. It is outside the data directory, which may be a mount point.
-func (p *Node) copies() string { return p.spec.DataDir + ".whole" }
+func (p *Node) copies() string { return cmp.Or(p.backup, p.spec.DataDir+".whole") }
+
+// BackUpTo chooses where [Node.Damage] keeps the undamaged files, instead of next to the data directory. Call it before
+// the first start.
+func (p *Node) BackUpTo(dir string) { p.backup = dir }
 
 // writtenFile is a file and its pages that are not all zeros. The other pages are probably preallocated space.
 type writtenFile struct {
@@ -119,9 +126,9 @@ func written(dir string) (files []writtenFile, err error) {
 }
 
 // damage damages one of the given pages of a file, and describes the position.
-func damage(f *os.File, pages []int64, how harness.Damage, r *rand.Rand) (where string, err error) {
+func damage(f *os.File, pages []int64, how node.Damage, r *rand.Rand) (where string, err error) {
 	at := pages[r.IntN(len(pages))] * pageSize
-	if how == harness.Truncated {
+	if how == node.Truncated {
 		at = pages[len(pages)-1] * pageSize
 	}
 	page := make([]byte, pageSize)
@@ -138,15 +145,15 @@ func damage(f *os.File, pages []int64, how harness.Damage, r *rand.Rand) (where 
 	}
 	i := used[r.IntN(len(used))]
 	switch how {
-	case harness.BitFlipped:
+	case node.BitFlipped:
 		page[i] ^= 1 << r.IntN(8)
 		_, err = f.WriteAt(page[i:i+1], at+int64(i))
 		return fmt.Sprintf("a bit of byte %d is flipped", at+int64(i)), err
-	case harness.PageZeroed:
+	case node.PageZeroed:
 		clear(page)
 		_, err = f.WriteAt(page, at)
 		return fmt.Sprintf("%d bytes from %d on are zero", n, at), err
-	case harness.Truncated:
+	case node.Truncated:
 		return fmt.Sprintf("it ends at byte %d", at+int64(i)), f.Truncate(at + int64(i))
 	}
 	return "", fmt.Errorf("unknown kind of damage %q", how)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Damage hits only the written part of a stopped node's files, and can be undone.
@@ -23,15 +23,15 @@ func TestDamage(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "wal"), 0o755))
 	log := filepath.Join(dir, "wal", "0.wal")
 	whole := append(bytes.Repeat([]byte{7}, 3*pageSize), make([]byte, 100*pageSize)...) // mostly preallocated
-	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
-	_, err := n.Damage(harness.BitFlipped, rand.New(rand.NewPCG(1, 1)))
-	require.ErrorContains(t, err, "it has stored nothing")
+	n := New(node.Spec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
+	_, err := n.Damage(node.BitFlipped, rand.New(rand.NewPCG(1, 1)))
+	require.ErrorIs(t, err, errNoFiles)
 	require.NoError(t, os.WriteFile(log, whole, 0o600))
 	for seed := range uint64(20) {
-		for how, differ := range map[harness.Damage]func(now []byte) bool{
-			harness.BitFlipped: func(now []byte) bool { return len(now) == len(whole) && different(now, whole) == 1 },
-			harness.PageZeroed: func(now []byte) bool { return len(now) == len(whole) && different(now, whole) == pageSize },
-			harness.Truncated:  func(now []byte) bool { return len(now) >= 2*pageSize && len(now) < 3*pageSize },
+		for how, differ := range map[node.Damage]func(now []byte) bool{
+			node.BitFlipped: func(now []byte) bool { return len(now) == len(whole) && different(now, whole) == 1 },
+			node.PageZeroed: func(now []byte) bool { return len(now) == len(whole) && different(now, whole) == pageSize },
+			node.Truncated:  func(now []byte) bool { return len(now) >= 2*pageSize && len(now) < 3*pageSize },
 		} {
 			what, err := n.Damage(how, rand.New(rand.NewPCG(seed, 1)))
 			require.NoError(t, err)
@@ -45,7 +45,7 @@ func TestDamage(t *testing.T) {
 			require.Equal(t, whole, now)
 		}
 	}
-	_, err = n.Damage(harness.Truncated, rand.New(rand.NewPCG(1, 1)))
+	_, err = n.Damage(node.Truncated, rand.New(rand.NewPCG(1, 1)))
 	require.NoError(t, err)
 	require.NoError(t, n.Accept())
 	now, err := os.ReadFile(log)
@@ -53,7 +53,7 @@ func TestDamage(t *testing.T) {
 	require.Less(t, len(now), len(whole))
 	require.NoDirExists(t, n.copies())
 	require.NoError(t, n.Start(t.Context()))
-	_, err = n.Damage(harness.BitFlipped, rand.New(rand.NewPCG(1, 1)))
+	_, err = n.Damage(node.BitFlipped, rand.New(rand.NewPCG(1, 1)))
 	require.ErrorContains(t, err, "a running node")
 	require.NoError(t, n.Kill(t.Context()))
 }

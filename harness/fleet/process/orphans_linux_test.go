@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // A daemon has neither its parent nor the node's process group.
@@ -21,7 +21,7 @@ func TestFaultsReachDaemons(t *testing.T) {
 	output, log := io.Pipe()
 	defer output.Close()
 	script := fmt.Sprintf("(%s=0 setsid %s &); exec sleep 60", generationsEnv, os.Args[0])
-	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sh", "-c", script}}, nil, log, thread)
+	n := New(node.Spec{Name: "n1", Command: []string{"sh", "-c", script}}, nil, log, thread)
 	require.NoError(t, n.Start(t.Context()))
 	var daemon int
 	_, err := fmt.Fscanln(bufio.NewReader(output), &daemon)

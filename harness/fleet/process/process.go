@@ -21,7 +21,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Node is a node as a child process of the controller, in a process group of its own.
@@ -31,27 +31,36 @@ type Node struct {
 	log    io.Writer
 	thread Thread
 	mark   string // see [tree]
+	backup string // see [Node.BackUpTo]
 
 	mu       sync.Mutex
-	spec     harness.NodeSpec
+	spec     node.Spec
 	cmd      *exec.Cmd
 	watchdog *os.File // the write end of the watchdog pipe
 	exited   chan struct{}
 }
 
+var _ interface {
+	node.Corruptible
+	node.Process
+	node.Relauncher
+	node.Stopper
+	node.Wiper
+} = (*Node)(nil)
+
 // New returns a node that is not started yet, and is reached at the given addresses, by port. Its output goes to log.
 // The given thread starts it, and it dies with that thread.
-func New(s harness.NodeSpec, addrs map[string]string, log io.Writer, thread Thread) *Node {
+func New(s node.Spec, addrs map[string]string, log io.Writer, thread Thread) *Node {
 	return &Node{name: s.Name, spec: s, addrs: addrs, log: log, thread: thread, mark: markEnv + "=" + rand.Text()}
 }
 
-// Name implements [harness.Node].
+// Name implements [node.Node].
 func (p *Node) Name() string { return p.name }
 
-// Addr implements [harness.Node].
+// Addr implements [node.Node].
 func (p *Node) Addr(port string) string { return p.addrs[port] }
 
-// Pid implements [harness.Process].
+// Pid implements [node.Process].
 func (p *Node) Pid() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,14 +70,14 @@ func (p *Node) Pid() int {
 	return p.cmd.Process.Pid
 }
 
-// Exited implements [harness.Node].
+// Exited implements [node.Node].
 func (p *Node) Exited() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.exited
 }
 
-// Start implements [harness.Node].
+// Start implements [node.Node].
 func (p *Node) Start(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +103,7 @@ func (p *Node) Start(ctx context.Context) error {
 	}
 	defer read.Close()
 	cmd := p.command(p.spec.Command)
-	cmd.Env = append(cmd.Env, fmt.Sprintf("%s=3", harness.WatchdogEnv))
+	cmd.Env = append(cmd.Env, fmt.Sprintf("%s=3", node.WatchdogEnv))
 	cmd.ExtraFiles = []*os.File{read} // becomes descriptor 3
 	if err := p.thread.start(cmd, p.spec.NonRoot); err != nil {
 		return errors.Join(err, write.Close())
@@ -150,8 +159,8 @@ func (p *Node) prepare(ctx context.Context, args []string) error {
 	return errors.Join(err, killErr)
 }
 
-// LaunchAs implements [harness.Relauncher].
-func (p *Node) LaunchAs(s harness.NodeSpec) {
+// LaunchAs implements [node.Relauncher].
+func (p *Node) LaunchAs(s node.Spec) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.spec = s
@@ -170,7 +179,7 @@ func (p *Node) running() bool {
 	}
 }
 
-// Kill implements [harness.Node] by SIGKILL to the process and its descendants; paused ones die of it too.
+// Kill implements [node.Node] by SIGKILL to the process and its descendants; paused ones die of it too.
 func (p *Node) Kill(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -189,7 +198,7 @@ func (p *Node) Kill(ctx context.Context) error {
 	}
 }
 
-// Stop implements [harness.Stopper] by SIGTERM.
+// Stop implements [node.Stopper] by SIGTERM.
 func (p *Node) Stop(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -207,7 +216,7 @@ func (p *Node) Stop(ctx context.Context) error {
 	}
 }
 
-// Wipe implements [harness.Wiper].
+// Wipe implements [node.Wiper].
 func (p *Node) Wipe(context.Context) (bytes int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -230,12 +239,14 @@ func (p *Node) Wipe(context.Context) (bytes int64, err error) {
 	return bytes, empty(p.spec.DataDir)
 }
 
-// Pause implements [harness.Node] by SIGSTOP to the process and its descendants.
+var errNoProcess = errors.New("there is no process to pause")
+
+// Pause implements [node.Node] by SIGSTOP to the process and its descendants.
 func (p *Node) Pause(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.running() {
-		return errors.New("there is no process to pause")
+		return errNoProcess
 	}
 	strays, err := p.tree(p.cmd).signal(syscall.SIGSTOP)
 	if err != nil {
@@ -244,7 +255,7 @@ func (p *Node) Pause(ctx context.Context) error {
 	return errors.Join(p.await(ctx, true), awaitNone(ctx, strays, status.running))
 }
 
-// Resume implements [harness.Node] by SIGCONT.
+// Resume implements [node.Node] by SIGCONT.
 func (p *Node) Resume(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

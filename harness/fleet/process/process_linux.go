@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -9,7 +10,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Thread starts children from one OS thread, which lives until it is closed. The kernel ties Pdeathsig and the network
@@ -59,8 +60,8 @@ func (t Thread) start(cmd *exec.Cmd, nonRoot bool) error {
 	attr := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if nonRoot && os.Geteuid() == 0 {
 		attr.Cloneflags = syscall.CLONE_NEWUSER
-		attr.UidMappings = []syscall.SysProcIDMap{{ContainerID: harness.NonRootID, HostID: 0, Size: 1}}
-		attr.GidMappings = []syscall.SysProcIDMap{{ContainerID: harness.NonRootID, HostID: os.Getegid(), Size: 1}}
+		attr.UidMappings = []syscall.SysProcIDMap{{ContainerID: node.NonRootID, HostID: 0, Size: 1}}
+		attr.GidMappings = []syscall.SysProcIDMap{{ContainerID: node.NonRootID, HostID: os.Getegid(), Size: 1}}
 	}
 	cmd.SysProcAttr = attr
 	if cmd.Dir == "" {
@@ -74,6 +75,10 @@ func (t Thread) start(cmd *exec.Cmd, nonRoot bool) error {
 		before, err := syscall.Getwd()
 		if err == nil {
 			err = syscall.Unshare(syscall.CLONE_FS)
+		}
+		if errors.Is(err, syscall.EPERM) { // a container's seccomp profile, which then forbids mounts too
+			cmd.Dir = dir
+			return cmd.Start()
 		}
 		if err == nil {
 			err = syscall.Chdir(dir)

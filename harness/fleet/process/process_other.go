@@ -58,3 +58,6 @@ func processes() (table []status, err error) {
 	}
 	return table, nil
 }
+
+// Do calls a function. On this system, the thread that runs it does not matter.
+func (Thread) Do(job func() error) error { return job() }

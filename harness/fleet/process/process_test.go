@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestPauseResumeKill(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
-	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sleep", "600"}}, nil, io.Discard, thread)
+	n := New(node.Spec{Name: "n1", Command: []string{"sleep", "600"}}, nil, io.Discard, thread)
 	require.Zero(t, n.Pid())
 	require.NoError(t, n.Start(t.Context()))
 	require.NoError(t, n.Pause(t.Context()))
@@ -42,7 +42,7 @@ func TestPauseResumeKill(t *testing.T) {
 	require.NoError(t, n.Kill(t.Context()), "a paused process dies too")
 	<-exited
 	require.NoError(t, n.Resume(t.Context()))
-	require.ErrorContains(t, n.Pause(t.Context()), "no process", "the dead cannot be paused")
+	require.ErrorIs(t, n.Pause(t.Context()), errNoProcess, "the dead cannot be paused")
 }
 
 // When a node's program exits, its children are killed.
@@ -50,7 +50,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
 	file := filepath.Join(t.TempDir(), "pid")
-	n := New(harness.NodeSpec{
+	n := New(node.Spec{
 		Name: "n1", Command: []string{"sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $! >" + file},
 	}, nil, io.Discard, thread)
 	require.NoError(t, n.Start(t.Context()))
@@ -70,7 +70,7 @@ func TestFiles(t *testing.T) {
 	thread := NewThread()
 	defer thread.Close()
 	dir := t.TempDir()
-	n := New(harness.NodeSpec{
+	n := New(node.Spec{
 		Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir, Files: map[string]string{"etc/conf": "port 1"},
 	}, nil, io.Discard, thread)
 	for range 2 {
@@ -91,7 +91,7 @@ func TestWipe(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "a", "b"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "a", "b", "c"), []byte("four"), 0o600))
-	n := New(harness.NodeSpec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
+	n := New(node.Spec{Name: "n1", Command: []string{"sleep", "600"}, DataDir: dir}, nil, io.Discard, thread)
 	require.NoError(t, n.Start(t.Context()))
 	_, err := n.Wipe(t.Context())
 	require.ErrorContains(t, err, "a running node")

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // status is a row of the process table.
@@ -89,8 +91,6 @@ func awaitNone(ctx context.Context, pids []int, in func(status) bool) error {
 	if len(pids) == 0 {
 		return nil
 	}
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
 	for {
 		table, err := processes()
 		if err != nil {
@@ -100,10 +100,8 @@ func awaitNone(ctx context.Context, pids []int, in func(status) bool) error {
 		if i < 0 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Millisecond) {
 			return fmt.Errorf("child process %d is still in state %c: %w", table[i].pid, table[i].state, ctx.Err())
-		case <-tick.C:
 		}
 	}
 }

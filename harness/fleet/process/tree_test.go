@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // generationsEnv tells the test binary how many generations of descendants to start, each in a session of its own, as
@@ -42,7 +42,7 @@ func TestFaultsReachDescendantsInOtherSessions(t *testing.T) {
 	defer thread.Close()
 	output, log := io.Pipe()
 	defer output.Close()
-	n := New(harness.NodeSpec{Name: "n1", Command: []string{os.Args[0]}, Env: []string{generationsEnv + "=2"}}, nil, log, thread)
+	n := New(node.Spec{Name: "n1", Command: []string{os.Args[0]}, Env: []string{generationsEnv + "=2"}}, nil, log, thread)
 	require.NoError(t, n.Start(t.Context()))
 	var grandchild int
 	_, err := fmt.Fscanln(bufio.NewReader(output), &grandchild)

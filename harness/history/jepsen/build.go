@@ -84,7 +84,8 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 		}
 		switch {
 		case o.kind == history.Fail && o.err == history.Mismatch:
-			if e.Value = o.found; string(o.found) == `":another"` {
+			e.Value = o.found
+			if string(o.found) == `":another"` {
 				e.Value = nil // the value that was found is unknown
 			}
 		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && sets:

@@ -71,7 +71,8 @@ var errEnd = errors.New("the text ends in the middle of a form")
 
 // value appends the next form to dst as JSON.
 func (s *scanner) value(dst []byte) ([]byte, error) {
-	if s.depth++; s.depth > limits.ValueDepth {
+	s.depth++
+	if s.depth > limits.ValueDepth {
 		return nil, limits.ErrValueDepth
 	}
 	defer func() { s.depth-- }()
@@ -215,12 +216,14 @@ func (s *scanner) sorted(dst []byte, begin, end byte, item func([]byte) ([]byte,
 
 // entry appends a key of a map and its value.
 func (s *scanner) entry(dst []byte) ([]byte, error) {
-	if s.keys++; s.keys > limits.KeyDepth {
+	s.keys++
+	if s.keys > limits.KeyDepth {
 		return nil, fmt.Errorf("maps are nested in the keys of maps more than %d deep", limits.KeyDepth)
 	}
 	start := len(dst)
 	dst, err := s.value(dst)
-	if s.keys--; err != nil {
+	s.keys--
+	if err != nil {
 		return nil, err
 	}
 	if dst[start] != '"' {
@@ -291,7 +294,8 @@ func appendLongText(dst []byte, text string) ([]byte, error) {
 		for i := 1; i < utf8.UTFMax && n < len(text) && !utf8.RuneStart(text[n]); i++ {
 			n++
 		}
-		if dst, text = appendText(dst, text[:n]), text[n:]; !first {
+		dst, text = appendText(dst, text[:n]), text[n:]
+		if !first {
 			dst = slices.Delete(dst, start-1, start+1) // the quotes between two pieces
 		}
 		if len(dst) > limits.EventBytes {

@@ -18,7 +18,7 @@ import (
 // object of a call, or give its time, are refused if that would change the history. A remark names all others.
 var describing = []string{"index", "node", "exception", "debug", "latency", "final?"}
 
-// role is what the name of such a field suggests.
+// role is the likely purpose of a test's own field, judged by its name.
 type role uint8
 
 const (

@@ -35,7 +35,8 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s; operation %d is invalid: %w", name, wanted, i, err)
 		}
-		if o.pos = -1 - i; client {
+		o.pos = -1 - i
+		if client {
 			ops = append(ops, o)
 		}
 	}
@@ -104,13 +105,15 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 	}
 	var e operationJSON
 	err = json.Unmarshal(text, &e) // it fills the other fields even if one has the wrong type
-	if o.process, client = s.processes.of(compact(e.Process)); !client {
+	o.process, client = s.processes.of(compact(e.Process))
+	if !client {
 		return o, false, nil // the nemesis may have any f
 	}
 	if err != nil {
 		return o, false, err
 	}
-	if o.kind = kinds[":"+strings.TrimPrefix(e.Type, ":")]; o.kind == 0 {
+	o.kind = kinds[":"+strings.TrimPrefix(e.Type, ":")]
+	if o.kind == 0 {
 		return o, false, errors.New("its type is not one of invoke, ok, fail, info")
 	}
 	o.f, o.err = s.name([]byte(strings.TrimPrefix(e.F, ":"))), s.note(compact(e.Error))
@@ -148,7 +151,8 @@ func checkFields(text []byte) (others []otherField, err error) {
 		if seen[name] {
 			return nil, fmt.Errorf("field %.40q appears twice", name)
 		}
-		if seen[name] = true; len(seen) > limits.EventFields {
+		seen[name] = true
+		if len(seen) > limits.EventFields {
 			return nil, limits.ErrEventFields
 		}
 		for _, known := range fieldsJSON {

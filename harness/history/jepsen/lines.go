@@ -73,7 +73,8 @@ func readLines(r io.Reader, name, example string, part func(line []byte) ([]byte
 				line = line[:end+1]
 			}
 			w.pos += len(line)
-			if ended = len(line) == 0; ended {
+			ended = len(line) == 0
+			if ended {
 				return nil
 			}
 			rest, ours := part(line)

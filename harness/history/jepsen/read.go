@@ -60,7 +60,8 @@ func (w *window) operations() (ops []operation, err error) {
 	err = w.next(func() error {
 		more, err := w.more()
 		if more && err == nil {
-			if end = map[byte]byte{'[': ']', '(': ')'}[w.buf[w.pos]]; end != 0 {
+			end = map[byte]byte{'[': ']', '(': ')'}[w.buf[w.pos]]
+			if end != 0 {
 				w.pos++
 			}
 		}
@@ -68,7 +69,8 @@ func (w *window) operations() (ops []operation, err error) {
 	})
 	for done := false; err == nil && !done; {
 		err = w.next(func() error {
-			if done, err = w.ends(end); done || err != nil {
+			done, err = w.ends(end)
+			if done || err != nil {
 				return err
 			}
 			o, client, err := w.operation()
@@ -136,7 +138,8 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		if has[field] {
 			return o, false, fmt.Errorf("%.40s appears twice", field)
 		}
-		if has[field] = true; len(has) > limits.EventFields {
+		has[field] = true
+		if len(has) > limits.EventFields {
 			return o, false, limits.ErrEventFields
 		}
 		start := len(s.fields)
@@ -167,7 +170,8 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 			others = append(others, otherField{strings.Trim(field, `:"`), v})
 		}
 	}
-	if o.process, client = s.processes.of(process); !client {
+	o.process, client = s.processes.of(process)
+	if !client {
 		return o, false, nil
 	}
 	o.suspects = s.others.add(others)
@@ -179,7 +183,8 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 		return o, false, fmt.Errorf(":type must be :invoke, :ok, :fail or :info, and :f a keyword, got %.40s and %.40s",
 			orNil(kind), orNil(f))
 	}
-	if o.f = strings.TrimPrefix(o.f, ":"); isNil(f) {
+	o.f = strings.TrimPrefix(o.f, ":")
+	if isNil(f) {
 		o.f = ""
 	}
 	return o, true, nil

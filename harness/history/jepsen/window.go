@@ -62,7 +62,8 @@ func (w *window) refill() {
 
 // lineAt returns the line of a position in the buffer. Positions before that of an earlier call count as that one.
 func (w *window) lineAt(pos int) int {
-	if pos = min(pos, len(w.text)); pos > w.counted {
+	pos = min(pos, len(w.text))
+	if pos > w.counted {
 		w.line += bytes.Count(w.text[w.counted:pos], []byte{'\n'})
 		w.counted = pos
 	}

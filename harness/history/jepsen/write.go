@@ -38,7 +38,8 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 			asked[e.Process] = e
 		}
 		call := asked[e.Process]
-		if e.Key = call.Key; key != nil && e.Key != *key { // a completion need not name it
+		e.Key = call.Key
+		if key != nil && e.Key != *key { // a completion need not name it
 			continue
 		}
 		value := e.Value

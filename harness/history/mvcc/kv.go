@@ -203,7 +203,8 @@ func (r *reader) done() error {
 }
 
 func (r *reader) list(one func()) {
-	if r.take('['); r.next() == ']' {
+	r.take('[')
+	if r.next() == ']' {
 		r.take(']')
 		return
 	}

@@ -71,7 +71,8 @@ func (s *Store) choose(op Op, told Result) (path []bool, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if known = known && sure; sure {
+		known = known && sure
+		if sure {
 			holds = holds && one
 		}
 	}
@@ -218,7 +219,8 @@ func (s *Store) read(q Range) (r Result) {
 		}
 		return compareBy(q.Sort, a, b)
 	})
-	if r.whole = r.KVs; q.KeysOnly {
+	r.whole = r.KVs
+	if q.KeysOnly {
 		r.KVs = slices.Clone(r.KVs)
 		for i := range r.KVs {
 			r.KVs[i].Value = ""

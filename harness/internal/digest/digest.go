@@ -316,7 +316,8 @@ func (d *Digest) lead(t *term, m Message, note *history.Message) (keep bool) {
 func (d *Digest) committed(t *term, m Message, note *history.Message) (keep bool) {
 	leader := &t.peers[m.From]
 	if m.Commit <= leader.last {
-		if keep = len(leader.inherited) == 0 || len(leader.inherited) == 1 && leader.inherited[0] != m.Commit; keep {
+		keep = len(leader.inherited) == 0 || len(leader.inherited) == 1 && leader.inherited[0] != m.Commit
+		if keep {
 			leader.inherited = append(leader.inherited, m.Commit)
 		}
 		return keep

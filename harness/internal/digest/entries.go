@@ -42,7 +42,8 @@ func (d *Digest) compare(m Message, note history.Message) {
 			*first = entryCopy{e, m.Term, note.Sent, note.Started, int32(m.From), int32(m.To)}
 			continue
 		}
-		if d.compared++; !first.Contradicts(e) {
+		d.compared++
+		if !first.Contradicts(e) {
 			continue
 		}
 		if t := d.terms[m.Term]; !t.differed {

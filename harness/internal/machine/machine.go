@@ -93,7 +93,8 @@ func (u *usage) sample() {
 		return
 	}
 	busy, idle, ok := machineTicks()
-	if u.unknown = !ok; u.unknown {
+	u.unknown = !ok
+	if u.unknown {
 		return
 	}
 	u.used, u.free = u.used+busy-u.busy, u.free+idle-u.idle
@@ -131,7 +132,8 @@ func (h *histogram) add(d time.Duration) {
 func (h *histogram) quantile(q float64) time.Duration {
 	rest := int(float64(h.n) * (1 - q))
 	for i := len(h.buckets) - 1; i > 0; i-- {
-		if rest -= h.buckets[i]; rest < 0 {
+		rest -= h.buckets[i]
+		if rest < 0 {
 			return min(time.Duration(1<<i)*time.Microsecond, h.max)
 		}
 	}

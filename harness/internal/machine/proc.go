@@ -48,7 +48,8 @@ func descendants(roots []int) map[int]descendant {
 		for p.root > 0 && !slices.Contains(roots, p.root) { // the first process of a PID namespace has the parent 0
 			p.root = parents[p.root]
 		}
-		if found[pid] = p; p.root == 0 {
+		found[pid] = p
+		if p.root == 0 {
 			delete(found, pid)
 		}
 	}

@@ -83,7 +83,8 @@ func (f *File) Last() (lines []string) {
 		return []string{foreign.Clip(f.flagError, MaxQuoted)}
 	}
 	for line := range strings.Lines(strings.ToValidUTF8(string(f.tail), "\ufffd")) {
-		if line = strings.TrimRight(line, " \t\r\n"); line != "" {
+		line = strings.TrimRight(line, " \t\r\n")
+		if line != "" {
 			lines = append(lines, foreign.Clip(line, MaxQuoted))
 		}
 	}
@@ -104,7 +105,8 @@ func (f *File) Write(p []byte) (int, error) {
 	}
 	keep := f.timestamped(p)
 	keep = keep[:min(len(keep), f.room)]
-	if f.room -= len(keep); f.room <= 0 {
+	f.room -= len(keep)
+	if f.room <= 0 {
 		keep = fmt.Appendf(keep, "\n(sunder keeps no more than %d bytes of a node's log)\n", maxSize)
 	}
 	if _, err := f.file.Write(keep); err != nil {

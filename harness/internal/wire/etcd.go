@@ -36,7 +36,7 @@ func (c *etcdConn) requests(s *stream) error {
 			return err
 		}
 		if r.ProtoMajor != 1 {
-			return errNotRaft // gRPC
+			return errNotRaft // HTTP/2 on the peer port carries gRPC
 		}
 		path := r.URL.Path
 		if err := c.open.push(&http.Request{Method: r.Method, RequestURI: streamPrefix(path)}); err != nil {
@@ -135,7 +135,8 @@ func (b *etcdBody) sized() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.buf.Reset(); n <= keptBytes {
+	b.buf.Reset()
+	if n <= keptBytes {
 		b.buf.Grow(int(n))
 		data := b.buf.AvailableBuffer()[:n]
 		_, err = io.ReadFull(b.r, data)
@@ -200,7 +201,8 @@ func (b *etcdBody) continuation(term, index uint64) (Message, error) {
 	if err != nil {
 		return m, err
 	}
-	if m.Commit, err = b.number(8); err == nil {
+	m.Commit, err = b.number(8)
+	if err == nil {
 		b.finish(m)
 	}
 	return m, err
@@ -211,7 +213,8 @@ func (b *etcdBody) finish(m Message) {
 	if m.Type != "" {
 		b.emit(m)
 	}
-	if b.release(); cap(m.Entries) <= keptEntries {
+	b.release()
+	if cap(m.Entries) <= keptEntries {
 		b.entries = m.Entries[:0]
 	}
 }
@@ -284,7 +287,8 @@ func parseFields(data []byte, each func(protowire.Number, []byte) error) (f fiel
 		case known && kind == protowire.VarintType:
 			f[field].number, n = protowire.ConsumeVarint(data)
 		case known && kind == protowire.BytesType:
-			if f[field].bytes, n = protowire.ConsumeBytes(data); n >= 0 && each != nil {
+			f[field].bytes, n = protowire.ConsumeBytes(data)
+			if n >= 0 && each != nil {
 				err = each(field, f[field].bytes)
 			}
 		default:

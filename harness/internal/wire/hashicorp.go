@@ -151,7 +151,8 @@ func (c *hashicorpConn) responses(s *stream) error {
 		if err != nil {
 			return err
 		}
-		if s.release(); answer.Type != "" && failure == "" && (r.Success || r.Granted) {
+		s.release()
+		if answer.Type != "" && failure == "" && (r.Success || r.Granted) {
 			s.emit(answer)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 const (
@@ -41,6 +43,14 @@ type Assembler struct {
 	conns map[connID]*conn
 	held  int
 	swept time.Time
+}
+
+// ProtocolOf returns the protocol of a target.
+func ProtocolOf(w target.RaftWire) Protocol {
+	if w.Protocol == target.HashicorpRaft {
+		return Hashicorp(w.Prefix)
+	}
+	return Etcd
 }
 
 // NewAssembler returns an assembler for nodes with the given addresses. The caller must call [Assembler.Close].
@@ -160,7 +170,8 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 	}
 	a.held -= h.held()
 	err := h.take(p.segment)
-	if a.held += h.held(); err == nil && a.held > maxHeld {
+	a.held += h.held()
+	if err == nil && a.held > maxHeld {
 		err = errors.New("too much of it is incomplete")
 	}
 	if err != nil {
@@ -218,7 +229,8 @@ func (a *Assembler) evict() {
 			oldest, oldestID = c, id
 		}
 	}
-	if a.drop(oldestID); !oldest.ended() {
+	a.drop(oldestID)
+	if !oldest.ended() {
 		a.sink.Lost(fmt.Sprintf("more than %d connections were open", maxConns))
 	}
 }
@@ -242,7 +254,8 @@ func (a *Assembler) drop(id connID) {
 	}
 	delete(a.conns, id)
 	for _, h := range []*half{&c.client, &c.server} {
-		if a.held -= h.held(); h.stream != nil {
+		a.held -= h.held()
+		if h.stream != nil {
 			h.stream.stop()
 		}
 	}

@@ -120,7 +120,8 @@ func TestReassembly(t *testing.T) {
 			for _, piece := range rapid.Permutation(pieces).Draw(t, "order") {
 				l.segment(turn.from, l.seq[turn.from]+uint32(piece[0]), 0, turn.data[piece[0]:piece[1]])
 			}
-			if l.seq[turn.from] += uint32(len(turn.data)); turn.want != "" {
+			l.seq[turn.from] += uint32(len(turn.data))
+			if turn.want != "" {
 				want = append(want, turn.want)
 			}
 		}

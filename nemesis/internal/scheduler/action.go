@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -36,7 +37,7 @@ const (
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
-func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string) *harness.Fault {
+func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *fault.Fault {
 	timeouts := func(low, high float64) time.Duration {
 		return min(max(time.Duration(random.LogUniform(r, low, high)*float64(electionTimeout(v))), minDelay), maxDelay)
 	}
@@ -47,10 +48,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string)
 		return nil
 	}
 	others := selector.Without(selector.Servers(v), nodes) // a leader may hold its lease in the nodes of a role
-	links := slices.DeleteFunc(selector.Between(nodes, others), func(l harness.Link) bool {
+	links := slices.DeleteFunc(selector.Between(nodes, others), func(l node.Link) bool {
 		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute || a == lagOut)
 	})
-	inject := func(family, variant string) *harness.Fault {
+	inject := func(family, variant string) *fault.Fault {
 		return c.Families[family].New(variant, strings.Join(nodes, selector.Separator)).Next(r, v)
 	}
 	switch a {
@@ -75,10 +76,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string)
 		}
 		return suspend.fault(c, r, v, nodes)
 	case slowSyncs:
-		with, _ := json.Marshal(map[string]harness.Time{"by": harness.Time(timeouts(0.4, 0.5))}) // cannot fail
-		return &harness.Fault{
+		with, _ := json.Marshal(map[string]fault.Duration{"by": fault.Duration(timeouts(0.4, 0.5))}) // cannot fail
+		return &fault.Fault{
 			Family: "slow-disk", Shape: "slow", Nodes: nodes,
-			Deeds: []harness.Deed{{Kind: "slow-syncs", Nodes: nodes, With: with}},
+			Deeds: []fault.Action{{Kind: "slow-syncs", Nodes: nodes, With: with}},
 		}
 	case handOver:
 		return plainFault("move-leader", selector.Up(v, nodes))
@@ -98,8 +99,8 @@ func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string)
 	case slowIn:
 		return delayLinks(nodes, links, timeouts(0.6, 0.9))
 	}
-	f := &harness.Fault{
-		Family: "partition", Shape: "one-way", Nodes: nodes, Deeds: []harness.Deed{{Kind: "cut", Links: links}},
+	f := &fault.Fault{
+		Family: "partition", Shape: "one-way", Nodes: nodes, Deeds: []fault.Action{{Kind: "cut", Links: links}},
 	}
 	if a == cutAway {
 		f.Shape = "halves"
@@ -111,9 +112,9 @@ func (a action) fault(c Catalogue, r *rand.Rand, v harness.View, nodes []string)
 }
 
 // plainFault returns a fault whose one action has the family's name and no settings, or nil if there are no nodes.
-func plainFault(family string, nodes []string) *harness.Fault {
+func plainFault(family string, nodes []string) *fault.Fault {
 	if len(nodes) == 0 {
 		return nil
 	}
-	return &harness.Fault{Family: family, Nodes: nodes, Deeds: []harness.Deed{{Kind: family, Nodes: nodes}}}
+	return &fault.Fault{Family: family, Nodes: nodes, Deeds: []fault.Action{{Kind: family, Nodes: nodes}}}
 }

@@ -4,13 +4,13 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // An interruptible scheduler can be set aside for a while.
 type interruptible interface {
-	harness.Director
+	fault.Director
 	// busy reports whether an interruption would spoil what it is doing.
 	busy() bool
 	// skip tells it that it was set aside for d.
@@ -23,7 +23,7 @@ func (*swarm) skip(time.Duration) {}
 func (w *watch) busy() bool           { return w.playing != nil }
 func (w *watch) skip(d time.Duration) { w.played += time.Duration(scenarioShare * float64(d)) }
 
-// adaptive fits a scheduler to a target whose timeouts are unknown; see [harness.Adaptive]. It first measures the
+// adaptive fits a scheduler to a target whose timeouts are unknown; see [target.Adaptive]. It first measures the
 // failover time, which becomes the scheduler's unit of time, and later interrupts it with long faults. For other
 // targets it changes nothing.
 type adaptive struct {
@@ -33,7 +33,7 @@ type adaptive struct {
 	long     longFaults
 }
 
-func (a *adaptive) Next(r *rand.Rand, v harness.View) harness.Move {
+func (a *adaptive) Next(r *rand.Rand, v fault.View) fault.Move {
 	if !v.Adapt {
 		return a.inner.Next(r, v)
 	}
@@ -61,9 +61,9 @@ func (a *adaptive) Next(r *rand.Rand, v harness.View) harness.Move {
 const minElection = 100 * time.Millisecond
 
 // acknowledged is the event that shows that a cluster serves.
-var acknowledged = harness.Trigger{Event: harness.WriteAcknowledged}
+var acknowledged = fault.Trigger{Event: fault.WriteAcknowledged}
 
 // healEverything returns the move that heals all active faults.
-func healEverything(v harness.View) harness.Move {
-	return harness.Move{Heal: healable(v), Wait: probeInterval}
+func healEverything(v fault.View) fault.Move {
+	return fault.Move{Heal: healable(v), Wait: probeInterval}
 }

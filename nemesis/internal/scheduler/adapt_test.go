@@ -8,7 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // bystander is a scheduler that injects nothing, and remembers its unit of time.
@@ -17,9 +20,9 @@ type bystander struct {
 	unit time.Duration
 }
 
-func (b *bystander) Next(_ *rand.Rand, v harness.View) harness.Move {
+func (b *bystander) Next(_ *rand.Rand, v fault.View) fault.Move {
 	b.unit = electionTimeout(v)
-	return harness.Move{Wait: time.Second}
+	return fault.Move{Wait: time.Second}
 }
 
 // simulate lets an adaptive scheduler direct three nodes. When n2, the leader, is cut off, writes stop until n3 takes
@@ -27,9 +30,10 @@ func (b *bystander) Next(_ *rand.Rand, v harness.View) harness.Move {
 func simulate(tells bool, failover, length time.Duration) (unit time.Duration, holds []time.Duration) {
 	inner := &bystander{}
 	a, r, v := &adaptive{Catalogue: builtIn(), inner: inner}, aRand(), ledByN1(3)
-	v.Adapt, v.Timing, v.Leaders, v.Events = true, nil, nil, map[harness.Trigger]uint64{}
-	if v.Can = []harness.Capability{harness.LinkCut, harness.NodePause}; tells {
-		v.Can = append(v.Can, harness.Leader)
+	v.Adapt, v.Timing, v.Leaders, v.Events = true, nil, nil, map[fault.Trigger]uint64{}
+	v.Can = []capability.Name{capability.LinkCut, capability.NodePause}
+	if tells {
+		v.Can = append(v.Can, capability.Leader)
 	}
 	leader := "n2"
 	for v.Elapsed = time.Second; v.Elapsed < length; {
@@ -40,7 +44,8 @@ func simulate(tells bool, failover, length time.Duration) (unit time.Duration, h
 		if !cut {
 			v.Events[acknowledged]++
 		}
-		if v.Left = length - v.Elapsed; tells {
+		v.Left = length - v.Elapsed
+		if tells {
 			v.Leaders = []string{leader}
 		}
 		m := a.Next(r, v)
@@ -48,7 +53,7 @@ func simulate(tells bool, failover, length time.Duration) (unit time.Duration, h
 			holds, v.Standing = append(holds, v.Elapsed-v.Standing[0].Since), nil
 		}
 		if m.Start != nil {
-			v.Standing = []harness.Standing{{ID: len(holds), Fault: *m.Start, Since: v.Elapsed}}
+			v.Standing = []fault.Active{{ID: len(holds), Fault: *m.Start, Since: v.Elapsed}}
 		}
 		v.Elapsed += m.Wait
 	}
@@ -76,7 +81,7 @@ func TestLongFaultsTakeTheirShare(t *testing.T) {
 	_, holds := simulate(true, time.Second, time.Hour)
 	var total time.Duration
 	for _, held := range holds[1:] { // the first is the measurement
-		require.Greater(t, held, harness.LongFault)
+		require.Greater(t, held, target.LongFault)
 		require.LessOrEqual(t, held, maxLong+time.Second)
 		total += held
 	}
@@ -87,16 +92,16 @@ func TestLongFaultsTakeTheirShare(t *testing.T) {
 func TestCutsIncludeTheNodesOfRoles(t *testing.T) {
 	v := ledByN1(3)
 	v.Adapt, v.Timing, v.Companions, v.Elapsed, v.Left = true, nil, []string{"etcd-1", "c1"}, time.Second, time.Hour
-	v.Can = []harness.Capability{harness.LinkCut, harness.Leader}
-	v.Events = map[harness.Trigger]uint64{}
+	v.Can = []capability.Name{capability.LinkCut, capability.Leader}
+	v.Events = map[fault.Trigger]uint64{}
 	a := &adaptive{Catalogue: builtIn(), inner: &bystander{}}
-	var first *harness.Fault
+	var first *fault.Fault
 	for ; first == nil && v.Elapsed < time.Minute; v.Elapsed += pollInterval {
 		v.Events[acknowledged]++
 		first = a.Next(aRand(), v).Start
 	}
-	for _, f := range []*harness.Fault{first, mute.fault(a.Catalogue, aRand(), v, []string{"n1"})} {
-		require.Contains(t, f.Deeds[0].Links, harness.Link{From: "n1", To: "etcd-1"})
-		require.NotContains(t, f.Deeds[0].Links, harness.Link{From: "n1", To: "c1"}, "it is a client")
+	for _, f := range []*fault.Fault{first, mute.fault(a.Catalogue, aRand(), v, []string{"n1"})} {
+		require.Contains(t, f.Deeds[0].Links, node.Link{From: "n1", To: "etcd-1"})
+		require.NotContains(t, f.Deeds[0].Links, node.Link{From: "n1", To: "c1"}, "it is a client")
 	}
 }

@@ -3,12 +3,13 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // keepsQuorum reports whether clients still reach a quorum if f joins the active faults.
-func (c Catalogue) keepsQuorum(v harness.View, f *harness.Fault) bool {
+func (c Catalogue) keepsQuorum(v fault.View, f *fault.Fault) bool {
 	impact := c.impact(f.Deeds...)
 	for _, other := range v.Standing {
 		impact = impact.And(c.impact(other.Fault.Deeds...))
@@ -17,13 +18,13 @@ func (c Catalogue) keepsQuorum(v harness.View, f *harness.Fault) bool {
 }
 
 // onlyOperations reports whether a fault consists only of operations, which leave nothing to heal.
-func (c Catalogue) onlyOperations(f *harness.Fault) bool {
-	return !slices.ContainsFunc(f.Deeds, func(d harness.Deed) bool { return !c.Actions[d.Kind].Operation })
+func (c Catalogue) onlyOperations(f *fault.Fault) bool {
+	return !slices.ContainsFunc(f.Deeds, func(d fault.Action) bool { return !c.Actions[d.Kind].Operation })
 }
 
 // redundant reports whether an active fault of the same family already hits the same nodes.
-func redundant(v harness.View, f *harness.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other harness.Standing) bool {
+func redundant(v fault.View, f *fault.Fault) bool {
+	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
 		return other.Fault.Aim != everyLink && other.Fault.Family == f.Family && slices.Equal(other.Fault.Nodes, f.Nodes)
 	})
 }
@@ -31,8 +32,8 @@ func redundant(v harness.View, f *harness.Fault) bool {
 // races reports whether f would interfere with a fault that is being injected or healed. A process cannot be paused
 // while it is killed or started, a delay cannot be measured while another one changes, and nothing can be observed on
 // the links of a node that is being unplugged.
-func (c Catalogue) races(v harness.View, f *harness.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other harness.Standing) bool {
+func (c Catalogue) races(v fault.View, f *fault.Fault) bool {
+	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
 		return other.Changing && c.anyPair(f, &other.Fault, func(a, b effect) bool {
 			return a.sharesNode(b) || a.delays && b.delays || a.unplugsLinkOf(b) || b.unplugsLinkOf(a)
 		})
@@ -41,14 +42,14 @@ func (c Catalogue) races(v harness.View, f *harness.Fault) bool {
 
 // pausesSlowDisk reports whether f would pause a node with a slow disk. A process that is blocked on its disk stops
 // only after the call returns.
-func (c Catalogue) pausesSlowDisk(v harness.View, f *harness.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other harness.Standing) bool {
+func (c Catalogue) pausesSlowDisk(v fault.View, f *fault.Fault) bool {
+	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
 		return c.anyPair(f, &other.Fault, func(a, b effect) bool { return a.pauses && b.slowsDisk && a.sharesNode(b) })
 	})
 }
 
 // anyPair reports whether an action of f and an action of g satisfy match.
-func (c Catalogue) anyPair(f, g *harness.Fault, match func(a, b effect) bool) bool {
+func (c Catalogue) anyPair(f, g *fault.Fault, match func(a, b effect) bool) bool {
 	return slices.ContainsFunc(c.effects(f), func(a effect) bool {
 		return slices.ContainsFunc(c.effects(g), func(b effect) bool { return match(a, b) })
 	})
@@ -59,7 +60,7 @@ func (e effect) sharesNode(other effect) bool {
 }
 
 func (e effect) unplugsLinkOf(other effect) bool {
-	return e.unplugs && slices.ContainsFunc(other.Links, func(l harness.Link) bool {
+	return e.unplugs && slices.ContainsFunc(other.Links, func(l node.Link) bool {
 		return slices.Contains(e.Nodes, l.From) || slices.Contains(e.Nodes, l.To)
 	})
 }
@@ -67,9 +68,9 @@ func (e effect) unplugsLinkOf(other effect) bool {
 // observable reports whether the effect of f on links can be confirmed. A cut link shows no further loss or delay,
 // and a delay cannot be measured on a throttled or flapping link. Nor may f mask a fault that is not yet confirmed.
 // A stalled link may show nothing either, because it is held as a whole if it has no connection.
-func (c Catalogue) observable(v harness.View, f *harness.Fault) bool {
-	cut, jittery, stalled := make(map[harness.Link]bool), make(map[harness.Link]bool), make(map[harness.Link]bool)
-	apply := func(f *harness.Fault) {
+func (c Catalogue) observable(v fault.View, f *fault.Fault) bool {
+	cut, jittery, stalled := make(map[node.Link]bool), make(map[node.Link]bool), make(map[node.Link]bool)
+	apply := func(f *fault.Fault) {
 		for _, e := range c.effects(f) {
 			for _, l := range e.Links {
 				cut[l], jittery[l] = cut[l] || e.cuts, jittery[l] || e.jitters
@@ -83,9 +84,9 @@ func (c Catalogue) observable(v harness.View, f *harness.Fault) bool {
 		}
 	}
 	masked := func(e effect) bool {
-		open := slices.DeleteFunc(slices.Clone(e.Links), func(l harness.Link) bool { return cut[l] })
-		return e.delays && slices.ContainsFunc(open, func(l harness.Link) bool { return jittery[l] }) ||
-			len(e.Links) > 0 && !selector.InUse(v, slices.DeleteFunc(open, func(l harness.Link) bool { return stalled[l] }))
+		open := slices.DeleteFunc(slices.Clone(e.Links), func(l node.Link) bool { return cut[l] })
+		return e.delays && slices.ContainsFunc(open, func(l node.Link) bool { return jittery[l] }) ||
+			len(e.Links) > 0 && !selector.InUse(v, slices.DeleteFunc(open, func(l node.Link) bool { return stalled[l] }))
 	}
 	for _, other := range v.Standing {
 		apply(&other.Fault)
@@ -94,7 +95,7 @@ func (c Catalogue) observable(v harness.View, f *harness.Fault) bool {
 		return false
 	}
 	apply(f)
-	return !slices.ContainsFunc(v.Standing, func(other harness.Standing) bool {
+	return !slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
 		return other.Changing &&
 			slices.ContainsFunc(c.effects(&other.Fault), func(e effect) bool { return !e.cuts && !e.stalls && masked(e) })
 	})

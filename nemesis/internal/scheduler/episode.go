@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -34,7 +34,7 @@ type episode struct {
 }
 
 // electionTimeout is the scheduler's unit of time, because it matters whether a fault outlasts an election.
-func electionTimeout(v harness.View) time.Duration {
+func electionTimeout(v fault.View) time.Duration {
 	if v.Timing == nil || v.Timing.Election <= 0 {
 		return defaultElection
 	}
@@ -42,7 +42,7 @@ func electionTimeout(v harness.View) time.Duration {
 }
 
 // newEpisode randomizes the parameters for the next few seconds.
-func (s *swarm) newEpisode(r *rand.Rand, v harness.View) episode {
+func (s *swarm) newEpisode(r *rand.Rand, v fault.View) episode {
 	unit := float64(electionTimeout(v))
 	e := episode{
 		until:     v.Elapsed + time.Duration((4+3*r.Float64())*float64(time.Second)),
@@ -124,7 +124,7 @@ const minDelay = 5 * time.Millisecond
 
 // recoversSlowly reports whether back-to-back faults would leave a cluster almost no time to serve. Fast clocks do not
 // change that, because they do not make a process start sooner.
-func recoversSlowly(v harness.View) bool { return electionTimeout(v) >= slowElection || v.Speed > 1 }
+func recoversSlowly(v fault.View) bool { return electionTimeout(v) >= slowElection || v.Speed > 1 }
 
 const slowElection = 300 * time.Millisecond
 

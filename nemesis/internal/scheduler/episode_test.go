@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -16,7 +16,7 @@ func TestDirectorsScale(t *testing.T) {
 	mean := func(unit time.Duration) (sum float64) {
 		for seed := range uint64(50) {
 			s := newSwarm(builtIn())
-			e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: unit}})
+			e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), fault.View{Can: everything(), Timing: &history.Timing{Election: unit}})
 			if !e.single { // it is not sparse
 				sum += (e.holds["kill"] + e.rest).Seconds()
 			}
@@ -33,7 +33,7 @@ func TestSparseEpisodes(t *testing.T) {
 	sparse := 0
 	for seed := range uint64(300) {
 		s := newSwarm(builtIn())
-		e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), harness.View{Can: everything(), Timing: &history.Timing{Election: 10 * time.Second}})
+		e := s.newEpisode(rand.New(rand.NewPCG(seed, 1)), fault.View{Can: everything(), Timing: &history.Timing{Election: 10 * time.Second}})
 		if !e.single {
 			continue
 		}

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -30,14 +31,14 @@ const (
 )
 
 // next returns the next move, or true once the measurement is over and its faults are healed.
-func (p *failoverProbe) next(c Catalogue, v harness.View) (m harness.Move, over bool) {
+func (p *failoverProbe) next(c Catalogue, v fault.View) (m fault.Move, over bool) {
 	if p.done {
 		return m, true
 	}
 	if p.deadline == 0 {
 		p.deadline = v.Elapsed + min(maxFailover, v.Left/5)
 	}
-	tells, wait := slices.Contains(v.Can, harness.Leader), harness.Move{Wait: probeInterval}
+	tells, wait := slices.Contains(v.Can, capability.Leader), fault.Move{Wait: probeInterval}
 	switch {
 	case len(v.Standing) > 0:
 		if f := v.Standing[0]; f.Changing || p.node != "" && v.Elapsed < p.deadline && !p.serves(v, tells, f.Since) {
@@ -62,7 +63,7 @@ func (p *failoverProbe) next(c Catalogue, v harness.View) (m harness.Move, over 
 }
 
 // serves reports whether the cluster has got over the isolation that began at since, and notes how long that took.
-func (p *failoverProbe) serves(v harness.View, tells bool, since time.Duration) bool {
+func (p *failoverProbe) serves(v fault.View, tells bool, since time.Duration) bool {
 	took := v.Elapsed - since
 	switch {
 	case tells && len(selector.Without(v.Leaders, []string{p.node})) == 0:
@@ -81,9 +82,9 @@ func (p *failoverProbe) serves(v harness.View, tells bool, since time.Duration) 
 }
 
 // isolation returns the fault that cuts a node off from all other members.
-func isolation(v harness.View, node string) *harness.Fault {
+func isolation(v fault.View, node string) *fault.Fault {
 	nodes := []string{node}
-	return &harness.Fault{Family: "partition", Shape: "isolate", Nodes: nodes, Deeds: []harness.Deed{
+	return &fault.Fault{Family: "partition", Shape: "isolate", Nodes: nodes, Deeds: []fault.Action{
 		{Kind: "cut", Links: selector.Between(nodes, selector.Without(selector.Servers(v), nodes))},
 	}}
 }

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -30,14 +31,14 @@ type longFault struct {
 
 const (
 	// Long faults last from minLong to maxLong, and take about longShare of a run.
-	minLong, maxLong = harness.LongFault + 5*time.Second, time.Minute
+	minLong, maxLong = target.LongFault + 5*time.Second, time.Minute
 	longShare        = 0.4
 	// longMargin is the least time for other faults before and after a long one.
 	longMargin = 15 * time.Second
 )
 
 // begin reports whether a long fault is due, and then chooses its duration.
-func (l *longFaults) begin(r *rand.Rand, v harness.View) bool {
+func (l *longFaults) begin(r *rand.Rand, v fault.View) bool {
 	room := min(maxLong, v.Left-longMargin)
 	if room < minLong || len(v.Nodes) < 2 || l.spent.Seconds() > longShare*(v.Elapsed-longMargin).Seconds() {
 		return false
@@ -48,21 +49,22 @@ func (l *longFaults) begin(r *rand.Rand, v harness.View) bool {
 }
 
 // next heals the other faults, waits for a write, and injects and heals the long fault. Then it returns true.
-func (l *longFaults) next(c Catalogue, r *rand.Rand, v harness.View) (m harness.Move, over bool) {
+func (l *longFaults) next(c Catalogue, r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	switch {
 	case !l.started && len(v.Standing) > 0:
 		l.writes = v.Events[acknowledged]
 		return healEverything(v), false
 	case !l.started && v.Events[acknowledged] == l.writes && v.Elapsed < l.began+longMargin:
-		return harness.Move{Wait: pollInterval}, false
+		return fault.Move{Wait: pollInterval}, false
 	case !l.started:
-		if l.started, m.Start = true, l.choose(c, r, v); m.Start != nil {
+		l.started, m.Start = true, l.choose(c, r, v)
+		if m.Start != nil {
 			m.Wait, m.Rush = pollInterval, forwarder(v, m.Start.Nodes)
 			return m, false
 		}
 	case len(v.Standing) > 0:
 		if f := v.Standing[0]; f.Changing || v.Elapsed < f.Since+l.hold {
-			return harness.Move{Wait: max(pollInterval, f.Since+l.hold-v.Elapsed)}, false
+			return fault.Move{Wait: max(pollInterval, f.Since+l.hold-v.Elapsed)}, false
 		}
 		return healEverything(v), false
 	}
@@ -72,13 +74,13 @@ func (l *longFaults) next(c Catalogue, r *rand.Rand, v harness.View) (m harness.
 
 // forwarder returns the node whose writes will wait for an answer during a long fault: a follower, preferably the one
 // that the fault hits.
-func forwarder(v harness.View, hit []string) string {
+func forwarder(v fault.View, hit []string) string {
 	return append(selector.Without(slices.Concat(hit, v.Up), v.Leaders), "")[0]
 }
 
 // choose returns the next fault of a round, or nil if the cluster allows none. A round begins with the two cuts that
 // let a forwarded request arrive and lose its answer.
-func (l *longFaults) choose(c Catalogue, r *rand.Rand, v harness.View) *harness.Fault {
+func (l *longFaults) choose(c Catalogue, r *rand.Rand, v fault.View) *fault.Fault {
 	if len(l.plans) == 0 {
 		l.plans = slices.Concat(
 			random.Shuffled(r, []longFault{{deafen, false}, {mute, true}}),
@@ -86,7 +88,8 @@ func (l *longFaults) choose(c Catalogue, r *rand.Rand, v harness.View) *harness.
 	}
 	for len(l.plans) > 0 {
 		plan, family := l.plans[0], "partition"
-		if l.plans = l.plans[1:]; plan.action == suspend {
+		l.plans = l.plans[1:]
+		if plan.action == suspend {
 			family = "pause"
 		}
 		nodes := selector.Without(v.Up, v.Leaders)

@@ -6,18 +6,20 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // pick returns a random fault or the second part of a split one, or nil if none fits. over lists the IDs of the faults
 // that will be healed once the new one is active.
-func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
+func (s *swarm) pick(r *rand.Rand, v fault.View, over []int) *fault.Fault {
 	if len(s.pending) > 0 {
 		next := s.pending[0]
-		if s.pending = s.pending[1:]; s.observable(v, next) {
+		s.pending = s.pending[1:]
+		if s.observable(v, next) {
 			return next
 		}
 		return nil
@@ -43,8 +45,8 @@ func (s *swarm) pick(r *rand.Rand, v harness.View, over []int) *harness.Fault {
 }
 
 // afterHealing returns the view without the faults whose IDs are in over.
-func afterHealing(v harness.View, over []int) harness.View {
-	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f harness.Standing) bool {
+func afterHealing(v fault.View, over []int) fault.View {
+	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
 		return slices.Contains(over, f.ID)
 	})
 	return v
@@ -57,7 +59,7 @@ const holderOneIn = 4
 const rareOneIn = 10
 
 // choose picks a family and a target selector at random.
-func (s *swarm) choose(r *rand.Rand, v harness.View) (family, sel string) {
+func (s *swarm) choose(r *rand.Rand, v fault.View) (family, sel string) {
 	if len(v.Holders) > 0 && r.IntN(holderOneIn) == 0 {
 		var names []string
 		for _, name := range slices.Backward(s.supported(v)) { // another order would change the faults of every seed
@@ -92,9 +94,9 @@ func (s *swarm) choose(r *rand.Rand, v harness.View) (family, sel string) {
 const victim = "victim"
 
 // victimOf returns the first node that an active fault hits, or "".
-func victimOf(v harness.View) string {
+func victimOf(v fault.View) string {
 	for _, n := range v.Nodes {
-		if slices.ContainsFunc(v.Standing, func(f harness.Standing) bool {
+		if slices.ContainsFunc(v.Standing, func(f fault.Active) bool {
 			return f.Fault.Aim != everyLink && slices.Contains(f.Fault.Nodes, n)
 		}) {
 			return n
@@ -104,7 +106,7 @@ func victimOf(v harness.View) string {
 }
 
 // make returns a fault of the named family for a target selector, or nil if the view allows none.
-func (s *swarm) make(r *rand.Rand, v harness.View, name, sel string) *harness.Fault {
+func (s *swarm) make(r *rand.Rand, v fault.View, name, sel string) *fault.Fault {
 	family := s.Families[name]
 	spec := sel
 	if sel == victim && !slices.Equal(family.Selectors, []string{selector.Leader}) {
@@ -112,7 +114,7 @@ func (s *swarm) make(r *rand.Rand, v harness.View, name, sel string) *harness.Fa
 	} else if len(family.Selectors) > 0 && !slices.Contains(family.Selectors, sel) {
 		spec = selector.One
 	}
-	var fault *harness.Fault
+	var fault *fault.Fault
 	if family.Scaled != nil {
 		fault = family.Scaled(r, v, spec, s.episode.delay)
 	} else {
@@ -126,15 +128,15 @@ func (s *swarm) make(r *rand.Rand, v harness.View, name, sel string) *harness.Fa
 
 // split divides a partition into two faults that start and heal separately. It returns the first and queues the second
 // (swizzle-clogging in FoundationDB: Zhou et al., SIGMOD 2021).
-func (s *swarm) split(r *rand.Rand, v harness.View, f *harness.Fault) *harness.Fault {
+func (s *swarm) split(r *rand.Rand, v fault.View, f *fault.Fault) *fault.Fault {
 	if len(f.Deeds) != 1 || !s.effects(f)[0].cuts || len(f.Deeds[0].Links) < 2 {
 		return f
 	}
 	links := random.Shuffled(r, f.Deeds[0].Links)
 	half := 1 + r.IntN(len(links)-1)
-	part := func(links []history.Link) *harness.Fault {
+	part := func(links []history.Link) *fault.Fault {
 		p := *f
-		p.Deeds = []harness.Deed{{Kind: f.Deeds[0].Kind, Links: links, With: f.Deeds[0].With}}
+		p.Deeds = []fault.Action{{Kind: f.Deeds[0].Kind, Links: links, With: f.Deeds[0].With}}
 		return &p
 	}
 	first, second := part(links[:half]), part(links[half:])
@@ -149,12 +151,12 @@ func (s *swarm) split(r *rand.Rand, v harness.View, f *harness.Fault) *harness.F
 const everyLink = "every-link"
 
 // slowAll returns a fault that delays all links, or nil if there is nothing to delay.
-func slowAll(v harness.View, by time.Duration) *harness.Fault {
-	var links []harness.Link
+func slowAll(v fault.View, by time.Duration) *fault.Fault {
+	var links []node.Link
 	for _, a := range v.Nodes {
 		for _, b := range v.Nodes {
 			if a != b {
-				links = append(links, harness.Link{From: a, To: b})
+				links = append(links, node.Link{From: a, To: b})
 			}
 		}
 	}
@@ -167,7 +169,7 @@ func slowAll(v harness.View, by time.Duration) *harness.Fault {
 }
 
 // delayLinks returns a fault that delays links and is attributed to nodes.
-func delayLinks(nodes []string, links []harness.Link, by time.Duration) *harness.Fault {
-	with, _ := json.Marshal(map[string]harness.Time{"by": harness.Time(by.Round(time.Microsecond))}) // cannot fail
-	return &harness.Fault{Family: "delay", Nodes: nodes, Deeds: []harness.Deed{{Kind: "delay", Links: links, With: with}}}
+func delayLinks(nodes []string, links []node.Link, by time.Duration) *fault.Fault {
+	with, _ := json.Marshal(map[string]fault.Duration{"by": fault.Duration(by.Round(time.Microsecond))}) // cannot fail
+	return &fault.Fault{Family: "delay", Nodes: nodes, Deeds: []fault.Action{{Kind: "delay", Links: links, With: with}}}
 }

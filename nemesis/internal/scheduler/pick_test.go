@@ -5,7 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestSlowOneWay(t *testing.T) {
 	s := newSwarm(builtIn())
 	s.episode.delay = minDelay
-	v := harness.View{Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n1"}}
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Leaders: []string{"n1"}}
 	sizes := map[int]int{}
 	r := aRand()
 	for range 100 {

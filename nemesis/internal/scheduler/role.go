@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -29,7 +29,7 @@ const (
 type roles map[string][]string
 
 // assignRoles assigns the roles in a cluster that has a leader and at least three nodes.
-func assignRoles(r *rand.Rand, v harness.View) roles {
+func assignRoles(r *rand.Rand, v fault.View) roles {
 	lead := v.Leaders[:1]
 	others := random.Shuffled(r, selector.Without(v.Nodes, lead))
 	quorum := len(v.Nodes)/2 + 1
@@ -41,7 +41,7 @@ func assignRoles(r *rand.Rand, v harness.View) roles {
 }
 
 // elect records a new leader.
-func (of roles) elect(v harness.View) {
+func (of roles) elect(v fault.View) {
 	of[leader] = v.Leaders[:1]
 	of[voters] = selector.Without(v.Nodes, slices.Concat(of[leader], of[oldLeader]))
 }

@@ -7,7 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -16,7 +17,7 @@ func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 // For any cluster size, the pivot is the intersection of two minimal majorities.
 func TestRoles(t *testing.T) {
 	for n := minNodes; n <= 8; n++ {
-		v := harness.View{Nodes: harness.NodeNames(n), Leaders: []string{"n2"}}
+		v := fault.View{Nodes: node.Names(n), Leaders: []string{"n2"}}
 		of := assignRoles(aRand(), v)
 		require.ElementsMatch(t, v.Nodes, slices.Concat(of[laggards], of[pivot], of[leadersSide]))
 		require.Len(t, slices.Concat(of[pivot], of[laggards]), n/2+1)

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
@@ -30,7 +31,7 @@ type candidate struct {
 // candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With
 // failpoints, crashes get as much time as all other scenarios together, because each of a server's hundreds of
 // failpoints is a different crash.
-func candidates(v harness.View, failpoints bool) []candidate {
+func candidates(v fault.View, failpoints bool) []candidate {
 	restartsWeight, blackoutsWeight := 1.0, 1.0
 	if failpoints {
 		restartsWeight, blackoutsWeight = 3, 8
@@ -50,7 +51,8 @@ func candidates(v harness.View, failpoints bool) []candidate {
 	if electionTimeout(v) < maxDelay { // otherwise no delay is long enough to cause an election
 		parts = append(parts, candidate{scenario: lateLeader, weight: 1})
 	}
-	if watches := slices.Contains(v.Can, harness.MVCC) || slices.Contains(v.Can, harness.Await); watches && v.LogKept > 0 {
+	if watches := slices.Contains(v.Can, capability.MVCC) || slices.Contains(v.Can, capability.Await); watches &&
+		v.LogKept > 0 {
 		parts = append(parts, candidate{scenario: snapshotWhileServing, weight: 6})
 	}
 	if v.Lease > 0 {

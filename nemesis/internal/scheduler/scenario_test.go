@@ -8,14 +8,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Every variant of every scenario makes valid faults, terminates and heals them all, whether or not the cluster elects
 // a leader.
 func TestScenarios(t *testing.T) {
-	for _, p := range candidates(harness.View{Lease: time.Second, LogKept: 100, Can: []harness.Capability{harness.MVCC}}, false) {
+	for _, p := range candidates(fault.View{Lease: time.Second, LogKept: 100, Can: []capability.Name{capability.MVCC}}, false) {
 		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
@@ -44,15 +47,15 @@ func TestBlackoutsLeaveNoSurvivor(t *testing.T) {
 func TestDelayedRepliesOutlastLeaderMessages(t *testing.T) {
 	faults := perform(t, lateAnswers, 1, ledByN1(3), true)
 	require.Equal(t, "delay", faults[0].Family)
-	require.ElementsMatch(t, []harness.Link{{From: "n2", To: "n1"}, {From: "n3", To: "n1"}}, faults[0].Deeds[0].Links)
+	require.ElementsMatch(t, []node.Link{{From: "n2", To: "n1"}, {From: "n3", To: "n1"}}, faults[0].Deeds[0].Links)
 	require.Equal(t, "partition", faults[1].Family)
-	require.ElementsMatch(t, []harness.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[1].Deeds[0].Links)
+	require.ElementsMatch(t, []node.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[1].Deeds[0].Links)
 	require.Equal(t, []string{"n2"}, faults[2].Nodes, "its successor is next")
 }
 
 func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
 	with := func(election time.Duration) []candidate {
-		return candidates(harness.View{Timing: &history.Timing{Election: election}}, false)
+		return candidates(fault.View{Timing: &history.Timing{Election: election}}, false)
 	}
 	require.Len(t, with(maxDelay), len(with(maxDelay/2))-1)
 }
@@ -66,7 +69,7 @@ func TestBlackoutsAlsoCutThePower(t *testing.T) {
 }
 
 func TestOutlastLeaseWaitsLongerThanALease(t *testing.T) {
-	v := harness.View{Elapsed: time.Minute, Lease: 2 * time.Second}
+	v := fault.View{Elapsed: time.Minute, Lease: 2 * time.Second}
 	began := v
 	p, outlast := &play{began: &began}, outlastLease(rand.New(rand.NewPCG(1, 1)))
 	m, done := outlast(p, nil, v)
@@ -89,18 +92,18 @@ func TestAwaitBehind(t *testing.T) {
 		{"a snapshot is needed", 101 + inFlight, time.Second, true},
 		{"the load is too light", 0, maxStarved, true},
 	} {
-		v := harness.View{Elapsed: tt.elapsed, LogKept: 100, Statuses: map[string]history.Status{
+		v := fault.View{Elapsed: tt.elapsed, LogKept: 100, Statuses: map[string]history.Status{
 			"n1": {Applied: 5 + tt.lacks}, "n2": {Applied: 5},
 		}}
-		_, done := awaitBehind(laggards)(&play{began: &harness.View{}, roles: roles{laggards: {"n2"}}}, nil, v)
+		_, done := awaitBehind(laggards)(&play{began: &fault.View{}, roles: roles{laggards: {"n2"}}}, nil, v)
 		require.Equal(t, tt.done, done, tt.name)
 	}
 }
 
 // tappedView returns the view of a cluster whose messages are checked.
-func tappedView(n int) harness.View {
+func tappedView(n int) fault.View {
 	v := ledByN1(n)
-	v.Can = append(v.Can, harness.LinkTap, harness.RaftMessages)
+	v.Can = append(v.Can, capability.LinkTap, capability.RaftMessages)
 	return v
 }
 
@@ -116,9 +119,9 @@ func TestServerScenarios(t *testing.T) {
 		}
 	}
 	avoiding := tappedView(3)
-	avoiding.Avoid = []string{harness.StalledGoroutines}
+	avoiding.Avoid = []string{target.StalledGoroutines}
 	require.Len(t, serverCandidates(builtIn(), avoiding), 7, "no goroutine is held")
-	require.Empty(t, serverCandidates(builtIn(), harness.View{Can: []harness.Capability{harness.MoveLeader}}))
+	require.Empty(t, serverCandidates(builtIn(), fault.View{Can: []capability.Name{capability.MoveLeader}}))
 }
 
 func TestHiddenCommitMutesTheLeaderAfterTheLargeEntry(t *testing.T) {
@@ -127,6 +130,6 @@ func TestHiddenCommitMutesTheLeaderAfterTheLargeEntry(t *testing.T) {
 	require.NotContains(t, faults[0].Nodes, "n1", "a follower falls behind")
 	require.Equal(t, "slow-disk", faults[1].Family)
 	require.ElementsMatch(t, []string{"n1", "n2", "n3"}, slices.Concat([]string{"n1"}, faults[0].Nodes, faults[1].Nodes))
-	require.Equal(t, harness.Deed{Kind: "large-entry", Nodes: []string{"n1"}}, faults[2].Deeds[0])
-	require.ElementsMatch(t, []harness.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[3].Deeds[0].Links)
+	require.Equal(t, fault.Action{Kind: "large-entry", Nodes: []string{"n1"}}, faults[2].Deeds[0])
+	require.ElementsMatch(t, []node.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}, faults[3].Deeds[0].Links)
 }

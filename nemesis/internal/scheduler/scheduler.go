@@ -12,14 +12,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // A Catalogue has the faults that a scheduler can inject.
 type Catalogue struct {
 	Families map[string]Family // only those that may be chosen at random
-	Actions  harness.Deeds
+	Actions  fault.ActionKinds
 }
 
 // A Family is a scheduler's view of a nemesis.Family, which documents the fields.
@@ -27,8 +28,8 @@ type Family struct {
 	Weight    int
 	Rare      bool
 	Selectors []string
-	Needs     []harness.Capability
-	New       func(variant, sel string) harness.Nemesis
+	Needs     []capability.Name
+	New       func(variant, sel string) fault.Nemesis
 	Hints
 }
 
@@ -37,56 +38,56 @@ type Hints struct {
 	// HolderWeight is how often the family is chosen for a client that holds a lock or lease. 0 means never.
 	HolderWeight int
 	// Scaled, if set, replaces New for a family whose severity must scale with the election timeout.
-	Scaled func(r *rand.Rand, v harness.View, sel string, by time.Duration) *harness.Fault
+	Scaled func(r *rand.Rand, v fault.View, sel string, by time.Duration) *fault.Fault
 }
 
 // Swarm returns a random scheduler for one run.
-func Swarm(c Catalogue) harness.Director { return &adaptive{Catalogue: c, inner: newSwarm(c)} }
+func Swarm(c Catalogue) fault.Director { return &adaptive{Catalogue: c, inner: newSwarm(c)} }
 
 // Watch returns a scheduler for one run that plays scenarios between the episodes of a [Swarm].
-func Watch(c Catalogue) harness.Director {
+func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
 }
 
 // supports reports whether the catalogue has the named family, and the fleet and target can inject it.
-func (c Catalogue) supports(v harness.View, name string) bool {
+func (c Catalogue) supports(v fault.View, name string) bool {
 	f, ok := c.Families[name]
-	return ok && len(harness.Missing(f.Needs, v.Can)) == 0
+	return ok && len(capability.Missing(f.Needs, v.Can)) == 0
 }
 
 // supported returns the sorted names of the families that the fleet and target can inject.
-func (c Catalogue) supported(v harness.View) []string {
+func (c Catalogue) supported(v fault.View) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Families)), func(name string) bool { return !c.supports(v, name) })
 }
 
 // An effect is a fault action with the properties that decide whether it conflicts with another.
 type effect struct {
-	harness.Deed
+	fault.Action
 	cuts, stalls, delays, pauses, unplugs, slowsDisk bool
 	jitters                                          bool // makes the latency of its links unpredictable
 }
 
 // effects derives the properties of a fault's actions from their declared capabilities and impact.
-func (c Catalogue) effects(f *harness.Fault) (effects []effect) {
+func (c Catalogue) effects(f *fault.Fault) (effects []effect) {
 	for _, d := range f.Deeds {
-		needs := func(what harness.Capability) bool { return slices.Contains(c.Actions[d.Kind].Needs, what) }
+		needs := func(what capability.Name) bool { return slices.Contains(c.Actions[d.Kind].Needs, what) }
 		impact := c.impact(d)
 		effects = append(effects, effect{
-			Deed:      d,
+			Action:    d,
 			cuts:      len(impact.Cut) > 0,
 			stalls:    len(impact.Stalled) > 0,
 			delays:    len(impact.Slow) > 0,
-			pauses:    needs(harness.NodePause),
-			unplugs:   needs(harness.NodeUnplug),
+			pauses:    needs(capability.NodePause),
+			unplugs:   needs(capability.NodeUnplug),
 			slowsDisk: len(impact.Disk) > 0 && len(impact.Down) == 0,
-			jitters:   needs(harness.LinkRate) || needs(harness.LinkCut) && len(impact.Lossy) > 0,
+			jitters:   needs(capability.LinkRate) || needs(capability.LinkCut) && len(impact.Lossy) > 0,
 		})
 	}
 	return effects
 }
 
 // impact returns the combined impact of actions. It ignores invalid ones, which the harness reports.
-func (c Catalogue) impact(actions ...harness.Deed) (all history.Takes) {
+func (c Catalogue) impact(actions ...fault.Action) (all history.Impact) {
 	for _, d := range actions {
 		if kind, ok := c.Actions[d.Kind]; ok {
 			if impact, err := kind.Takes(d); err == nil {

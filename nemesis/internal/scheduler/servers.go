@@ -4,14 +4,16 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
 // serverCandidates returns the scenarios that need a view into the server: its messages or its goroutines. Where Raft's
 // rules are checked on the wire, an election is a test even if no client suffers from its outcome.
-func serverCandidates(c Catalogue, v harness.View) (parts []candidate) {
-	if c.supports(v, "freeze") && !slices.Contains(v.Avoid, harness.StalledGoroutines) {
+func serverCandidates(c Catalogue, v fault.View) (parts []candidate) {
+	if c.supports(v, "freeze") && !slices.Contains(v.Avoid, target.StalledGoroutines) {
 		parts = append(parts, candidate{scenario: frozenLeader, weight: 4})
 	}
 	if !tapped(v) {
@@ -33,8 +35,8 @@ func serverCandidates(c Catalogue, v harness.View) (parts []candidate) {
 }
 
 // tapped reports whether the messages between the members are checked.
-func tapped(v harness.View) bool {
-	return slices.Contains(v.Can, harness.LinkTap) && slices.Contains(v.Can, harness.RaftMessages)
+func tapped(v fault.View) bool {
+	return slices.Contains(v.Can, capability.LinkTap) && slices.Contains(v.Can, capability.RaftMessages)
 }
 
 // calm leaves the cluster alone for a while. A new leader resets leases and wakes all waiting clients, and a fault
@@ -68,7 +70,7 @@ func hiddenCommit(r *rand.Rand) []step {
 // leader, and may hold the election of that term again (Raft §5.2).
 func interruptedElection(*rand.Rand) []step {
 	return []step{
-		begin(slowDown, everyLink), awaitEffect, begin(cutAway, oldLeader), awaitMessage(harness.VoteGranted),
+		begin(slowDown, everyLink), awaitEffect, begin(cutAway, oldLeader), awaitMessage(fault.VoteGranted),
 		begin(crash, followers), heal(cutAway, oldLeader), heal(crash, followers), awaitUp(followers), awaitWrite,
 	}
 }
@@ -78,7 +80,7 @@ func interruptedElection(*rand.Rand) []step {
 func interruptedTerms(r *rand.Rand) []step {
 	steps := []step{begin(slowDown, everyLink), awaitEffect, begin(cutAway, leader)}
 	for range 3 + r.IntN(3) {
-		first := awaitMessage(random.OneOf(r, harness.AppendAcknowledged, harness.CommitAdvanced))
+		first := awaitMessage(random.OneOf(r, fault.AppendAcknowledged, fault.CommitAdvanced))
 		steps = append(steps, awaitElection, first, begin(cutAway, leader), heal(cutAway, leader))
 	}
 	return append(steps, awaitElection)

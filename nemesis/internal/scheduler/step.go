@@ -5,18 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
 // A step is one stage of a scenario. It is called repeatedly for moves until it reports that it is done.
-type step func(p *play, r *rand.Rand, v harness.View) (m harness.Move, done bool)
+type step func(p *play, r *rand.Rand, v fault.View) (m fault.Move, done bool)
 
 // play is a scenario in progress.
 type play struct {
 	Catalogue
-	steps    []step        // the remaining steps
-	began    *harness.View // the view when steps[0] began, or nil before that
+	steps    []step      // the remaining steps
+	began    *fault.View // the view when steps[0] began, or nil before that
 	roles    roles
 	term     uint64             // the term of the last election that a step waited for
 	faults   map[faultKey][]int // the IDs of the active faults, oldest first
@@ -38,7 +38,7 @@ func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 }
 
 // next returns the next move, or reports that the play is over.
-func (p *play) next(r *rand.Rand, v harness.View) (m harness.Move, over bool) {
+func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	if p.starting != nil {
 		p.faults[*p.starting] = append(p.faults[*p.starting], v.Standing[len(v.Standing)-1].ID)
 		p.starting = nil
@@ -60,50 +60,50 @@ func (p *play) next(r *rand.Rand, v harness.View) (m harness.Move, over bool) {
 }
 
 // left returns the time until the current step has lasted the given number of election timeouts.
-func (p *play) left(v harness.View, timeouts float64) time.Duration {
+func (p *play) left(v fault.View, timeouts float64) time.Duration {
 	return p.began.Elapsed + time.Duration(timeouts*float64(electionTimeout(v))) - v.Elapsed
 }
 
 // changing reports whether a fault is being injected or healed. The harness calls the scheduler again after that.
-func changing(v harness.View) bool {
-	return slices.ContainsFunc(v.Standing, func(f harness.Standing) bool { return f.Changing })
+func changing(v fault.View) bool {
+	return slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing })
 }
 
 // begin starts a fault without waiting for its confirmation. It skips a fault that is impossible or unobservable.
 func begin(a action, role string) step {
-	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		f := a.fault(p.Catalogue, r, v, p.roles[role])
 		if f == nil || !p.supports(v, f.Family) || p.races(v, f) || !p.observable(v, f) {
-			return harness.Move{Wait: pollInterval}, !changing(v)
+			return fault.Move{Wait: pollInterval}, !changing(v)
 		}
 		f.Aim, p.starting = role, &faultKey{a, role}
-		return harness.Move{Start: f}, true
+		return fault.Move{Start: f}, true
 	}
 }
 
 // heal waits until no fault is changing. It then heals the oldest fault that begin started with the same arguments, if
 // any.
 func heal(a action, role string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		ids := p.faults[faultKey{a, role}]
 		if len(ids) == 0 {
-			return harness.Move{}, true
+			return fault.Move{}, true
 		}
 		if changing(v) || !slices.Contains(healable(v), ids[0]) {
-			return harness.Move{Wait: minHold}, false
+			return fault.Move{Wait: minHold}, false
 		}
 		p.faults[faultKey{a, role}] = ids[1:]
-		return harness.Move{Heal: ids[:1]}, true
+		return fault.Move{Heal: ids[:1]}, true
 	}
 }
 
 // healAll is done when no fault is left.
-func healAll(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return harness.Move{Heal: healable(v), Wait: minHold}, len(v.Standing) == 0
+func healAll(_ *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	return fault.Move{Heal: healable(v), Wait: minHold}, len(v.Standing) == 0
 }
 
 // healable returns the IDs of the faults that have been active for long enough to count.
-func healable(v harness.View) (ids []int) {
+func healable(v fault.View) (ids []int) {
 	for _, f := range v.Standing {
 		if !f.Changing && v.Elapsed >= f.Since+minHold {
 			ids = append(ids, f.ID)
@@ -115,9 +115,9 @@ func healable(v harness.View) (ids []int) {
 // wait waits for between low and high election timeouts, and until all injections and heals have taken effect.
 func wait(r *rand.Rand, low, high float64) step {
 	timeouts := random.LogUniform(r, low, high)
-	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		if left := p.left(v, timeouts); left > 0 {
-			return harness.Move{Wait: left}, false
+			return fault.Move{Wait: left}, false
 		}
 		return awaitEffect(p, r, v)
 	}
@@ -126,18 +126,18 @@ func wait(r *rand.Rand, low, high float64) step {
 // sleep is like wait, but does not wait for injections and heals.
 func sleep(r *rand.Rand, low, high float64) step {
 	timeouts := random.LogUniform(r, low, high)
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		left := p.left(v, timeouts)
-		return harness.Move{Wait: left}, left <= 0
+		return fault.Move{Wait: left}, left <= 0
 	}
 }
 
 // outlastLease waits a little longer than the workload's leases last.
 func outlastLease(r *rand.Rand) step {
 	leases := 1.1 + 0.4*r.Float64()
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		left := p.began.Elapsed + time.Duration(leases*float64(v.Lease)) - v.Elapsed
-		return harness.Move{Wait: left}, left <= 0
+		return fault.Move{Wait: left}, left <= 0
 	}
 }
 
@@ -145,9 +145,9 @@ func outlastLease(r *rand.Rand) step {
 const minCalm = 4 * time.Second
 
 // awaitCalm waits for minCalm, and for more than two leases, because a server may keep a lease for twice its TTL.
-func awaitCalm(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+func awaitCalm(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	left := p.began.Elapsed + max(minCalm, v.Lease*5/2) - v.Elapsed
-	return harness.Move{Wait: left}, left <= 0
+	return fault.Move{Wait: left}, left <= 0
 }
 
 // inFlight bounds the entries that a leader may have written to a cut link. They arrive when the link is healed.
@@ -155,9 +155,9 @@ const inFlight = 1000
 
 // awaitBehind waits until the nodes of a role need a snapshot to catch up, but no longer than [maxStarved].
 func awaitBehind(role string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		near := slices.ContainsFunc(p.roles[role], func(n string) bool { return behind(v, n) <= v.LogKept+inFlight })
-		return harness.Move{Wait: pollInterval}, !near || v.Elapsed >= p.began.Elapsed+maxStarved
+		return fault.Move{Wait: pollInterval}, !near || v.Elapsed >= p.began.Elapsed+maxStarved
 	}
 }
 
@@ -166,52 +166,52 @@ const batch = 128
 
 // awaitLag waits until the nodes of a role are a batch of entries behind, or for a few election timeouts.
 func awaitLag(role string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		near := slices.ContainsFunc(p.roles[role], func(n string) bool { return behind(v, n) < batch })
-		return harness.Move{Wait: electionTimeout(v) / 2}, !changing(v) && (!near || p.left(v, patience/2) <= 0)
+		return fault.Move{Wait: electionTimeout(v) / 2}, !changing(v) && (!near || p.left(v, patience/2) <= 0)
 	}
 }
 
 // awaitEffect waits until all injections and heals have taken effect. Confirming a delay takes as long as the delay.
-func awaitEffect(_ *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return harness.Move{Wait: pollInterval}, !changing(v)
+func awaitEffect(_ *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	return fault.Move{Wait: pollInterval}, !changing(v)
 }
 
 // patience is how many election timeouts a step waits for the cluster: enough for a split vote and a second try.
 const patience = 8
 
 // awaitCount waits for the next occurrence of an event, for at most the given number of election timeouts.
-func (p *play) awaitCount(v harness.View, event harness.Trigger, timeouts float64) (harness.Move, bool) {
+func (p *play) awaitCount(v fault.View, event fault.Trigger, timeouts float64) (fault.Move, bool) {
 	left := p.left(v, timeouts)
-	return harness.Move{Wait: left, Until: []harness.Trigger{event}}, left <= 0 || v.Events[event] > p.began.Events[event]
+	return fault.Move{Wait: left, Until: []fault.Trigger{event}}, left <= 0 || v.Events[event] > p.began.Events[event]
 }
 
 // awaitWrite waits until a write is acknowledged. The load may be idle, so the scenario continues after a timeout.
-func awaitWrite(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-	return p.awaitCount(v, harness.Trigger{Event: harness.WriteAcknowledged}, patience)
+func awaitWrite(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	return p.awaitCount(v, fault.Trigger{Event: fault.WriteAcknowledged}, patience)
 }
 
 // awaitMessage waits until a node sends a message of the protocol, or for as long as an election may take.
-func awaitMessage(event harness.Event) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
-		return p.awaitCount(v, harness.Trigger{Event: event}, patience/2)
+func awaitMessage(event fault.Event) step {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		return p.awaitCount(v, fault.Trigger{Event: event}, patience/2)
 	}
 }
 
 // awaitLogged waits briefly for a node to log a protocol event, which may never happen. The timeout starts when the
 // nodes of the role respond, but an earlier event counts too.
 func awaitLogged(what, role string) step {
-	return func(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
-		event := harness.Trigger{Event: harness.Logged, What: what}
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+		event := fault.Trigger{Event: fault.Logged, What: what}
 		if v.Events[event] > p.began.Events[event] {
-			return harness.Move{}, true
+			return fault.Move{}, true
 		}
 		m, running := awaitUp(role)(p, r, v)
 		if running {
-			rest := func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) { return p.awaitCount(v, event, 2) }
+			rest := func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) { return p.awaitCount(v, event, 2) }
 			p.steps = slices.Insert(p.steps, 1, rest)
 		}
-		m.Until = []harness.Trigger{event}
+		m.Until = []fault.Trigger{event}
 		return m, running
 	}
 }
@@ -222,50 +222,50 @@ const longestStart = 2 * time.Second
 // awaitUp waits until the nodes of a role answer. A crash counts as healed once the process exists, but its start may
 // take several election timeouts.
 func awaitUp(role string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		nodes := p.roles[role]
 		if role == all {
 			nodes = v.Nodes
 		}
 		silent := slices.ContainsFunc(nodes, func(n string) bool { _, ok := v.Statuses[n]; return !ok })
-		return harness.Move{Wait: minHold}, !changing(v) && (!silent || v.Elapsed >= p.began.Elapsed+longestStart)
+		return fault.Move{Wait: minHold}, !changing(v) && (!silent || v.Elapsed >= p.began.Elapsed+longestStart)
 	}
 }
 
 // awaitLeader waits until there is a leader, and assigns the roles.
-func awaitLeader(p *play, r *rand.Rand, v harness.View) (harness.Move, bool) {
+func awaitLeader(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 	if len(v.Leaders) == 0 || len(v.Nodes) < minNodes {
 		return p.awaitRoles(v)
 	}
 	p.roles = assignRoles(r, v)
-	return harness.Move{}, true
+	return fault.Move{}, true
 }
 
 // awaitElection waits for a different leader whose term, if the protocol has terms, is not older than the last.
-func awaitElection(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+func awaitElection(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
 		return p.awaitRoles(v)
 	}
 	p.roles.elect(v)
 	p.term = v.Statuses[v.Leaders[0]].Term
-	return harness.Move{}, true
+	return fault.Move{}, true
 }
 
 // awaitTerm waits until the nodes of a role report the term of the last election, which they may be unable to do.
 func awaitTerm(role string) step {
-	return func(p *play, _ *rand.Rand, v harness.View) (harness.Move, bool) {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		unaware := slices.ContainsFunc(p.roles[role], func(n string) bool { return v.Statuses[n].Term < p.term })
 		left := p.left(v, patience/2)
-		return harness.Move{Wait: left, Until: []harness.Trigger{{Event: harness.RoleChanged}}}, !unaware || left <= 0
+		return fault.Move{Wait: left, Until: []fault.Trigger{{Event: fault.RoleChanged}}}, !unaware || left <= 0
 	}
 }
 
 // awaitRoles waits for a change of leadership. On timeout, it drops the rest of the scenario.
-func (p *play) awaitRoles(v harness.View) (harness.Move, bool) {
+func (p *play) awaitRoles(v fault.View) (fault.Move, bool) {
 	left := p.left(v, patience)
 	if left <= 0 {
 		p.steps = []step{p.steps[0], healAll}
 	}
-	news := []harness.Trigger{{Event: harness.LeaderElected}, {Event: harness.RoleChanged}}
-	return harness.Move{Wait: left, Until: news}, left <= 0
+	news := []fault.Trigger{{Event: fault.LeaderElected}, {Event: fault.RoleChanged}}
+	return fault.Move{Wait: left, Until: news}, left <= 0
 }

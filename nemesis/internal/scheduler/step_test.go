@@ -8,22 +8,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // ledByN1 returns a view of a healthy cluster with an election timeout of 100 ms.
-func ledByN1(n int) harness.View {
-	return harness.View{
-		Nodes: harness.NodeNames(n), Up: harness.NodeNames(n), Leaders: []string{"n1"}, Can: everything(),
+func ledByN1(n int) fault.View {
+	return fault.View{
+		Nodes: node.Names(n), Up: node.Names(n), Leaders: []string{"n1"}, Can: everything(),
 		Timing: &history.Timing{Election: 100 * time.Millisecond},
 	}
 }
 
 // perform plays a scenario to its end, and returns the faults that it began. Faults take effect at once. If elects is
 // set, a node that no fault hits is elected whenever the play waits for that.
-func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool) (begun []harness.Fault) {
+func perform(t *testing.T, s scenario, seed uint64, v fault.View, elects bool) (begun []fault.Fault) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for p := newPlay(builtIn(), r, s); ; {
 		m, over := p.next(r, v)
@@ -35,13 +36,14 @@ func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool)
 		v.Standing = afterHealing(v, m.Heal).Standing
 		if m.Start != nil {
 			require.NoError(t, builtIn().Actions.Check(*m.Start, v.Nodes))
-			v.Standing = append(v.Standing, harness.Standing{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
+			v.Standing = append(v.Standing, fault.Active{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
 			begun = append(begun, *m.Start)
 		}
 		whole := selector.Without(v.Nodes, v.Leaders)
 		v.Up = v.Nodes
 		for _, f := range v.Standing {
-			if v.Up = selector.Without(v.Up, builtIn().impact(f.Fault.Deeds...).Down); f.Fault.Aim != everyLink {
+			v.Up = selector.Without(v.Up, builtIn().impact(f.Fault.Deeds...).Down)
+			if f.Fault.Aim != everyLink {
 				whole = selector.Without(whole, f.Fault.Nodes)
 			}
 		}
@@ -49,7 +51,7 @@ func perform(t *testing.T, s scenario, seed uint64, v harness.View, elects bool)
 		for _, node := range v.Up {
 			v.Statuses[node] = history.Status{}
 		}
-		if elects && slices.Contains(m.Until, harness.Trigger{Event: harness.LeaderElected}) {
+		if elects && slices.Contains(m.Until, fault.Trigger{Event: fault.LeaderElected}) {
 			v.Leaders, m.Wait = whole[:1], min(m.Wait, electionTimeout(v)/4)
 		}
 		v.Elapsed += m.Wait
@@ -72,8 +74,8 @@ func TestReturningLeaderIsNotAnElection(t *testing.T) {
 }
 
 func TestOnlyANewWriteEndsTheWaitForOne(t *testing.T) {
-	after := func(writes uint64) harness.View {
-		return harness.View{Events: map[harness.Trigger]uint64{{Event: harness.WriteAcknowledged}: writes}}
+	after := func(writes uint64) fault.View {
+		return fault.View{Events: map[fault.Trigger]uint64{{Event: fault.WriteAcknowledged}: writes}}
 	}
 	p := &play{steps: []step{awaitWrite}}
 	_, over := p.next(nil, after(7))
@@ -83,9 +85,9 @@ func TestOnlyANewWriteEndsTheWaitForOne(t *testing.T) {
 }
 
 func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
-	p := &play{roles: roles{pivot: {"n2"}}, began: &harness.View{}}
+	p := &play{roles: roles{pivot: {"n2"}}, began: &fault.View{}}
 	done := func(after time.Duration, answers string) bool {
-		_, done := awaitUp(pivot)(p, nil, harness.View{Elapsed: after, Statuses: map[string]history.Status{answers: {}}})
+		_, done := awaitUp(pivot)(p, nil, fault.View{Elapsed: after, Statuses: map[string]history.Status{answers: {}}})
 		return done
 	}
 	require.False(t, done(time.Second, "n1"))
@@ -94,9 +96,9 @@ func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
 }
 
 func TestALoggedStepMayComeBeforeOrAfterTheNodeAnswers(t *testing.T) {
-	sent := map[harness.Trigger]uint64{{Event: harness.Logged, What: history.ToldSendsSnapshot}: 1}
+	sent := map[fault.Trigger]uint64{{Event: fault.Logged, What: history.ToldSendsSnapshot}: 1}
 	running := map[string]history.Status{"n2": {}}
-	for name, views := range map[string][]harness.View{
+	for name, views := range map[string][]fault.View{
 		"before": {{}, {Events: sent}},
 		"after":  {{}, {Elapsed: 3 * defaultElection, Statuses: running}, {Elapsed: 4 * defaultElection, Events: sent}},
 		"never":  {{Statuses: running}, {Elapsed: 2 * defaultElection}},

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -23,7 +24,7 @@ type swarm struct {
 	ends    map[int]time.Duration // when to heal each active fault, by ID
 	starved map[int]string        // by fault ID, the node that stays isolated until it needs a snapshot
 	next    time.Duration         // the earliest start of the next fault
-	pending []*harness.Fault      // the second part of a split partition
+	pending []*fault.Fault        // the second part of a split partition
 	planned map[int]bool          // the IDs of the faults whose end is planned
 
 	leaderSince   time.Duration // when the current leader took over
@@ -39,12 +40,12 @@ func newSwarm(c Catalogue) *swarm {
 }
 
 // betweenEpisodes reports whether the episode has ended and no node is still isolated to force a snapshot.
-func (s *swarm) betweenEpisodes(v harness.View) bool {
+func (s *swarm) betweenEpisodes(v fault.View) bool {
 	return s.episode.until > 0 && v.Elapsed >= s.episode.until && len(s.starved) == 0
 }
 
-func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
-	if slices.Contains(v.Can, harness.Leader) && (len(v.Leaders) == 0 || v.Leaders[0] != s.last) {
+func (s *swarm) Next(r *rand.Rand, v fault.View) (m fault.Move) {
+	if slices.Contains(v.Can, capability.Leader) && (len(v.Leaders) == 0 || v.Leaders[0] != s.last) {
 		s.leaderSince, s.calmSince = v.Elapsed, v.Elapsed
 	}
 	if len(v.Standing) > 0 {
@@ -97,7 +98,7 @@ func (s *swarm) Next(r *rand.Rand, v harness.View) (m harness.Move) {
 // due returns when the next fault may start. A fault reveals little in an idle cluster, so with slow elections half of
 // the faults wait for a stable leader. In a sparse episode, each fault waits until the cluster has been calm for a full
 // rest. Both waits are bounded, in case no leader emerges.
-func (s *swarm) due(v harness.View) time.Duration {
+func (s *swarm) due(v fault.View) time.Duration {
 	unit := electionTimeout(v)
 	switch {
 	case s.episode.single:
@@ -110,7 +111,7 @@ func (s *swarm) due(v harness.View) time.Duration {
 
 // endStarving ends each isolation whose node now needs a snapshot, because it lacks more log entries than the others
 // keep.
-func (s *swarm) endStarving(v harness.View) {
+func (s *swarm) endStarving(v fault.View) {
 	for id, node := range s.starved {
 		if behind(v, node) > v.LogKept || v.Elapsed >= s.ends[id] {
 			delete(s.starved, id)
@@ -120,7 +121,7 @@ func (s *swarm) endStarving(v harness.View) {
 }
 
 // behind returns how many applied entries a node lags behind the most advanced one, or 0 if its status is unknown.
-func behind(v harness.View, node string) uint64 {
+func behind(v fault.View, node string) uint64 {
 	own, ok := v.Statuses[node]
 	if !ok {
 		return 0
@@ -133,7 +134,7 @@ func behind(v harness.View, node string) uint64 {
 }
 
 // cutOff returns the follower that a fault isolates, or "" if it does not isolate exactly one follower.
-func (c Catalogue) cutOff(v harness.View, f *harness.Fault) string {
+func (c Catalogue) cutOff(v fault.View, f *fault.Fault) string {
 	if len(f.Nodes) != 1 || slices.Contains(v.Leaders, f.Nodes[0]) || len(f.Deeds) != 1 ||
 		len(c.impact(f.Deeds[0]).Cut) != 2*(len(selector.Servers(v))-1) {
 		return ""
@@ -145,7 +146,7 @@ func (c Catalogue) cutOff(v harness.View, f *harness.Fault) string {
 const maxStarved = 8 * time.Second
 
 // planEnds chooses the durations of the faults that have become active since the last call.
-func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
+func (s *swarm) planEnds(r *rand.Rand, v fault.View) {
 	for _, f := range v.Standing {
 		if f.Changing || s.planned[f.ID] {
 			continue
@@ -175,7 +176,7 @@ func (s *swarm) planEnds(r *rand.Rand, v harness.View) {
 }
 
 // nextLook sets m.Wait to the time until a fault ends or the next one may start.
-func (s *swarm) nextLook(v harness.View, m harness.Move) harness.Move {
+func (s *swarm) nextLook(v fault.View, m fault.Move) fault.Move {
 	until := min(s.episode.until, v.Elapsed+2*time.Second)
 	end, standing := until, 0 // end is the earliest end of a fault
 	for _, f := range v.Standing {

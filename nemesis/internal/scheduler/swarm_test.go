@@ -12,20 +12,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // act runs a director against a cluster that exists only as a view, and returns a line for each move. Faults take time
 // to come into force and then take nodes down; the leader changes occasionally.
-func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check func(v harness.View, m harness.Move)) []string {
-	lanes, err := Parse(spec, time.Second, time.Second)
+func act(t *testing.T, spec string, seed uint64, can []capability.Name, check func(v fault.View, m fault.Move)) []string {
+	streams, err := Parse(spec, time.Second, time.Second)
 	require.NoError(t, err)
-	require.Len(t, lanes, 1)
-	d, r := lanes[0].Direct(), rand.New(rand.NewPCG(seed, 1))
+	require.Len(t, streams, 1)
+	d, r := streams[0].Direct(), rand.New(rand.NewPCG(seed, 1))
 	world := rand.New(rand.NewPCG(seed, 2))
-	nodes := harness.NodeNames(5)
-	v := harness.View{
+	nodes := node.Names(5)
+	v := fault.View{
 		Nodes: nodes, OtherVersions: []string{"v2"}, Can: can, Timing: &history.Timing{Election: 150 * time.Millisecond}, Statuses: map[string]history.Status{},
 	}
 	var moves []string
@@ -33,8 +35,8 @@ func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check
 	for id := 0; v.Elapsed < time.Minute; {
 		down := map[string]bool{}
 		for _, f := range v.Standing {
-			for _, deed := range f.Fault.Deeds {
-				for _, n := range deed.Nodes {
+			for _, action := range f.Fault.Deeds {
+				for _, n := range action.Nodes {
 					down[n] = true
 				}
 			}
@@ -54,9 +56,9 @@ func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check
 		line, err := json.Marshal(m)
 		require.NoError(t, err)
 		moves = append(moves, fmt.Sprintf("%v %s", v.Elapsed, line))
-		v.Standing = slices.DeleteFunc(v.Standing, func(f harness.Standing) bool { return slices.Contains(m.Heal, f.ID) })
+		v.Standing = slices.DeleteFunc(v.Standing, func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
 		if m.Start != nil {
-			v.Standing = append(v.Standing, harness.Standing{ID: id, Fault: *m.Start, Changing: true})
+			v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Changing: true})
 			acts[id] = v.Elapsed + time.Duration(world.IntN(300))*time.Millisecond
 			id++
 		}
@@ -78,31 +80,31 @@ func act(t *testing.T, spec string, seed uint64, can []harness.Capability, check
 }
 
 // Parse is nemesis.Default().Parse. The external test package sets it, because importing it here would be a cycle.
-var Parse func(spec string, hold, rest time.Duration) ([]harness.Lane, error)
+var Parse func(spec string, hold, rest time.Duration) ([]fault.Stream, error)
 
 // builtIn returns the catalogue of the built-in faults.
 var builtIn = sync.OnceValue(func() Catalogue {
-	lanes, _ := Parse("swarm", 0, 0)
-	return lanes[0].Direct().(*adaptive).Catalogue
+	streams, _ := Parse("swarm", 0, 0)
+	return streams[0].Direct().(*adaptive).Catalogue
 })
 
-func everything() (can []harness.Capability) {
+func everything() (can []capability.Name) {
 	for _, f := range builtIn().Families {
 		can = append(can, f.Needs...)
 	}
-	return append(can, harness.Leader)
+	return append(can, capability.Leader)
 }
 
 // A director's moves are determined by the seed and are valid, and the number of concurrent faults is bounded.
 func TestDirectors(t *testing.T) {
-	deeds, nodes := builtIn().Actions, harness.NodeNames(5)
+	kinds, nodes := builtIn().Actions, node.Names(5)
 	for _, spec := range []string{"swarm", "watch"} {
 		t.Run(spec, func(t *testing.T) {
 			families, maxFaults, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
 			for seed := range uint64(20) {
-				once := act(t, spec, seed, everything(), func(v harness.View, m harness.Move) {
+				once := act(t, spec, seed, everything(), func(v fault.View, m fault.Move) {
 					for _, id := range m.Heal {
-						i := slices.IndexFunc(v.Standing, func(f harness.Standing) bool { return f.ID == id })
+						i := slices.IndexFunc(v.Standing, func(f fault.Active) bool { return f.ID == id })
 						require.GreaterOrEqual(t, i, 0, "only what stands is healed")
 						require.False(t, v.Standing[i].Changing, "... and is in force")
 						held[v.Elapsed-v.Standing[i].Since > 300*time.Millisecond]++
@@ -111,7 +113,7 @@ func TestDirectors(t *testing.T) {
 					if m.Start == nil {
 						return
 					}
-					require.NoError(t, deeds.Check(*m.Start, nodes))
+					require.NoError(t, kinds.Check(*m.Start, nodes))
 					require.False(t, builtIn().races(v, m.Start))
 					for _, f := range v.Standing {
 						if f.Changing {
@@ -124,7 +126,7 @@ func TestDirectors(t *testing.T) {
 						swaps++
 					}
 				})
-				again := act(t, spec, seed, everything(), func(harness.View, harness.Move) {})
+				again := act(t, spec, seed, everything(), func(fault.View, fault.Move) {})
 				require.Equal(t, once, again, "seed %d", seed)
 			}
 			require.ElementsMatch(t, slices.Collect(maps.Keys(builtIn().Families)), slices.Collect(maps.Keys(families)))
@@ -142,25 +144,25 @@ func TestDirectors(t *testing.T) {
 
 // Directors omit faults that the fleet or the target does not support.
 func TestDirectorsOmitUnsupportedFaults(t *testing.T) {
-	act(t, "watch", 1, append(slices.Clone(builtIn().Families["kill"].Needs), harness.Leader), func(_ harness.View, m harness.Move) {
+	act(t, "watch", 1, append(slices.Clone(builtIn().Families["kill"].Needs), capability.Leader), func(_ fault.View, m fault.Move) {
 		if m.Start != nil {
 			require.Equal(t, "kill", m.Start.Family)
 		}
 	})
-	act(t, "watch", 1, nil, func(_ harness.View, m harness.Move) { require.Nil(t, m.Start) })
+	act(t, "watch", 1, nil, func(_ fault.View, m fault.Move) { require.Nil(t, m.Start) })
 }
 
 // A follower that is isolated to force a snapshot stays isolated just until it lags by more than the retained log.
 func TestStarved(t *testing.T) {
 	isolated := builtIn().Families["partition"].New("isolate", "n2")
-	v := harness.View{
-		Nodes: harness.NodeNames(3), Up: harness.NodeNames(3), Leaders: []string{"n1"}, LogKept: 100, Elapsed: time.Second,
+	v := fault.View{
+		Nodes: node.Names(3), Up: node.Names(3), Leaders: []string{"n1"}, LogKept: 100, Elapsed: time.Second,
 		Statuses: map[string]history.Status{"n1": {Applied: 50}, "n2": {Applied: 40}, "n3": {Applied: 45}},
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	fault := isolated.Next(r, v)
-	require.Equal(t, "n2", builtIn().cutOff(v, fault))
-	v.Standing = []harness.Standing{{ID: 7, Fault: *fault, Since: time.Second}}
+	f := isolated.Next(r, v)
+	require.Equal(t, "n2", builtIn().cutOff(v, f))
+	v.Standing = []fault.Active{{ID: 7, Fault: *f, Since: time.Second}}
 	s := newSwarm(builtIn())
 	s.episode = episode{starve: 1, until: time.Minute, maxFaults: 1}
 	s.planEnds(r, v)
@@ -171,14 +173,14 @@ func TestStarved(t *testing.T) {
 	require.Equal(t, []int{7}, s.Next(r, v).Heal)
 
 	v.Leaders = []string{"n2"}
-	require.Empty(t, builtIn().cutOff(v, fault), "who leads will not for long")
+	require.Empty(t, builtIn().cutOff(v, f), "who leads will not for long")
 	require.Zero(t, behind(v, "n9"), "who does not say how far it is, is waited for")
 }
 
 // A node with a slow disk is not paused, because a process that is blocked on its disk cannot be stopped.
 func TestNodeWithSlowDiskIsNotPaused(t *testing.T) {
 	slow := builtIn().Families["slow-disk"].New("slow", "n2").Next(aRand(), ledByN1(3))
-	v := harness.View{Nodes: harness.NodeNames(3), Standing: []harness.Standing{{Fault: *slow}}}
+	v := fault.View{Nodes: node.Names(3), Standing: []fault.Active{{Fault: *slow}}}
 	require.True(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1", "n2"})))
 	require.False(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1"})))
 	require.False(t, builtIn().pausesSlowDisk(v, plainFault("kill", []string{"n2"})))
@@ -189,7 +191,7 @@ func TestSingleFaultsWaitForLoad(t *testing.T) {
 	s := newSwarm(builtIn())
 	s.episode = episode{single: true, maxFaults: 1, until: time.Hour, rest: time.Second, names: []string{"kill"}, holds: map[string]time.Duration{}}
 	r := rand.New(rand.NewPCG(1, 1))
-	v := harness.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: everything()}
+	v := fault.View{Nodes: []string{"n1", "n2", "n3"}, Up: []string{"n1", "n2", "n3"}, Can: everything()}
 	v.Elapsed, s.lastFault = 10*time.Second, 10*time.Second
 	require.Nil(t, s.Next(r, v).Start, "nobody leads")
 	v.Elapsed, v.Leaders = 12*time.Second, []string{"n1"}
@@ -203,7 +205,7 @@ func TestSingleFaultsWaitForLoad(t *testing.T) {
 // With slow elections, some faults wait for a leader; the others start on schedule.
 func TestFaultsThatWaitForALeader(t *testing.T) {
 	s := newSwarm(builtIn())
-	v := harness.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
+	v := fault.View{Elapsed: 10 * time.Second, Timing: &history.Timing{Election: time.Second}}
 	s.next, s.leaderSince = 9*time.Second, 9900*time.Millisecond
 	require.Equal(t, s.next, s.due(v))
 	s.needsLeader = true

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 )
 
 // A watch plays scenarios between the episodes of a swarm. Scenarios reach the states that are known to be hard, and
@@ -25,7 +26,7 @@ const scenarioShare, tappedShare = 0.6, 0.8
 // minNodes is the size of the smallest cluster that tolerates a failed node.
 const minNodes = 3
 
-func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
+func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
 			w.candidate, w.since = w.nextScenario(r, v), v.Elapsed
@@ -41,21 +42,21 @@ func (w *watch) Next(r *rand.Rand, v harness.View) harness.Move {
 }
 
 // scenarioIsDue reports whether an episode is over, and scenarios have had less than their share.
-func (w *watch) scenarioIsDue(v harness.View) bool {
+func (w *watch) scenarioIsDue(v fault.View) bool {
 	share := scenarioShare
 	if tapped(v) {
 		share = tappedShare
 	}
-	return slices.Contains(v.Can, harness.Leader) && len(v.Nodes) >= minNodes &&
+	return slices.Contains(v.Can, capability.Leader) && len(v.Nodes) >= minNodes &&
 		w.swarm.betweenEpisodes(v) && w.played.Seconds() < share*v.Elapsed.Seconds()
 }
 
 // nextScenario returns the scenario with the least time spent relative to its weight, so short scenarios are played
 // more often than long ones.
-func (w *watch) nextScenario(r *rand.Rand, v harness.View) *candidate {
+func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	if w.candidates == nil {
 		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
-		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, harness.Defragment)
+		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))

@@ -6,16 +6,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
 )
 
 func TestWhenAScenarioIsDue(t *testing.T) {
-	for name, prevent := range map[string]func(*watch, *harness.View){
-		"no leaders":           func(_ *watch, v *harness.View) { v.Can = nil },
-		"two nodes":            func(_ *watch, v *harness.View) { v.Nodes = v.Nodes[:2] },
-		"amid an episode":      func(w *watch, _ *harness.View) { w.swarm.episode.until = time.Minute },
-		"a follower starves":   func(w *watch, _ *harness.View) { w.swarm.starved[1] = "n2" },
-		"the share is used up": func(w *watch, _ *harness.View) { w.played = 9 * time.Second },
+	for name, prevent := range map[string]func(*watch, *fault.View){
+		"no leaders":           func(_ *watch, v *fault.View) { v.Can = nil },
+		"two nodes":            func(_ *watch, v *fault.View) { v.Nodes = v.Nodes[:2] },
+		"amid an episode":      func(w *watch, _ *fault.View) { w.swarm.episode.until = time.Minute },
+		"a follower starves":   func(w *watch, _ *fault.View) { w.swarm.starved[1] = "n2" },
+		"the share is used up": func(w *watch, _ *fault.View) { w.played = 9 * time.Second },
 	} {
 		w, v := &watch{swarm: newSwarm(builtIn())}, ledByN1(3)
 		w.swarm.episode.until, v.Elapsed = 5*time.Second, 10*time.Second
@@ -29,7 +29,8 @@ func TestScenariosGetTimeByTheirWeights(t *testing.T) {
 	w, r, v := &watch{swarm: newSwarm(builtIn())}, aRand(), ledByN1(3)
 	for range 2000 {
 		p := w.nextScenario(r, v)
-		if p.spent += time.Second; p == &w.candidates[0] { // a long one
+		p.spent += time.Second
+		if p == &w.candidates[0] { // a long one
 			p.spent += 4 * time.Second
 		}
 	}
@@ -49,5 +50,5 @@ func TestAnyScenarioMayComeFirst(t *testing.T) {
 			}
 		}
 	}
-	require.Len(t, first, len(candidates(harness.View{}, true))+len(serverCandidates(builtIn(), ledByN1(3))))
+	require.Len(t, first, len(candidates(fault.View{}, true))+len(serverCandidates(builtIn(), ledByN1(3))))
 }

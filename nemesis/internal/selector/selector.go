@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
@@ -29,7 +30,7 @@ const clientPrefix = 'c'
 
 // Choose returns given, or a random one of the choices if given is empty. It chooses [Holder] only in a run with
 // client processes.
-func Choose(r *rand.Rand, v harness.View, given string, choices []string) string {
+func Choose(r *rand.Rand, v fault.View, given string, choices []string) string {
 	if len(v.Companions) == len(ofRoles(v)) {
 		choices = Without(choices, []string{Holder})
 	}
@@ -59,7 +60,7 @@ func NamesCompanion(sel string) bool {
 }
 
 // Nodes returns the nodes that sel selects, in the cluster's order. It returns none if sel lists an unknown node.
-func Nodes(r *rand.Rand, v harness.View, sel string) []string {
+func Nodes(r *rand.Rand, v fault.View, sel string) []string {
 	if nodes := Named(sel); nodes != nil {
 		known := slices.Concat(v.Nodes, v.Companions)
 		if len(Without(nodes, known)) > 0 {
@@ -87,7 +88,7 @@ func Nodes(r *rand.Rand, v harness.View, sel string) []string {
 }
 
 // Up returns those of the given nodes and client processes that are running and have a network.
-func Up(v harness.View, nodes []string) []string {
+func Up(v fault.View, nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 		return !slices.Contains(v.Up, n) && !slices.Contains(v.Companions, n)
 	})
@@ -99,17 +100,17 @@ func Without(nodes, excluded []string) []string {
 }
 
 // Between returns the links between two groups of nodes, in both directions.
-func Between(a, b []string) (links []harness.Link) {
+func Between(a, b []string) (links []node.Link) {
 	for _, x := range a {
 		for _, y := range b {
-			links = append(links, harness.Link{From: x, To: y}.Both()...)
+			links = append(links, node.Link{From: x, To: y}.Both()...)
 		}
 	}
 	return links
 }
 
 // Around returns every link between one of the nodes and a server, without duplicates.
-func Around(v harness.View, nodes []string) (links []harness.Link) {
+func Around(v fault.View, nodes []string) (links []node.Link) {
 	for i, n := range nodes {
 		links = append(links, Between([]string{n}, Without(Servers(v), nodes[:i+1]))...)
 	}
@@ -118,8 +119,8 @@ func Around(v harness.View, nodes []string) (links []harness.Link) {
 
 // InUse reports whether any of the links has a running sender and a connected receiver. A fault on other links could
 // never be observed.
-func InUse(v harness.View, links []harness.Link) bool {
-	return slices.ContainsFunc(links, func(l harness.Link) bool {
+func InUse(v fault.View, links []node.Link) bool {
+	return slices.ContainsFunc(links, func(l node.Link) bool {
 		return slices.Contains(slices.Concat(v.Up, v.Companions), l.From) && !slices.Contains(v.Unplugged, l.To)
 	})
 }

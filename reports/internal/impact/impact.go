@@ -9,7 +9,7 @@ import (
 )
 
 // Nodes returns all nodes that a fault affects in any way, sorted.
-func Nodes(t history.Takes) []string {
+func Nodes(t history.Impact) []string {
 	nodes := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version)
 	for _, l := range slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled) {
 		nodes = append(nodes, l.From, l.To)
@@ -36,7 +36,7 @@ func Peers(links []history.Link, node string) (peers []string) {
 // the smaller side.
 func Isolated(links []history.Link) (nodes []string) {
 	most := 0
-	for _, n := range Nodes(history.Takes{Cut: links}) {
+	for _, n := range Nodes(history.Impact{Cut: links}) {
 		switch peers := len(Peers(links, n)); {
 		case n == history.Clients:
 		case peers > most:
@@ -49,7 +49,7 @@ func Isolated(links []history.Link) (nodes []string) {
 }
 
 // State says how a node is down: "killed", "without power", "paused", "unplugged" or, if that is not known, "down".
-func State(t history.Takes, node string) string {
+func State(t history.Impact, node string) string {
 	switch {
 	case slices.Contains(t.Unsynced, node):
 		return "without power"

@@ -29,8 +29,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/described/internal/services"
 )
 
@@ -66,9 +66,9 @@ type call struct {
 	id     int
 }
 
-func newBridge(c Config, say io.Writer) *bridge {
+func newBridge(c Config, out io.Writer) *bridge {
 	b := &bridge{
-		Config: c, self: programName(c.Node), log: slog.New(slog.NewJSONHandler(say, nil)), input: newQueue(),
+		Config: c, self: programName(c.Node), log: slog.New(slog.NewJSONHandler(out, nil)), input: newQueue(),
 		queues: map[string]*queue{}, services: newQueue(), ready: make(chan struct{}),
 		clients: int(time.Now().UnixMilli() % clientSerials), waiting: map[call]chan body{},
 	}
@@ -83,8 +83,8 @@ func newBridge(c Config, say io.Writer) *bridge {
 // programName returns the name of a node in messages.
 func programName(node string) string { return fmt.Sprintf("n%d", byNumber(node)-1) }
 
-// Serve runs the program until it exits or ctx is done. The program's standard error and the bridge's log go to say.
-func Serve(ctx context.Context, c Config, say io.Writer) error {
+// Serve runs the program until it exits or ctx is done. The program's standard error and the bridge's log go to out.
+func Serve(ctx context.Context, c Config, out io.Writer) error {
 	if len(c.Command) == 0 {
 		return errors.New("there is no program to run")
 	}
@@ -95,8 +95,8 @@ func Serve(ctx context.Context, c Config, say io.Writer) error {
 	if !ok {
 		return fmt.Errorf("%s is not among the nodes %v", c.Node, slices.Sorted(maps.Keys(c.Peers)))
 	}
-	b := newBridge(c, say)
-	ctx, err := harness.Watchdog(ctx)
+	b := newBridge(c, out)
+	ctx, err := node.Watchdog(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func Serve(ctx context.Context, c Config, say io.Writer) error {
 		Handler: b.api(), ReadHeaderTimeout: 10 * time.Second, ConnContext: b.withSession,
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}
-	group.Go(func() error { return b.runProgram(ctx, say) })
+	group.Go(func() error { return b.runProgram(ctx, out) })
 	group.Go(func() error { return b.accept(ctx, peers) })
 	group.Go(func() error { return b.initialize(ctx) })
 	group.Go(func() error { return server.Serve(clients) })
@@ -141,10 +141,10 @@ func number(node string) (int, error) {
 }
 
 // runProgram runs the program, feeds its input and routes its output.
-func (b *bridge) runProgram(ctx context.Context, say io.Writer) error {
+func (b *bridge) runProgram(ctx context.Context, out io.Writer) error {
 	// The program shares the bridge's process group, so a fault hits both.
 	cmd := exec.CommandContext(ctx, b.Command[0], b.Command[1:]...)
-	cmd.Stderr, cmd.WaitDelay = say, time.Second
+	cmd.Stderr, cmd.WaitDelay = out, time.Second
 	input, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (b *bridge) runProgram(ctx context.Context, say io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer harness.DieTogether(cmd)()
+	defer node.KillWithParent(cmd)()
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -269,7 +269,8 @@ func (b *bridge) carry(ctx context.Context, addr string, queue *queue) error {
 		if conn == nil && time.Now().After(retry) {
 			dialer := net.Dialer{Timeout: time.Second}
 			fresh, err := dialer.DialContext(ctx, "tcp", addr)
-			if retry = time.Now().Add(patience); err != nil {
+			retry = time.Now().Add(patience)
+			if err != nil {
 				continue
 			}
 			conn, gone = fresh, watch(fresh)

@@ -21,7 +21,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/described/internal/services"
 )
 
@@ -224,13 +224,13 @@ func TestLongLines(t *testing.T) {
 	require.Equal(t, "1", answer)
 }
 
-type node struct {
-	harness.Node
+type fakeNode struct {
+	node.Node
 	name, addr string
 }
 
-func (n node) Name() string       { return n.name }
-func (n node) Addr(string) string { return n.addr }
+func (n fakeNode) Name() string       { return n.name }
+func (n fakeNode) Addr(string) string { return n.addr }
 
 func TestNodesShareTheServicesOfTheirCluster(t *testing.T) {
 	var hub services.Hub
@@ -238,7 +238,7 @@ func TestNodesShareTheServicesOfTheirCluster(t *testing.T) {
 		clients, _, _ := cluster(t, "right")
 		awaitReady(t, clients)
 		for i, name := range []string{"n1", "n2", "n1", "n3"} {
-			require.NoError(t, hub.Connect(t.Context(), node{name: name, addr: clients[name]}))
+			require.NoError(t, hub.Connect(t.Context(), fakeNode{name: name, addr: clients[name]}))
 			_, answer := request(t, 20*time.Second, "GET", "http://"+clients[name]+"/kv/83", "")
 			require.Equal(t, fmt.Sprint(i), answer)
 		}

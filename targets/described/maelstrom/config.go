@@ -21,7 +21,8 @@ func Options(f *flag.FlagSet) (config func(arguments []string) (Config, error)) 
 	f.StringVar(&c.Client, "client", "", "where to listen for clients")
 	return func(arguments []string) (_ Config, err error) {
 		c.Command = arguments
-		if _, c.Peers, err = builtin.ParsePeers(peers); err == nil && len(arguments) == 0 {
+		_, c.Peers, err = builtin.ParsePeers(peers)
+		if err == nil && len(arguments) == 0 {
 			err = errors.New("the program is missing: name it after --")
 		}
 		return c, err

@@ -11,7 +11,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // Flags returns the flags that tell the node with the given ID its placement.
-func Flags(id string, p harness.Placement) []string {
+func Flags(id string, p node.Placement) []string {
 	var peers []string
 	client := ""
 	for _, m := range p.Members {
@@ -52,7 +52,7 @@ func ParsePeers(list string) (names []string, addrs map[string]string, err error
 // ServeIfNode returns at once unless the harness started this process with the given subcommand. Otherwise it parses
 // the flags that declare adds, calls the function that declare returns, and exits.
 func ServeIfNode(command string, declare func(*flag.FlagSet) (serve func() error)) {
-	if len(os.Args) < 2 || os.Args[1] != command || os.Getenv(harness.WatchdogEnv) == "" {
+	if len(os.Args) < 2 || os.Args[1] != command || os.Getenv(node.WatchdogEnv) == "" {
 		return
 	}
 	set := flag.NewFlagSet(command, flag.ExitOnError)
@@ -66,7 +66,7 @@ func ServeIfNode(command string, declare func(*flag.FlagSet) (serve func() error
 }
 
 // Status decodes a node's response to GET /status into s.
-func Status(ctx context.Context, n harness.Node, s any) error {
+func Status(ctx context.Context, n node.Node, s any) error {
 	c := kvhttp.NewClient(n.Addr(PortClient))
 	defer c.Close()
 	code, err := c.Do(ctx, http.MethodGet, "/status", nil, s)

@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // serverName is in every certificate, so that clients can verify a member at a forwarded address too.
@@ -130,8 +130,8 @@ func NewSecret() string {
 }
 
 // Access returns the credentials in the form that clients use.
-func (c Credentials) Access(user string) (harness.Access, error) {
-	access := harness.Access{User: user, Secret: c.Secret}
+func (c Credentials) Access(user string) (target.Access, error) {
+	access := target.Access{User: user, Secret: c.Secret}
 	if c.Files == nil {
 		return access, nil
 	}

@@ -1,14 +1,14 @@
-// Package tenure implements [harness.Tenure] for the targets' lock clients.
+// Package tenure implements [target.Tenure] for the targets' lock clients.
 package tenure
 
 import (
 	"context"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // New returns a held lock with a fencing token. The caller closes lost when it loses the lock.
-func New(token uint64, lost <-chan struct{}, release func(context.Context) error) harness.Tenure {
+func New(token uint64, lost <-chan struct{}, release func(context.Context) error) target.Tenure {
 	return &tenure{token, lost, release}
 }
 

@@ -371,7 +371,8 @@ func (p *Paxos) onRefuse(m message) {
 
 // giveUp abandons this member's ballot.
 func (p *Paxos) giveUp() {
-	if p.leads = false; !p.has(MixedQuorum) {
+	p.leads = false
+	if !p.has(MixedQuorum) {
 		p.promises = nil
 	}
 }

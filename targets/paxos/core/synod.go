@@ -139,7 +139,8 @@ func (s *Synod) end(key string, a member.Answer) {
 	s.effects.Answers = append(s.effects.Answers, a)
 	delete(s.running, key)
 	if next := s.waiting[key]; len(next) > 0 {
-		if s.waiting[key] = next[1:]; len(next) == 1 {
+		s.waiting[key] = next[1:]
+		if len(next) == 1 {
 			delete(s.waiting, key)
 		}
 		s.running[key] = next[0]
@@ -210,11 +211,13 @@ func (s *Synod) handle(from string, m synodMessage) {
 		s.memory.Round = max(s.memory.Round, uint64(m.State.Promised)/uint64(len(s.names)))
 		p.ballot, p.pause = 0, 1+s.rand.IntN(2+min(p.tried, 8)) // random backoff avoids duelling proposers
 	case m.Kind == promise && ours && p.acks == nil:
-		if p.promises[from] = m.State; len(p.promises) > len(s.names)/2 {
+		p.promises[from] = m.State
+		if len(p.promises) > len(s.names)/2 {
 			s.propose(m.Key, p)
 		}
 	case m.Kind == took && ours && p.acks != nil:
-		if p.acks[from] = true; len(p.acks) > len(s.names)/2 {
+		p.acks[from] = true
+		if len(p.acks) > len(s.names)/2 {
 			s.end(m.Key, p.answer) // the value is chosen
 		}
 	}

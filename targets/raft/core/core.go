@@ -123,7 +123,7 @@ func New(cfg Config, s Stored, snapshot func() Snapshot) (*Raft, error) {
 	r.log.drop(s.Snapshot)
 	r.log.entries, r.log.bytes = s.Entries, sizeOf(s.Entries)
 	r.log.handed = r.log.lastIndex()
-	r.log.note(s.Entries)
+	r.log.recordMembers(s.Entries)
 	if cfg.Bugs[ForgetVote] {
 		r.Vote = None
 	}

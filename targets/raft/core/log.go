@@ -41,8 +41,8 @@ func (l *raftLog) since(i uint64) (all []Members) {
 	return all
 }
 
-// note records the membership changes in new entries. forget undoes those after index i.
-func (l *raftLog) note(entries []Entry) {
+// recordMembers records the membership changes in new entries. forget undoes those after index i.
+func (l *raftLog) recordMembers(entries []Entry) {
 	for _, e := range entries {
 		if e.Members != nil {
 			l.configs = append(l.configs, config{e.Index, *e.Members})
@@ -111,7 +111,7 @@ func (l *raftLog) slice(low, high uint64) []Entry {
 func (l *raftLog) add(e Entry) {
 	l.entries = append(l.entries, e)
 	l.bytes += entryOverhead + len(e.Data)
-	l.note([]Entry{e})
+	l.recordMembers([]Entry{e})
 }
 
 // replace appends entries, first truncating the log at any conflict (Figure 2, AppendEntries 3 and 4). Matching entries
@@ -156,7 +156,8 @@ func (l *raftLog) compact(s Snapshot, keep uint64, keepBytes int) {
 	}
 	base := s.Index
 	for bytes := 0; base > l.base && s.Index-base < keep; base-- {
-		if bytes += sizeOf(l.slice(base, base+1)); keepBytes > 0 && bytes > keepBytes {
+		bytes += sizeOf(l.slice(base, base+1))
+		if keepBytes > 0 && bytes > keepBytes {
 			break
 		}
 	}

@@ -106,7 +106,8 @@ func (r *Raft) sendAppend(id ID) {
 	if r.cfg.MaxBytes > 0 {
 		bytes := 0
 		for i := p.next; i < high; i++ {
-			if bytes += sizeOf(r.log.slice(i, i+1)); bytes > r.cfg.MaxBytes {
+			bytes += sizeOf(r.log.slice(i, i+1))
+			if bytes > r.cfg.MaxBytes {
 				high = max(i, p.next+1)
 				break
 			}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/targets/internal/kvserver"
 	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft/core"
@@ -129,8 +130,6 @@ func (n *node) requestSnapshot(ctx context.Context, _ string) kvserver.Response 
 
 // await polls the node's state until it satisfies done.
 func (n *node) await(ctx context.Context, done func(core.Status) bool) kvserver.Response {
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
 	for {
 		status := make(chan core.Status, 1)
 		n.do(func() { status <- n.raft.Status() })
@@ -142,9 +141,7 @@ func (n *node) await(ctx context.Context, done func(core.Status) bool) kvserver.
 		case <-n.ctx.Done():
 			return kvserver.Indeterminate(stopping)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Millisecond) {
 			return kvserver.Indeterminate("the change did not complete in time")
 		}
 	}
@@ -178,8 +175,11 @@ func (n *node) read(ctx context.Context, key string, txn []step) kvserver.Respon
 		if c, ok := n.cache[key]; n.cfg.Bugs[ReadCache] && ok && txn == nil && time.Since(c.at) < cacheLife {
 			read = &readRequest{answer: make(chan answer, 1)}
 			read.answer <- answer{outcome: outcome{Done: true, Value: c.value}}
-		} else if id, read = n.requests.addRead(key, txn); n.raft.Read(id) {
-			read.asked = time.Now()
+		} else {
+			id, read = n.requests.addRead(key, txn)
+			if n.raft.Read(id) {
+				read.asked = time.Now()
+			}
 		}
 		requests <- read
 	})

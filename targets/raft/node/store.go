@@ -113,7 +113,8 @@ func (s *store) change(c command, unchecked bool) outcome {
 	case opPut:
 		s.set(c.Key, c.Value)
 	case opCAS:
-		if out.Done = unchecked || (before != nil && *before == c.Old); out.Done {
+		out.Done = unchecked || (before != nil && *before == c.Old)
+		if out.Done {
 			s.set(c.Key, c.Value)
 		}
 	case opTxn:
@@ -127,7 +128,8 @@ func (s *store) change(c command, unchecked bool) outcome {
 		}
 		out.Value = &done
 	case opDelete:
-		if out.Done = before != nil; out.Done {
+		out.Done = before != nil
+		if out.Done {
 			s.Hash -= s.hashOf(c.Key, *before)
 			delete(s.Values, c.Key)
 		}

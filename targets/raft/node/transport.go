@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
@@ -108,10 +109,7 @@ func (t *transport) dialLoop(ctx context.Context, p *peer) {
 				t.log.Debug("connection lost", "peer", p.addr, "err", err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(redialPause):
-		}
+		wait.Sleep(ctx, redialPause)
 	}
 }
 

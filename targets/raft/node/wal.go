@@ -233,7 +233,8 @@ func (w *wal) apart(hard *core.HardState) *core.HardState {
 		return hard
 	}
 	first := *hard
-	if w.owed = hard; hard.Term > w.saved.Term {
+	w.owed = hard
+	if hard.Term > w.saved.Term {
 		first.Vote = core.None
 	}
 	w.saved = *hard

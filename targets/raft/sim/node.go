@@ -173,7 +173,8 @@ func (n *node) apply(rd *Ready) {
 		if known {
 			w.served++
 		}
-		if delete(n.reads, read.ID); known && read.Index < must {
+		delete(n.reads, read.ID)
+		if known && read.Index < must {
 			w.fail("Read Freshness", "%v serves a read at index %d; index %d was committed before the read began", n.id,
 				read.Index, must)
 		}

@@ -21,7 +21,7 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 	}
 	o.Nodes = cmp.Or(o.Nodes, defaultNodes)
 	smaller := o
-	smaller.Steps = simulate(seed, o).now // fewer nodes must not need more steps
+	smaller.Steps = simulate(seed, o).now // a smaller cluster gets only as many steps as the failing run took
 	for smaller.Nodes = 1; smaller.Nodes < o.Nodes; smaller.Nodes++ {
 		if breaks(smaller) {
 			o = smaller
@@ -29,7 +29,8 @@ func Shrink(ctx context.Context, seed uint64, o Options) (Options, *Violation) {
 		}
 	}
 	smaller = o
-	if smaller.Reliable = true; breaks(smaller) {
+	smaller.Reliable = true
+	if breaks(smaller) {
 		o = smaller
 	}
 	// Omitting an event does not change the others, so their numbers are stable.

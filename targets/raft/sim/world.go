@@ -171,7 +171,8 @@ func newWorld(seed uint64, o Options) *world {
 	if _, ok := w.nodes[0].raft.(Mover); !ok {
 		w.profile.transfer = 0
 	}
-	if _, w.reads = w.nodes[0].raft.(Reader); !w.reads {
+	_, w.reads = w.nodes[0].raft.(Reader)
+	if !w.reads {
 		w.profile.read = 0
 	}
 	return w

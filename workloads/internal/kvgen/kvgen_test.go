@@ -25,7 +25,8 @@ func TestFlaws(t *testing.T) {
 			flaws := op.Flaws()
 			require.LessOrEqual(t, len(flaws), 1, op)
 			for _, flaw := range flaws {
-				if seen[flaw] = true; op.Txn != nil {
+				seen[flaw] = true
+				if op.Txn != nil {
 					flawedTxns++
 				}
 			}

@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // Path is where a bridge accepts the hub. After the response, the connection carries Maelstrom's messages.
@@ -25,13 +25,13 @@ type Hub struct {
 }
 
 type link struct {
-	node harness.Node
+	node node.Node
 	open bool
 }
 
 // Connect serves a node's requests until its bridge exits. It does nothing if the node is being served. A node that
 // replaces another of the same name belongs to a new cluster, whose services start empty.
-func (h *Hub) Connect(ctx context.Context, n harness.Node) error {
+func (h *Hub) Connect(ctx context.Context, n node.Node) error {
 	l, s := h.claim(n)
 	if l == nil {
 		return nil
@@ -55,7 +55,7 @@ func (h *Hub) Connect(ctx context.Context, n harness.Node) error {
 }
 
 // claim returns the link that the caller must open, or nil if it is open.
-func (h *Hub) claim(n harness.Node) (*link, *state) {
+func (h *Hub) claim(n node.Node) (*link, *state) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l := h.links[n.Name()]
@@ -75,7 +75,8 @@ func dial(ctx context.Context, addr string) (net.Conn, io.Reader, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	conn, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr) // it must outlast any fault
+	// Keep-alive probes are off, because they would close the connection during a long fault.
+	conn, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -86,7 +87,8 @@ func dial(ctx context.Context, addr string) (net.Conn, io.Reader, error) {
 		response, err = http.ReadResponse(reader, request)
 	}
 	if err == nil {
-		if err = response.Body.Close(); response.StatusCode != http.StatusSwitchingProtocols {
+		err = response.Body.Close()
+		if response.StatusCode != http.StatusSwitchingProtocols {
 			err = fmt.Errorf("%s is answered with %d", Path, response.StatusCode)
 		}
 	}

@@ -129,7 +129,8 @@ func (s *state) handle(service, node string, body []byte) (answer reply) {
 		answer = failure(codeMalformed, "%v", err)
 	case service == linKV:
 		var stored value
-		if answer, stored = r.apply(s.lin[r.Key]); stored != "" {
+		answer, stored = r.apply(s.lin[r.Key])
+		if stored != "" {
 			s.lin[r.Key] = stored
 		}
 	case service == seqKV:

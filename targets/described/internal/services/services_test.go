@@ -55,7 +55,8 @@ func TestSeqKVIsStaleButKeepsEachNodesOrder(t *testing.T) {
 		y := read(s, seqKV, "n1", "y")
 		require.GreaterOrEqual(t, y, seen)
 		require.GreaterOrEqual(t, read(s, seqKV, "n1", "x"), y, "x was written before y")
-		if seen = y; y < n {
+		seen = y
+		if y < n {
 			stale++
 		}
 	}

@@ -1,0 +1,91 @@
+package checking
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Finding is one violation as data. Reports are made from it, and never from the wording of [Result.Why].
+type Finding struct {
+	Anomaly Anomaly `json:"anomaly"`
+	// Signature identifies the kind of violation across runs and releases. It consists of the checker, the anomaly and
+	// an optional variant, as in "lease/broken-lease/early-expiry". checkers.Registry.Run sets it.
+	Signature string `json:"signature,omitempty"`
+	// Variant is the last part of the signature.
+	Variant string `json:"variant,omitempty"`
+	// Repeats is how many more violations with this signature the checker has counted.
+	Repeats int `json:"repeats,omitempty"`
+	// Known is the known bug that has this signature; nil if there is none.
+	Known *history.KnownBug `json:"known,omitempty"`
+	// Key is the register, set or lock that the violation is about; empty if it is about none, or several.
+	Key string `json:"key,omitempty"`
+	// Term is the election term that the violation is about; 0 if it is about none.
+	Term uint64 `json:"term,omitempty"`
+	// Nodes are the nodes in the proof, beginning with the node of the culprit.
+	Nodes []string `json:"nodes,omitempty"`
+	// From and At delimit the period in which the violation arose. Nothing that began after At can be its cause.
+	From time.Duration `json:"from_ns"`
+	At   time.Duration `json:"at_ns"`
+	// Proof are the events that show the violation, ordered by time. It is empty if the violation is that something did
+	// not happen.
+	Proof []Evidence `json:"proof,omitempty"`
+}
+
+// Evidence is an operation or an observation in the proof of a [Finding].
+type Evidence struct {
+	// Index identifies an event in the history: usually an invocation or a note.
+	Index int    `json:"index"`
+	Node  string `json:"node,omitempty"`
+	// At is the time of the event. For an operation it is the completion, or the invocation if the proof does not
+	// depend on the completion.
+	At time.Duration `json:"at_ns"`
+	// Text describes the event in a sentence, and Label in a few words for a diagram.
+	Text  string `json:"text"`
+	Label string `json:"label,omitempty"`
+	// Culprit marks the one event that the proof blames.
+	Culprit bool `json:"culprit,omitempty"`
+}
+
+// NewFinding returns a finding that lasts from its first event to its culprit.
+func NewFinding(a Anomaly, key string, proof ...Evidence) Finding {
+	slices.SortStableFunc(proof, func(a, b Evidence) int { return cmp.Compare(a.At, b.At) })
+	f := Finding{Anomaly: a, Key: foreign.Clip(key, prose.MaxText), Proof: proof}
+	if len(proof) == 0 {
+		return f
+	}
+	f.From, f.At = proof[0].At, proof[len(proof)-1].At
+	involve := func(node string) {
+		if node != "" && !slices.Contains(f.Nodes, node) {
+			f.Nodes = append(f.Nodes, node)
+		}
+	}
+	if i := slices.IndexFunc(proof, func(e Evidence) bool { return e.Culprit }); i >= 0 {
+		f.At = proof[i].At
+		involve(proof[i].Node)
+	}
+	for _, e := range proof {
+		involve(e.Node)
+	}
+	return f
+}
+
+// Events returns the indices of the proof's events, in ascending order.
+func (f Finding) Events() []int {
+	indices := make([]int, len(f.Proof))
+	for i, e := range f.Proof {
+		indices[i] = e.Index
+	}
+	slices.Sort(indices)
+	return indices
+}
+
+// AsCulprit returns a copy that is marked as the culprit.
+func (e Evidence) AsCulprit() Evidence {
+	e.Culprit = true
+	return e
+}

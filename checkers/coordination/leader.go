@@ -1,0 +1,165 @@
+package coordination
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// leader checks Election Safety (Raft, Figure 3): at most one leader per term. Leaders of different terms may coexist.
+type leader struct{ checking.Options }
+
+// Claim is a node's statement that it leads a term.
+type Claim struct {
+	Node   string        `json:"node"`
+	Term   uint64        `json:"term"`
+	At     time.Duration `json:"at_ns"`
+	Source string        `json:"source"`
+	Index  int           `json:"index"` // of the event
+}
+
+// KindClaims attaches the claims to the terms that have more than one leader: []Claim.
+const KindClaims = "claims"
+
+func (c leader) Check(ctx context.Context, h *history.History) checking.Result {
+	return checkutil.Limited(ctx, c.Options, h, c.check)
+}
+
+// termChanged reports whether nodes reported more than one term.
+func termChanged(statuses []history.Said[history.Status]) bool {
+	terms := map[uint64]bool{}
+	for _, s := range statuses {
+		if s.What.Leader != "" {
+			terms[s.What.Term] = true
+		}
+	}
+	return len(terms) > 1
+}
+
+func (leader) check(b *budget.Budget, h *history.History) checking.Result {
+	notes := h.Notes()
+	terms := make(map[uint64][]Claim) // normally one claim per term
+	if said := len(notes.Claims) + len(notes.Statuses); b.Step(said) && b.Reserve(said*checkutil.NoteBytes) {
+		addClaims(terms, notes.Claims)
+		addClaims(terms, byStatus(notes.Statuses))
+	}
+	if len(terms) == 0 && notes.Test != nil && notes.Test.Attached && !termChanged(notes.Statuses) {
+		return checking.Uncheckedf("there was no election during the run")
+	}
+	if len(terms) == 0 {
+		return checking.Result{Verdict: checking.Unknown, Why: "no node ever claimed to lead, so there is nothing to " +
+			"check: use a longer run, or check that the claims are read as the nodes log them"}
+	}
+	var split []uint64
+	var evidence []Claim
+	for term, nodes := range terms {
+		if len(nodes) > 1 {
+			split = append(split, term)
+		}
+	}
+	if len(split) == 0 {
+		return checking.NewTally(len(terms), "term", nil).Passf("%s had a leader, and none had two",
+			prose.Count(len(terms), "term"))
+	}
+	slices.Sort(split)
+	for _, term := range split {
+		evidence = append(evidence, sortedClaims(terms[term])...)
+	}
+	var ops []int
+	for _, c := range sortedClaims(terms[split[0]]) {
+		ops = append(ops, c.Index)
+	}
+	why := describeClaims(split[0], sortedClaims(terms[split[0]]))
+	switch more := len(split) - 1; {
+	case more == 1:
+		why += "; so does one other term"
+	case more > 1:
+		why += fmt.Sprintf("; so do %d other terms", more)
+	}
+	return checking.Result{
+		Verdict: checking.Invalid, Why: why, Ops: ops, Attach: checking.Attach(KindClaims, evidence),
+		Findings: []checking.Finding{doubleLeader(sortedClaims(terms[split[0]]))},
+	}
+}
+
+// doubleLeader returns the finding for the first two claims to a term.
+func doubleLeader(claims []Claim) checking.Finding {
+	one, two := claims[0], claims[1]
+	why := fmt.Sprintf("%s and %s both won term %d, at %s and %s",
+		prose.Quote(one.Node), prose.Quote(two.Node), one.Term, prose.Seconds(one.At), prose.Seconds(two.At))
+	f := checking.NewFinding(checking.Anomaly{Name: checking.DoubleLeader, Why: why}, "",
+		checkutil.Observation(one.Index, one.Node, one.At, fmt.Sprintf("won term %d", one.Term)),
+		checkutil.Observation(two.Index, two.Node, two.At, fmt.Sprintf("also won term %d", two.Term)).AsCulprit())
+	f.Term = one.Term
+	return f
+}
+
+// byStatus returns the claims implied by statuses in which a node reports that it leads a definite term.
+func byStatus(statuses []history.Said[history.Status]) (said []history.Said[history.Claim]) {
+	for i := range statuses {
+		s := &statuses[i]
+		if s.What.Role == "leader" && s.What.Term > 0 && !s.What.Vague {
+			claim := history.Claim{Term: s.What.Term, Source: "status"}
+			said = append(said, history.Said[history.Claim]{Index: s.Index, At: s.At, Node: s.Node, What: claim})
+		}
+	}
+	return said
+}
+
+// addClaims adds each node's best claim to each term. It prefers the node's log to its status, and then the earliest.
+func addClaims(terms map[uint64][]Claim, said []history.Said[history.Claim]) {
+	last := Claim{}
+	for i := range said {
+		c := &said[i]
+		if c.What.Term == last.Term && c.Node == last.Node && (last.Source == "log" || c.What.Source == last.Source) {
+			continue // a repetition
+		}
+		last = Claim{Node: c.Node, Term: c.What.Term, At: c.At, Source: c.What.Source, Index: c.Index}
+		nodes := terms[last.Term]
+		switch at := slices.IndexFunc(nodes, func(known Claim) bool { return known.Node == c.Node }); {
+		case at < 0:
+			terms[last.Term] = append(nodes, last)
+		case nodes[at].Source != "log" && last.Source == "log":
+			nodes[at] = last
+		}
+	}
+}
+
+func sortedClaims(list []Claim) []Claim {
+	return slices.SortedFunc(slices.Values(list), func(a, b Claim) int { return cmp.Compare(a.Index, b.Index) })
+}
+
+func describeClaims(term uint64, claims []Claim) string {
+	said := make([]string, len(claims))
+	for i, c := range claims {
+		said[i] = fmt.Sprintf("%s (by its %s, at %s)", prose.Quote(c.Node), c.Source, prose.Seconds(c.At))
+	}
+	number := "two"
+	if len(said) > 2 {
+		number = fmt.Sprint(len(said))
+	}
+	return fmt.Sprintf("term %d has %s leaders: %s", term, number, strings.Join(said, " and "))
+}
+
+// Elections returns the claims that raised the highest term, except the first.
+func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
+	highest := uint64(0)
+	for _, c := range notes.Claims {
+		if c.What.Term > highest {
+			if highest > 0 {
+				won = append(won, c)
+			}
+			highest = c.What.Term
+		}
+	}
+	return won
+}

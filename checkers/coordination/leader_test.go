@@ -1,0 +1,95 @@
+package coordination
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// A running cluster may have no election. If it has one, logs without a claim were not understood.
+func TestAnAttachedClusterWithoutClaims(t *testing.T) {
+	for lastTerm, want := range map[uint64]checking.Verdict{7: checking.Valid, 8: checking.Unknown} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, Attached: true})
+		for at, term := range []uint64{7, lastTerm} {
+			checktest.AddNote(t, h, at, history.Observer, history.FStatus, "n1", history.Status{Role: "follower", Leader: "n2", Term: term})
+		}
+		require.Equal(t, want, checktest.Check(t, "leader", h).Verdict)
+	}
+}
+
+func TestLeader(t *testing.T) {
+	claim := func(t *testing.T, h *history.History, at int, node string, term uint64, source string) {
+		checktest.AddNote(t, h, at, history.Observer, history.FClaim, node, history.Claim{Term: term, Source: source})
+	}
+	t.Run("no claims", func(t *testing.T) {
+		require.Equal(t, checking.Unknown, checktest.Check(t, "leader", &history.History{}).Verdict)
+	})
+	t.Run("one a term", func(t *testing.T) {
+		h := &history.History{}
+		claim(t, h, 1, "n1", 1, "log")
+		claim(t, h, 2, "n1", 1, "status")
+		claim(t, h, 3, "n2", 2, "log")
+		claim(t, h, 4, "n1", 1, "status") // n1 has not heard of term 2 yet, which is legal
+		r := checktest.Check(t, "leader", h)
+		require.Equal(t, checking.Valid, r.Verdict)
+		require.Equal(t, 2, r.Tally.Checked)
+	})
+	t.Run("two in a term", func(t *testing.T) {
+		h := &history.History{}
+		claim(t, h, 1000, "n1", 1, "log")
+		claim(t, h, 2000, "n2", 7, "status")
+		claim(t, h, 3000, "n4", 7, "log")
+		claim(t, h, 4000, "n2", 7, "log")
+		r := checktest.Check(t, "leader", h)
+		require.Equal(t, checking.Invalid, r.Verdict)
+		require.Equal(t, "term 7 has two leaders: n4 (by its log, at 3.000 s) and n2 (by its log, at 4.000 s)", r.Why)
+		require.Equal(t, []int{2, 3}, r.Ops)
+		require.Equal(t, KindClaims, r.Attach[0].Kind)
+	})
+	t.Run("two by their status", func(t *testing.T) {
+		h := &history.History{}
+		status := func(at int, node string, s history.Status) {
+			checktest.AddNote(t, h, at, history.Observer, history.FStatus, node, s)
+		}
+		claim(t, h, 1000, "n1", 1, "log")
+		status(2000, "n2", history.Status{Role: "leader", Term: 1, Vague: true})
+		require.Equal(t, checking.Valid, checktest.Check(t, "leader", h).Verdict, "a vague answer is no claim")
+		status(3000, "n2", history.Status{Role: "leader", Term: 1})
+		r := checktest.Check(t, "leader", h)
+		checktest.RequireResult(t, r, checking.Invalid, "double-leader term=1 n1@1000 !n2@3000")
+	})
+	t.Run("three in a term, and more terms", func(t *testing.T) {
+		h := &history.History{}
+		for term := range uint64(2) {
+			for n := range 3 {
+				claim(t, h, 1, fmt.Sprint("n", n+1), term+1, "status")
+			}
+		}
+		r := checktest.Check(t, "leader", h)
+		checktest.RequireResult(t, r, checking.Invalid, "double-leader term=1 n1@1 !n2@1; 3 leaders")
+		require.Contains(t, r.Why, "; so does one other term")
+	})
+}
+
+// BenchmarkLeader checks the claims and statuses of a long run, in which each node repeats itself many times.
+func BenchmarkLeader(b *testing.B) {
+	const observations = 1_000_000
+	h := &history.History{}
+	for i := range observations {
+		term := uint64(i/1000 + 1)
+		e := history.Event{At: time.Duration(i), Process: history.Observer, Kind: history.Note, F: history.FClaim, Node: fmt.Sprint("n", term%5)}
+		e.Value = fmt.Appendf(nil, `{"term":%d,"source":"log"}`, term)
+		require.NoError(b, h.Append(e))
+	}
+	for b.Loop() {
+		require.Equal(b, checking.Valid, leader{}.Check(b.Context(), h).Verdict)
+	}
+	b.ReportMetric(observations*float64(b.N)/b.Elapsed().Seconds(), "observations/s")
+}

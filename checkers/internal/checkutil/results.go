@@ -1,0 +1,39 @@
+package checkutil
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// WithCaveat appends the target's documented caveat, for example that reads may be stale, to a violation.
+func WithCaveat(h *history.History, r checking.Result) checking.Result {
+	if t, ok := h.Test(); ok && t.Caveat != "" && r.Verdict == checking.Invalid {
+		r.Why += "; " + foreign.Clip(t.Caveat, prose.MaxText)
+	}
+	return r
+}
+
+// Observation returns the evidence for a note about a node: "n1 <did> at 1.000 s."
+func Observation(index int, node string, at time.Duration, did string) checking.Evidence {
+	return checking.Evidence{
+		Index: index, Node: node, At: at, Label: did, Text: fmt.Sprintf("%s %s at %s.", prose.Quote(node), did,
+			prose.Seconds(at)),
+	}
+}
+
+// Group appends a violation, or counts it as a repeat if an earlier one has the same anomaly and variant.
+func Group(found []checking.Violation, v checking.Violation) []checking.Violation {
+	f := v.Findings[0]
+	for _, earlier := range found {
+		if same := &earlier.Findings[0]; same.Anomaly.Name == f.Anomaly.Name && same.Variant == f.Variant {
+			same.Repeats++
+			return found
+		}
+	}
+	return append(found, v)
+}

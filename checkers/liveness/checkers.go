@@ -1,0 +1,30 @@
+package liveness
+
+import "github.com/sunder-dev/sunder/checkers/checking"
+
+// Checkers returns the checkers of this package, by name.
+func Checkers() map[string]checking.Entry {
+	return map[string]checking.Entry{
+		"log": {
+			About: "no node logs a panic, data corruption or a data race",
+			Live:  checking.LiveNotes,
+			New:   func(checking.Options, string) checking.Checker { return logs{} },
+		},
+		"recovery": {
+			About: "the healed cluster serves again in time, including writes and locks; also measures availability",
+			New:   func(o checking.Options, _ string) checking.Checker { return recovery{o} },
+		},
+		"upgrade": {
+			About: "a rolling upgrade or downgrade reached every member, and the cluster adopted the version",
+			New:   func(checking.Options, string) checking.Checker { return upgrade{} },
+		},
+		"progress": {
+			About: "the run tested enough: sufficient load, every fault took effect, and the final reads succeeded",
+			New:   func(o checking.Options, _ string) checking.Checker { return progress{o} },
+		},
+		"stats": {
+			About: "every kind of operation succeeded at least once, also during faults; reports counts and latencies",
+			New:   func(checking.Options, string) checking.Checker { return stats{} },
+		},
+	}
+}

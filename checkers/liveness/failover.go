@@ -1,0 +1,177 @@
+package liveness
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Failover is what one kind of fault cost a cluster.
+type Failover struct {
+	// Fault is a family of faults, such as "kill", or empty for all faults together. Faults counts the confirmed ones.
+	Fault  string `json:"fault,omitempty"`
+	Faults int    `json:"faults"`
+	// NewLeader is the failover time: the distribution of the [FailoverSamples] other than handovers.
+	NewLeader Distribution `json:"new_leader"`
+	// Unfinished counts those of them that are lower bounds. If the leader returned, a sample counts only if it exceeds
+	// the median of the elections: a short fault says nothing, but leaving out a long one would hide a slow failover.
+	Unfinished int `json:"unfinished,omitempty"`
+	// Handovers counts the leaders that named a successor as they shut down.
+	Handovers int `json:"handovers,omitempty"`
+	// Downtime is the longest time without a successful write, for each fault. It may extend beyond the fault.
+	Downtime Distribution `json:"downtime"`
+}
+
+// Failovers returns the failover of all faults together, followed by that of each family. It is nil without faults.
+// External faults are not recorded, so their downtime is the longest of the whole load.
+func Failovers(h *history.History) (all []Failover) {
+	notes, writes := h.Notes(), writesOf(h)
+	if notes.Test == nil {
+		return nil
+	}
+	if notes.Test.ExternalFaults && len(notes.Faults) == 0 && writes != nil {
+		return []Failover{{Downtime: withPercentiles([]interval{longestGap(writes, interval{0, history.Never})})}}
+	}
+	faults, downtimes := map[string]int{}, map[string][]interval{}
+	for i, f := range notes.Faults {
+		if !f.Confirmed {
+			continue
+		}
+		family, _, _ := strings.Cut(f.F, ":")
+		for _, name := range []string{"", family} {
+			faults[name]++
+			if writes != nil {
+				downtimes[name] = append(downtimes[name], downtimeOf(f, notes.Faults[i+1:], writes))
+			}
+		}
+	}
+	samples := FailoverSamples(h)
+	for _, name := range slices.Sorted(maps.Keys(faults)) {
+		elected, bounds, handovers := countedSamples(samples, name)
+		all = append(all, Failover{
+			Fault: name, Faults: faults[name], NewLeader: withPercentiles(slices.Concat(elected, bounds)),
+			Unfinished: len(bounds), Handovers: handovers, Downtime: withPercentiles(downtimes[name]),
+		})
+	}
+	return all
+}
+
+// downtimeOf returns the longest time without a write that overlaps a fault, or that lies between its heal and the next
+// fault: a node that returns can depose the leader.
+func downtimeOf(f history.Fault, later []history.Fault, writes []time.Duration) interval {
+	until := max(f.Healed, writes[len(writes)-2]-1) // after the last write, the load is only winding down
+	if len(later) > 0 {
+		// The gap that contains the start of the next fault belongs to that.
+		next, _ := slices.BinarySearch(writes, later[0].Began)
+		until = max(f.Healed, writes[max(0, next-1)]-1)
+	}
+	return longestGap(writes, interval{f.Began, until})
+}
+
+// countedSamples returns the failover times of one family or of all, and the lower bounds that count.
+func countedSamples(samples []FailoverSample, family string) (elected, bounds []interval, handovers int) {
+	by := map[FailoverEnd][]interval{}
+	for _, s := range samples {
+		if family == "" || s.Fault == family {
+			by[s.Outcome] = append(by[s.Outcome], interval{s.From, s.From + s.Took})
+		}
+	}
+	median := withPercentiles(by[Elected]).Median
+	slow := slices.DeleteFunc(by[Returned], func(i interval) bool { return i.to-i.from <= median })
+	return by[Elected], append(slow, by[Leaderless]...), len(by[HandedOver])
+}
+
+// withPercentiles is like [summarize], with percentiles, and with the mean of the middle two as the median of an even
+// number of periods.
+func withPercentiles(periods []interval) Distribution {
+	s := summarize(periods) // sorts them
+	if s.N == 0 {
+		return s
+	}
+	percentile := func(p int) time.Duration { // by nearest rank
+		period := periods[(p*s.N+99)/100-1]
+		return period.to - period.from
+	}
+	s.Median, s.P90, s.P99 = percentile(50)+(s.Median-percentile(50))/2, percentile(90), percentile(99)
+	return s
+}
+
+// TimingCaveat says why the failover times of a run are not those of a deployment, or returns "".
+func TimingCaveat(t history.Test) string {
+	var with []string
+	if t.Speed > 1 {
+		with = append(with, fmt.Sprintf("clocks %d times as fast", t.Speed))
+	}
+	if t.Has(history.ShortTimeouts) || slices.Contains(t.Drawn, "target-flag") {
+		with = append(with, "sunder's own timeouts")
+	}
+	return prose.IfSet("with %s", prose.List(with))
+}
+
+// leaderChange says that a node began to lead.
+type leaderChange struct {
+	at   time.Duration
+	node string
+}
+
+// leadersOf returns the successive leaders. It uses claims, and statuses for the elections that have none: those of
+// targets without terms, and the one before a run that attached to a cluster.
+func leadersOf(notes *history.Notes) (leaders []leaderChange) {
+	highest := uint64(0)
+	for _, c := range notes.Claims {
+		if c.What.Term > highest {
+			leaders, highest = append(leaders, leaderChange{c.At, c.Node}), c.What.Term
+		}
+	}
+	var reported []leaderChange
+	led := map[string]bool{} // by node: whether its last status said so
+	for _, s := range notes.Statuses {
+		if len(leaders) > 0 && s.At >= leaders[0].at {
+			break
+		}
+		leads := s.What.Role == "leader"
+		if leads && (!led[s.Node] || s.What.Term > highest && reported[len(reported)-1].node != s.Node) {
+			reported, highest = append(reported, leaderChange{s.At, s.Node}), max(highest, s.What.Term)
+		}
+		led[s.Node] = leads
+	}
+	return append(reported, leaders...)
+}
+
+// writesOf returns the sorted times at which writes succeeded, between the start and the end of the load, or its limit
+// on writes. It returns nil if none did.
+func writesOf(h *history.History) (times []time.Duration) {
+	notes := h.Notes()
+	load, _ := notes.Phase(history.PhaseLoad)
+	end := h.End()
+	if p, ok := notes.Phase(history.PhaseRecover); ok {
+		end = p.From
+	}
+	end = min(end, limitReached(h))
+	for c := range h.Calls() {
+		if c.Kind() == history.OK && c.End() <= end && !notes.ReadOnly(c.F()) && !notes.Lasts(c.F()) {
+			times = append(times, c.End())
+		}
+	}
+	if times != nil {
+		times = append(times, load.From, end)
+		slices.Sort(times)
+	}
+	return times
+}
+
+// longestGap returns the longest interval between two successive times that overlaps a period.
+func longestGap(times []time.Duration, during interval) (longest interval) {
+	first, _ := slices.BinarySearch(times, during.from)
+	for i := max(first, 1); i < len(times) && times[i-1] <= during.to; i++ {
+		if times[i]-times[i-1] > longest.to-longest.from {
+			longest = interval{times[i-1], times[i]}
+		}
+	}
+	return longest
+}

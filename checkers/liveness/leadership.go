@@ -1,0 +1,68 @@
+package liveness
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// judgeLeaderships extends the valid result of a recovery: while each member in turn leads, the cluster must commit a
+// write, and every member must apply it.
+func judgeLeaderships(h *history.History, recovered checking.Result) checking.Result {
+	notes := h.Notes()
+	for _, turn := range notes.Leaderships {
+		l, leader := turn.What, prose.Quote(turn.Node)
+		var why, variant string
+		switch {
+		case !l.Led: // no protocol promises that a transfer succeeds
+			return checking.Unknownf(
+				"the healed cluster was not tested with %s as its leader, which it did not become in %s: %s; "+
+					"look at the node logs", leader, prose.Seconds(l.Took), prose.Quote(l.Why))
+		case !l.Wrote:
+			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
+		case len(l.Behind) > 0:
+			var names []string
+			for _, name := range l.Behind {
+				names = append(names, prose.Quote(name))
+			}
+			variant, why = "member-behind", fmt.Sprintf("%s did not catch up with the leader %s", prose.List(names), leader)
+		default:
+			continue
+		}
+		why += fmt.Sprintf(": after %s with no partition and all members up, %s", prose.Seconds(l.Took), prose.Quote(l.Why))
+		nodes := append(slices.Clone(l.Behind), turn.Node)
+		if doubt := leadershipExcuse(h, turn, nodes); doubt != "" {
+			return checking.Unknownf("%s, but %s", why, doubt)
+		}
+		return checking.Result{Verdict: checking.Invalid, Why: why, Ops: []int{turn.Index}, Findings: []checking.Finding{{
+			Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: why}, Variant: variant, Nodes: nodes,
+			From: turn.At - l.Took, At: turn.At,
+		}}}
+	}
+	if n := len(notes.Leaderships); n > 0 {
+		recovered.Why += fmt.Sprintf("; %s led in turn, and all applied each leader's write", prose.Count(n, "member"))
+	}
+	return recovered
+}
+
+// leadershipExcuse says why a failed turn that involves the given nodes is no violation, or returns "".
+func leadershipExcuse(h *history.History, turn history.Said[history.Leadership], nodes []string) string {
+	notes := h.Notes()
+	if bound := excuse.RecoverWithin(notes); turn.What.Took < bound {
+		return fmt.Sprintf("that is less than --recover-timeout (%s)", bound)
+	}
+	for _, node := range nodes {
+		if cause := excuse.For(h).Cause(node, excuse.LostSyncedData); cause != "" {
+			return prose.Printable(cause)
+		}
+	}
+	if excuse.NodesRan(turn.What.CPUWait) { // the load, which may have starved it, is over
+		return ""
+	}
+	return checkutil.NoCPU(h)
+}

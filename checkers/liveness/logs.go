@@ -1,0 +1,123 @@
+package liveness
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// logs looks for log lines in which a node reports a serious problem: a panic, a data race, or corrupted data. No
+// fault excuses these, except that servers may panic when their disk fails.
+type logs struct{}
+
+func (logs) Check(_ context.Context, h *history.History) checking.Result {
+	notes := h.Notes()
+	var bad []history.Said[history.Alarm]
+	excuses := excuse.For(h)
+	for _, a := range notes.Alarms {
+		mistake := a.What.What == "data race" || a.What.What == "memory error" // no disk fault excuses these
+		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk) {
+			bad = append(bad, a)
+		}
+	}
+	// The history has only the alarms of a log. The rest of each member's log is one more item.
+	tally := checking.NewTally(max(1, len(notes.MembersAt(-1)))+len(notes.Alarms), "log section", excuses.Take())
+	// An attached cluster gets the checker leader exactly if its logs can be read.
+	if t := notes.Test; len(notes.Alarms) == 0 && (t == nil || t.Attached && !slices.Contains(t.Checkers, "leader")) {
+		return checking.Uncheckedf("the members' logs were not read")
+	}
+	if len(bad) == 0 {
+		why := "no panics or corruption alarms in the logs"
+		if n := len(notes.Alarms); n > 0 {
+			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "line"))
+		}
+		return tally.Passf("%s", why)
+	}
+	first := bad[0]
+	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
+		return checking.Result{Verdict: checking.Unknown, Ops: []int{first.Index},
+			Why: fmt.Sprintf("%s logged a %s during launch, and the "+
+				"cluster never served: %s; check the node's arguments "+
+				"and configuration", prose.Quote(first.Node), prose.Quote(first.What.What),
+				prose.Quote(first.What.Line))}
+	}
+	var lines []Exit
+	for _, a := range bad[:min(len(bad), 3)] {
+		lines = append(lines, Exit{Node: a.Node, At: a.At, Index: a.Index, Log: []string{a.What.Line}})
+	}
+	var found []checking.Violation
+	for _, a := range bad {
+		r := checking.Result{Verdict: checking.Invalid, Ops: []int{a.Index}, Attach: checking.Attach(KindAlarms, lines),
+			Why: fmt.Sprintf(
+				"%s logged a %s at %s: %s", prose.Quote(a.Node), prose.Quote(a.What.What), prose.Seconds(a.At),
+				prose.Quote(a.What.Line))}
+		if more := len(bad) - 1; more > 0 {
+			r.Why += fmt.Sprintf("; and %s more", prose.Count(more, "line"))
+		}
+		r.Findings = []checking.Finding{checking.NewFinding(checking.Anomaly{Name: checking.Panic, Why: r.Why}, "",
+			checkutil.Observation(a.Index, a.Node, a.At, "logged a "+prose.Quote(a.What.What)).AsCulprit())}
+		r.Findings[0].Variant = variantOf(a, excuses)
+		found = checkutil.Group(found, checking.Violation{Result: r, Continued: true})
+	}
+	return checking.Combine(tally.Passf("no other panics or corruption alarms in the logs"), found...)
+}
+
+var (
+	// message matches the message of a JSON log line, which may be cut off.
+	message = regexp.MustCompile(`"(?:msg|message|@message)":"((?:[^"\\]|\\.)*)`)
+	// varying matches words with digits, which differ from run to run: times, indices, addresses and node names.
+	// It also matches the month of a date.
+	varying = regexp.MustCompile(`\w*\d\w*|\b(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d+\b`)
+)
+
+// preconditions has the variants of alarms that are a known bug only after certain events.
+var preconditions = map[string]*excuse.Rule{
+	"database-ahead-of-snapshot": excuse.RestartedLeader, "received-snapshot-is-gone": excuse.SecondSnapshot,
+}
+
+// variantOf returns the variant that the target gave an alarm, or else the gist of its line.
+func variantOf(a history.Said[history.Alarm], excuses *excuse.Ledger) string {
+	_, variant, named := strings.Cut(a.What.What, "(")
+	if rule := preconditions[prose.Slug(variant)]; named && (rule == nil || excuses.Covers(rule, a.Node, a.At, a.At)) {
+		return prose.Slug(variant)
+	}
+	return gist(a.What.Line)
+}
+
+// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted.
+func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
+	notes := h.Notes()
+	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
+		for _, a := range notes.Alarms {
+			if !excuse.ExitFollows(a, e) {
+				continue
+			}
+			f := checking.Finding{Anomaly: checking.Anomaly{Name: checking.Panic}, Variant: variantOf(a, excuses)}
+			if o.Tolerates(h, "log", f) {
+				excuses.Count(excuse.ToleratedPanic, e.Index)
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// gist returns the first words of a log line that are the same in every run, for a signature.
+func gist(line string) string {
+	if m := message.FindStringSubmatch(line); m != nil {
+		line = m[1]
+	}
+	words := strings.Split(prose.Slug(varying.ReplaceAllString(line, " ")), "-")
+	return strings.Join(words[:min(len(words), 12)], "-")
+}
+
+// KindAlarms marks an attachment of type []Exit: the log lines in which nodes reported a serious problem.
+const KindAlarms = "alarms"

@@ -1,0 +1,99 @@
+package liveness
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestLogs(t *testing.T) {
+	alarm := func(h *history.History, at int) {
+		checktest.AddNote(t, h, at, history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: "panic: no\x1b[31m way"})
+	}
+	require.True(t, checktest.Check(t, "log", &history.History{}).Unchecked)
+
+	h := &history.History{}
+	checktest.AddFault(t, h, "kill", history.Impact{Down: []string{"n2"}}, 1, 9, func() { alarm(h, 5) })
+	alarm(h, 10)
+	r := checktest.Check(t, "log", h)
+	require.Equal(t, checking.Invalid, r.Verdict, "no crash of another node excuses it")
+	require.Contains(t, r.Why, `n1 logged a panic at 0.005 s: "panic: no`)
+	require.Equal(t, 1, r.Findings[0].Repeats)
+	require.NotContains(t, r.Why, "\x1b")
+
+	h = &history.History{}
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Version: 1, Nodes: []string{"n1"}})
+	alarm(h, 5)
+	r = checktest.Check(t, "log", h)
+	require.Equal(t, checking.Unknown, r.Verdict, "no promise is broken by a cluster that was never up")
+	require.Contains(t, r.Why, "during launch")
+
+	h = &history.History{}
+	checktest.AddFault(t, h, "disk-error", history.Impact{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() { alarm(h, 5) })
+	require.Equal(t, checking.Valid, checktest.Check(t, "log", h).Verdict, "a server may take a bad disk for its end")
+}
+
+// A slow disk does not excuse an alarm.
+func TestAlarmsOfSlowDisks(t *testing.T) {
+	h := &history.History{}
+	checktest.AddFault(t, h, "slow-disk", history.Impact{Disk: []string{"n1"}}, 1, 9, func() {
+		checktest.AddNote(t, h, 5, history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: "panic: oh dear"})
+	})
+	require.Equal(t, checking.Invalid, checktest.Check(t, "log", h).Verdict)
+}
+
+// A node's exit after a tolerated panic leaves the run valid. Any other exit does not.
+func TestExitsAtToleratedPanics(t *testing.T) {
+	known := []history.KnownBug{{Ref: "db#1", Signatures: []string{"log/panic/too-strict"}, Tolerated: true}}
+	for _, tt := range []struct {
+		what, node  string
+		at, remains int
+	}{
+		{"failed assertion (too strict)", "n1", 20, 0},
+		{"failed assertion (too strict)", "n1", 9000, 1},
+		{"failed assertion (too strict)", "n2", 20, 1},
+		{"panic", "n1", 20, 1},
+	} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, KnownBugs: known})
+		checktest.AddNote(t, h, 10, history.Observer, history.FAlarm, "n1", history.Alarm{What: tt.what, Line: "panic: a != b"})
+		checktest.AddNote(t, h, tt.at, history.Observer, history.FExit, tt.node, history.Exit{})
+		require.Len(t, unexplainedExits(checking.Options{}, h, excuse.For(h)), tt.remains, "%+v", tt)
+		h.Notes().Test.KnownBugs = nil
+		require.Len(t, unexplainedExits(checking.Options{Accepted: known}, h, excuse.For(h)), tt.remains, "accepted afterwards: %+v", tt)
+	}
+}
+
+// The message of a tolerated panic is another bug if the events that cause it are missing.
+func TestPanicsWithoutTheirPrecondition(t *testing.T) {
+	for variant, cause := range map[string]func(h *history.History){
+		"received snapshot is gone": func(h *history.History) {
+			for at := range 2 {
+				checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
+			}
+		},
+		"database ahead of snapshot": func(h *history.History) {
+			checktest.AddFault(t, h, "kill", history.Impact{Down: []string{"n1"}}, 1, 5, func() {})
+			checktest.AddNote(t, h, 6, history.Observer, history.FClaim, "n1", history.Claim{Term: 2, Source: "log"})
+		},
+	} {
+		for node, want := range map[string]checking.Verdict{"n1": checking.Valid, "n2": checking.Invalid} {
+			h := &history.History{}
+			checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{
+				Nodes: []string{"n1", "n2"}, KnownBugs: []history.KnownBug{{Signatures: []string{"log/panic/" + prose.Slug(variant)}, Tolerated: true}},
+			})
+			checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+			cause(h)
+			checktest.AddNote(t, h, 10, history.Observer, history.FAlarm, node, history.Alarm{What: "panic (" + variant + ")", Line: "panic: oh"})
+			results, err := checktest.BuiltIn().Run(t.Context(), h, []string{"log"}, checking.Options{})
+			require.NoError(t, err)
+			require.Equal(t, want, checking.Worst(results), "%s at %s", variant, node)
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package liveness
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// judgeLoad requires enough successful calls before, during and after the faults, as a rate over the time in which a
+// quorum was reachable. It returns either the reason for a veto or a summary.
+func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
+	whole, _ := notes.Phase(history.PhaseLoad)
+	span := interval{whole.From, h.End()}
+	if recovering, ok := notes.Phase(history.PhaseRecover); ok {
+		span.to = min(recovering.From, lastCalled(h, recovering.From)+minRatePeriod)
+	}
+	floor := float64(DefaultMinRate)
+	if notes.Test != nil && notes.Test.MinRate > 0 {
+		floor = notes.Test.MinRate
+	}
+	parts := reachable(notes, span)
+	e := loadBoundsOf(notes, span)
+	n := successesIn(h, span, parts, e)
+	advice := func(from, to time.Duration, more string) string { return remedy(h, interval{from, to}, moreLoad+more) }
+	if len(notes.Faults) == 0 {
+		all := n.before + n.during + n.after
+		if why := tooFew(all, length(parts, span), floor, "", advice(span.from, span.to, "")); why != "" {
+			return why, ""
+		}
+		return "", fmt.Sprintf("%s succeeded, %s a second; sunder injected no faults",
+			prose.Count(all, "operation"), formatRate(float64(all)/(span.to-span.from).Seconds()))
+	}
+	var during string
+	// If no quorum was ever reachable during the faults, as in a power failure of the whole cluster, no call can
+	// succeed. Such a run still tests durability.
+	if quorate := length(parts, e.inForce); quorate > 0 {
+		during = tooFew(n.during, quorate, electionShare*floor, " between the first fault and the last heal",
+			advice(e.first, e.last, ", or use shorter faults (--hold)"))
+	}
+	for _, why := range []string{
+		tooFew(n.served, length(parts, span), floor, "", advice(span.from, span.to, "")),
+		tooFew(n.before, length(parts, interval{span.from, e.first}), floor, " before the first fault",
+			advice(span.from, e.first, "")),
+		during,
+		tooFew(n.after, length(parts, interval{min(n.again, span.to), span.to}), floor, " after the last heal",
+			advice(e.last, span.to, ", or --time-limit")),
+	} {
+		if why != "" {
+			return why, ""
+		}
+	}
+	acted := 0
+	for _, f := range notes.Faults {
+		if f.Confirmed {
+			acted++
+		}
+	}
+	faults := fmt.Sprintf("%s, all confirmed", prose.Count(len(notes.Faults), "fault"))
+	if acted < len(notes.Faults) {
+		faults = fmt.Sprintf("%s, of which %d did nothing and are left out",
+			prose.Count(len(notes.Faults), "fault"), len(notes.Faults)-acted)
+	}
+	return "", fmt.Sprintf(
+		"%s; %d operations succeeded before, %d during and %d after them, %s a second while a quorum could be reached",
+		faults, n.before, n.during, n.after, formatRate(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
+}
+
+// lastCalled returns the start of the last call before the given time. The load ends soon after that, but the run then
+// waits for pending calls, which for a lock may take seconds.
+func lastCalled(h *history.History, before time.Duration) (last time.Duration) {
+	for c := range h.Calls() {
+		if c.Begin() >= before {
+			break
+		}
+		last = c.Begin()
+	}
+	return cmp.Or(last, before)
+}
+
+// loadBounds divide a run into periods. A call is "before the faults" if it ended before the first injection began. It
+// is "during the faults" if it ended after the first fault took effect and before the last heal began.
+type loadBounds struct {
+	first, last time.Duration
+	inForce     interval
+}
+
+func loadBoundsOf(notes *history.Notes, span interval) loadBounds {
+	e := loadBounds{first: span.to, last: span.from, inForce: interval{span.to, span.from}}
+	for _, f := range notes.Faults {
+		e.first, e.last = min(e.first, f.Began), max(e.last, f.Healed)
+		if f.Confirmed {
+			e.inForce = interval{min(e.inForce.from, f.InForce), max(e.inForce.to, f.Healing)}
+		}
+	}
+	return e
+}
+
+// successCounts counts the successful calls before, during and after the faults, and while a quorum was reachable.
+type successCounts struct {
+	before, during, after, served int
+	again                         time.Duration // the first success after the last heal, or [history.Never]
+}
+
+// successesIn counts the calls in span. quorate are the periods in which a quorum was reachable.
+func successesIn(h *history.History, span interval, quorate []interval, e loadBounds) successCounts {
+	n, notes := successCounts{again: history.Never}, h.Notes()
+	for c := range h.Calls() {
+		if c.Kind() != history.OK || c.Begin() >= span.to || c.Begin() < span.from ||
+			notes.Lasts(c.F()) || notes.ByCanary(c) {
+			continue
+		}
+		if within(quorate, c.End()) {
+			n.served++
+		}
+		switch at := c.End(); {
+		case at < e.first:
+			n.before++
+		case at <= e.last:
+			if at >= e.inForce.from && at <= e.inForce.to {
+				n.during++
+			}
+		default:
+			n.after++
+			n.again = min(n.again, at)
+		}
+	}
+	return n
+}
+
+// tooFew explains why n calls are too few for a period, with a remedy, or returns "" if they suffice. quorate is how
+// long a quorum was reachable in that period.
+func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) string {
+	switch rate := float64(n) / max(quorate.Seconds(), 1e-9); {
+	case n == 0:
+		return fmt.Sprintf("no operation succeeded%s: %s", where, remedy)
+	case n < minCalls:
+		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s", prose.Count(n, "operation"), where, minCalls, remedy)
+	case quorate >= minRatePeriod && rate < wanted:
+		return fmt.Sprintf("only %s succeeded%s in the %.1f s in which a quorum could be reached: %s a second, and %s are "+
+			"required (--min-rate): %s", prose.Count(n, "operation"), where, quorate.Seconds(), formatRate(rate),
+			formatRate(wanted), remedy)
+	}
+	return ""
+}
+
+const moreLoad = "raise --rate or --clients"
+
+// remedy says what to do about too few successes in a period. More load does not help if most calls fail.
+func remedy(h *history.History, period interval, otherwise string) string {
+	calls, errs := 0, map[string]int{}
+	for c := range h.Calls() {
+		if c.Begin() < period.from || c.Begin() >= period.to {
+			continue
+		}
+		calls++
+		if c.Kind() != history.OK && c.Err() != history.Mismatch {
+			errs[c.Err()]++
+		}
+	}
+	// Errors that differ only in their numbers, such as redirects, are of one kind.
+	failed, kinds, example := 0, map[string]int{}, ""
+	for _, text := range slices.Sorted(maps.Keys(errs)) {
+		failed += errs[text]
+		kinds[gist(text)] += errs[text]
+		if kinds[gist(text)] > kinds[gist(example)] {
+			example = text
+		}
+	}
+	if failed < minCalls || 2*failed <= calls {
+		return otherwise
+	}
+	return fmt.Sprintf("%d of %s failed, most often like %q; look at that error and at the node logs", failed,
+		prose.Count(calls, "call"), foreign.Clip(example, prose.MaxText))
+}
+
+// minWrites is how many writes a run with faults must have acknowledged. A store that loses one write in ten keeps 30
+// in a row in 4 % of runs, so fewer prove little.
+const minWrites = 30
+
+// tooFewWrites explains why a run has too few acknowledged writes, or returns "".
+func tooFewWrites(h *history.History) string {
+	notes, writes, needed := h.Notes(), 0, minWrites
+	for c := range h.Calls() {
+		if c.Kind() == history.OK && !notes.ReadOnly(c.F()) {
+			writes++
+		}
+	}
+	if len(notes.Faults) == 0 {
+		needed = minCalls
+	}
+	if writes >= needed {
+		return ""
+	}
+	return fmt.Sprintf("the run has only %s, and %d are needed to notice lost ones: %s",
+		prose.Count(writes, "acknowledged write"), needed, remedy(h, interval{0, history.Never},
+			moreLoad+", or --time-limit"))
+}
+
+// formatRate formats a rate with three significant digits, or as an integer from 100 on.
+func formatRate(rate float64) string {
+	if rate >= 100 {
+		return fmt.Sprint(math.Round(rate))
+	}
+	return fmt.Sprintf("%.3g", rate)
+}

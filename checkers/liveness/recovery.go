@@ -1,0 +1,312 @@
+package liveness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/coordination"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// recovery checks that a cluster serves again within a time limit after the last fault is healed. This is the only
+// liveness requirement, because availability during a fault depends on the fault. On an overloaded machine, a slow
+// recovery is Unknown instead of Invalid. A cluster that never recovers is Invalid as long as its nodes got CPU time.
+type recovery struct{ checking.Options }
+
+// DefaultRecoverWithin is the default time within which a healed cluster must serve.
+const DefaultRecoverWithin = excuse.DefaultRecoverWithin
+
+// recordingDelay is how late the controller may record that the members agreed, since it inspects their containers
+// first.
+const recordingDelay = 10 * time.Second
+
+// KindAvailability attaches an [Availability].
+const KindAvailability = "availability"
+
+// Availability summarizes the outages of a run. Periods that never ended are omitted.
+type Availability struct {
+	// Longest is the longest period under load without a successful call, and From is its start.
+	Longest time.Duration `json:"longest_ns"`
+	From    time.Duration `json:"longest_from_ns"`
+	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
+	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
+	// node claims a new term. It counts only claims before the heal; use [Failovers] for the failover time.
+	AfterFault Distribution `json:"after_fault"`
+	AfterHeal  Distribution `json:"after_heal"`
+	NewLeader  Distribution `json:"new_leader"`
+}
+
+// Distribution is the count, median and maximum of some durations.
+type Distribution struct {
+	N      int           `json:"n"`
+	Median time.Duration `json:"median_ns"`
+	Most   time.Duration `json:"most_ns"`
+	// MostFrom is when the longest of the periods began.
+	MostFrom time.Duration `json:"most_from_ns,omitempty"`
+	// P90 and P99 are percentiles. Only a [Failover] has them.
+	P90 time.Duration `json:"p90_ns,omitempty"`
+	P99 time.Duration `json:"p99_ns,omitempty"`
+}
+
+func summarize(periods []interval) Distribution {
+	if len(periods) == 0 {
+		return Distribution{}
+	}
+	slices.SortFunc(periods, func(a, b interval) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
+	median, longest := periods[len(periods)/2], periods[len(periods)-1]
+	return Distribution{
+		N: len(periods), Median: median.to - median.from, Most: longest.to - longest.from, MostFrom: longest.from,
+	}
+}
+
+func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
+	notes := h.Notes()
+	span, ok := notes.Phase(history.PhaseLoad)
+	if !ok {
+		return checking.Unknownf("the cluster never served, so there was nothing to recover: look at the node logs")
+	}
+	served, firsts := successes(h, span.From)
+	end := h.End()
+	if p, ok := notes.Phase(history.PhaseRecover); ok {
+		end = p.From
+	}
+	a := availability(notes, served, firsts, interval{span.From, end})
+	r := c.judgeRecovery(h, firsts, end)
+	if r.Verdict == checking.Invalid && len(served) == 0 {
+		r = checking.Unknownf("no call ever succeeded, so there was no service to recover: look at the node logs")
+	}
+	if doubt := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); r.Verdict == checking.Invalid && doubt != "" {
+		r = checking.Unknownf("%s, but %s", r.Why, prose.Quote(doubt))
+	}
+	if r.Verdict == checking.Valid {
+		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on",
+			prose.Seconds(a.Longest), prose.Seconds(a.From))
+		silent := judgeSilence(h, r)
+		r = judgeLeaderships(h, r)
+		if silent.Verdict == checking.Invalid || silent.Verdict == checking.Unknown && r.Verdict != checking.Invalid {
+			r = silent
+		}
+	}
+	r.Attach = checking.Attach(KindAvailability, a)
+	return r
+}
+
+// lastHeal returns when the last fault was healed or, without faults, when the load began.
+func lastHeal(notes *history.Notes) time.Duration {
+	load, _ := notes.Phase(history.PhaseLoad)
+	healed := load.From
+	for _, f := range notes.Faults {
+		healed = max(healed, f.Healed)
+	}
+	return healed
+}
+
+func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadEnd time.Duration) checking.Result {
+	notes, excuses := h.Notes(), excuse.For(h)
+	for _, f := range notes.Faults {
+		if f.Healed == history.Never {
+			return checking.Unknownf("%s at %s was never healed, so recovery was not tested",
+				prose.Quote(f.F), prose.Seconds(f.Began))
+		}
+	}
+	whole := lastHeal(notes)
+	if len(unexplainedExits(c.Options, h, excuses)) > 0 {
+		return judgeExits(h, whole)
+	}
+	// The cluster as a whole must recover, and so must each member, from the faults and from each exit.
+	tally := checking.NewTally(1+len(notes.MembersAt(h.End()))+len(notes.Exits), "recovery check", excuses.Take())
+	bound := excuse.RecoverWithin(notes)
+	first := firstAfter(firsts, whole)
+	final, served := checkutil.FinalPhase(notes)
+	unless := func(doubt, why string) checking.Result {
+		if doubt != "" {
+			return checking.Unknownf("%s, but %s", why, doubt)
+		}
+		outage := checking.Finding{Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: why}, From: whole, At: whole +
+			bound}
+		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{outage}}
+	}
+	late := func(format string, args ...any) checking.Result {
+		return unless(Starved(h), fmt.Sprintf(format, args...))
+	}
+	dead := func(format string, args ...any) checking.Result {
+		return unless(checkutil.NoCPU(h), fmt.Sprintf(format, args...))
+	}
+	switch {
+	case first == history.Never && loadEnd-whole >= bound:
+		return dead(
+			"the cluster does not serve: for %s after the last heal (%s), with no partition and all members up, no call "+
+				"succeeded (--recover-timeout is %s)", prose.Seconds(loadEnd-whole), prose.Seconds(whole), bound)
+	case first != history.Never && first-whole > bound:
+		return late(
+			"the cluster was slow to serve: the first call succeeded %s after the last heal (%s), with no partition and all "+
+				"members up (--recover-timeout is %s)", prose.Seconds(first-whole), prose.Seconds(whole), bound)
+	}
+	if tried, done := changesSince(h, whole); first != history.Never && tried >= minCalls && !done {
+		if loadEnd-whole < bound {
+			return checking.Unknownf("after the last heal, reads succeeded but none of %s did; the load "+
+				"ended %s after the heal, before the recovery timeout", prose.Count(tried, "write"), prose.Seconds(loadEnd-whole))
+		}
+		return dead("the cluster accepts no writes: for %s after the last heal (%s), with no partition and all members "+
+			"up, reads succeeded but none of %s did (--recover-timeout is %s)",
+			prose.Seconds(loadEnd-whole), prose.Seconds(whole), prose.Count(tried, "write"), bound)
+	}
+	recovering, _ := notes.Phase(history.PhaseRecover)
+	gaveUp := min(recovering.To, h.End())
+	for _, view := range h.ByWorkload() {
+		if why := stuckLock(view, view.Notes(), final, bound); why != "" {
+			return dead("%s", why)
+		}
+	}
+	switch {
+	case served && final.From-max(whole, recovering.From)-recordingDelay > bound:
+		return late(
+			"the cluster was slow to recover: its members agreed on a leader %s after the last heal (%s), with no partition "+
+				"and all members up (--recover-timeout is %s)", prose.Seconds(final.From-whole),
+			prose.Seconds(whole), bound)
+	case !served && notes.Recovery == nil:
+		return checking.Unknownf("the run ended before recovery was tested: let it finish")
+	case !served && gaveUp-whole < bound:
+		return checking.Unknownf("the run ended %s after the last heal, before the recovery timeout",
+			prose.Seconds(gaveUp-whole))
+	case !served:
+		return dead(
+			"the cluster does not recover: %s after the last heal (%s), with no partition and all members up, %s "+
+				"(--recover-timeout is %s)", prose.Seconds(gaveUp-whole), prose.Seconds(whole), prose.Quote(notes.Recovery.Why),
+			bound)
+	case first == history.Never:
+		return checking.Unknownf("no call succeeded after the last heal; the members agreed on a leader at %s",
+			prose.Seconds(final.From))
+	}
+	if notes.Test != nil && notes.Test.ExternalFaults {
+		return tally.Passf("the cluster served at the end; external faults are not recorded")
+	}
+	if len(notes.Faults) == 0 {
+		return tally.Passf("no fault was injected, and the first call succeeded after %s", prose.Seconds(first-whole))
+	}
+	return tally.Passf("after the last heal the first call succeeded within %s", prose.Seconds(first-whole))
+}
+
+// changesSince counts the mutating calls that began at or after from. It also reports whether any of them succeeded, or
+// was refused because of a mismatch or conflict.
+func changesSince(h *history.History, from time.Duration) (tried int, done bool) {
+	notes := h.Notes()
+	for c := range h.Calls() {
+		if c.Begin() < from || notes.ReadOnly(c.F()) || notes.Lasts(c.F()) || c.Err() == history.OverLimit {
+			continue
+		}
+		tried++
+		done = done || c.Kind() == history.OK || c.Err() == history.Mismatch || c.Err() == history.Conflict
+	}
+	return tried, done
+}
+
+// stuckLock describes a lock or leadership that no client could acquire in the final phase, although all clients had
+// released theirs and the recovery time had passed. It returns "" if there is none.
+func stuckLock(h *history.History, notes *history.Notes, final history.Span, bound time.Duration) string {
+	if notes.Last == nil || len(notes.Last.By) == 0 || final.To-final.From < bound {
+		return ""
+	}
+	taken := make(map[string]int) // by key: the number of failed attempts, or -1 after a success
+	for c := range h.Calls() {
+		switch {
+		case c.Begin() < final.From || taken[c.Key()] < 0:
+		case c.Kind() == history.OK:
+			taken[c.Key()] = -1
+		default:
+			taken[c.Key()]++
+		}
+	}
+	for _, c := range notes.Last.Calls {
+		if n := taken[c.Key]; n > 0 {
+			return fmt.Sprintf("%s could not be acquired again: all clients had released it by %s, and none of %s to acquire "+
+				"it succeeded in the next %s (--recover-timeout is %s)", prose.Quote(c.Key), prose.Seconds(final.From),
+				prose.Count(n, "attempt"), prose.Seconds(final.To-final.From), bound)
+		}
+	}
+	return ""
+}
+
+// firstSuccess is the earliest successful completion among the calls that began at or after began.
+type firstSuccess struct{ began, succeeded time.Duration }
+
+// successes returns the sorted completion times of successful calls, and a firstSuccess for the start of each.
+func successes(h *history.History, from time.Duration) (ends []time.Duration, firsts []firstSuccess) {
+	notes := h.Notes()
+	for c := range h.Calls() {
+		if c.Kind() == history.OK && c.End() >= from && !notes.Lasts(c.F()) {
+			ends = append(ends, c.End())
+			firsts = append(firsts, firstSuccess{c.Begin(), c.End()})
+		}
+	}
+	slices.Sort(ends)
+	for i := len(firsts) - 2; i >= 0; i-- {
+		firsts[i].succeeded = min(firsts[i].succeeded, firsts[i+1].succeeded)
+	}
+	return ends, firsts
+}
+
+// firstAfter returns the earliest successful completion among the calls that began at or after t.
+func firstAfter(firsts []firstSuccess, t time.Duration) time.Duration {
+	i, _ := slices.BinarySearchFunc(firsts, t, func(f firstSuccess, t time.Duration) int {
+		return cmp.Compare(f.began, t)
+	})
+	if i == len(firsts) {
+		return history.Never
+	}
+	return firsts[i].succeeded
+}
+
+// availability measures the outages under load.
+func availability(notes *history.Notes, served []time.Duration, firsts []firstSuccess, span interval) (a Availability) {
+	last := span.from
+	for _, t := range append(slices.Clone(served), span.to) {
+		t = min(t, span.to)
+		if t-last > a.Longest {
+			a.Longest, a.From = t-last, last
+		}
+		last = max(last, t)
+	}
+	var afterFault, afterHeal, elected []interval
+	elections := coordination.Elections(notes)
+	for _, f := range notes.Faults {
+		if f.Confirmed {
+			if i, _ := slices.BinarySearch(served, f.InForce); i < len(served) {
+				afterFault = append(afterFault, interval{f.InForce, served[i]})
+			}
+			if t, ok := NewLeader(elections, f, nil); ok {
+				elected = append(elected, interval{f.InForce, f.InForce + t})
+			}
+		}
+		if f.Healed != history.Never {
+			if t := firstAfter(firsts, f.Healed); t != history.Never {
+				afterHeal = append(afterHeal, interval{f.Healed, t})
+			}
+		}
+	}
+	a.AfterFault, a.AfterHeal, a.NewLeader = summarize(afterFault), summarize(afterHeal), summarize(elected)
+	return a
+}
+
+// NewLeader returns the time from when a fault took effect until a node outside taken won an election.
+// all lists the elections. It returns false if no such node won before the heal began.
+func NewLeader(all []history.Said[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
+	i, _ := slices.BinarySearchFunc(all, f.InForce,
+		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
+	for ; i < len(all) && all[i].At < f.Healing; i++ {
+		if !slices.Contains(taken, all[i].Node) {
+			return all[i].At - f.InForce, true
+		}
+	}
+	return 0, false
+}
+
+// Starved explains why a run got too little CPU time. It returns "" if it got enough, or if that was not recorded.
+func Starved(h *history.History) string { return excuse.For(h).Cause(excuse.AnyNode, excuse.Starved) }

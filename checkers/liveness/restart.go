@@ -1,0 +1,86 @@
+package liveness
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// minStarts is how many starts of a member must fail on the healed cluster to show that it cannot start.
+const minStarts = 3
+
+// judgeExits checks the recovery of a healed cluster whose nodes exited unexpectedly. A member that exits at every
+// start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
+func judgeExits(h *history.History, healed time.Duration) checking.Result {
+	notes := h.Notes()
+	r := checking.Result{Why: fmt.Sprintf("%s exited unexpectedly, so not all members were up",
+		prose.Quote(notes.Exits[0].Node))}
+	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < excuse.RecoverWithin(notes) {
+		return r
+	}
+	for _, node := range notes.MembersAt(h.End()) {
+		exits := slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
+			return e.Node != node || e.At < healed
+		})
+		if len(exits) < minStarts {
+			continue
+		}
+		last := exits[len(exits)-1]
+		if slices.ContainsFunc(notes.Statuses, func(s history.Said[history.Status]) bool {
+			return s.Node == node && s.At > last.At
+		}) {
+			continue // it came up in the end
+		}
+		r.Why = fmt.Sprintf("%s cannot restart: it exited at each of %d starts after the last heal (%s)",
+			prose.Quote(node), len(exits), prose.Seconds(healed))
+		if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+			return !f.Nothing && slices.Contains(f.Took.Upgraded, node)
+		}) {
+			r.Why += ", with the version of the upgrade"
+		}
+		line := exitReason(notes, exits[len(exits)-2], last)
+		if line != "" {
+			r.Why += "; it logged " + prose.Quote(line)
+		}
+		if doubt := excuseExit(h, last); doubt != "" {
+			return checking.Result{Why: r.Why + "; but " + doubt} // other members may exit because this one is missing
+		}
+		var proof []checking.Evidence
+		for _, e := range exits[:minStarts] {
+			proof = append(proof, checkutil.Observation(e.Index, node, e.At, "exited"))
+		}
+		proof[0].Culprit = true
+		f := checking.NewFinding(checking.Anomaly{Name: checking.NoRestart, Why: r.Why}, "", proof...)
+		f.Variant = gist(line)
+		r.Verdict, r.Ops, r.Findings = checking.Invalid, f.Events(), []checking.Finding{f}
+	}
+	return r
+}
+
+// exitReason returns the log line that best explains an exit: the first alarm since the previous exit, because a stack
+// trace follows a panic, or else the last line.
+func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) string {
+	for _, a := range notes.Alarms {
+		if a.Node == exit.Node && before.At < a.At && a.At <= exit.At {
+			return a.What.Line
+		}
+	}
+	if log := exit.What.Log; len(log) > 0 {
+		return log[len(log)-1]
+	}
+	return ""
+}
+
+// excuseExit returns a reason why a member may be unable to start through no fault of its own, or "".
+func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
+	excuses := excuse.For(h)
+	lack, _ := excuses.Find(excuse.ExhaustedMachine, exit.Node, exit.At, exit.At)
+	return prose.Printable(cmp.Or(excuses.Cause(exit.Node, excuse.DamagedData, excuse.MixedVersion), lack.Cause))
+}

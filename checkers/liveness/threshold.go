@@ -1,0 +1,137 @@
+package liveness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// A threshold is an upper limit on a statistic of [Failovers].
+type threshold struct {
+	text, metric, family, statistic string
+	limit                           time.Duration
+	inclusive                       bool
+}
+
+var thresholdForm = regexp.MustCompile(
+	`^(failover|downtime)(?:\{([a-z][a-z0-9_-]*)\})?\.(median|p90|p99|max) *(<=?) *(\S+)$`)
+
+// CheckThreshold returns an error unless text is a threshold for [checking.Options], such as "failover.max<3s" or
+// "downtime{kill}.median<=500ms".
+func CheckThreshold(text string) error {
+	_, err := parseThreshold(text)
+	return err
+}
+
+func parseThreshold(text string) (t threshold, err error) {
+	m := thresholdForm.FindStringSubmatch(strings.TrimSpace(text))
+	if m == nil {
+		return t, fmt.Errorf("%q is not a threshold: write failover or downtime, optionally {FAULT}, then .median, .p90, "+
+			".p99 or .max, < or <=, and a duration, as in failover.max<3s or downtime{kill}.median<=500ms", text)
+	}
+	t = threshold{text: m[0], metric: m[1], family: m[2], statistic: m[3], inclusive: m[4] == "<="}
+	t.limit, err = time.ParseDuration(m[5])
+	if err != nil || t.limit <= 0 {
+		return t, fmt.Errorf("threshold %s: %q is not a positive duration, such as 3s", t.text, m[5])
+	}
+	return t, nil
+}
+
+// Thresholds returns a checker of the given thresholds and of those that a history records, or nil if there are none.
+func Thresholds(h *history.History, given []string) checking.Checker {
+	t, _ := h.Test()
+	if texts := slices.Concat(t.Thresholds, given); len(texts) > 0 {
+		return thresholds(slices.Compact(slices.Sorted(slices.Values(texts))))
+	}
+	return nil
+}
+
+// thresholds is invalid if one of them is exceeded, and unknown if one had nothing to measure.
+type thresholds []string
+
+func (texts thresholds) Check(_ context.Context, h *history.History) checking.Result {
+	if t, _ := h.Test(); t.Speed > 1 {
+		return checking.Unknownf("the servers' clocks ran %d times as fast, so their failover was too; use --speed 1",
+			t.Speed)
+	}
+	failovers := Failovers(h)
+	var results []checking.Result
+	for _, text := range texts {
+		t, err := parseThreshold(text)
+		if err != nil {
+			return checking.Unknownf("%s", prose.Printable(err.Error()))
+		}
+		results = append(results, t.check(h, failovers))
+	}
+	all := checking.Result{Verdict: checking.Worst(results), Tally: new(checking.NewTally(len(results), "threshold", nil))}
+	var whys []string
+	for _, r := range results {
+		if r.Verdict == checking.Unknown {
+			*all.Tally = all.Tally.WithUndecided(1)
+		}
+		if r.Verdict == all.Verdict {
+			whys, all.Findings = append(whys, r.Why), append(all.Findings, r.Findings...)
+		}
+	}
+	all.Why = strings.Join(whys, "; ")
+	return all
+}
+
+func (t threshold) check(h *history.History, failovers []Failover) checking.Result {
+	var f Failover
+	if i := slices.IndexFunc(failovers, func(f Failover) bool { return f.Fault == t.family }); i >= 0 {
+		f = failovers[i]
+	}
+	spread, measured := f.Downtime, f.Downtime.N > 0
+	if t.metric == "failover" {
+		spread, measured = f.NewLeader, f.NewLeader.N > f.Unfinished
+	}
+	value := t.of(spread)
+	said := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), prose.Count(spread.N, "fault"))
+	worst := value // if each unfinished failover had never ended
+	if t.metric == "failover" && f.Unfinished > 0 {
+		said += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
+		elected, _, _ := countedSamples(FailoverSamples(h), t.family)
+		worst = t.of(withPercentiles(append(elected, slices.Repeat([]interval{{0, history.Never}}, f.Unfinished)...)))
+	}
+	test, _ := h.Test()
+	said += prose.IfSet(", %s", TimingCaveat(test))
+	switch exceeded := t.exceeds(value); {
+	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
+		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
+	case exceeded:
+		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)
+		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
+			Anomaly: checking.Anomaly{Name: checking.ExceededThreshold, Why: why}, Variant: t.metric,
+			From: spread.MostFrom, At: spread.MostFrom + spread.Most,
+		}}}
+	case t.metric == "failover" && spread.N == 0 && f.Handovers > 0:
+		return checking.NewTally(f.Handovers, "fault",
+			nil).Passf("%s holds: each leader handed over, so there was no failover", t.text)
+	case !measured:
+		return checking.Unknownf(
+			"%s was not measured: no %s; use sunder failover, or aim a fault at the leader that outlasts the "+
+				"election, as in --nemesis %s@leader=30s/5s", t.text, map[string]string{
+				"failover": "such fault led to a new leader", "downtime": "such fault was confirmed, or no write succeeded",
+			}[t.metric], cmp.Or(t.family, "kill"))
+	case t.exceeds(worst):
+		return checking.Unknownf("%s may be exceeded: at least %s; use faults that last longer than %s",
+			t.text, said, t.limit)
+	}
+	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, said)
+}
+
+func (t threshold) of(s Distribution) time.Duration {
+	return map[string]time.Duration{"median": s.Median, "p90": s.P90, "p99": s.P99, "max": s.Most}[t.statistic]
+}
+
+func (t threshold) exceeds(d time.Duration) bool { return d > t.limit || d == t.limit && !t.inclusive }

@@ -1,0 +1,134 @@
+package raftrules
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// stored checks Raft's rules for persistent state (Figure 2) and Log Matching (Figure 3) on what was read from the
+// members' disks. A broken rule seldom harms a client, because that takes a crash at the wrong moment as well.
+type stored struct{ checking.Options }
+
+func (c stored) Check(ctx context.Context, h *history.History) checking.Result {
+	return checkutil.Limited(ctx, c.Options, h, c.check)
+}
+
+func (stored) check(b *budget.Budget, h *history.History) checking.Result {
+	notes := h.Notes()
+	votes := newStoredVotes(notes)
+	entries := storedEntries{notes: notes.Stored, blocks: map[blockKey]*entryBlock{}}
+	var found []checking.Violation
+	add := func(f *checking.Finding) {
+		if f != nil {
+			r := checking.Result{Verdict: checking.Invalid, Why: f.Anomaly.Why, Ops: f.Events(),
+				Findings: []checking.Finding{*f}}
+			found = checkutil.Group(found, checking.Violation{Result: r, Continued: true})
+		}
+	}
+	unreadable := map[string]string{} // by node, if its last reading failed
+	for i, s := range notes.Stored {
+		if !b.Step(1+len(s.What.States)) || !b.Reserve(len(s.What.States)*checkutil.CallBytes) {
+			break
+		}
+		unreadable[s.Node] = s.What.Err
+		add(votes.read(s))
+		add(entries.read(b, i))
+	}
+	for claim := range checkutil.Budgeted(b, checkutil.NoteBytes, slices.Values(notes.Claims)) {
+		add(votes.elected(b, claim))
+	}
+	var unread []string
+	members := notes.MembersAt(h.End())
+	for i, node := range members {
+		if (unreadable[node] != "" || len(votes.byNode[node]) == 0) &&
+			!votes.excuses.Excuses(h.Len()+i, node, 0, history.Never, excuse.ErasedVoter) {
+			unread = append(unread, node)
+		}
+	}
+	// The items are the readings, the elections, and the final state of each member.
+	tally := checking.NewTally(votes.readings+len(notes.Claims)+len(members), "observation", votes.excuses.Take())
+	rest := tally.Passf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; "+
+		"logs matched in %s", prose.Count(votes.readings, "reading"), prose.Count(len(votes.confirmed), "election"),
+		prose.Count(entries.compared, "comparison"))
+	switch n := len(unread); {
+	case n > 0:
+		rest = tally.WithUndecided(n).Unknownf("the disk of %s was not read: %s", prose.Quote(unread[n-1]),
+			prose.Quote(cmp.Or(unreadable[unread[n-1]], "the history has no reading of it")))
+	case votes.readings == 0:
+		rest = checking.Unknownf("no disk was read")
+	}
+	return checking.Combine(rest, found...)
+}
+
+// blockEntries is the number of entries in an entryBlock.
+const blockEntries = 64
+
+type blockKey struct{ term, block uint64 }
+
+// entryBlock has the first checksum that was seen for each of some consecutive indices of one term.
+type entryBlock [blockEntries]struct {
+	sum  uint32
+	note int32 // 1 + the position in [history.Notes].Stored, or 0 if the entry was not seen
+}
+
+// storedEntries checks that entries with the same index and term are equal.
+//
+// The leader of a term creates at most one entry for each index, and other nodes only copy it. The rule therefore holds
+// for any two readings, whenever they were made and whether or not the entry was committed. Equality is transitive, so
+// it is enough to compare each copy with the first.
+type storedEntries struct {
+	notes    []history.Said[history.Stored]
+	blocks   map[blockKey]*entryBlock
+	compared int
+}
+
+// read adds the entries of the i-th note, and returns the first that differs from an earlier one.
+func (c *storedEntries) read(b *budget.Budget, i int) (first *checking.Finding) {
+	for _, e := range c.notes[i].What.Entries {
+		for k := range e.Len() {
+			index := e.First + uint64(k)
+			key := blockKey{e.Term, index / blockEntries}
+			if c.blocks[key] == nil {
+				if !b.Step(blockEntries) || !b.Reserve(8*blockEntries+checkutil.CallBytes) {
+					return first
+				}
+				c.blocks[key] = new(entryBlock)
+			}
+			known := &c.blocks[key][index%blockEntries]
+			if known.note == 0 {
+				known.sum, known.note = e.Sum(k), int32(i+1)
+				continue
+			}
+			c.compared++
+			if known.sum != e.Sum(k) && first == nil {
+				first = mismatch(c.notes[known.note-1], c.notes[i], index, e.Term, known.sum, e.Sum(k))
+			}
+		}
+	}
+	return first
+}
+
+func mismatch(one, other history.Said[history.Stored], index, term uint64, sum, otherSum uint32) *checking.Finding {
+	had := func(s history.Said[history.Stored], sum uint32) checking.Evidence {
+		return checkutil.Observation(s.Index, s.Node, s.At, fmt.Sprintf("had entry %d of term %d with checksum %08x",
+			index, term, sum))
+	}
+	why := fmt.Sprintf("%s and %s stored different entries with index %d and term %d", prose.Quote(one.Node),
+		prose.Quote(other.Node), index, term)
+	if one.Node == other.Node {
+		why = fmt.Sprintf("%s stored two different entries with index %d and term %d", prose.Quote(one.Node), index, term)
+	}
+	f := checking.NewFinding(checking.Anomaly{Name: checking.DivergedLog, Why: why}, "", had(one, sum),
+		had(other, otherSum).AsCulprit())
+	f.Term = term
+	return &f
+}

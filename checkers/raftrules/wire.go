@@ -1,0 +1,145 @@
+package raftrules
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// wire checks the rules of Raft (Figures 2 and 3) on the messages that the tap recorded. docs/raft-rules.md has the
+// rules and their limits.
+//
+// A message was seen as it left its sender, so the checker never assumes that it arrived. The order of two messages
+// proves only that the first is no answer to the second. All else is ordered by terms, and by the starts of processes.
+type wire struct{ checking.Options }
+
+// KindMessages attaches the Raft messages that prove a violation: an [Exchange].
+const KindMessages = "messages"
+
+// Exchange is a violation of a rule of Raft, and the messages that prove it.
+type Exchange struct {
+	Anomaly checking.Anomaly `json:"anomaly"`
+	// Messages are ordered by the time at which they were sent.
+	Messages []SentMessage `json:"messages"`
+}
+
+// SentMessage is a message in an [Exchange].
+type SentMessage struct {
+	Index   int             `json:"index"` // of the event
+	From    string          `json:"from"`
+	Message history.Message `json:"message"`
+	// Culprit marks the message that breaks the rule.
+	Culprit bool `json:"culprit,omitempty"`
+}
+
+func (c wire) Check(ctx context.Context, h *history.History) checking.Result {
+	return checkutil.Limited(ctx, c.Options, h, c.check)
+}
+
+func (wire) check(b *budget.Budget, h *history.History) checking.Result {
+	notes := h.Notes()
+	if len(notes.Taps) == 0 {
+		return checking.Uncheckedf("the run recorded no tap")
+	}
+	tap := notes.Taps[len(notes.Taps)-1].What
+	switch {
+	case tap.Off != "":
+		return checking.Uncheckedf("%s", prose.Printable(tap.Off))
+	case len(notes.Messages) == 0 && tap.Lost != "":
+		return checking.Unknownf(
+			"the tap could not follow the traffic (%s): check the target's Raft protocol, or use --no-tap",
+			prose.Printable(tap.Lost))
+	case len(notes.Messages) == 0 && len(notes.MembersAt(-1)) == 1:
+		return checking.Uncheckedf("a single member sends no messages")
+	case len(notes.Messages) == 0:
+		return checking.Unknownf(
+			"no connection to the peer port carried messages of %s: check the target's Raft protocol, or use "+
+				"--no-tap", prose.Quote(tap.Protocol))
+	}
+	r := newRaftRules(b, notes)
+	for m := range checkutil.Budgeted(b, 2*checkutil.NoteBytes, slices.Values(notes.Messages)) {
+		r.checkMessage(m)
+	}
+	tally := checking.NewTally(len(notes.Messages), "message", r.excuses.Take())
+	return checking.Combine(tally.Passf("%s", r.coverage()), r.found...)
+}
+
+// coverage says what was checked, and what was not.
+func (r *raftRules) coverage() string {
+	t := r.notes.Taps[len(r.notes.Taps)-1].What
+	why := fmt.Sprintf("%s and %s follow Raft's rules",
+		prose.Count(len(r.leaders), "leader"), prose.Count(r.granted, "vote"))
+	if t.Messages > 0 { // the counters are recorded at the end of a run
+		why += fmt.Sprintf(" (%d messages; %d copies of entries compared", t.Messages, t.Entries)
+		if t.Timed > 0 {
+			why += fmt.Sprintf("; %d answers sent after a sync", t.Timed)
+		}
+		why += ")"
+	}
+	switch {
+	case t.NoSync:
+		why += "; members may not sync, so syncs and what survives a restart were not checked"
+	case !t.Syncs:
+		why += "; syncs were not checked, because the run has no simulated disks"
+	}
+	if !t.AllVote {
+		why += "; quorums were not checked, because the voters are not known"
+	}
+	if r.loss != nil {
+		why += fmt.Sprintf("; the tap missed traffic from %s on (%s), so later syncs, commits, quorums and the logs "+
+			"of candidates were not checked", prose.Seconds(r.loss.At), prose.Printable(r.loss.What.Lost))
+	}
+	return why
+}
+
+// report adds a violation. The culprit is the message that breaks the rule, given the others.
+func (r *raftRules) report(anomaly, variant, why string, culprit wireNote, others ...wireNote) {
+	x := Exchange{Anomaly: checking.Anomaly{Name: anomaly, Why: why}}
+	var proof []checking.Evidence
+	for _, m := range append(others, culprit) {
+		if slices.ContainsFunc(proof, func(e checking.Evidence) bool { return e.Index == m.Index }) {
+			continue
+		}
+		e := checkutil.Observation(m.Index, m.Node, m.What.Sent, describeMessage(m.What))
+		e.Culprit = m.Index == culprit.Index
+		proof, x.Messages = append(proof, e), append(x.Messages, SentMessage{m.Index, m.Node, m.What, e.Culprit})
+	}
+	slices.SortStableFunc(x.Messages, func(a, b SentMessage) int { return cmp.Compare(a.Message.Sent, b.Message.Sent) })
+	f := checking.NewFinding(x.Anomaly, "", proof...)
+	f.Variant, f.Term, f.At = variant, culprit.What.Term, x.Messages[len(x.Messages)-1].Message.Sent
+	r.found = checkutil.Group(r.found, checking.Violation{Continued: true, Result: checking.Result{
+		Verdict: checking.Invalid, Why: why, Ops: f.Events(), Findings: []checking.Finding{f},
+		Attach: checking.Attach(KindMessages, x),
+	}})
+}
+
+// describeMessage says what a node did by sending a message.
+func describeMessage(m history.Message) string {
+	to := prose.Quote(m.To)
+	switch {
+	case m.Type == history.MessageRequestVote:
+		return fmt.Sprintf("asked %s for a vote in term %d, its log ending with %s", to, m.Term, describeEntry(m))
+	case m.Type == history.MessageVote:
+		return fmt.Sprintf("voted for %s in term %d", to, m.Term)
+	case m.Type == history.MessageAck && m.Index > 0:
+		return fmt.Sprintf("acknowledged entry %d to %s in term %d", m.Index, to, m.Term)
+	case m.Type == history.MessageAck:
+		return fmt.Sprintf("answered %s in term %d", to, m.Term)
+	case m.Entry != nil:
+		return fmt.Sprintf("sent %s entry %d of term %d with checksum %08x", to, m.Entry.Index, m.Entry.Term, m.Entry.Sum)
+	case m.Type == history.MessageAppend:
+		return fmt.Sprintf("sent %s commit index %d as leader of term %d", to, m.Commit, m.Term)
+	}
+	return fmt.Sprintf("sent %s a %s as leader of term %d", to, m.Type, m.Term)
+}
+
+func describeEntry(m history.Message) string {
+	return fmt.Sprintf("entry %d of term %d", m.Index, m.LogTerm)
+}

@@ -1,0 +1,320 @@
+package raftrules
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// tapHistory builds the history of a run of three nodes with a tap. Events are a second apart.
+type tapHistory struct {
+	t       *testing.T
+	events  []history.Event
+	tap     history.Tap
+	started map[string]time.Duration
+}
+
+func newTapHistory(t *testing.T, tap history.Tap) *tapHistory {
+	w := &tapHistory{t: t, tap: tap, started: map[string]time.Duration{}}
+	w.add(history.Controller, history.Note, history.FTest, "",
+		history.Test{Version: 1, Nodes: []string{"n1", "n2", "n3"}, Checkers: []string{"wire"}})
+	w.add(history.Controller, history.Note, history.FTap, "", tap)
+	w.add(history.Controller, history.Note, history.FPhase, "", history.PhaseLoad)
+	return w
+}
+
+func (w *tapHistory) now() time.Duration { return time.Duration(len(w.events)) * time.Second }
+
+func (w *tapHistory) add(process int, kind history.Kind, f, node string, value any) {
+	text, err := json.Marshal(value)
+	require.NoError(w.t, err)
+	w.events = append(w.events,
+		history.Event{Index: len(w.events), At: w.now(), Process: process, Kind: kind, F: f, Node: node, Value: text})
+}
+
+func (w *tapHistory) send(from, to string, kind history.MessageType, term uint64, m history.Message) {
+	m.Type, m.To, m.Term, m.Sent, m.Started = kind, to, term, w.now(), w.started[from]
+	w.add(history.Observer, history.Note, history.FMessage, from, m)
+}
+
+func (w *tapHistory) ask(from, to string, term, index, logTerm uint64) {
+	w.send(from, to, history.MessageRequestVote, term, history.Message{Index: index, LogTerm: logTerm})
+}
+
+func (w *tapHistory) vote(from, to string, term uint64) {
+	w.send(from, to, history.MessageVote, term, history.Message{})
+}
+
+func (w *tapHistory) beat(from, to string, term uint64) {
+	w.send(from, to, history.MessageHeartbeat, term, history.Message{})
+}
+
+func (w *tapHistory) elect(leader, voter string, term, index, logTerm uint64) {
+	w.ask(leader, voter, term, index, logTerm)
+	w.vote(voter, leader, term)
+	w.beat(leader, voter, term)
+}
+
+func (w *tapHistory) commit(from string, term, commit uint64, holders ...string) {
+	w.send(from, "n2", history.MessageAppend, term, history.Message{Commit: commit, Holders: holders})
+}
+
+func (w *tapHistory) entry(from string, term uint64, e history.Entry) {
+	w.send(from, "n2", history.MessageAppend, term, history.Message{Entry: &e})
+}
+
+func (w *tapHistory) ack(from, to string, term, index uint64) {
+	w.send(from, to, history.MessageAck, term, history.Message{Index: index, LogTerm: term})
+}
+
+// answer sends an answer of n2 to n1 in term 2. The last sync began at the given time after the question.
+func (w *tapHistory) answer(kind history.MessageType, synced time.Duration) {
+	asked := w.now() - time.Second/2
+	w.send("n2", "n1", kind, 2, history.Message{Index: 5, LogTerm: 2, Asked: asked, Synced: new(asked + synced)})
+}
+
+func (w *tapHistory) restart(node string) { w.started[node] = w.now() - time.Millisecond }
+
+func (w *tapHistory) wipe(node string) {
+	id, impact := len(w.events), history.Impact{Down: []string{node}, Erased: []string{node}}
+	w.add(history.Nemesis, history.Invoke, "x", "", history.FaultEvent{ID: id, Fault: []byte(`{}`), Takes: &impact})
+	w.add(history.Nemesis, history.OK, "x", "", history.FaultEvent{ID: id, Evidence: []byte(`{"a":1}`)})
+	w.add(history.Nemesis, history.Invoke, history.FHeal, "", history.FaultEvent{ID: id})
+	w.restart(node)
+	w.add(history.Nemesis, history.OK, history.FHeal, "", history.FaultEvent{ID: id})
+}
+
+func (w *tapHistory) lose() {
+	w.tap.Lost = "it fell behind"
+	w.add(history.Controller, history.Note, history.FTap, "", w.tap)
+}
+
+func (w *tapHistory) check() checking.Result {
+	h := &history.History{}
+	for _, e := range w.events {
+		require.NoError(w.t, h.Append(e))
+	}
+	results, err := checktest.BuiltIn().Run(w.t.Context(), h, []string{"wire"}, checking.Options{})
+	require.NoError(w.t, err)
+	require.Len(w.t, results, 1, results[0].Why)
+	return results[0]
+}
+
+var fullTap = history.Tap{Protocol: "p", Syncs: true, SelfVote: true, AllVote: true}
+
+// Each scenario starts with n1 as the leader of term 2, elected by n2 with a log up to entry 3 of term 1.
+func TestWireRules(t *testing.T) {
+	noSync, lateSelfVote, someVote := fullTap, fullTap, fullTap
+	noSync.NoSync, lateSelfVote.SelfVote, someVote.AllVote = true, false, false
+	revote := func(between func(w *tapHistory)) func(*tapHistory) {
+		return func(w *tapHistory) { between(w); w.vote("n2", "n3", 2) }
+	}
+	restart := func(w *tapHistory) { w.restart("n2") }
+	// n2 acknowledges entry 9, and later votes for n3, whose log ends with entry 8.
+	staleVote := func(between func(w *tapHistory)) func(*tapHistory) {
+		return func(w *tapHistory) {
+			w.ack("n2", "n1", 2, 9)
+			between(w)
+			w.ask("n3", "n2", 9, 8, 2)
+			w.vote("n2", "n3", 9)
+		}
+	}
+	oldCommit := func(between func(w *tapHistory)) func(*tapHistory) {
+		return func(w *tapHistory) { w.commit("n1", 2, 1); between(w); w.commit("n1", 2, 3) }
+	}
+	nothing := func(*tapHistory) {}
+	for _, c := range []struct {
+		name string
+		tap  history.Tap
+		play func(w *tapHistory)
+		want string // a signature without the checker, or "" if the history is valid
+	}{
+		{"a new term", fullTap, func(w *tapHistory) { w.elect("n3", "n2", 3, 3, 1); w.beat("n1", "n2", 2) }, ""},
+		{"two leaders", someVote, func(w *tapHistory) { w.beat("n3", "n1", 2) }, "double-leader"},
+		{"two leaders after a loss", fullTap, func(w *tapHistory) { w.lose(); w.beat("n3", "n1", 2) }, "double-leader"},
+
+		{"no votes", fullTap, func(w *tapHistory) { w.beat("n3", "n1", 3) }, "missing-quorum/election"},
+		{"no votes seen", fullTap, func(w *tapHistory) { w.lose(); w.beat("n3", "n1", 3) }, ""},
+		{"the only voter", someVote, func(w *tapHistory) { w.beat("n3", "n1", 3) }, ""},
+		{"a cluster of a wiped node", fullTap, func(w *tapHistory) { w.wipe("n3"); w.beat("n3", "n1", 3) }, ""},
+		{"a commit by a quorum", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1", "n3") }, ""},
+		{"a commit alone", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1") }, "missing-quorum/commit"},
+
+		{"the same vote twice", fullTap, func(w *tapHistory) { w.restart("n2"); w.vote("n2", "n1", 2) }, ""},
+		{"two votes", fullTap, revote(nothing), "double-vote"},
+		{"two votes around a restart", fullTap, revote(restart), "double-vote"},
+		{"two votes around a loss", fullTap, revote((*tapHistory).lose), "double-vote"},
+		{"two votes around a restart without syncs", noSync, revote(restart), ""},
+		{"two votes of one process without syncs", noSync, revote(nothing), "double-vote"},
+		{"two votes around a wipe", fullTap, revote(func(w *tapHistory) { w.wipe("n2") }), ""},
+		{"two votes around another node's wipe", fullTap, revote(func(w *tapHistory) { w.wipe("n3"); restart(w) }), "double-vote"},
+		{"two votes around a replacement", fullTap, revote(func(w *tapHistory) {
+			w.add(history.Controller, history.Note, history.FMembers, "", history.Members{Nodes: []string{"n1", "n3"}})
+			restart(w)
+		}), ""},
+		{"a leader votes for another", lateSelfVote, func(w *tapHistory) { w.vote("n1", "n3", 2) }, "double-vote"},
+		{"a candidate votes for another", fullTap, func(w *tapHistory) { w.ask("n3", "n2", 2, 3, 1); w.vote("n3", "n1", 2) }, "double-vote"},
+		{"a candidate that asks before it votes", lateSelfVote, func(w *tapHistory) {
+			w.ask("n3", "n2", 2, 3, 1)
+			w.vote("n3", "n1", 2)
+		}, ""},
+
+		{"a lower term after a restart", fullTap, func(w *tapHistory) { restart(w); w.ack("n2", "n1", 1, 0) }, "forgotten-term"},
+		{"a lower term after a wipe", fullTap, func(w *tapHistory) { w.wipe("n2"); w.ack("n2", "n1", 1, 0) }, ""},
+		{"a delayed answer", fullTap, func(w *tapHistory) {
+			asked := w.now() - time.Millisecond
+			w.ask("n2", "n3", 3, 5, 2)
+			w.send("n2", "n1", history.MessageAck, 2, history.Message{Index: 5, LogTerm: 2, Asked: asked})
+		}, ""},
+		{"a delayed message of a dead process", fullTap, func(w *tapHistory) {
+			restart(w)
+			w.ask("n2", "n3", 3, 5, 2)
+			w.started["n2"] = 0
+			w.ack("n2", "n1", 2, 5)
+		}, ""},
+		{"an entry from a deposed leader", fullTap, func(w *tapHistory) {
+			w.ask("n2", "n3", 3, 3, 1)
+			w.answer(history.MessageAck, 1)
+		}, "forgotten-term"},
+		{"back to a term that has no leader", fullTap, func(w *tapHistory) {
+			w.ask("n2", "n3", 4, 3, 1)
+			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() + time.Microsecond})
+		}, "forgotten-term"},
+		{"two new terms in the wrong order", fullTap, func(w *tapHistory) {
+			w.elect("n1", "n3", 3, 3, 1)
+			w.ask("n2", "n3", 4, 3, 1)
+			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() + time.Microsecond})
+		}, "forgotten-term/skipped-term"},
+
+		{"entries of different terms", fullTap, func(w *tapHistory) {
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, Sum: 1})
+			w.elect("n3", "n2", 3, 3, 1)
+			w.entry("n3", 3, history.Entry{Index: 4, Term: 3, Sum: 2})
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, PrevTerm: 1, Sum: 1})
+		}, ""},
+		{"different data", fullTap, func(w *tapHistory) {
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, Sum: 1})
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, Sum: 2})
+		}, "diverged-log"},
+		{"different predecessors", fullTap, func(w *tapHistory) {
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, PrevTerm: 1})
+			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, PrevTerm: 2})
+		}, "diverged-log"},
+
+		{"an inherited commit index", fullTap, func(w *tapHistory) { w.commit("n1", 2, 1); w.commit("n1", 2, 4); w.commit("n1", 2, 1) }, ""},
+		{"an old-term commit", fullTap, oldCommit(nothing), "old-term-commit"},
+		{"an old-term commit that overtakes", fullTap, func(w *tapHistory) { w.commit("n1", 2, 3); w.commit("n1", 2, 1) }, "old-term-commit"},
+		{"a successor's commit index", fullTap, oldCommit(func(w *tapHistory) { w.elect("n3", "n2", 3, 3, 1) }), ""},
+		{"perhaps a successor's commit index", fullTap, oldCommit((*tapHistory).lose), ""},
+
+		{"a vote for an equal log", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); w.elect("n3", "n2", 3, 9, 2) }, ""},
+		{"a vote for a later term", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); w.elect("n3", "n2", 4, 5, 3) }, ""},
+		{"a vote for a shorter log", fullTap, staleVote(nothing), "stale-vote"},
+		{"a vote for a shorter log after a restart", fullTap, staleVote(restart), "stale-vote"},
+		{"a leader kept the entry", fullTap, staleVote(func(w *tapHistory) { w.elect("n1", "n3", 3, 9, 2) }), "stale-vote"},
+		{"two leaders kept the entry", fullTap, staleVote(func(w *tapHistory) {
+			w.elect("n1", "n3", 3, 9, 2)
+			w.elect("n1", "n3", 4, 10, 3)
+		}), "stale-vote"},
+		{"a leader may have removed the entry", fullTap, staleVote(func(w *tapHistory) { w.elect("n1", "n3", 3, 8, 2) }), ""},
+		{"a leader may have removed the term", fullTap, staleVote(func(w *tapHistory) { w.elect("n3", "n1", 3, 20, 1) }), ""},
+		{"a leader extends an unknown log", fullTap, staleVote(func(w *tapHistory) { w.elect("n3", "n1", 5, 20, 4) }), ""},
+		{"a snapshot may have removed the entry", fullTap, staleVote(func(w *tapHistory) {
+			w.send("n1", "n2", history.MessageSnapshot, 2, history.Message{Index: 7, LogTerm: 2})
+		}), ""},
+		{"a wipe removed the entry", fullTap, staleVote(func(w *tapHistory) { w.wipe("n2") }), ""},
+		{"an unseen leader may have removed the entry", fullTap, staleVote((*tapHistory).lose), ""},
+		{"a candidate has its entries", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); restart(w); w.ask("n2", "n3", 3, 9, 2) }, ""},
+		{"a candidate lacks its entries", fullTap, func(w *tapHistory) {
+			w.ack("n2", "n1", 2, 9)
+			restart(w)
+			w.ask("n2", "n3", 3, 8, 2)
+		}, "forgotten-entry"},
+
+		{"an ack after a sync", fullTap, func(w *tapHistory) { w.answer(history.MessageAck, 1) }, ""},
+		{"an ack without a sync", fullTap, func(w *tapHistory) { w.answer(history.MessageAck, -1) }, "unsynced-acknowledgement/entry"},
+		{"a vote after a sync", fullTap, func(w *tapHistory) { w.answer(history.MessageVote, 1) }, ""},
+		{"a vote without a sync", fullTap, func(w *tapHistory) { w.answer(history.MessageVote, -1) }, "unsynced-acknowledgement/vote"},
+		{"syncs are off", noSync, func(w *tapHistory) { w.answer(history.MessageAck, -1) }, ""},
+		{"the first copy may be lost", fullTap, func(w *tapHistory) { w.lose(); w.answer(history.MessageAck, -1) }, ""},
+		{"a later loss", fullTap, func(w *tapHistory) { w.answer(history.MessageAck, -1); w.lose() }, "unsynced-acknowledgement/entry"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newTapHistory(t, c.tap)
+			w.elect("n1", "n2", 2, 3, 1)
+			c.play(w)
+			r := w.check()
+			if c.want == "" {
+				require.Equal(t, checking.Valid, r.Verdict, r.Why)
+				return
+			}
+			require.Equal(t, checking.Invalid, r.Verdict, r.Why)
+			require.Len(t, r.Findings, 1)
+			f := r.Findings[0]
+			require.Equal(t, "wire/"+c.want, f.Signature)
+			x, err := checking.Decode[Exchange](r.Attach[0].Data)
+			require.NoError(t, err)
+			require.Len(t, x.Messages, len(f.Proof))
+			culprit := slices.IndexFunc(x.Messages, func(m SentMessage) bool { return m.Culprit })
+			require.True(t, f.Proof[culprit].Culprit)
+			require.Equal(t, f.Nodes[0], w.events[x.Messages[culprit].Index].Node)
+		})
+	}
+}
+
+func TestWireSaysWhatItDidNotCheck(t *testing.T) {
+	elect := func(w *tapHistory) { w.elect("n1", "n2", 2, 3, 1) }
+	for _, c := range []struct {
+		tap  history.Tap
+		play func(*tapHistory)
+		want string
+	}{
+		{history.Tap{Off: "no tap here"}, func(*tapHistory) {}, "unchecked: no tap here"},
+		{fullTap, func(*tapHistory) {}, "unknown: no connection"},
+		{fullTap, (*tapHistory).lose, "unknown: the tap could not follow the traffic (it fell behind)"},
+		{fullTap, func(w *tapHistory) { elect(w); w.lose() }, "the tap missed traffic from 6.000 s on (it fell behind)"},
+		{history.Tap{AllVote: true}, elect, "syncs were not checked"},
+		{history.Tap{Syncs: true, NoSync: true}, elect, "members may not sync"},
+		{history.Tap{Syncs: true}, elect, "quorums were not checked"},
+	} {
+		w := newTapHistory(t, c.tap)
+		c.play(w)
+		r := w.check()
+		require.Equal(t, !strings.HasPrefix(c.want, "unknown"), r.Verdict == checking.Valid)
+		require.Contains(t, r.Status()+": "+r.Why, c.want)
+	}
+}
+
+func TestWireRefusesMalformedMessages(t *testing.T) {
+	for want, m := range map[string]history.Message{
+		"unknown type":  {Type: "pre-vote", To: "n2"},
+		"is not a node": {Type: history.MessageVote, To: "n9"},
+	} {
+		w := newTapHistory(t, fullTap)
+		w.send("n1", m.To, m.Type, 2, m)
+		h := &history.History{}
+		for _, e := range w.events {
+			require.NoError(t, h.Append(e))
+		}
+		require.ErrorContains(t, h.Notes().Err(), want)
+	}
+}
+
+func TestWireIsLive(t *testing.T) {
+	w := newTapHistory(t, fullTap)
+	w.elect("n1", "n2", 2, 3, 1)
+	w.vote("n2", "n3", 2)
+	h := &history.History{}
+	for _, e := range w.events {
+		require.NoError(t, h.Append(e))
+	}
+	require.Contains(t, checktest.CheckLive(t, h, "wire")[0].Why, "n2 voted for n1 at 4.000 s and for n3 at 6.000 s")
+}

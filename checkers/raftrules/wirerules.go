@@ -1,0 +1,425 @@
+package raftrules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+type wireNote = history.Said[history.Message]
+
+// nodeTerm is a node in a term.
+type nodeTerm struct {
+	node string
+	term uint64
+}
+
+// raftRules applies the rules of the checker wire to messages, in the order in which they were recorded. A rule looks
+// only at earlier notes, so a violation in a prefix of a history is one of the whole.
+//
+// The rules argue in two ways. Some show two messages that no correct nodes can both have sent; these hold whatever
+// else the tap missed. The others argue that a message was never sent, and apply only until the tap first misses
+// traffic ([raftRules.tapComplete]). A rule that spans a restart also needs the node's disk to have survived it
+// ([raftRules.keptState]).
+type raftRules struct {
+	budget  *budget.Budget
+	notes   *history.Notes
+	tap     history.Tap
+	loss    *history.Said[history.Tap] // the tap's first loss, or nil
+	excuses *excuse.Ledger
+
+	leaders   []wireNote                 // the first message of each leader of each term
+	leaderOf  map[uint64][]wireNote      // the same, by term
+	highest   uint64                     // the highest term with a leader
+	requests  map[nodeTerm][]wireNote    // by candidate
+	votes     map[nodeTerm][]wireNote    // by voter: the first sign of each of its choices
+	grants    map[nodeTerm][]wireNote    // by candidate: the first vote of each voter
+	inherited map[nodeTerm]wireNote      // by leader: its first commit index within the log it was elected with
+	entries   map[[2]uint64]wireNote     // by index and term
+	acked     map[string]wireNote        // by follower: its highest entry of a leader's own term
+	snapshot  map[string]uint64          // by follower: the highest term in which it was sent a snapshot
+	reached   map[string][]wireNote      // by node: for each of its processes, the first message in the highest term
+	entered   map[nodeTerm]time.Duration // when a node first sent a message in a term
+
+	granted int
+	found   []checking.Violation
+}
+
+func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
+	r := &raftRules{
+		budget: b, notes: notes, tap: notes.Taps[0].What, excuses: excuse.ForNotes(notes),
+		leaderOf: map[uint64][]wireNote{}, requests: map[nodeTerm][]wireNote{}, votes: map[nodeTerm][]wireNote{},
+		grants: map[nodeTerm][]wireNote{}, inherited: map[nodeTerm]wireNote{}, entries: map[[2]uint64]wireNote{},
+		acked: map[string]wireNote{}, snapshot: map[string]uint64{}, reached: map[string][]wireNote{},
+		entered: map[nodeTerm]time.Duration{},
+	}
+	if i := slices.IndexFunc(notes.Taps, func(t history.Said[history.Tap]) bool { return t.What.Lost != "" }); i >= 0 {
+		r.loss = &notes.Taps[i]
+	}
+	return r
+}
+
+func (r *raftRules) checkMessage(m wireNote) {
+	key := nodeTerm{m.Node, m.What.Term}
+	r.checkTerm(m)
+	switch m.What.Type {
+	case history.MessageRequestVote:
+		r.requests[key] = append(r.requests[key], m)
+		if r.tap.SelfVote {
+			r.checkVote(m)
+		}
+		r.checkRetained(m)
+	case history.MessageVote:
+		r.granted++
+		won := nodeTerm{m.What.To, m.What.Term}
+		if !slices.ContainsFunc(r.grants[won], sentBy(m.Node)) {
+			r.grants[won] = append(r.grants[won], m)
+		}
+		r.checkVote(m)
+		r.checkUpToDate(m)
+		r.checkSync(m)
+	case history.MessageAck:
+		if a := r.acked[m.Node].What; m.What.LogTerm == m.What.Term && compareEntries(m.What, a) > 0 {
+			r.acked[m.Node] = m
+		}
+		r.checkSync(m)
+	default:
+		r.checkLeader(m)
+		if m.What.Type == history.MessageSnapshot {
+			r.snapshot[m.What.To] = max(r.snapshot[m.What.To], m.What.Term)
+		} else if m.What.Entry != nil {
+			r.checkLogMatching(m)
+		} else if m.What.Type == history.MessageAppend {
+			r.checkCommit(m)
+		}
+	}
+}
+
+func sentBy(node string) func(wireNote) bool { return func(m wireNote) bool { return m.Node == node } }
+
+// compareEntries orders two logs by how up to date they are, given their last entries (Raft, section 5.4.1). The log
+// whose last entry has the higher term is more up to date. With equal terms, the longer one is.
+func compareEntries(a, b history.Message) int {
+	return cmp.Or(cmp.Compare(a.LogTerm, b.LogTerm), cmp.Compare(a.Index, b.Index))
+}
+
+// tapComplete reports whether the tap had missed nothing before a message. Rules that argue from the absence of a
+// message need that.
+func (r *raftRules) tapComplete(m wireNote) bool { return !r.excuses.TapMissed(m.Index) }
+
+// keptState reports whether a node must have had the same persistent state for two of its messages.
+func (r *raftRules) keptState(a, b wireNote) bool {
+	from, to := min(a.What.Started, b.What.Started), max(a.What.Started, b.What.Started)
+	return from == to || !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
+}
+
+// quorum returns the least size of a quorum at a message, or 0 if it is unknown. One member may be missing because it
+// is being replaced, and a member that lost its disk may have formed a cluster of its own.
+//
+// The result is a majority of all members but one. That is exact for an odd number of members, and one too low for an
+// even number. A low bound can hide a violation, but cannot invent one.
+func (r *raftRules) quorum(m wireNote) int {
+	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.ErasedVoter) }
+	if r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.UnknownVoters) || !r.tapComplete(m) ||
+		slices.ContainsFunc(r.notes.Test.Nodes, erased) {
+		return 0
+	}
+	return (len(r.notes.Test.Nodes)-1)/2 + 1
+}
+
+// candidacy returns a request for votes by the process that sent a message as leader.
+func (r *raftRules) candidacy(leader wireNote) (request wireNote, ok bool) {
+	for _, request := range r.requests[nodeTerm{leader.Node, leader.What.Term}] {
+		if request.What.Started == leader.What.Started {
+			return request, true
+		}
+	}
+	return request, false
+}
+
+// restartClause returns a clause if a node's process was restarted between two of its messages.
+func restartClause(a, b wireNote) string {
+	if a.What.Started == b.What.Started {
+		return ""
+	}
+	return fmt.Sprintf("; it restarted in between, at %s", prose.Seconds(max(a.What.Started, b.What.Started)))
+}
+
+// checkLeader checks that one node leads a term, and that a quorum has voted for it.
+//
+// Only a leader sends appends, heartbeats and snapshots, so the first of them shows that its sender won the term.
+//
+//  1. A winner needs a majority, any two majorities share a node, and a node votes once in a term. A second sender in
+//     the term therefore breaks Election Safety.
+//  2. Each vote that the winner counted left its voter before this message, so a complete tap has recorded it. The
+//     recorded votes may include some that never arrived. With the winner's own vote, they are an upper bound, which
+//     must reach a quorum.
+//  3. The winner voted for itself, so it must not vote for another node in the term.
+func (r *raftRules) checkLeader(m wireNote) {
+	term := m.What.Term
+	others := r.leaderOf[term]
+	if slices.ContainsFunc(others, sentBy(m.Node)) {
+		return
+	}
+	r.leaders, r.leaderOf[term], r.highest = append(r.leaders, m), append(others, m), max(r.highest, term)
+	grants := r.grants[nodeTerm{m.Node, term}]
+	if len(others) > 0 {
+		first := others[0]
+		r.report(checking.DoubleLeader, "", fmt.Sprintf("%s and %s both acted as leader of term %d, at %s and %s",
+			prose.Quote(first.Node), prose.Quote(m.Node), term, prose.Seconds(first.What.Sent), prose.Seconds(m.What.Sent)),
+			m, slices.Concat(r.grants[nodeTerm{first.Node, term}], grants, others[:1])...)
+	}
+	if need := r.quorum(m); len(grants)+1 < need {
+		r.report(checking.MissingQuorum, "election",
+			fmt.Sprintf("%s acted as leader of term %d at %s with %s including its own, "+
+				"but needed %d", prose.Quote(m.Node), term, prose.Seconds(m.What.Sent), prose.Count(len(grants)+1, "vote"), need),
+			m,
+			grants...)
+	}
+	r.checkVote(m)
+}
+
+// votedFor returns the candidate that a message shows its sender to have voted for.
+func votedFor(m wireNote) string {
+	if m.What.Type == history.MessageVote {
+		return m.What.To
+	}
+	return m.Node
+}
+
+// checkVote checks that a node votes for one candidate in a term.
+//
+// Three kinds of message show a vote: a granted vote, the first message as leader, and a request for votes if the
+// implementation votes for itself before it asks. A node stores its vote before it sends any of them, so the rule also
+// holds across a restart. It may repeat a vote, because a candidate may ask twice.
+func (r *raftRules) checkVote(m wireNote) {
+	key := nodeTerm{m.Node, m.What.Term}
+	earlier := slices.DeleteFunc(slices.Clone(r.votes[key]), func(e wireNote) bool { return !r.keptState(e, m) })
+	if slices.ContainsFunc(earlier, func(e wireNote) bool { return votedFor(e) == votedFor(m) }) {
+		return
+	}
+	r.votes[key] = append(r.votes[key], m)
+	if len(earlier) == 0 {
+		return
+	}
+	name := func(m wireNote) string {
+		if votedFor(m) == m.Node {
+			return "itself"
+		}
+		return prose.Quote(votedFor(m))
+	}
+	first := earlier[0]
+	r.report(checking.DoubleVote, "", fmt.Sprintf("%s voted for %s at %s and for %s at %s, both in term %d%s",
+		prose.Quote(m.Node),
+		name(first), prose.Seconds(first.What.Sent), name(m), prose.Seconds(m.What.Sent), m.What.Term,
+		restartClause(first, m)), m, first)
+}
+
+// checkTerm checks that a node does not return to a lower term: in a later process, or in answer to a later message.
+//
+// A lower term on the wire proves nothing by itself, because a message can wait in a queue while later ones leave on
+// other connections. The rule needs proof that the node composed m after a message with a higher term. There are two
+// such proofs:
+//
+//  1. A later process sent m. The earlier process stored its term before using it, and the later one loaded it.
+//  2. m answers a request that was first sent after the higher message had left. An answer is composed after its
+//     request. This needs a complete tap, or m might answer an earlier copy of the request.
+func (r *raftRules) checkTerm(m wireNote) {
+	key, reached := nodeTerm{m.Node, m.What.Term}, r.reached[m.Node]
+	if first, ok := r.entered[key]; !ok || m.What.Sent < first {
+		r.entered[key] = m.What.Sent
+	}
+	r.budget.Step(len(reached))
+	for _, high := range slices.Backward(reached) {
+		later := m.What.Started > high.What.Started ||
+			m.What.Started == high.What.Started && m.What.Asked > high.What.Sent && r.tapComplete(m)
+		if later && m.What.Term < high.What.Term && r.keptState(high, m) {
+			variant := ""
+			if led := r.leaderOf[m.What.Term]; len(led) > 0 &&
+				excuse.HeartbeatRaced(high.What, m.What, r.entered[key], led[0].What.Sent) {
+				variant = "skipped-term" // it adopted two new terms in the wrong order
+			}
+			why := fmt.Sprintf("%s was in term %d at %s, but acted in term %d at %s%s", prose.Quote(m.Node), high.What.Term,
+				prose.Seconds(high.What.Sent), m.What.Term, prose.Seconds(m.What.Sent), restartClause(high, m))
+			r.report(checking.ForgottenTerm, variant, why, m, high)
+			break
+		}
+	}
+	switch i := slices.IndexFunc(reached, func(e wireNote) bool { return e.What.Started == m.What.Started }); {
+	case i < 0:
+		r.reached[m.Node] = append(reached, m)
+	case m.What.Term > reached[i].What.Term:
+		reached[i] = m
+	}
+}
+
+// checkLogMatching checks that an index and a term identify an entry and its predecessor.
+//
+// Only the leader of a term creates entries of that term, at most one for each index, and it never changes its own log.
+// All copies of an entry therefore have the same contents, and follow an entry of the same term. That predecessor is
+// again identified by its index and term, so by induction the logs agree up to the entry (Log Matching).
+func (r *raftRules) checkLogMatching(m wireNote) {
+	e := m.What.Entry
+	first, ok := r.entries[[2]uint64{e.Index, e.Term}]
+	if !ok {
+		r.entries[[2]uint64{e.Index, e.Term}] = m
+		return
+	}
+	if other := first.What.Entry; other.Contradicts(*e) {
+		how := "different contents"
+		if other.Sum == e.Sum {
+			how = fmt.Sprintf("predecessors of terms %d and %d", other.PrevTerm, e.PrevTerm)
+		}
+		r.report(checking.DivergedLog, "", fmt.Sprintf("entry %d of term %d was sent with %s, by %s at %s and by %s at %s",
+			e.Index,
+			e.Term, how, prose.Quote(first.Node), prose.Seconds(first.What.Sent), prose.Quote(m.Node),
+			prose.Seconds(m.What.Sent)), m, first)
+	}
+}
+
+// checkCommit checks the commit index of an append. A leader may raise it only to an entry of its own term that a
+// quorum has (Raft, section 5.4.2).
+//
+// The leader's request for votes shows the last index of the log with which it was elected. All entries up to that
+// index are of earlier terms, and all later ones are its own. That leaves two cases:
+//
+//  1. The commit index is beyond that log. The leader raised it, so a quorum must have had the entry.
+//  2. The commit index is within that log. The leader cannot have raised it to there, so it is the index that the
+//     leader learned as a follower. The tap does not know that index, but there is only one. Two different values prove
+//     that the leader committed an entry of an earlier term, in whichever order they were sent.
+func (r *raftRules) checkCommit(m wireNote) {
+	request, ok := r.candidacy(m)
+	// A deposed leader of hashicorp/raft may send the commit index that it has learned from its successor.
+	if !ok || m.What.Term < r.highest || !r.tapComplete(m) {
+		return
+	}
+	key, commit := nodeTerm{m.Node, m.What.Term}, m.What.Commit
+	if commit > request.What.Index {
+		if holders, need := m.What.Holders, r.quorum(m); len(holders) > 0 && len(holders) < need {
+			r.report(checking.MissingQuorum, "commit",
+				fmt.Sprintf("%s committed entry %d in term %d at %s, when only %s had it, "+
+					"but %d nodes must", prose.Quote(m.Node), commit, m.What.Term, prose.Seconds(m.What.Sent),
+					prose.Printable(prose.List(holders)), need), m, request)
+		}
+		return
+	}
+	low, seen := r.inherited[key]
+	if !seen {
+		r.inherited[key] = m
+		return
+	}
+	if high := m; low.What.Commit != commit && low.What.Started == m.What.Started {
+		if low.What.Commit > commit {
+			low, high = high, low
+		}
+		r.report(checking.OldTermCommit, "",
+			fmt.Sprintf("%s, the leader of term %d, raised its commit index from %d to %d at %s, "+
+				"although its entries up to %d are of earlier terms", prose.Quote(m.Node), m.What.Term, low.What.Commit,
+				high.What.Commit, prose.Seconds(high.What.Sent), request.What.Index), high, request, low)
+	}
+}
+
+// retainedEntry returns an entry that the sender of a vote, or of a request for votes, must still have had, and the
+// acknowledgement that proves it. It returns false if no entry is certain.
+//
+// Suppose that the node acknowledged entry i of term T to the leader of T, and sends m in a later term.
+//
+//  1. Terms only grow, so the acknowledgement came first. The node's log then matched the leader's up to i.
+//  2. Unless it loses its disk or installs a snapshot, a node removes an entry only if it conflicts with the log of a
+//     later leader. A complete tap has seen every leader that can have reached the node before m.
+//  3. The node therefore keeps the entries that all leaders after T had when they were elected. The request for votes
+//     of each shows the end of its log, from which the loop below derives what it had.
+//
+// The argument does not assume that entry i was committed, or that any message arrived.
+func (r *raftRules) retainedEntry(m wireNote) (ack wireNote, entry history.Message, ok bool) {
+	ack, ok = r.acked[m.Node]
+	term := ack.What.Term
+	if !ok || term >= m.What.Term || r.snapshot[m.Node] >= term || !r.tapComplete(m) || !r.keptState(ack, m) {
+		return ack, entry, false
+	}
+	entry = history.Message{Index: ack.What.Index, LogTerm: term}
+	r.budget.Step(len(r.leaders))
+	for _, leader := range r.leaders {
+		if leader.What.Term <= term {
+			continue
+		}
+		switch request, known := r.candidacy(leader); {
+		case known && request.What.LogTerm == term:
+			// Its log is a prefix of that of T's leader, so it can have replaced only the entries after its last one.
+			entry.Index = min(entry.Index, request.What.Index)
+		case !known || request.What.LogTerm < term || len(r.leaderOf[request.What.LogTerm]) == 0:
+			// It has no entry of T, or its log is unknown. It may have replaced all entries of T.
+			return ack, entry, false
+		}
+		// Otherwise its last entry is from another leader after T. By Log Matching, it has the whole log with which that
+		// leader was elected, and this loop covers that leader too.
+	}
+	return ack, entry, true
+}
+
+// checkUpToDate checks that a node votes only for a log that is at least as up to date as its own.
+//
+// A vote does not show the voter's log, but [raftRules.retainedEntry] gives a lower bound of it. Nor does it show which
+// request it answers, so the best request is an upper bound of the candidate's log. If the upper bound is below the
+// lower one, the vote is wrong for every request.
+func (r *raftRules) checkUpToDate(vote wireNote) {
+	var requests []wireNote // several if the candidate has lost its disk
+	for _, request := range r.requests[nodeTerm{vote.What.To, vote.What.Term}] {
+		if request.What.To == vote.Node {
+			requests = append(requests, request)
+		}
+	}
+	ack, entry, ok := r.retainedEntry(vote)
+	if !ok || len(requests) == 0 {
+		return
+	}
+	request := slices.MaxFunc(requests, func(a, b wireNote) int { return compareEntries(a.What, b.What) })
+	if compareEntries(request.What, entry) < 0 {
+		r.report(checking.StaleVote, "",
+			fmt.Sprintf("%s voted for %s in term %d at %s, whose log ends with %s, although it had "+
+				"acknowledged %s%s", prose.Quote(vote.Node), prose.Quote(request.Node), vote.What.Term,
+				prose.Seconds(vote.What.Sent),
+				describeEntry(request.What), describeEntry(entry), restartClause(ack, vote)), vote, ack, request)
+	}
+}
+
+// checkRetained checks that a candidate still has the entries that it acknowledged.
+//
+// Indices and terms never decrease along a log. If the log has the entry that [raftRules.retainedEntry] returns, its
+// last entry, which the request shows, is at least as up to date.
+func (r *raftRules) checkRetained(request wireNote) {
+	if len(r.requests[nodeTerm{request.Node, request.What.Term}]) > 1 {
+		return // it asks every voter with the same log
+	}
+	if ack, entry, ok := r.retainedEntry(request); ok && compareEntries(request.What, entry) < 0 {
+		r.report(checking.ForgottenEntry, "", fmt.Sprintf("%s had acknowledged %s at %s, but its log ended with %s at %s%s",
+			prose.Quote(request.Node), describeEntry(entry), prose.Seconds(ack.What.Sent), describeEntry(request.What),
+			prose.Seconds(request.What.Sent), restartClause(ack, request)), request, ack)
+	}
+}
+
+// checkSync checks that a node began and finished a sync between a question and its answer.
+//
+// A node cannot write an entry or a vote before the request was first sent, and must make it durable before it answers.
+// A sync that began before the request need not cover that write. The rule accepts a sync of any file, so it can miss a
+// node that syncs the wrong one.
+func (r *raftRules) checkSync(m wireNote) {
+	a := m.What
+	if a.Synced == nil || *a.Synced >= a.Asked || !r.tapComplete(m) ||
+		r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.NoSync) {
+		return
+	}
+	variant, did, since := "entry", "acknowledged "+describeEntry(a), "the entry was first sent to it"
+	if a.Type == history.MessageVote {
+		variant, did, since = "vote", fmt.Sprintf("voted in term %d", a.Term), "it was first asked"
+	}
+	r.report(checking.UnsyncedAck, variant, fmt.Sprintf("%s %s at %s, %v after %s, and synced no file in between",
+		prose.Quote(m.Node), did, prose.Seconds(a.Sent), (a.Sent-a.Asked).Round(time.Microsecond), since), m)
+}

@@ -1,0 +1,74 @@
+package checkflags
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// WarnOfMistakes names the accepted signatures that no finding can have. They are no error, because they hide nothing,
+// and one file may serve programs with different checkers.
+func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
+	var mistakes []string
+	for _, accepted := range a.findings {
+		if _, err := all.CheckSignature(accepted.Signatures[0]); err != nil {
+			mistakes = append(mistakes, err.Error())
+		}
+	}
+	console.Warn(w, a.path, mistakes)
+}
+
+// WarnOfUnused names the other accepted signatures that no finding has. Their variants may be misspelt.
+func (a *Accept) WarnOfUnused(w io.Writer, all checkers.Registry, results []checking.Result) {
+	found := map[string]bool{}
+	for _, r := range results {
+		for _, f := range slices.Concat(r.Findings, r.Tolerated) {
+			found[f.Signature] = true
+		}
+	}
+	var unused []string
+	for _, accepted := range a.findings {
+		signature := accepted.Signatures[0]
+		if _, err := all.CheckSignature(signature); err == nil && !found[signature] {
+			unused = append(unused, fmt.Sprintf("the accepted signature %.200q matched no finding", signature))
+		}
+	}
+	console.Warn(w, a.path, unused)
+}
+
+// AbsentCheckers returns a warning for each checker that an expectation names, but that did not check the run.
+func AbsentCheckers(e reports.Expectation, results []checking.Result) (warnings []string) {
+	_, names, _ := strings.Cut(string(e), ":")
+	for name := range strings.SplitSeq(names, ",") {
+		checker, _, _ := strings.Cut(name, "/")
+		if checker != "" && !slices.ContainsFunc(results, func(r checking.Result) bool { return r.Checker == checker }) {
+			warnings = append(warnings, fmt.Sprintf("this run has no checker %s, so nothing can match %s", checker, name))
+		}
+	}
+	return warnings
+}
+
+// WarnOfSuite prints the warnings with which the runs of a suite begin, since a suite does not show their output.
+func WarnOfSuite(w io.Writer, all checkers.Registry, cells []suite.Cell) {
+	files := map[string]bool{}
+	var doubts []string
+	for _, c := range cells {
+		files[c.Flags["accept"]] = true
+		doubts = append(doubts, c.Expect.Doubts(all)...)
+	}
+	slices.Sort(doubts)
+	console.Warn(w, "expect", slices.Compact(doubts))
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		var accept Accept
+		_ = accept.Set(path) // validated when the suite was read
+		accept.WarnOfMistakes(w, all)
+	}
+}

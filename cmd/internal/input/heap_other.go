@@ -1,0 +1,6 @@
+//go:build !linux
+
+package input
+
+// prepareHeap does nothing: only Linux takes advice on huge pages.
+func prepareHeap(int64) {}

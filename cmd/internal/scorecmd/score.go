@@ -1,0 +1,351 @@
+// Package scorecmd is the command 'sunder score': it plans the runs, merges shards and their attempts, and prints the
+// result. Package cmd/score makes the runs.
+package scorecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	scoring "github.com/sunder-dev/sunder/cmd/score"
+	"github.com/sunder-dev/sunder/reports/score"
+)
+
+// Flags are the flags of the command, and the targets that it can score.
+type Flags struct {
+	targetset.Set
+	// Try validates the arguments of a run.
+	Try func(args []string) error
+	// Prepare builds the servers of a run, and writes its progress to say.
+	Prepare func(ctx context.Context, args []string, say io.Writer) error
+
+	target, bugs, out, shard, baseline string
+	attempts                           string
+	format                             cmdline.Format
+	profiles                           []string
+	seeds, controls                    int
+	seed                               uint64
+	limit, budget                      time.Duration
+	list                               bool
+}
+
+// The groups of bugs that can be scored.
+const (
+	bugsAll     = "all"
+	bugsTuned   = "tuned"
+	bugsHeldOut = "heldout"
+)
+
+// Command returns the command, whose flags set f.
+func (f *Flags) Command() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "score [SCORE...]",
+		Short: "Measure how many planted bugs sunder finds, and how fast",
+		Long: `Plant each bug and test it with several seeds, using settings that do not depend
+on the bug. Also make the same number of control runs, without a bug.
+score.json and score.html show the detection rate of each bug with its
+confidence interval, the time to detection, false alarms, unknown verdicts and
+coverage. With the defaults this takes hours; --time-budget limits it.
+
+Repeat the command to resume an interrupted score. Arguments are other scores,
+such as shards, whose runs are added.
+
+--attempts merges shards that a scheduler may have retried, and runs nothing.
+Each run keeps its first result, unless a later one is a false alarm. Give it
+the flags of the shards: a run that they plan and no attempt has is an error.
+
+The exit code is 1 if a run had no verdict, a control run was invalid, or a bug
+was found less often than in --baseline. Otherwise it is 0.`,
+		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
+  sunder score --profile swarm --profile fixed     # compare, on the same seeds
+  sunder score --profile swarm --profile 'swarm --nemesis swarm'
+  sunder score --shard 1/4 -o part-1 --baseline old/score.json
+  sunder score -o whole --list part-1 part-2       # merge without running`,
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.target, "target", "raft", "target in which to plant the bugs")
+	flags.StringVar(&f.bugs, "bugs", bugsAll,
+		"bugs to plant: all, tuned, heldout or held-out (not used for tuning the defaults), or a list of names")
+	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
+		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated")
+	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
+	flags.IntVar(&f.controls, "control-runs", -1,
+		"runs without a bug for each profile; -1 means as many as with a bug; --right is an alias")
+	flags.IntVar(&f.controls, "right", -1, "alias of --control-runs")
+	flags.Lookup("right").Hidden = true
+	flags.Uint64Var(&f.seed, "seed", 1, "first seed; each bug adds its own offset")
+	flags.DurationVar(&f.limit, "time-limit", time.Minute, "time limit of each run")
+	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
+	flags.DurationVar(&f.budget, "time-budget", 0, "do not start runs that may end after this time (default no limit)")
+	flags.StringVarP(&f.out, "out", "o", filepath.Join(sunder.DefaultOut, "score"), "`directory` for results")
+	flags.StringVar(&f.baseline, "baseline", "", "earlier score; fail if a bug is now found significantly less often")
+	flags.StringVar(&f.attempts, "attempts", "", "merge the scores in this `directory`, one for each attempt of a shard")
+	flags.BoolVar(&f.list, "list", false, "print the existing results without running anything")
+	f.format.Add(flags)
+	return cmd
+}
+
+func (f *Flags) run(cmd *cobra.Command, parts []string) error {
+	cells, former, err := f.Plan()
+	if err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	if f.attempts != "" && len(parts) > 0 {
+		return cmdline.Usage(cmd, errors.New("--attempts cannot be combined with other scores"))
+	}
+	s, err := f.begin(parts, former)
+	if err == nil && f.attempts != "" {
+		err = f.mergeAttempts(cmd.ErrOrStderr(), &s, cells)
+	}
+	if err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	if !f.list && f.attempts == "" {
+		program, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		if err := f.prepare(cmd, cells, &s); err != nil {
+			return err
+		}
+		runner := scoring.Runner{Program: program, Out: f.out, Limit: f.limit, Budget: f.budget}
+		runner.Ended = func(done, of int, r score.Run) {
+			what := r.Bug
+			if what == "" {
+				what = "(no bug)"
+			}
+			fmt.Fprintf(cmd.ErrOrStderr(), "%*d/%d  %-8s %-26s seed %-9d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
+				r.Status, what, r.Seed, r.After.Seconds(), r.Checker, r.Profile)
+			if r.Status == score.Alarm || r.Status == score.Broken || r.Status == score.Unsure {
+				fmt.Fprintf(cmd.ErrOrStderr(), "        %s\n", console.OneLine(r.Why))
+			}
+		}
+		if err := runner.Run(cmd.Context(), cells, &s); errors.Is(err, scoring.ErrSetUp) {
+			fmt.Fprintln(cmd.ErrOrStderr(), err) // the runs without a verdict fail the score
+		} else if err != nil {
+			return err
+		}
+	}
+	if err := s.Save(f.out); err != nil {
+		return err
+	}
+	return f.conclude(cmd, s, former)
+}
+
+// prepare builds the servers of the missing runs. Those of a profile need at most two: one with the planted bugs, and
+// one without.
+func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s *score.Score) error {
+	type server struct {
+		profile string
+		bugs    bool
+	}
+	done := map[server]bool{}
+	for _, c := range cells {
+		needed := server{c.Profile, c.Bug != ""}
+		if done[needed] || s.Has(c.Profile, c.Bug, c.Seed) {
+			continue
+		}
+		done[needed] = true
+		if err := f.Prepare(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr()); err != nil {
+			return fmt.Errorf("--profile %q: %w", c.Profile, err)
+		}
+	}
+	return nil
+}
+
+// Plan returns the runs of this shard, and the baseline if there is one.
+func (f *Flags) Plan() (cells []scoring.Cell, former *score.Score, err error) {
+	i, n, err := cmdline.ParseShard(f.shard)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case f.seeds < 1:
+		return nil, nil, fmt.Errorf("--seeds must be at least 1, got %d", f.seeds)
+	case f.budget < 0:
+		return nil, nil, fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
+	}
+	bugs, err := f.choose()
+	if err != nil {
+		return nil, nil, fmt.Errorf("--bugs: %w", err)
+	}
+	if f.baseline != "" {
+		s, err := score.Read(f.baseline)
+		if err != nil {
+			return nil, nil, fmt.Errorf("--baseline: %w", err)
+		}
+		former = &s
+	}
+	for _, p := range f.profiles {
+		if strings.TrimSpace(p) == "" {
+			return nil, nil, errors.New("--profile must not be empty")
+		}
+		if err := f.Try(scoring.Cell{Profile: p, Target: f.target, Seed: f.seed}.Args(f.limit)); err != nil {
+			return nil, nil, fmt.Errorf("--profile %q: %w", p, err)
+		}
+	}
+	controls := f.controls
+	if controls < 0 {
+		controls = len(bugs) * f.seeds
+	}
+	cells = scoring.Plan(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
+	return scoring.Shard(cells, len(f.profiles), i, n), former, nil
+}
+
+// choose returns the bugs that --bugs selects.
+func (f *Flags) choose() (cells []scoring.Cell, err error) {
+	if f.bugs == "held-out" {
+		f.bugs = bugsHeldOut
+	}
+	names := strings.Split(f.bugs, ",")
+	for _, b := range f.Bugs() {
+		if b.Target != f.target {
+			continue
+		}
+		group := bugsTuned
+		if b.HeldOut {
+			group = bugsHeldOut
+		}
+		if !b.NotByDefault && (f.bugs == bugsAll || f.bugs == group) || slices.Contains(names, b.Name) {
+			cells = append(cells, scoring.Cell{Target: b.Target, Bug: b.Name, HeldOut: b.HeldOut, Reports: len(b.Edits) > 0})
+		}
+	}
+	if f.bugs != bugsAll && f.bugs != bugsTuned && f.bugs != bugsHeldOut && len(cells) != len(names) {
+		return nil, fmt.Errorf(
+			"%q is not all, tuned, heldout, or a list of bugs of %s; 'sunder list bugs' has their names", f.bugs, f.target)
+	}
+	if len(cells) == 0 {
+		return nil, fmt.Errorf("no bugs can be planted in %s", f.target)
+	}
+	return cells, nil
+}
+
+// begin loads the score in the output directory, or creates one, and merges the other scores into it.
+func (f *Flags) begin(parts []string, former *score.Score) (s score.Score, err error) {
+	if err := os.MkdirAll(f.out, 0o755); err != nil {
+		return s, err
+	}
+	s, err = score.Read(f.out)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		s = score.Score{
+			Schema: score.Schema, Started: time.Now(), Build: sunder.BuildInfo(), Limit: f.limit, Target: f.target,
+		}
+		if former != nil {
+			s.Former = append(former.Former, former.InShort()...)
+		}
+	case err != nil:
+		return s, err
+	case s.Target != f.target && !f.list:
+		return s, fmt.Errorf("%s contains a score of %s, not of %s; use another directory", f.out, s.Target, f.target)
+	case s.Limit != f.limit && !f.list:
+		return s, fmt.Errorf("%s contains a score with runs of %s; use --time-limit %s, or another directory",
+			f.out, s.Limit, s.Limit)
+	case s.Build["revision"] != sunder.BuildInfo()["revision"] && !f.list:
+		return s, fmt.Errorf("%s contains a score of revision %.12s; use another directory", f.out, s.Build["revision"])
+	}
+	for _, part := range parts {
+		other, err := score.Read(part)
+		if err != nil {
+			return s, err
+		}
+		if len(s.Runs) == 0 {
+			s.Started, s.Build, s.Limit = other.Started, other.Build, other.Limit
+		}
+		if s.Limit != other.Limit || s.Build["revision"] != other.Build["revision"] {
+			return s, fmt.Errorf("cannot merge %s: its revision of sunder differs, or its time limit (%s) is not %s",
+				part, other.Limit, s.Limit)
+		}
+		s.Merge(other)
+		for _, r := range other.Runs {
+			if r.Status == score.Alarm { // even if another part has a better result for this run
+				addAttempt(&s, r)
+			}
+		}
+	}
+	if !f.list {
+		for _, p := range f.profiles {
+			if !slices.Contains(s.Profiles, p) {
+				s.Profiles = append(s.Profiles, p)
+			}
+		}
+	}
+	return s, nil
+}
+
+// conclude prints the score, and returns an error if it is incomplete, has false alarms, or is worse than the baseline.
+func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score) error {
+	w := cmd.OutOrStdout()
+	if f.format == cmdline.JSON {
+		if err := console.WriteJSON(w, s); err != nil {
+			return err
+		}
+		w = cmd.ErrOrStderr()
+	}
+	failed := !s.Whole()
+	for _, p := range s.Profiles {
+		for _, r := range s.Rows(p) {
+			mark := ""
+			if r.HeldOut {
+				mark = "held out"
+			}
+			fmt.Fprintf(w, "%-28s found in %2d of %-2d runs (%s to %s)  median %-7s %-9s %s\n", r.Bug, r.Found, r.Runs,
+				score.Percent(r.Low), score.Percent(r.High), score.Seconds(r.Median), mark, strings.Join(r.First, ", "))
+			if how := r.Outcomes.String(); how != "" {
+				fmt.Fprintf(w, "%-28s %s\n", "", how)
+			}
+		}
+		for _, held := range []bool{false, true} {
+			if t := s.Totals(p, held); t.Bugs > 0 {
+				name := map[bool]string{false: "bugs", true: "held-out bugs"}[held]
+				fmt.Fprintf(w, "%s: %s of %d %s found (%d of %d runs: %s to %s), %d of them by at least 90 %% of "+
+					"their runs; median time %s, 90th percentile %s\n",
+					p, score.Percent(t.Recall), t.Bugs, name, t.Found, t.Runs, score.Percent(t.Low), score.Percent(t.High), t.Sure,
+					score.Seconds(t.Median), score.Seconds(t.P90))
+				if how := t.Outcomes.String(); how != "" {
+					fmt.Fprintf(w, "%s: runs with %s: %s\n", p, name, how)
+				}
+			}
+		}
+		right := s.Right(p)
+		if right.Runs > 0 {
+			fmt.Fprintf(w, "%s: without a bug: %d runs, %d false alarms (95 %% confidence: at most %s), %d unknown, "+
+				"%d errors; %.0f operations a second\n",
+				p, right.Runs, right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
+		}
+		failed = failed || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
+		if former != nil {
+			for _, bug := range s.Lost(*former, p) {
+				fmt.Fprintf(w, "%s: %s is found significantly less often than in the baseline\n", p, bug)
+				failed = true
+			}
+		}
+	}
+	for i, second := range s.Profiles {
+		for _, first := range s.Profiles[:i] {
+			c := s.Compare(first, second)
+			fmt.Fprintf(w, "%s and %s: %d pairs; %d were found by the first alone, %d by the second alone (p = %.3g); "+
+				"mean time %s and %s (log-rank p = %.3g)\n",
+				first, second, c.Pairs, c.Only1, c.Only2, c.P, score.Seconds(c.Mean1), score.Seconds(c.Mean2), c.PTime)
+		}
+	}
+	fmt.Fprintln(w, filepath.Join(f.out, score.HTMLFile))
+	if failed {
+		return cmdline.ExitCode(child.Invalid)
+	}
+	return nil
+}

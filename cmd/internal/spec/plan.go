@@ -1,0 +1,216 @@
+package spec
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// A Plan is a validated run that has not started.
+type Plan struct {
+	Test *harness.Test
+	Placement
+	// FellBack says that the preferred fleet is not available, or that its check timed out.
+	FellBack bool
+	Profile  string
+	// Randomized are the settings that the profile chose.
+	Randomized Settings
+	// Mode is nil for an ordinary run.
+	Mode Mode
+}
+
+// A Mode is the options of a fleet that also changes what a run may do, as that of a running cluster does.
+type Mode interface {
+	// Restrict replaces the target and the faults with those that the mode allows, and notes that in the description.
+	Restrict(s *Spec, target *Target, about *history.Test) error
+	// Describe prints what a test would do, for --dry-run.
+	Describe(w io.Writer, t *harness.Test) error
+}
+
+// Plan decides the settings that the flags leave open, and builds the test. Its errors are usage errors. The caller
+// closes the test's target.
+func (s *Spec) Plan() (_ *Plan, err error) {
+	flags := s.flags
+	s.Given = map[string]bool{}
+	flags.Visit(func(flag *pflag.Flag) { s.Given[flag.Name] = true })
+	auth := flags.Lookup("auth")
+	s.auth = auth != nil && auth.Value.String() == "true"
+	apply := func(settings Settings, err error) error {
+		if err != nil {
+			return err
+		}
+		for _, name := range slices.Sorted(maps.Keys(settings)) {
+			if flags.Lookup(name) == nil { // no entry of this catalogue has the option
+				delete(settings, name)
+				continue
+			}
+			if err := flags.Set(name, settings[name]); err != nil {
+				return fmt.Errorf("profile %s: --%s %s: %w", s.Profile, name, settings[name], err)
+			}
+			s.Given[name] = true
+		}
+		return nil
+	}
+	system, err := s.resolveTarget()
+	if err != nil {
+		return nil, err
+	}
+	if err := apply(s.implied(system.Entry)); err != nil {
+		return nil, err
+	}
+	random, err := s.randomize(system.Entry)
+	if err := apply(random, err); err != nil {
+		return nil, err
+	}
+	if s.Profile == ProfileFailover {
+		random = nil // its settings are constant
+	}
+	if system.Target, err = s.newTarget(system); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, targetset.Close(system.Target))
+		}
+	}()
+	about := history.Test{}
+	mode, _ := s.Parts.FleetOptions[s.Fleet].(Mode)
+	if mode != nil {
+		if err := mode.Restrict(s, &system, &about); err != nil {
+			return nil, err
+		}
+	}
+	if err := apply(s.fallbacks(system), nil); err != nil {
+		return nil, err
+	}
+	about.Started, about.Command = time.Now(), s.command()
+	about.Options, about.Drawn = optionsOf(flags), slices.Sorted(maps.Keys(random))
+	about.Build, about.Lesson = sunder.BuildInfo(), s.Lesson
+	about.Hunt, about.Unrelated = s.Parts.Targets.ReproCommand(s.Bugs), s.Parts.Targets.UnrelatedTo(s.Bugs)
+	test, where, err := s.build(system, about)
+	if err != nil {
+		return nil, err
+	}
+	if c, ok := test.Target.(target.SettingsReporter); ok {
+		test.About.Settings = c.Settings()
+	}
+	test.About.Hazards = s.Parts.Targets.HazardsOf(test.About)
+	if r, ok := test.Target.(target.HazardReporter); ok {
+		test.About.Hazards = r.Hazards(test.Nodes)
+	}
+	// A run that looks for a violation of the unmodified target must not avoid its known bugs.
+	test.FailOnKnownBugs = s.Expect.AllowsViolation() && len(s.Bugs) == 0 && !s.Given["known-bugs"]
+	return &Plan{Test: test, Placement: where, Profile: s.Profile, Randomized: random, Mode: mode}, nil
+}
+
+// resolveTarget looks up the target, and checks the expectation and the planted bugs against the catalogue.
+func (s *Spec) resolveTarget() (t Target, err error) {
+	if t.Name, t.Versions, t.Entry, err = s.Parts.Targets.Find(s.Target); err != nil {
+		return t, fmt.Errorf("--target: %w", err)
+	}
+	if s.Expect != "" {
+		if err := s.Expect.Check(s.Parts.Checkers); err != nil {
+			return t, fmt.Errorf("--expect: %w", err)
+		}
+	}
+	if len(s.Bugs) > 0 && len(t.Entry.Bugs) == 0 {
+		return t, fmt.Errorf("--bug: no bugs can be planted in %s; see 'sunder list bugs'", t.Name)
+	}
+	if len(s.Bugs) > 0 && t.Entry.BugsVersion != "" && !strings.Contains(s.Target, "@") {
+		t.Versions = []string{t.Entry.BugsVersion}
+	}
+	return t, nil
+}
+
+func (s *Spec) newTarget(t Target) (target.Target, error) {
+	create := s.Parts.NewTarget[t.Name]
+	if s.Parts.Targets.IsFile(s.Target) {
+		create = t.Entry.New(flag.NewFlagSet(t.Name, flag.ContinueOnError))
+	}
+	target, err := create(target.Config{
+		Version:       strings.TrimSuffix(t.Versions[0], "+"+target.BugsEdition), // only the fleet needs the edition
+		OtherVersions: t.Versions[1:], Flags: s.TargetFlags, Bugs: s.Bugs,
+	})
+	if err != nil {
+		return nil, cmp.Or(s.Parts.Targets.UnknownBug(t.Name, s.Bugs), fmt.Errorf("target %s: %w", t.Name, err))
+	}
+	return target, nil
+}
+
+// SettleTimeout bounds the checks of all fleets together.
+const SettleTimeout = 4 * time.Second
+
+// Settle chooses the first fleet that is not known to be unavailable on this machine. A check that times out does not
+// rule its fleet out: a busy machine must not change where a run takes place.
+func (p *Plan) Settle(ctx context.Context, options map[string]provider.Options, timeout time.Duration) error {
+	if len(p.Fleets) == 1 {
+		return nil // opening the fleet reports any problem
+	}
+	checking, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var lacks []string
+	for _, name := range p.Fleets {
+		err := options[name].Available(checking, p.Config)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil && (checking.Err() != nil || errors.Is(err, context.DeadlineExceeded)) {
+			p.Test.About.Fleet = name
+			p.FellBack = true
+			p.Why = strings.Join(append(lacks, "the check of "+name+" timed out, so it is tried anyway"), "; ")
+			return nil //nolint:nilerr // if the fleet does not work, opening it says so
+		}
+		if err == nil {
+			p.Test.About.Fleet = name
+			if len(lacks) > 0 {
+				p.Why, p.FellBack = strings.Join(lacks, "; "), true
+			}
+			return nil
+		}
+		lacks = append(lacks, fmt.Sprintf("%s is not available: %v", name, err))
+	}
+	return fmt.Errorf("no fleet on this machine can run this test:\n  %s\n'sunder doctor' shows what is missing",
+		strings.Join(lacks, "\n  "))
+}
+
+// FitSpeed handles an opened fleet without fast clocks: a randomized speed is reset, and a given one is an error.
+func (s *Spec) FitSpeed(p *Plan) error {
+	t := p.Test
+	_, accelerates := t.Fleet.(node.Accelerator)
+	if t.Speed <= 1 || accelerates && slices.Contains(t.Fleet.Can(), capability.NodeClock) {
+		return nil
+	}
+	if p.Randomized["speed"] == "" {
+		return t.Validate()
+	}
+	err := s.flags.Set("speed", "1")
+	t.Speed, t.About.Command, t.About.Options = 1, s.command(), optionsOf(s.flags)
+	return err
+}
+
+// RandomizedFlags returns the randomized settings as flags.
+func (p *Plan) RandomizedFlags() string {
+	var words []string
+	for _, name := range slices.Sorted(maps.Keys(p.Randomized)) {
+		words = append(words, "--"+name+" "+p.Randomized[name])
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,71 @@
+package targetset
+
+import (
+	"reflect"
+
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// optional embeds the optional interfaces of a target, so that reflection can list them.
+type optional struct {
+	target.Accelerable
+	target.Adaptive
+	target.Adviser
+	target.AlarmParser
+	target.AliasParser
+	target.Attachable
+	target.CaveatReporter
+	target.CheckerSelector
+	target.ClaimParser
+	target.ClientFlagger
+	target.ClientLimiter
+	target.CompanionHost
+	target.ConsistencyReporter
+	target.CredentialProvider
+	target.DirectCaller
+	target.FaultExcluder
+	target.FleetRequirer
+	target.Hasher
+	target.HazardReporter
+	target.Initializer
+	target.LeaderMover
+	target.LeaderServed
+	target.LockProvider
+	target.LogCompactor
+	target.MembershipChanger
+	target.Namer
+	target.Operator
+	target.OrderedStarter
+	target.PartHasher
+	target.PastHasher
+	target.PlacementReceiver
+	target.QuotaAlarmer
+	target.ReadinessParser
+	target.Restorable
+	target.RoleProvider
+	target.SettingsReporter
+	target.SizeChecker
+	target.StatusReporter
+	target.StepParser
+	target.StockTimeoutSetter
+	target.StorageReader
+	target.Tappable
+	target.TimingReporter
+	target.TraitReporter
+	target.UncheckedReporter
+	target.Upgradable
+	target.UpstreamBugLister
+	target.VersionReporter
+	target.VoterReporter
+	target.Warner
+}
+
+// Features returns the names of the optional interfaces that a target implements.
+func Features(t target.Target) (names []string) {
+	for field := range reflect.TypeFor[optional]().Fields() {
+		if reflect.TypeOf(t).Implements(field.Type) {
+			names = append(names, field.Name)
+		}
+	}
+	return names
+}

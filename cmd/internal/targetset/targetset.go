@@ -1,0 +1,66 @@
+// Package targetset finds the target that a user names, among the entries of a catalogue, target files and built-in
+// examples. It also knows their planted bugs and dangerous settings.
+package targetset
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// A Set is the targets of a catalogue.
+type Set struct {
+	Entries map[string]target.Entry
+	// Describe reads a target file. If it is nil, such files are not supported.
+	Describe func(path string) (name string, e target.Entry, err error)
+}
+
+// IsFile reports whether a value of --target is a target file: its path, or the name of a built-in one.
+func (s Set) IsFile(value string) bool {
+	return s.Describe != nil &&
+		(slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(value)) || strings.HasPrefix(value, ExamplePrefix))
+}
+
+// Find resolves a value of --target: a name with optional versions, such as "etcd@v3.6.5", or the path of a
+// target description.
+func (s Set) Find(value string) (name string, versions []string, entry target.Entry, err error) {
+	if example, ok := strings.CutPrefix(value, ExamplePrefix); ok && s.Describe != nil && filepath.Ext(value) == "" {
+		name, entry, err = s.describeExample(example)
+		return name, []string{""}, entry, err
+	}
+	if s.IsFile(value) {
+		name, entry, err = s.Describe(value)
+		if _, taken := s.Entries[name]; taken && err == nil {
+			err = fmt.Errorf("%s: name: a target named %s already exists; choose another name", value, name)
+		}
+		return name, []string{""}, entry, err
+	}
+	name, version, versioned := strings.Cut(value, "@")
+	entry, err = suggest.Find("target", s.Entries, name)
+	switch {
+	case err != nil:
+		return "", nil, entry, err
+	case versioned && entry.Version == "":
+		return "", nil, entry, fmt.Errorf("%s has no versions; remove @%s", name, version)
+	case !versioned:
+		version = entry.Version
+	}
+	versions = strings.Split(version, ",")
+	if once := slices.Compact(slices.Sorted(slices.Values(versions))); len(once) < len(versions) {
+		return "", nil, entry, fmt.Errorf("%s names a version twice; name each once", value)
+	}
+	return name, versions, entry, nil
+}
+
+// Close closes the connections of a target, if it keeps any.
+func Close(t target.Target) error {
+	if c, ok := t.(io.Closer); ok {
+		return c.Close()
+	}
+	return nil
+}

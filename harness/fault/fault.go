@@ -1,0 +1,50 @@
+package fault
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/node"
+)
+
+// Fault is a fault with its nodes and links chosen. It is plain data, so it can be stored in a [Schedule] and repeated.
+type Fault struct {
+	// Family, Shape (the variant) and Aim (the target selector) say how the fault was chosen: "partition", "halves",
+	// "leader". They only describe the fault; Deeds defines what is done.
+	Family string `json:"family"`
+	Shape  string `json:"shape,omitempty"`
+	Aim    string `json:"aim,omitempty"`
+	// Nodes are the selected nodes, such as the killed ones, or the smaller side of a partition.
+	Nodes []string `json:"nodes,omitempty"`
+	Deeds []Action `json:"deeds"`
+}
+
+// Name returns the fault's name on the command line, such as "partition:halves".
+func (f Fault) Name() string {
+	if f.Shape == "" {
+		return f.Family
+	}
+	return f.Family + ":" + f.Shape
+}
+
+// Action is a fault action: one step of a fault, applied to nodes or links.
+type Action struct {
+	Kind  string      `json:"deed"` // a key of [ActionKinds], such as "kill" or "cut"
+	Nodes []string    `json:"nodes,omitempty"`
+	Links []node.Link `json:"links,omitempty"`
+	// With is an object with the settings of the action, such as {"share":0.5}.
+	With json.RawMessage `json:"with,omitempty"`
+}
+
+// Settings decodes the settings of an action. An unknown field is an error.
+func Settings[T any](d Action) (settings T, err error) {
+	text := cmp.Or(string(d.With), "{}")
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&settings); err != nil {
+		return settings, fmt.Errorf("with %s: %w", text, err)
+	}
+	return settings, nil
+}

@@ -1,0 +1,118 @@
+package fault
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// Injection is the injection of one fault. It provides the means to apply the fault, collects evidence of its effect,
+// and keeps a stack of functions that undo it. Each of these is pushed before the action that it undoes, so that an
+// action that fails halfway is undone too.
+//
+// Most fault actions hold nodes in a state ([Injection.Hold]) or impair links ([Injection.Impair]). These two methods
+// take care of overlapping faults, of undoing and of evidence. Any other action calls [Injection.OnHeal] first, then
+// acts, and then reports the observed effect with [Injection.Saw].
+type Injection control.Injection
+
+func (in *Injection) impl() *control.Injection { return (*control.Injection)(in) }
+
+// ErrAlreadyDown is returned by [Injection.Hold] if other faults have already taken all of the nodes down.
+var ErrAlreadyDown = control.ErrAlreadyDown
+
+// ErrNoConnection is the error of [Injection.Impair] if it should hold a connection, but found none in use.
+var ErrNoConnection = control.ErrNoConnection
+
+// Node returns a node to act on.
+func (in *Injection) Node(name string) node.Node { return in.impl().Node(name) }
+
+// Fleet returns the fleet that runs the cluster.
+func (in *Injection) Fleet() node.Fleet { return in.impl().Fleet() }
+
+// Target returns the system under test.
+func (in *Injection) Target() target.Target { return in.impl().Target() }
+
+// Members returns the current members of the cluster.
+func (in *Injection) Members() []string { return in.impl().Members() }
+
+// SetMembers records the members of the cluster. The run does not wait for other nodes, and faults do not select them.
+// An action that changes the membership calls it once the cluster has agreed to the change.
+func (in *Injection) SetMembers(nodes ...string) error { return in.impl().SetMembers(nodes...) }
+
+// Hold holds nodes in a state until the fault is healed. It fails if that changes none of the nodes, because they are
+// in the state already or have no process.
+func (in *Injection) Hold(ctx context.Context, s node.State, nodes ...string) error {
+	return in.impl().Hold(ctx, s, nodes...)
+}
+
+// Stop shuts nodes down gracefully until the fault is healed. It kills those that take too long, as a service manager
+// does.
+func (in *Injection) Stop(ctx context.Context, nodes ...string) error {
+	return in.impl().Stop(ctx, nodes...)
+}
+
+// Impair impairs links until the fault is healed, in addition to the impairments of other faults. It returns once the
+// effect is confirmed on every link that has a sender: by the fleet's counters or, for a delay, by measurement. A held
+// connection is confirmed on at least one link.
+func (in *Injection) Impair(ctx context.Context, i node.Impairment, links ...node.Link) error {
+	return in.impl().Impair(ctx, i, links...)
+}
+
+// Flap repeatedly cuts and restores links, all together, until the fault is healed. It returns once every link that
+// has a sender has dropped some traffic.
+func (in *Injection) Flap(ctx context.Context, f node.Flap, links ...node.Link) error {
+	return in.impl().Flap(ctx, f, links...)
+}
+
+// Replace kills a node and removes it from the cluster, as operators do with a dead machine. When the fault is healed,
+// the node rejoins with an empty disk as a new member. Only one node is replaced at a time. The remaining members must
+// be a majority of all nodes, and one of them must run the version that was launched.
+func (in *Injection) Replace(ctx context.Context, name string) error {
+	return in.impl().Replace(ctx, name)
+}
+
+// RunVersion restarts nodes with another version of the server until the fault is healed, and returns once they report
+// that version. At least one member keeps the launched version, because a fully upgraded cluster may reject older
+// members.
+func (in *Injection) RunVersion(ctx context.Context, version string, nodes ...string) error {
+	return in.impl().RunVersion(ctx, version, nodes...)
+}
+
+// Upgrade restarts a member with another version for the rest of the run, as one step of a rolling upgrade or
+// downgrade. It returns once the member runs that version.
+func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
+	return in.impl().Upgrade(ctx, version, node)
+}
+
+// OnHeal registers a function that undoes an action. It runs once, even if the action failed.
+func (in *Injection) OnHeal(undo func(context.Context) error) { in.impl().OnHeal(undo) }
+
+// Heal calls all undo functions in reverse order, even if some fail. A second call does nothing.
+func (in *Injection) Heal(ctx context.Context) error { return in.impl().Heal(ctx) }
+
+// Saw records evidence of the fault's effect under a key. The value is stored as JSON. A fault without evidence is not
+// confirmed.
+func (in *Injection) Saw(what string, seen any) { in.impl().Saw(what, seen) }
+
+// DidNot records evidence that an action had no effect. Also use it for a harmless action whose effect no node
+// confirms.
+func (in *Injection) DidNot(what string, seen any) { in.impl().DidNot(what, seen) }
+
+// CameTo records that the fault degraded to a simpler one, such as a plain kill. It still counts as a fault, but a run
+// in which all faults of a family degraded has not tested that family.
+func (in *Injection) CameTo(lesser string) { in.impl().CameTo(lesser) }
+
+// Evidence returns the recorded evidence as a JSON object.
+func (in *Injection) Evidence() (json.RawMessage, error) {
+	summary, err := in.impl().Summary()
+	return summary.Evidence, err
+}
+
+// DidNothing reports whether the fault certainly had no effect.
+func (in *Injection) DidNothing() bool {
+	summary, _ := in.impl().Summary() // the error concerns only the JSON
+	return summary.Nothing
+}

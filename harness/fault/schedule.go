@@ -1,0 +1,169 @@
+package fault
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// ScheduleVersion is the version of the schedule format.
+const ScheduleVersion = 1
+
+// Schedule is a list of faults with their times. It lets a run repeat the faults of another.
+type Schedule struct {
+	Version int         `json:"version"`
+	Nodes   []string    `json:"nodes,omitempty"`
+	Faults  []Scheduled `json:"faults"`
+}
+
+// Scheduled is one fault of a schedule.
+type Scheduled struct {
+	Lane string `json:"lane,omitempty"`
+	// At is when the fault is injected, counted from the start of the load. If When is set, At is when the wait for
+	// that event starts.
+	At   Duration `json:"at"`
+	When *Trigger `json:"when,omitempty"`
+	// For is how long the fault is held.
+	For Duration `json:"for"`
+	// Fault is the fault to inject. If it is nil, the nemesis of Pick chooses one when it is due.
+	Fault *Fault  `json:"fault,omitempty"`
+	Pick  *Stream `json:"-"`
+}
+
+// Duration is a duration that is encoded as text, such as "2.5s".
+type Duration time.Duration
+
+// MarshalText implements [encoding.TextMarshaler].
+func (t Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(t).String()), nil }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (t *Duration) UnmarshalText(text []byte) error {
+	d, err := time.ParseDuration(string(text))
+	*t = Duration(d)
+	return err
+}
+
+// ScheduleOf returns the schedule of a recorded run. Faults that certainly had no effect are left out. A fault that was
+// never healed is held until the end of the history.
+func ScheduleOf(h *history.History) (*Schedule, error) {
+	notes := h.Notes()
+	if err := notes.Err(); err != nil {
+		return nil, fmt.Errorf("the history cannot be read: %w", err)
+	}
+	load, ok := notes.Phase(history.PhaseLoad)
+	if !ok || notes.Test == nil {
+		return nil, errors.New("the history has no load phase")
+	}
+	s := &Schedule{Version: ScheduleVersion, Nodes: notes.Test.Nodes, Faults: []Scheduled{}}
+	for _, f := range notes.Faults {
+		if f.Nothing {
+			continue
+		}
+		var what Fault
+		if json.Unmarshal(f.FaultEvent.Fault, &what) == nil && f.Takes != nil && len(what.Deeds) == 0 {
+			continue // it was scheduled, but never chosen
+		}
+		if err := json.Unmarshal(f.FaultEvent.Fault, &what); err != nil || len(what.Deeds) == 0 {
+			return nil, fmt.Errorf("fault %d (%s) does not list its actions, because an earlier sunder recorded it", f.ID, f.F)
+		}
+		begun := min(f.InForce, h.End())
+		s.Faults = append(s.Faults, Scheduled{
+			Lane: f.Lane, At: Duration(f.Began - load.From), For: Duration(max(min(f.Healing, h.End())-begun, 0)), Fault: &what,
+		})
+	}
+	return s, nil
+}
+
+// Check validates a schedule for a cluster with this layout and these kinds of actions. Faults must start before until,
+// counted from the start of the load.
+func (s *Schedule) Check(kinds ActionKinds, l Layout, until time.Duration) error {
+	if s.Version != ScheduleVersion {
+		return fmt.Errorf("the schedule has version %d, but only version %d is supported", s.Version, ScheduleVersion)
+	}
+	if len(s.Faults) == 0 {
+		return errors.New("the schedule has no faults")
+	}
+	if s.Nodes != nil && !slices.Equal(s.Nodes, l.Nodes) {
+		return fmt.Errorf("the schedule is for a cluster of %d nodes, %v, but this one has %v; use --nodes %d",
+			len(s.Nodes), s.Nodes, l.Nodes, len(s.Nodes))
+	}
+	var errs []error
+	for i, f := range s.Faults {
+		if err := f.check(kinds, l, until); err != nil {
+			errs = append(errs, fmt.Errorf("fault %d of the schedule: %w", i+1, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (f Scheduled) check(kinds ActionKinds, l Layout, until time.Duration) error {
+	switch {
+	case f.Fault == nil && f.Pick == nil:
+		return errors.New("it names no fault")
+	case f.At < 0 || f.For <= 0:
+		return fmt.Errorf(`"at" must not be negative and "for" must be positive, got %v and %v`,
+			time.Duration(f.At), time.Duration(f.For))
+	case time.Duration(f.At) >= until:
+		return fmt.Errorf("it begins at %v, but faults end %v after the start of the load; use a longer --time-limit",
+			time.Duration(f.At), until)
+	case time.Duration(f.For) > until+maxOverrun:
+		return fmt.Errorf("it is held for %v, but faults end %v after the start of the load; use a longer --time-limit",
+			time.Duration(f.For), until)
+	case f.Fault != nil:
+		return kinds.Check(*f.Fault, slices.Concat(l.Nodes, l.Companions))
+	case !CanAct(f.Pick.Nemesis, l):
+		return fmt.Errorf("%s is not possible on the nodes %v", f.Pick.Name, l.Nodes)
+	}
+	return nil
+}
+
+// maxOverrun is how much longer a scheduled fault may be held than the time in which faults may begin.
+const maxOverrun = 5 * time.Second
+
+// Needs returns the capabilities that the fault needs.
+func (f Scheduled) Needs(kinds ActionKinds) []capability.Name {
+	switch {
+	case f.Fault == nil && f.Pick == nil:
+		return nil
+	case f.Fault == nil:
+		return f.Pick.Needs()
+	}
+	return kinds.Needs(*f.Fault)
+}
+
+// Name returns the name of the fault, or of the nemesis that will choose it.
+func (f Scheduled) Name() string {
+	switch {
+	case f.Fault == nil && f.Pick == nil:
+		return ""
+	case f.Fault == nil:
+		return f.Pick.Name
+	}
+	return f.Fault.Name()
+}
+
+// Write writes the schedule to a file, with one fault on each line.
+func (s *Schedule) Write(path string) error {
+	head, err := json.Marshal(s.Nodes)
+	if err != nil {
+		return err
+	}
+	var faults []string
+	for _, f := range s.Faults {
+		text, err := json.Marshal(f)
+		if err != nil {
+			return err
+		}
+		faults = append(faults, "\n  "+string(text))
+	}
+	const layout = "{\n \"version\": %d,\n \"nodes\": %s,\n \"faults\": [%s\n ]\n}\n"
+	text := fmt.Sprintf(layout, s.Version, head, strings.Join(faults, ","))
+	return os.WriteFile(path, []byte(text), 0o644)
+}

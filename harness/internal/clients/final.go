@@ -1,0 +1,151 @@
+package clients
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/features"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/harness/workload"
+)
+
+// finalRetry is the pause before a final call is repeated.
+const finalRetry = 50 * time.Millisecond
+
+// FinalCalls makes the final calls of a run; see [workload.Finalizer].
+type FinalCalls struct {
+	Pool *Pool
+	// Patience is how long failed calls are repeated. The calls must succeed, because only a final read proves that
+	// data survived, and only an acquisition proves that a lock is free.
+	Patience time.Duration
+	// Hurried says that a finding has ended the load, so that the run does not wait for locks or leases.
+	Hurried bool
+	// Recovered says that every member was ready after the last heal.
+	Recovered bool
+}
+
+// Run makes the final calls of all workloads concurrently.
+func (f FinalCalls) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	for _, g := range f.Pool.groups {
+		f.Pool.Guard.Spawn(&wg, "the final calls", func() { f.runGroup(ctx, g) })
+	}
+	wg.Wait()
+}
+
+// runGroup makes one workload's final calls at every member, or through its client companions, concurrently. If
+// only the leader serves, it makes them once.
+func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
+	several, cluster := len(f.Pool.groups) > 1, f.Pool.Cluster
+	plan := history.Last{Calls: []history.LastCall{}}
+	if several {
+		plan.Workload = g.Name
+	}
+	finalizer, ok := g.Workload.(workload.Finalizer)
+	if _, holds := g.Workload.(workload.HolderReporter); holds && (!ok || f.Hurried) {
+		plan.Nothing = true
+		f.Pool.Record.Note(history.FLast, observe.Encode(plan))
+		return
+	}
+	if !ok {
+		return
+	}
+	if s, ok := g.Workload.(workload.Settler); ok && (several && f.Hurried || !wait.Sleep(ctx, s.Settle())) {
+		return
+	}
+	calls := finalizer.Final(int(g.calls.Load()))
+	for _, c := range calls {
+		plan.Calls = append(plan.Calls, history.LastCall{F: c.F, Key: c.Key})
+	}
+	nodes := g.nodes
+	if !slices.Contains(cluster.Nodes(), nodes[0]) { // they are companions
+		nodes = nodes[:min(len(nodes), f.Pool.nodeCount())] // there is one process slot for each member
+		plan.By = nodes
+	}
+	plan.AnyMember = plan.By == nil && features.OnlyLeaderServes(f.Pool.Cluster.Target)
+	f.Pool.Record.Note(history.FLast, observe.Encode(plan))
+	retrying, cancel := context.WithTimeout(ctx, f.Patience)
+	defer cancel()
+	if plan.AnyMember {
+		first := newWorker(f.Pool, g, g.clients, 0)
+		callAtAny(ctx, retrying, first, calls)
+		if f.Recovered && !f.Hurried && len(calls) > 0 && calls[0].ReadOnly {
+			f.probeMembers(ctx, first, calls[0])
+		}
+		return
+	}
+	var wg sync.WaitGroup
+	for i, node := range nodes {
+		if plan.By != nil || slices.Contains(cluster.Members(), node) {
+			w := newWorker(f.Pool, g, g.clients+i, i)
+			f.Pool.Guard.Spawn(&wg, "a final call", func() { callAll(ctx, retrying, w, calls) })
+		}
+	}
+	wg.Wait()
+}
+
+// probeMembers repeats a read at every member until it answers or refuses. Where only the leader serves, nothing else
+// would show that a follower hangs. first is the worker of the first member's process slot.
+func (f FinalCalls) probeMembers(ctx context.Context, first *worker, read workload.Call) {
+	var wg sync.WaitGroup
+	for i, node := range first.group.nodes {
+		if !slices.Contains(f.Pool.Cluster.Members(), node) {
+			continue
+		}
+		w := first
+		if i > 0 {
+			w = newWorker(f.Pool, first.group, first.group.clients+i, i)
+		}
+		w.moveTo(node)
+		f.Pool.Guard.Spawn(&wg, "a final call", func() {
+			defer w.disconnect()
+			// The extra timeout ensures that the recorded calls span the whole patience.
+			for end := time.Now().Add(f.Patience + f.Pool.OpTimeout); ctx.Err() == nil && time.Now().Before(end); {
+				began := time.Now()
+				if w.call(ctx, read) || time.Since(began) < f.Pool.OpTimeout/2 {
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// callAll makes calls in order, and repeats each until it is answered or retrying ends.
+func callAll(ctx, retrying context.Context, w *worker, calls []workload.Call) {
+	defer w.disconnect()
+	for _, call := range calls {
+		for !w.call(ctx, call) {
+			if !wait.Sleep(retrying, finalRetry) {
+				return
+			}
+		}
+		// release it for the other nodes' calls
+		if h, ok := w.group.Workload.(workload.HolderReporter); ok && h.Holds(*w.last) {
+			w.disconnect()
+			w.process += w.pool.stride()
+		}
+	}
+}
+
+// callAtAny makes calls in order, beginning at the leader. It repeats each at the next member until one answers or
+// retrying ends.
+func callAtAny(ctx, retrying context.Context, w *worker, calls []workload.Call) {
+	defer w.disconnect()
+	members := w.pool.Cluster.Members()
+	leader, _ := w.pool.Leader()
+	at := max(0, slices.Index(members, leader))
+	for _, call := range calls {
+		for w.node = members[at]; !w.call(ctx, call); w.node = members[at] {
+			if !wait.Sleep(retrying, finalRetry) {
+				return
+			}
+			w.disconnect()
+			at = (at + 1) % len(members)
+		}
+	}
+}

@@ -1,0 +1,147 @@
+package clients
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/harness/workload"
+)
+
+const (
+	// minPace is the lowest limit, in calls per second. It is Maelstrom's default rate, which slow programs are made for.
+	minPace = 5
+	// The measurement begins at firstPace, and multiplies the rate by paceFactor after each paceStep, up to lastPace.
+	firstPace, lastPace, paceFactor = 10, 20_000, 4
+	paceStep                        = 600 * time.Millisecond
+	// significantCalls is how many calls a step must ask for before its throughput means anything.
+	significantCalls = 50
+	// paceInterval is how often the limit is corrected after the measurement.
+	paceInterval = time.Second
+)
+
+// A pacer limits a variable load to what a [target.Adaptive] target bears. Clients abandon calls that time out, but
+// servers still work on them, so a slow system under too much load may never catch up. A nil pacer limits nothing.
+type pacer struct {
+	pool     *Pool
+	measured chan struct{} // closed at the end of the measurement
+	// baseline is the latency under the lightest load.
+	baseline time.Duration
+
+	mu     sync.Mutex
+	limit  float64
+	window callWindow
+}
+
+// callWindow sums up the calls that ended in a period.
+type callWindow struct {
+	answered, timedOut int
+	waited             time.Duration // for the answers
+}
+
+func (w callWindow) latency() time.Duration { return w.waited / time.Duration(max(1, w.answered)) }
+
+// newPacer returns nil if the load is fixed, or if clients wait for each other, which makes latency meaningless.
+func newPacer(pool *Pool) *pacer {
+	waits := slices.ContainsFunc(pool.groups, func(g *clientGroup) bool { return g.waits })
+	if waits || pool.Load == nil || !target.Adapts(pool.Cluster.Target) {
+		return nil
+	}
+	return &pacer{pool: pool, measured: make(chan struct{}), limit: firstPace}
+}
+
+// pace returns the load that clients apply in place of l.
+func (p *pacer) pace(l workload.Load) workload.Load {
+	if p == nil {
+		return l
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	select {
+	case <-p.measured:
+	default:
+		return workload.Load{Rate: p.limit, Clients: p.pool.Clients}
+	}
+	if l.Rate == 0 || l.Rate > p.limit {
+		l.Rate = p.limit
+	}
+	return l
+}
+
+// observe counts a call that has ended.
+func (p *pacer) observe(answered bool, took time.Duration) {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case answered:
+		p.window.answered++
+		p.window.waited += took
+	case took >= p.pool.OpTimeout*3/4: // a driver gives up a little early
+		p.window.timedOut++
+	}
+}
+
+// try applies a limit for some time, and returns the calls that ended meanwhile.
+func (p *pacer) try(ctx context.Context, limit float64, d time.Duration) callWindow {
+	p.mu.Lock()
+	p.limit, p.window = limit, callWindow{}
+	p.mu.Unlock()
+	wait.Sleep(ctx, d)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.window
+}
+
+// overloaded reports whether calls queue up. A partition alone leaves the calls at some nodes fast.
+func (p *pacer) overloaded(w callWindow) bool {
+	return w.timedOut > 9*w.answered || w.latency() > 2*p.baseline+p.pool.OpTimeout/4
+}
+
+// run measures the throughput, and then keeps the load at half of it until ctx ends. That leaves room for a cluster
+// with fewer nodes, and for catching up. While calls queue up even so, it backs off.
+func (p *pacer) run(ctx context.Context) {
+	throughput := p.measure(ctx)
+	most := max(minPace, throughput/2)
+	p.pool.Record.Note(history.FCapacity, observe.Encode(history.Capacity{Throughput: throughput, Limit: most}))
+	p.try(ctx, most, 0)
+	close(p.measured)
+	for limit := most; ctx.Err() == nil; {
+		switch w := p.try(ctx, limit, paceInterval); {
+		case p.overloaded(w):
+			limit = max(minPace, limit/2)
+		case w.answered > 0:
+			limit = min(most, limit*2)
+		}
+	}
+}
+
+// measure raises the rate until the cluster falls behind, and returns the highest number of answers per second. It
+// takes a third of the run at most.
+func (p *pacer) measure(ctx context.Context) (best float64) {
+	ctx, cancel := context.WithTimeout(ctx, p.pool.TimeLimit/3)
+	defer cancel()
+	// the first election may still be under way
+	p.pool.Events.Await(ctx, nil, fault.Trigger{Event: fault.WriteAcknowledged})
+	for rate := float64(firstPace); rate <= lastPace && ctx.Err() == nil; rate *= paceFactor {
+		w := p.try(ctx, rate, paceStep)
+		if p.baseline == 0 {
+			p.baseline = w.latency()
+		}
+		throughput := float64(w.answered) / paceStep.Seconds()
+		saturated := rate*paceStep.Seconds() >= significantCalls && throughput < 1.5*best
+		best = max(best, throughput)
+		if saturated || p.overloaded(w) {
+			break
+		}
+	}
+	return best
+}

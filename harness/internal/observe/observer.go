@@ -1,0 +1,278 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/internal/features"
+	"github.com/sunder-dev/sunder/harness/internal/lists"
+	"github.com/sunder-dev/sunder/harness/internal/nodelog"
+	"github.com/sunder-dev/sunder/harness/internal/panics"
+	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
+)
+
+const (
+	// maxAlarms limits the alarms that are recorded for one node, because a broken program may log them without end.
+	maxAlarms = 20
+	// statusLifetime is how long a node's last status counts as current.
+	statusLifetime = time.Second
+)
+
+// Observer records what nodes say about themselves, in their logs and in their status.
+type Observer struct {
+	target target.Target
+	record Recorder
+	events *Events
+	guard  *panics.Guard
+
+	retired atomic.Bool
+
+	mu      sync.Mutex
+	nodes   map[string]*observedNode
+	topTerm uint64   // the highest term that was claimed
+	topNode string   // its latest claimant
+	voters  []string // as last recorded; nil while all nodes have always voted
+}
+
+// observedNode is what the observer remembers about a node.
+type observedNode struct {
+	last     history.Status
+	lastSeen time.Time // zero before the first status
+	// current is last, updated by later claims. It is nil while the node does not answer.
+	current *history.Status
+	claims  map[history.Claim]bool
+	alarms  int
+	alias   string
+}
+
+// NewObserver returns an observer that has seen nothing yet.
+func NewObserver(t target.Target, record Recorder, e *Events, guard *panics.Guard) *Observer {
+	return &Observer{target: t, record: record, events: e, guard: guard, nodes: map[string]*observedNode{}}
+}
+
+// Retire ends the parsing of logs, because a restored cluster uses its terms again.
+func (o *Observer) Retire() { o.retired.Store(true) }
+
+// update calls change under the lock.
+func (o *Observer) update(node string, change func(*observedNode)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.nodes[node] == nil {
+		o.nodes[node] = &observedNode{claims: map[history.Claim]bool{}}
+	}
+	change(o.nodes[node])
+}
+
+// Leader returns the node that claimed the highest term so far.
+func (o *Observer) Leader() (node string, term uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.topNode, o.topTerm
+}
+
+// recent returns the current statuses of nodes without asking them.
+func (o *Observer) recent(nodes []string) map[string]history.Status {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	statuses := make(map[string]history.Status)
+	for _, name := range nodes {
+		if n := o.nodes[name]; n != nil && n.current != nil {
+			statuses[name] = *n.current
+		}
+	}
+	return statuses
+}
+
+// claim records that a node claims to lead a term, once for each source.
+func (o *Observer) claim(node string, c history.Claim) {
+	o.update(node, func(n *observedNode) {
+		if n.claims[c] {
+			return
+		}
+		n.claims[c] = true
+		if s := *cmp.Or(n.current, &history.Status{}); c.Term >= s.Term {
+			s.Role, s.Term = "leader", c.Term
+			n.current = &s
+		}
+		if c.Term > o.topTerm {
+			o.events.elected()
+		}
+		if c.Term >= o.topTerm {
+			o.topNode, o.topTerm = node, c.Term
+		}
+		o.record.Observed(node, history.FClaim, Encode(c))
+	})
+}
+
+// status records a node's status if its role, term, leader or state hash has changed. The hash matters because a
+// snapshot may repair a diverged node before the run ends. While two nodes report being leader, it records each of
+// their statuses, to show that both still do.
+func (o *Observer) status(node string, s history.Status) {
+	if s.Role == "leader" && !s.Vague {
+		o.claim(node, history.Claim{Term: s.Term, Source: "status"})
+	}
+	o.events.status(node, s)
+	o.update(node, func(n *observedNode) {
+		if s.Role == "leader" && o.topTerm == 0 { // the target has no terms
+			o.topNode = node
+		}
+		last, first := n.last, n.lastSeen.IsZero()
+		n.last, n.current, n.lastSeen = s, &s, time.Now()
+		switch {
+		case first || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader:
+			o.record.Observed(node, history.FStatus, Encode(s))
+			o.events.changedRole()
+		case last.Hash != s.Hash || s.Role == "leader" && o.hasOtherLeader(node):
+			o.record.Observed(node, history.FStatus, Encode(s))
+		}
+	})
+}
+
+// noteVoters records the voters that the leader of a term reports, if they have changed and it is the latest leader.
+func (o *Observer) noteVoters(leader string, term uint64, voters, all []string) {
+	voters = lists.Without(all, lists.Without(all, voters...)...) // in the order of the nodes
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	unchanged := slices.Equal(voters, o.voters) || o.voters == nil && len(voters) == len(all)
+	if len(voters) == 0 || unchanged || term < o.topTerm {
+		return
+	}
+	o.voters = voters
+	o.record.Observed(leader, history.FVoters, Encode(history.Members{Nodes: voters}))
+}
+
+// hasOtherLeader reports whether another node has recently reported being leader. The caller holds mu.
+func (o *Observer) hasOtherLeader(node string) bool {
+	for name, n := range o.nodes {
+		if name != node && n.last.Role == "leader" && time.Since(n.lastSeen) < statusLifetime {
+			return true
+		}
+	}
+	return false
+}
+
+// AllVote returns an error if the server has taken the vote from some of the members.
+func (o *Observer) AllVote(members []string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if missing := lists.Without(members, o.voters...); o.voters != nil && len(missing) > 0 {
+		return fmt.Errorf("the voters lack %s", strings.Join(missing, ", "))
+	}
+	return nil
+}
+
+// silent notes that a node does not answer.
+func (o *Observer) silent(node string) {
+	o.events.silent(node)
+	o.update(node, func(n *observedNode) { n.current = nil })
+}
+
+// Poll asks every node for its status repeatedly, until ctx ends.
+func (o *Observer) Poll(ctx context.Context, c *control.Cluster) {
+	reporter, ok := o.target.(target.StatusReporter)
+	if !ok {
+		return
+	}
+	// A silent node is asked more often: once it is back, a scenario may have less than an election timeout to act.
+	whileSilent := control.PollInterval
+	if timing := features.Timing(o.target); timing != nil && timing.Election > 0 {
+		whileSilent = min(control.PollInterval, timing.Election/4)
+	}
+	pollOnce := func(name string) (pause time.Duration) {
+		ctx, cancel := context.WithTimeout(ctx, control.StatusTimeout)
+		defer cancel()
+		s, err := reporter.Status(ctx, c.Node(name))
+		if err != nil {
+			o.silent(name)
+			return whileSilent
+		}
+		o.status(name, s)
+		if r, ok := o.target.(target.VoterReporter); ok && s.Role == "leader" {
+			o.noteVoters(name, s.Term, r.Voters(name), c.Nodes())
+		}
+		return control.PollInterval
+	}
+	var wg sync.WaitGroup
+	for _, name := range c.Nodes() {
+		o.guard.Spawn(&wg, "a poll of "+name, func() {
+			for wait.Sleep(ctx, pollOnce(name)) {
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// Tap returns a writer that copies a node's output to w, and records the alarms, aliases, claims, steps and
+// triggered bugs in it.
+func (o *Observer) Tap(node string, w io.Writer) io.Writer {
+	return &nodelog.Tap{Writer: w, OnReset: func() { o.silent(node) }, OnLine: func(line []byte) {
+		defer o.guard.Catch("the log parser of " + node)
+		if o.retired.Load() {
+			return
+		}
+		o.alarm(node, line)
+		if bug, ok := programs.Triggered(line); ok {
+			told := history.Told{What: history.ToldBugTriggered, Bug: foreign.Clip(bug, nodelog.MaxQuoted)}
+			o.record.Observed(node, history.FTold, Encode(told))
+		}
+		if a, ok := o.target.(target.AliasParser); ok {
+			if alias, ok := a.Alias(line); ok {
+				o.alias(node, alias)
+			}
+		}
+		if witness, ok := o.target.(target.ClaimParser); ok {
+			if term, ok := witness.Claim(line); ok {
+				o.claim(node, history.Claim{Term: term, Source: "log"})
+			}
+		}
+		if teller, ok := o.target.(target.StepParser); ok {
+			if step, ok := teller.Tell(line); ok {
+				o.record.Observed(node, history.FTold, Encode(step))
+				o.events.logged(step.What)
+			}
+		}
+	}}
+}
+
+// alarm records a log line if it reports a serious error.
+func (o *Observer) alarm(node string, line []byte) {
+	kind, found := "", false
+	if a, ok := o.target.(target.AlarmParser); ok {
+		kind, found = a.Alarm(line)
+	}
+	if !found {
+		kind, found = target.ParseAlarm(line)
+		if !found {
+			return
+		}
+	}
+	o.update(node, func(n *observedNode) {
+		n.alarms++
+		if n.alarms <= maxAlarms {
+			text := foreign.Clip(string(line), nodelog.MaxQuoted)
+			o.record.Observed(node, history.FAlarm, Encode(history.Alarm{What: kind, Line: text}))
+		}
+	})
+}
+
+// alias records the name under which a node appears in logs, if it has changed.
+func (o *Observer) alias(node, alias string) {
+	o.update(node, func(n *observedNode) {
+		if n.alias != alias {
+			n.alias = alias
+			o.record.Observed(node, history.FAlias, Encode(history.Alias{Alias: alias}))
+		}
+	})
+}

@@ -1,0 +1,98 @@
+package streams
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/wait"
+)
+
+// directedDriver drives a [fault.Stream] that has a [fault.Director]. It injects and heals in the background, because
+// some faults take long to confirm.
+type directedDriver struct {
+	stream *faultStream
+	spec   fault.Stream
+	acting sync.WaitGroup
+}
+
+// run carries out the director's moves until ctx ends. It holds a fault that has just taken effect for a moment longer,
+// unless the whole run ends.
+func (d *directedDriver) run(ctx, whole context.Context) {
+	s := d.stream
+	s.randomized = true
+	director := d.spec.Direct()
+	ctx, cancel := context.WithCancel(ctx)
+	defer func() {
+		cancel()
+		d.acting.Wait()
+		for _, f := range s.faults.remaining() {
+			s.holdAtLeast(whole, f, minHold)
+		}
+	}()
+	if !wait.Sleep(ctx, firstPause) {
+		return
+	}
+	s.env.WarmUp(ctx)
+	for ctx.Err() == nil {
+		seen := s.env.Events.Snapshot()
+		move := director.Next(s.rand, d.view(seen))
+		if ctx.Err() != nil {
+			return
+		}
+		d.start(ctx, move)
+		d.wait(ctx, move, seen)
+	}
+}
+
+// start carries out a move in the background: it injects the new fault, and then heals the faults that the move names.
+// It ignores faults that do not exist, or are being injected or healed already.
+func (d *directedDriver) start(ctx context.Context, m fault.Move) {
+	s := d.stream
+	ending := s.faults.claim(func(id int) bool { return slices.Contains(m.Heal, id) })
+	var starting *activeFault
+	if m.Start != nil {
+		starting = s.faults.open(d.spec.Name, *m.Start)
+	}
+	s.env.Guard.Spawn(&d.acting, "the nemesis", func() {
+		if starting != nil {
+			s.inject(ctx, starting, d.spec.Deeds)
+			if m.Rush != "" {
+				s.env.Rush(m.Rush)
+			}
+		}
+		for _, f := range ending {
+			_ = s.heal(f) // a failure ends ctx, and the account keeps the error
+		}
+	})
+}
+
+// wait returns after the move's time or at one of its events, or when a fault has taken effect or was healed.
+func (d *directedDriver) wait(ctx context.Context, m fault.Move, seen observe.EventCounts) {
+	waiting, cancel := context.WithTimeout(ctx, m.Wait)
+	defer cancel()
+	if len(m.Until) > 0 {
+		d.acting.Go(func() {
+			d.stream.env.Events.Await(waiting, seen, m.Until...)
+			cancel()
+		})
+	}
+	select {
+	case <-waiting.Done():
+	case <-d.stream.faults.changed:
+	}
+}
+
+// view returns the director's view. It lists the faults before it looks at the nodes, so that the list includes every
+// fault that may have changed a node by then.
+func (d *directedDriver) view(seen observe.EventCounts) fault.View {
+	env, active := d.stream.env, d.stream.faults.active()
+	v := env.Observer.View(env.Cluster)
+	v.Can, v.Standing, v.Events = env.capabilities(), active, seen
+	v.Elapsed = time.Since(env.Ledger.Began)
+	env.CompleteView(&v)
+	return v
+}

@@ -1,0 +1,130 @@
+package streams
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/wait"
+)
+
+const (
+	// HealTimeout limits the heal of one fault.
+	HealTimeout = 30 * time.Second
+	// firstPause is the time before the first fault of a stream that has no pauses of its own.
+	firstPause = time.Second
+	// RetryInterval is the wait before a nemesis that found no fault is asked again.
+	RetryInterval = 50 * time.Millisecond
+	// minHold is the least time that a fault lasts if it is healed by hand, or because the load ends.
+	minHold = 50 * time.Millisecond
+)
+
+// faultStream injects, heals and records the faults of one source. A driver decides which faults, and when: see
+// the package comment. After the driver has returned, the group calls healRemaining.
+type faultStream struct {
+	env        *Env
+	faults     *ledgerAccount
+	rand       *rand.Rand
+	randomized bool // see [history.FaultEvent].Randomized; true for streams with a director
+}
+
+// Result is the result of injecting a fault.
+type Result struct {
+	Active      fault.Active
+	Unconfirmed error // why the fault is not confirmed; it may be in effect all the same
+}
+
+// inject applies a fault and records the outcome. The checkers take an unconfirmed fault into account.
+func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.ActionKinds) Result {
+	c, in, name := s.env.Cluster, s.env.Cluster.NewInjection(), f.Fault.Name()
+	ctx = context.WithoutCancel(ctx) // a fault that is only partly applied proves nothing
+	impact, err := kinds.Impact(f.Fault, slices.Concat(c.Nodes(), control.ExposedNames(c.Target, c.Companions)))
+	s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
+		ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
+	}, nil)
+	if err == nil {
+		timeout := control.InjectTimeout
+		if s.env.Slow { // a command or a clean shutdown can be slow, and others wait for it
+			timeout = HealTimeout
+		}
+		injecting, cancel := context.WithTimeout(ctx, timeout)
+		err = apply(injecting, kinds, in, f.Fault)
+		cancel()
+	}
+	outcome, evidenceErr := in.Summary()
+	outcome.ID = f.ID
+	if err = errors.Join(err, evidenceErr); err != nil {
+		inspecting, cancel := context.WithTimeout(ctx, control.InjectTimeout)
+		err = errors.Join(err, c.Inspect(inspecting))
+		cancel()
+		s.env.Record.Fault(history.Info, name, outcome, err)
+	} else {
+		outcome.Nothing = false
+		s.env.Record.Fault(history.OK, name, outcome, nil)
+		s.env.Events.Fault(f.stream, f.Fault, +1)
+	}
+	return Result{s.faults.injected(f, in, err), err}
+}
+
+// heal undoes a fault, even if the run was cancelled. A failure stops all streams, because the state of the cluster is
+// then unknown.
+func (s *faultStream) heal(f *activeFault) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), HealTimeout)
+	defer cancel()
+	defer func() { s.faults.close(f, err) }()
+	s.env.Comparer.Request() // the states with the fault, and later without it
+	defer s.env.Comparer.Request()
+	id := history.FaultEvent{ID: f.ID}
+	s.env.Record.Fault(history.Invoke, history.FHeal, id, nil)
+	if err := f.injection.Heal(ctx); err != nil {
+		err = fmt.Errorf("heal %s: %w", f.Fault.Name(), errors.Join(err, s.env.Cluster.Inspect(ctx)))
+		s.env.Record.Fault(history.Info, history.FHeal, id, err)
+		s.env.StopFaults()
+		return err
+	}
+	if f.confirmed() {
+		s.env.Events.Fault(f.stream, f.Fault, -1)
+	}
+	s.env.Record.Fault(history.OK, history.FHeal, id, nil)
+	return nil
+}
+
+// healRemaining heals the stream's faults one after the other.
+func (s *faultStream) healRemaining() {
+	for _, f := range s.faults.remaining() {
+		_ = s.heal(f) // the account keeps the error
+	}
+}
+
+// holdAtLeast waits until a fault has been in effect for d.
+func (s *faultStream) holdAtLeast(ctx context.Context, f *activeFault, d time.Duration) {
+	wait.Sleep(ctx, time.Until(s.env.Ledger.Began.Add(f.Since+d)))
+}
+
+// skip records that a requested fault was never injected, so that the run does not pass as a test of it.
+func (s *faultStream) skip(stream string, f fault.Fault, why string) {
+	record, id := s.env.Record, history.FaultEvent{ID: s.env.Ledger.newID()}
+	record.Fault(history.Invoke, f.Name(),
+		history.FaultEvent{ID: id.ID, Lane: stream, Fault: observe.Encode(f), Takes: &history.Impact{}}, nil)
+	record.Fault(history.Info, f.Name(), id, fmt.Errorf("it was never injected: %s", why))
+	record.Fault(history.Invoke, history.FHeal, id, nil)
+	record.Fault(history.OK, history.FHeal, id, nil)
+}
+
+// apply carries out the actions of a fault in order.
+func apply(ctx context.Context, k fault.ActionKinds, in *control.Injection, f fault.Fault) error {
+	for i, d := range f.Deeds {
+		in.BeginAction(i)
+		if err := k[d.Kind].Do(ctx, (*fault.Injection)(in), d); err != nil {
+			return fmt.Errorf("%s: %w", d.Kind, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package node
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+// Wiper is a node whose disk can be wiped while it is down.
+type Wiper interface {
+	// Wipe removes everything that the node has stored, and returns its size.
+	Wipe(ctx context.Context) (bytes int64, err error)
+}
+
+// FaultyDisk is a node whose disk can lose unsynced data, be slow, or return errors.
+type FaultyDisk interface {
+	// LoseUnsynced simulates a power failure. It removes everything that the node has written but not synced; the
+	// node's process must have ended. If torn is not nil, some randomly chosen pages survive, regardless of the order
+	// in which they were written.
+	LoseUnsynced(torn *rand.Rand) (DiskLoss, error)
+	// LoseNames undoes the changes of directories that the node has not synced, and returns how many entries that
+	// affects; the node's process must have ended. It needs [capability.NodeFileNames].
+	LoseNames() (int, error)
+	// SlowSyncs delays every sync, until it is called with 0. The channel is closed when the first sync is delayed.
+	SlowSyncs(by time.Duration) (felt <-chan struct{})
+	// FailDisk makes file operations fail, until it is called with "". The channel is closed at the first failure.
+	FailDisk(how DiskError) (felt <-chan struct{})
+}
+
+// DiskLoss counts the unsynced data that a power failure destroyed.
+type DiskLoss struct {
+	Files int `json:"files"`
+	Pages int `json:"pages"` // of 4 KiB
+}
+
+// DiskError is a way in which a disk fails.
+type DiskError string
+
+// The values of DiskError.
+const (
+	// SyncFails fails one sync, whose data does not reach the disk. Later syncs succeed but do not write this data
+	// either, because Linux regards it as already written.
+	SyncFails DiskError = "sync"
+	// ReadsFail fails every read. A process that has mapped a file into memory gets SIGBUS.
+	ReadsFail DiskError = "read"
+	// WritesFail fails every write.
+	WritesFail DiskError = "write"
+	// DiskFull fails every write for lack of space, even an overwrite, as on a copy-on-write file system.
+	DiskFull DiskError = "full"
+)
+
+// Corruptible is a node whose files can be corrupted while it is down (bit rot).
+type Corruptible interface {
+	// Damage corrupts one of the node's files, and describes the file and the position.
+	Damage(how Damage, r *rand.Rand) (what string, err error)
+	// Restore undoes any damage. Accept makes it permanent.
+	Restore() error
+	Accept() error
+}
+
+// Damage is a way in which a file is corrupted.
+type Damage string
+
+// The values of Damage.
+const (
+	BitFlipped Damage = "flip"     // one bit is inverted
+	PageZeroed Damage = "zero"     // a page of 4 KiB is zeroed
+	Truncated  Damage = "truncate" // the file is cut within the last page that contains data
+)
+
+// DiskCopier is a node whose data directory is on another machine. Its fleet's [LocalDisks] names a directory for a
+// copy. The node has no process during either method.
+type DiskCopier interface {
+	// Download replaces a local directory with a copy of the node's files.
+	Download(ctx context.Context, dir string) error
+	// Upload copies a local directory to the node's empty disk.
+	Upload(ctx context.Context, dir string) error
+}

@@ -1,0 +1,137 @@
+// Package target defines what a system under test implements. If a YAML file can describe your system, you need no Go;
+// see docs/bring-your-own.md.
+//
+// # What is required
+//
+// A [Target] has five methods. They may be called concurrently.
+//
+//	// One to four ports. The peer port comes first, and clients use "client".
+//	func (Store) Ports() []string { return []string{"peer", "client"} }
+//
+//	// The command must stay in the foreground. Each address is a host and a port.
+//	func (Store) Spec(p node.Placement) node.Spec {
+//		command := []string{"mystore", "--data", p.DataDir}
+//		for _, m := range p.Members {
+//			if m.Name == p.Node { // the member's own entry has the addresses to listen on
+//				command = append(command, "--listen-peer", m.Addr["peer"], "--listen-client", m.Addr["client"])
+//			} else {
+//				command = append(command, "--peer", m.Addr["peer"])
+//			}
+//		}
+//		return node.Spec{Name: p.Node, DataDir: p.DataDir, Command: command} // it can also have Env and Files
+//	}
+//
+//	func (Store) Can() []capability.Name { return []capability.Name{capability.KV, capability.CAS} }
+//
+//	// Both connect to n.Addr("client"), which may differ from the address that the member listens on.
+//	func (Store) Ready(ctx context.Context, n node.Node) error
+//	func (Store) Dial(ctx context.Context, n node.Node) (target.Client, error)
+//
+// The packages node, capability and history are in harness, next to this one.
+//
+// Run the target with sunder.Run, test it with package targets/targettest, and offer it on a command line with an
+// [Entry].
+//
+// # Clients
+//
+// A [Client] is a connection to one member, and is used by one goroutine. Besides Close, it has the methods that its
+// capabilities promise. For KV and CAS, these are:
+//
+//	Read(ctx context.Context, key string) (value *string, stamp history.Stamp, err error)
+//	Write(ctx context.Context, key, value string) (history.Stamp, error)
+//	CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error)
+//
+// A nil value means that the key is absent, and the stamp may be zero. Package workloads declares all such interfaces:
+//
+//	capability        interface of the client
+//	KV, CAS           workloads.KV
+//	Txn, TxnRegister  workloads.Transactor or workloads.TransactingClient
+//	Await             workloads.Waiter or workloads.ValueWaiter
+//	Lease             workloads.Leaser
+//	MVCC              workloads.Store
+//	KVTree            workloads.TreeStore
+//	AccessControl     workloads.Guarded
+//
+// The verdict depends on two rules. First, a client never retries, because a repeated write may take effect twice and
+// look like a bug of the system. Second, an error leaves the outcome of a call unknown, unless it proves that the call
+// had no effect and never will. Then it wraps [ErrNotApplied], or is a [Refusal], such as
+// Refusal{Reason: history.Mismatch} for a compare-and-set that found another value. When in doubt, return the plain
+// error: an unknown outcome can only weaken the test, but a wrong ErrNotApplied causes a false alarm. A write that
+// could not connect must wrap ErrNotApplied; [DoHTTP] does that for HTTP.
+//
+// # Optional interfaces
+//
+// The harness finds these by type assertion, so add a line such as
+//
+//	var _ target.StatusReporter = Store{}
+//
+// for each, or a wrong signature will remove the feature silently. Can must also list the capability in parentheses.
+// Start with the first four. "sunder list features" shows which ones each target has. A parser gets the lines of a
+// member's standard output and standard error.
+//
+//	State and logs
+//	StatusReporter       faults that select the leader, and one leader per term (Leader)
+//	ClaimParser          seeing every term, however short
+//	Hasher               finding members whose states have diverged
+//	TimingReporter       faults that last as long as elections do
+//	PastHasher           comparing states during the run
+//	PartHasher           comparing further state, such as sessions
+//	VoterReporter        recording changes of the voters that the server makes itself
+//	LogCompactor         scenarios that force a snapshot transfer
+//	StorageReader        Raft's rules on disk
+//	Tappable             Raft's rules on the wire (RaftMessages)
+//	StepParser           triggers and coverage goals from votes, candidacies and snapshots
+//	AliasParser          node names in place of the IDs in logs
+//	AlarmParser          findings from the system's own messages of corruption
+//
+//	Launch
+//	ReadinessParser      waiting for a log line before Ready is called
+//	OrderedStarter       starting members one after the other
+//	PlacementReceiver    knowing all addresses outside Spec
+//	Initializer          a step before the first call, such as creating a schema
+//	RoleProvider         nodes of other kinds, such as a coordination service
+//	io.Closer            freeing the target's resources after a run of the command line
+//
+//	Limits
+//	FleetRequirer        refusing fleets that cannot run the system
+//	FaultExcluder        leaving out faults that the system does not promise to survive
+//	SizeChecker          refusing unsupported cluster sizes
+//	Adviser              a remedy in the error for a missing capability
+//
+//	Time
+//	Accelerable          running all clocks fast (Clock)
+//	Adaptive             fitting load and faults to a system of unknown speed
+//	StockTimeoutSetter   the vendor's timeouts when failover is measured
+//
+//	Clients
+//	DirectCaller         detecting a fault that did not stop its node
+//	LeaderServed         clients that search for the leader
+//	ClientLimiter        fewer clients by default
+//	LockProvider         testing the system's own locks, through a Locker and its Tenure (Lock)
+//	Elector              of a Locker: elections by other means than locks
+//	ClientFlagger        flags for the processes of lock clients
+//	CredentialProvider   secrets for those processes
+//	CompanionHost        starting those processes from a Go test without TestMain
+//
+//	Operations
+//	Operator             maintenance as faults (MoveLeader, Defragment, SaveSnapshot, Compact, LargeEntry)
+//	QuotaAlarmer         the fault quota (QuotaAlarm)
+//	LeaderMover          letting each member lead at the end of a run
+//	MembershipChanger    replacing members (ReplaceMember)
+//	VersionReporter      clusters of mixed versions (MixVersions)
+//	Upgradable           rolling upgrades and downgrades (RollVersions)
+//	Restorable           checking a restored snapshot
+//	Attachable           testing a cluster that is already running
+//
+//	Verdict and report
+//	ConsistencyReporter  judging by a weaker model than linearizability
+//	CheckerSelector      further checkers
+//	TraitReporter        legal answers that depend on the version or the settings
+//	UpstreamBugLister    attributing findings to known bugs
+//	CaveatReporter       stating what the system does not promise
+//	UncheckedReporter    stating what the verdict does not cover
+//	SettingsReporter     listing the effective settings
+//	HazardReporter       naming dangerous settings
+//	Warner               warning of a set-up that the vendor does not support
+//	Namer                a name in the reports of Go tests
+package target

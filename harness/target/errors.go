@@ -1,0 +1,26 @@
+package target
+
+import "errors"
+
+// ErrNotApplied marks an error that proves that a call had no effect and never will. When you wrap it, state the proof
+// in a comment. Any other error leaves the outcome of a call unknown.
+var ErrNotApplied = errors.New("not applied")
+
+// Refusal is the error of a call that the target refused in its answer, for example because a compare-and-set found
+// another value, or because another client holds the lock. It proves that the call changed nothing.
+type Refusal struct {
+	// Reason is recorded verbatim, such as [history.Mismatch].
+	Reason string
+	// Found is the value that the target found instead, or nil if there was none. It is valid only if Known is set.
+	Found *string
+	Known bool
+}
+
+// Error implements error.
+func (r Refusal) Error() string { return "refused: " + r.Reason }
+
+// Unwrap returns [ErrNotApplied].
+func (r Refusal) Unwrap() error { return ErrNotApplied }
+
+// ErrPermanent marks an error of [Target].Ready that will not go away, so that the run stops waiting.
+var ErrPermanent = errors.New("waiting does not help")

@@ -1,0 +1,47 @@
+package target
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/sunder-dev/sunder/harness/node"
+)
+
+// OrderedStarter is a target whose members join a running cluster. If StartsInOrder is true, a member is launched once
+// those before it serve, and have a leader if the target has [capability.Leader].
+type OrderedStarter interface{ StartsInOrder() bool }
+
+// PlacementReceiver is a target that needs the addresses of all members outside of [Target].Spec.
+type PlacementReceiver interface {
+	// Placed receives the placement of each member, before the first one is launched.
+	Placed(members []node.Placement)
+}
+
+// Initializer is a target whose cluster must be set up before clients call it, for example with a schema.
+type Initializer interface {
+	// SetUp is called once, when all members are ready, and before they must have a leader. It tries until ctx ends.
+	SetUp(ctx context.Context, members []node.Node) error
+}
+
+// RoleProvider is a target whose members depend on nodes of other kinds, such as a coordination service.
+type RoleProvider interface{ Roles() []NodeRole }
+
+// NodeRole is a kind of node that is not a member. Clients do not call such nodes, but faults can hit them. They are
+// companions of the cluster, have the ports of [Target].Ports, and are ready before the first member is launched.
+type NodeRole struct {
+	// Name consists of lower-case letters, digits and underscores, and begins with a letter.
+	Name  string
+	Nodes int
+	// Spec and Ready are as in [Target]. The role's nodes are in [node.Placement].Companions.
+	Spec  func(p node.Placement) node.Spec
+	Ready func(ctx context.Context, n node.Node) error
+}
+
+// NodeNames returns the names of the role's nodes, such as etcd-1 and etcd-2.
+func (r NodeRole) NodeNames() []string {
+	names := make([]string, r.Nodes)
+	for i := range names {
+		names[i] = fmt.Sprintf("%s-%d", r.Name, i+1)
+	}
+	return names
+}

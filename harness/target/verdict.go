@@ -1,0 +1,36 @@
+package target
+
+import "github.com/sunder-dev/sunder/harness/history"
+
+// ConsistencyReporter is a target that says which consistency model it keeps. The verdict is then against that model.
+type ConsistencyReporter interface {
+	// Promise returns [Linearizable], [Sequential], [Eventual], or an isolation level such as "read-committed".
+	Promise() string
+}
+
+// The promises other than isolation levels. Each includes the next.
+const (
+	Linearizable = "linearizable"
+	Sequential   = "sequential"
+	Eventual     = "eventual" // members converge, and no acknowledged write is lost
+)
+
+// CheckerSelector is a target or a workload that names checkers for its runs, in addition to those that judge every
+// run.
+type CheckerSelector interface{ Checkers() []string }
+
+// CaveatReporter is a target that promises less than the checkers test for. Caveat says what it does not promise, so
+// that documented behaviour is not mistaken for a bug.
+type CaveatReporter interface{ Caveat() string }
+
+// UncheckedReporter is a target that hides a part of the system from the checkers.
+type UncheckedReporter interface {
+	// Unchecked says what the verdict does not cover.
+	Unchecked() []string
+}
+
+// TraitReporter is a target whose version or settings decide which answers are legal.
+type TraitReporter interface {
+	// Traits says which traits the members of the test have.
+	Traits() map[history.Trait]bool
+}

@@ -1,0 +1,95 @@
+package workload
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+)
+
+// OperationLister is a workload that lists its operations. An operation that never succeeds counts as untested.
+type OperationLister interface{ Operations() []Operation }
+
+// Operation describes one operation of a workload.
+type Operation struct {
+	F        string
+	ReadOnly bool
+	// Lasting says that the client decides when it ends, so that its duration is not a latency.
+	Lasting bool
+}
+
+// MinRateReporter is a workload with a low rate of successful calls, because its clients wait for each other.
+type MinRateReporter interface {
+	// LeastRate returns the default for harness.Test.MinRate.
+	LeastRate() float64
+}
+
+// Finalizer is a workload that makes final calls after all faults are healed. They are made at every member, or through
+// the client companions if there are any.
+type Finalizer interface {
+	// Final returns the calls to make at each of these nodes, given the number of calls so far.
+	Final(calls int) []Call
+}
+
+// Settler is a [Finalizer] that waits before its final calls. Settle returns how long to wait after the load has
+// ended and the cluster serves, so that all leases have expired.
+type Settler interface{ Settle() time.Duration }
+
+// CanaryReader is a workload that has reads for canaries; see harness.Test.Canaries.
+type CanaryReader interface {
+	// CanaryRead returns a read-only call that reads what other clients are writing.
+	CanaryRead(r *rand.Rand, t Turn) Call
+}
+
+// HolderReporter is a workload whose clients hold a lock or a similar resource, so that faults can select the holder.
+type HolderReporter interface {
+	// Holds reports whether a client is a holder after a call with this outcome.
+	Holds(o Outcome) bool
+	// Lease is how long a holder keeps the resource without contacting the cluster.
+	Lease() time.Duration
+}
+
+// Avoider is a workload that can leave out the requests that provoke a [target.UpstreamBug].
+type Avoider interface {
+	// Avoid is called before the first call. It reports whether the workload has such requests, and leaves them out.
+	Avoid(trigger string) bool
+}
+
+// Relaxable is a workload that can test a promise weaker than [target.Linearizable].
+type Relaxable interface {
+	// ForPromise returns a workload with the calls and the checkers for a promise, or nil if it cannot test it.
+	// Members may take the given time to converge.
+	ForPromise(promise string, convergence time.Duration) Workload
+}
+
+// Transactional is a workload of transactions, whose checkers take their isolation level from the description of the
+// run.
+type Transactional interface{ Isolates() bool }
+
+// Enumerable is a workload of registers that can name all its keys.
+type Enumerable interface {
+	// ReadAll returns a read of each key, given the number of calls so far.
+	ReadAll(calls int) []Call
+}
+
+// LeaseReporter is a workload whose clients have leases or locks. Lease is how long these last without renewal, so that
+// faults can outlast them.
+type LeaseReporter interface{ Lease() time.Duration }
+
+// ReadBooster is a workload that can spend more of its calls on reads.
+type ReadBooster interface {
+	// ReadingMore returns such a workload.
+	ReadingMore() Workload
+}
+
+// FallbackProvider is a workload that can run without some capabilities if its options are changed.
+type FallbackProvider interface {
+	// OptionsWithout returns those options, or nil if the workload cannot do without the capabilities.
+	OptionsWithout(missing []capability.Name) map[string]string
+}
+
+// Hosted is a workload whose companions are processes of the running program.
+type Hosted interface {
+	// Host tells the workload that the program serves its companions, and finds the target by this name.
+	Host(target string)
+}

@@ -1,0 +1,48 @@
+package sunder_test
+
+import (
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The compiler forbids import cycles. This test forbids the other imports that would break the architecture.
+func TestImports(t *testing.T) {
+	const (
+		module = "github.com/sunder-dev/sunder/"
+		data   = `harness/(history.*|foreign|prose|wait|waypoint)`
+	)
+	// The first rule that matches a package applies.
+	rules := []struct{ packages, mayImport, why string }{
+		{`harness/(ddmin|suite)`, `.*`, "deprecated packages forward to their new homes"},
+		{`harness/history.*`, data + `|harness/internal/limits`, "a history is read without a cluster"},
+		{`harness.*`, `harness.*`, "the engine knows no particular fault, target or verdict"},
+		{`checkers.*`, data + `|checkers.*`, "checkers see only the history"},
+		{`reports.*`, data + `|checkers.*|reports.*`, "reports see only the history and the results"},
+		{`nemesis.*`, `harness.*|nemesis.*`, "faults work with any target"},
+		{`workloads.*`, `harness.*|workloads.*`, "workloads work with any target"},
+		{`targets/raft/core`, ``, "the core is pure"},
+		{`targets/.*`, `harness.*|targets/.*|workloads|checkers/(ddmin|serial)`, "a target does not judge itself"},
+	}
+	matches := func(pattern, path string) bool { return regexp.MustCompile("^(" + pattern + ")$").MatchString(path) }
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...").Output()
+	require.NoError(t, err)
+	for line := range strings.Lines(string(out)) {
+		paths := strings.Fields(line)
+		name := strings.TrimPrefix(paths[0], module)
+		for _, rule := range rules {
+			if !matches(rule.packages, name) {
+				continue
+			}
+			for _, imported := range paths[1:] {
+				if ours, ok := strings.CutPrefix(imported, module); ok && !matches(rule.mayImport, ours) {
+					t.Errorf("%s must not import %s: %s", name, ours, rule.why)
+				}
+			}
+			break
+		}
+	}
+}
