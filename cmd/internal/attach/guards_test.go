@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,9 +28,11 @@ type mock struct {
 	ids      map[string]target.Identity
 	down     string
 	elected  time.Time // Identify hangs if it is called earlier
-	keys     map[string]string
 	writeErr error     // returned by writes, which take effect nevertheless
-	deleted  time.Time // the last call of DeletePrefix
+
+	mu      sync.Mutex // the fleet renews its lock in the background
+	keys    map[string]string
+	deleted time.Time // the last call of DeletePrefix
 }
 
 func (*mock) SetAccess(target.Access) {}
@@ -58,6 +61,8 @@ func (m *mock) Status(_ context.Context, n node.Node) (history.Status, error) {
 }
 
 func (m *mock) Reserve(_ context.Context, _ node.Node, key, owner string) (string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.keys[key] == "" {
 		m.keys[key] = owner
 	}
@@ -65,6 +70,8 @@ func (m *mock) Reserve(_ context.Context, _ node.Node, key, owner string) (strin
 }
 
 func (m *mock) Release(_ context.Context, _ node.Node, key, owner string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	maps.DeleteFunc(m.keys, func(k, v string) bool { return k == key && v == owner })
 	return nil
 }
@@ -72,24 +79,27 @@ func (m *mock) Release(_ context.Context, _ node.Node, key, owner string) error 
 func (*mock) HasPrefix(context.Context, node.Node, string) (bool, error) { return false, nil }
 
 func (m *mock) DeletePrefix(_ context.Context, _ node.Node, prefix string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.deleted = time.Now()
 	maps.DeleteFunc(m.keys, func(k, _ string) bool { return strings.HasPrefix(k, prefix) })
 	return nil
 }
 
 func (m *mock) Dial(context.Context, node.Node) (target.Client, error) {
-	return mockClient{keys: m.keys, err: m.writeErr}, nil
+	return mockClient{m: m}, nil
 }
 
 type mockClient struct {
 	store
-	keys map[string]string
-	err  error
+	m *mock
 }
 
 func (c mockClient) Write(_ context.Context, key, value string) (history.Stamp, error) {
-	c.keys[key] = value
-	return history.Stamp{}, c.err
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	c.m.keys[key] = value
+	return history.Stamp{}, c.m.writeErr
 }
 
 // pauses is a fault that is active while a file exists.
