@@ -224,6 +224,11 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	return context.Cause(ctx)
 }
 
+// remoteClock is a node that may run on another kernel, whose [node.Monotonic] differs from the controller's.
+type remoteClock interface {
+	LocalMonotonic(reading int64) int64
+}
+
 // output returns the writer for a node's output, which also extracts notes for the history.
 func (r *runner) output(node string) io.Writer {
 	if slices.Contains(r.cluster.Nodes(), node) {
@@ -233,7 +238,12 @@ func (r *runner) output(node string) io.Writer {
 		return r.logs[node]
 	}
 	workload, _ := findWorkload[CompanionStarter](r.test) // it has started the companion
-	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - r.monotonic) }
+	at := func(monotonic int64) time.Duration {
+		if n, ok := r.cluster.Node(node).(remoteClock); ok {
+			monotonic = n.LocalMonotonic(monotonic)
+		}
+		return time.Duration(monotonic - r.monotonic)
+	}
 	return &nodelog.Tap{Writer: r.logs[node], OnLine: func(line []byte) {
 		defer r.guard.Catch("the log parser of " + node)
 		if f, note, ok := workload.Heed(line, at); ok {
