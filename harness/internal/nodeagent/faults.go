@@ -26,6 +26,16 @@ func callNode[Result, Argument any](n *Node, method string, argument Argument) (
 	return Call[Result](ctx, n.agent(), method, argument)
 }
 
+// outlast returns a context that ends [callTimeout] after ctx.
+func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(callTimeout, cancel) })
+	return longer, func() {
+		stop()
+		cancel()
+	}
+}
+
 // setLasting sets or ends a fault that outlives the node's process, and remembers it for the node's next agent.
 func (n *Node) setLasting(method string, apply func(context.Context, *Conn) error) error {
 	n.moving.Lock()
@@ -245,9 +255,8 @@ func (n *Node) SetTrap(ctx context.Context, trap failpoint.Trap) (wait func() (s
 	return func() (string, error) {
 		// The trap can still catch a goroutine while the cancellation is on its way, so only the agent can say
 		// that it did not.
-		answer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		answer, cancel := outlast(ctx)
 		defer cancel()
-		defer context.AfterFunc(ctx, func() { time.AfterFunc(callTimeout, cancel) })()
 		name, err := Call[string](answer, conn, "Node.AwaitTrap", id)
 		if errors.Is(err, rpc.ServerError(failpoint.ErrNotReached.Error())) {
 			return "", failpoint.ErrNotReached

@@ -57,11 +57,14 @@ const (
 	maxDrift = 20 * time.Millisecond
 )
 
-// Run merges until ctx ends, and then once more.
+// Run merges until ctx ends, and then once more. Until then it waits for an agent however long that takes, because an
+// answer that nothing waits for would be lost, and with it the starts of processes.
 func (t *Tap) Run(ctx context.Context) {
+	polling, cancel := outlast(ctx)
+	defer cancel()
 	for more := true; more; {
 		more = wait.Sleep(ctx, roundPause)
-		if err := t.round(context.WithoutCancel(ctx)); err != nil {
+		if err := t.round(polling); err != nil {
 			t.Output.Lost(fmt.Sprintf("packets could not be read: %v", err))
 			return
 		}
@@ -71,8 +74,6 @@ func (t *Tap) Run(ctx context.Context) {
 func (t *Tap) local(at int64) time.Time { return time.Unix(0, at).Add(-t.Ahead) }
 
 func (t *Tap) round(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
 	sources, asked := t.Sources(), time.Now()
 	reports := make([]Activity, len(sources))
 	var group errgroup.Group

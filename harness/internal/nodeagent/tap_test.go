@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // tapRig is a tap on made-up agents. It records the output, with times in milliseconds since its creation.
@@ -119,6 +121,28 @@ func TestTheEndsOfATap(t *testing.T) {
 		r.Run(t.Context())
 		require.Equal(t, []string{"packets could not be read: EOF"}, r.events[2:])
 	})
+}
+
+func TestATapWaitsForAStalledAgent(t *testing.T) {
+	for stall, want := range map[time.Duration]string{
+		time.Minute: "1 late", time.Hour: "packets could not be read: context canceled",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newTapRig(0)
+			packets := r.packet(1, "late")
+			r.sources = []Source{{0, func(ctx context.Context) (a Activity, err error) {
+				if !wait.Sleep(ctx, time.Until(r.origin.Add(stall))) {
+					return a, ctx.Err()
+				}
+				a.Until, a.Packets, packets = time.Now().UnixNano(), packets, nil
+				return a, nil
+			}}}
+			run, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			r.Run(run)
+			require.Equal(t, []string{want}, r.events)
+		})
+	}
 }
 
 func TestClockOffset(t *testing.T) {
