@@ -155,6 +155,12 @@ func TestWireRules(t *testing.T) {
 		{"two votes around a restart without syncs", noSync, revote(restart), ""},
 		{"two votes of one process without syncs", noSync, revote(nothing), "double-vote"},
 		{"two votes around a wipe", fullTap, revote(func(w *tapHistory) { w.wipe("n2") }), ""},
+		{"two votes around a wipe after the clock was set back", fullTap, revote(func(w *tapHistory) {
+			w.lose()
+			w.wipe("n2")
+			w.started["n2"] = time.Millisecond
+		}), ""},
+		{"two votes around a loss and a restart", fullTap, revote(func(w *tapHistory) { w.lose(); restart(w) }), "double-vote"},
 		{"two votes around another node's wipe", fullTap, revote(func(w *tapHistory) { w.wipe("n3"); restart(w) }), "double-vote"},
 		{"two votes around a replacement", fullTap, revote(func(w *tapHistory) {
 			w.add(history.Controller, history.Note, history.FMembers, "", history.Members{Nodes: []string{"n1", "n3"}})

@@ -115,7 +115,13 @@ func compareEntries(a, b history.Message) int {
 func (r *raftRules) tapComplete(m wireNote) bool { return !r.excuses.TapMissed(m.Index) }
 
 // keptState reports whether a node must have had the same persistent state for two of its messages.
+//
+// The cause of a loss may be that the clock was set. The times of starts then say nothing about the order of a message
+// and a fault, so every fault before the later message counts.
 func (r *raftRules) keptState(a, b wireNote) bool {
+	if r.loss != nil && r.loss.Index < b.Index {
+		return !r.excuses.Excuses(b.Index, a.Node, 0, b.At, excuse.NoSync, excuse.ErasedDisk)
+	}
 	from, to := min(a.What.Started, b.What.Started), max(a.What.Started, b.What.Started)
 	return from == to || !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
 }
