@@ -107,6 +107,7 @@ func TestBadUsage(t *testing.T) {
 		"consistency":      {[]string{"run", "--consistency", "stale"}, "--consistency is an option of target consul and target zookeeper, but this run uses target raft"},
 		"consistent":       {[]string{"run", "--target", "consul", "--consistency", "eventual"}, `consul has no consistency "eventual"; choose from consistent, default, stale`},
 		"image":            {[]string{"run", "--fleet", "local", "--image", "etcd:dev"}, "--image is an option of fleet docker, but this run uses fleet local"},
+		"two images":       {strings.Fields("run --target etcd@v3.6.16,v3.7.5 --fleet docker --image v3.5.0=a --image v3.7.5=b"), "--image: --target does not name the version v3.5.0"},
 		"schedule":         {[]string{"run", "--schedule", dir + "/nothing.yaml"}, "no such file"},
 		"two plans":        {[]string{"run", "--schedule", plan, "--nemesis", "kill"}, "give only one of them"},
 		"late plan":        {[]string{"run", "--schedule", plan, "--time-limit", "4s"}, "fault 1 of the schedule: it begins at 5s, but faults end 3.5s after the start of the load; use a longer --time-limit"},
