@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Entry is the docker fleet in a catalogue.
@@ -222,6 +223,9 @@ func (o *options) offer(
 		if lost := instrumentation(c.Target, version, wanted); image.plain && len(lost) > 0 {
 			limits = append(limits, fmt.Sprintf("%s rules out %s, because this sunder did not build it.", image.ref,
 				features(lost)))
+		}
+		if image.plain && strings.HasSuffix(version, "+"+target.BugsEdition) {
+			limits = append(limits, fmt.Sprintf("%s may lack the planted bugs, because this sunder did not build it.", image.ref))
 		}
 		if image.plain {
 			wanted = capability.Missing(wanted, []capability.Name{capability.NodeClock, capability.NodeFailpoint})

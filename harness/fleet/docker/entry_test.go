@@ -63,28 +63,32 @@ func TestOfferedCapabilities(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults, required  names
 		diskFaults, plain bool
+		edition           string
 		lacks             []packets.Capability
 		want              names // of those in deep
 		limits            int
 		refused           bool
 	}{
-		"a default run":                {faults: deep, want: names{capability.NodeClock, capability.NodeFailpoint}, limits: 1},
-		"with the flag":                {faults: deep, diskFaults: true, want: deep},
-		"the flag without such faults": {faults: clocks, diskFaults: true, want: clocks},
-		"a named disk fault":           {faults: disks, required: disks, want: disks},
-		"a plain image":                {faults: deep, diskFaults: true, plain: true, want: disks, limits: 1},
-		"a named fault without FUSE":   {faults: disks, required: disks, lacks: noFUSE, refused: true},
-		"the flag without FUSE":        {faults: deep, diskFaults: true, lacks: noFUSE, refused: true},
-		"an optional fault is lacking": {faults: loss, lacks: noLoss, limits: 1},
-		"a named fault is lacking":     {faults: loss, required: loss, lacks: noLoss, refused: true},
+		"a default run":                 {faults: deep, want: names{capability.NodeClock, capability.NodeFailpoint}, limits: 1},
+		"with the flag":                 {faults: deep, diskFaults: true, want: deep},
+		"the flag without such faults":  {faults: clocks, diskFaults: true, want: clocks},
+		"a named disk fault":            {faults: disks, required: disks, want: disks},
+		"a plain image":                 {faults: deep, diskFaults: true, plain: true, want: disks, limits: 1},
+		"planted bugs in a plain image": {plain: true, edition: "+bugs", limits: 1},
+		"planted bugs in sunder's":      {edition: "+bugs"},
+		"a named fault without FUSE":    {faults: disks, required: disks, lacks: noFUSE, refused: true},
+		"the flag without FUSE":         {faults: deep, diskFaults: true, lacks: noFUSE, refused: true},
+		"an optional fault is lacking":  {faults: loss, lacks: noLoss, limits: 1},
+		"a named fault is lacking":      {faults: loss, required: loss, lacks: noLoss, refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fake := newFakeEngine(t, nativeInfo(t))
 			fake.runAgents(t, c.lacks...)
 			f := New(fake.connect(t), Config{Agent: "image"})
 			defer func() { require.NoError(t, f.Close()) }()
-			run := provider.Config{Target: store, Version: store.Version, Faults: c.faults, Required: c.required, Say: io.Discard}
-			images := map[string]serverImage{store.Version: {"image", c.plain}}
+			version := store.Version + c.edition
+			run := provider.Config{Target: store, Version: version, Faults: c.faults, Required: c.required, Say: io.Discard}
+			images := map[string]serverImage{version: {"image", c.plain}}
 			limits, err := (&options{diskFaults: c.diskFaults}).offer(t.Context(), f, run, images)
 			if c.refused {
 				require.ErrorIs(t, err, capability.ErrUnsupported)
