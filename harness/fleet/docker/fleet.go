@@ -64,6 +64,8 @@ type Fleet struct {
 	network  string // its id
 	subnet   netip.Prefix
 	pods     map[string]*pod
+	// stopWatching ends [Fleet.watchEvents].
+	stopWatching func()
 
 	mu      sync.Mutex
 	agents  []*agent
@@ -72,6 +74,8 @@ type Fleet struct {
 	sources []nodeagent.Source
 	closed  bool
 	links   map[node.Link]node.Impairment // the desired state
+	// disturbed says what another program has done to a container, by its ID.
+	disturbed map[string]string
 }
 
 var _ interface {
@@ -99,6 +103,7 @@ func New(engine *Engine, c Config) *Fleet {
 	f := &Fleet{
 		Config: c, engine: engine, id: strings.ToLower(rand.Text()[:8]), versions: map[string]imageProgram{},
 		pods: map[string]*pod{}, links: map[node.Link]node.Impairment{},
+		disturbed: map[string]string{}, stopWatching: func() {},
 	}
 	f.control, f.lose = context.WithCancelCause(context.Background())
 	return f
@@ -160,6 +165,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if f.subnet, err = f.makeNetwork(ctx); err != nil {
 		return err
 	}
+	f.watchEvents(ctx)
 	addr := f.gateway()
 	for _, name := range nodes {
 		addr = addr.Next()
@@ -222,6 +228,7 @@ func (f *Fleet) release() error {
 	if closed {
 		return nil
 	}
+	f.stopWatching()
 	ending, cancel := context.WithTimeout(f.control, endTimeout)
 	defer cancel()
 	var killing sync.WaitGroup

@@ -4,31 +4,67 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/events"
+	"github.com/docker/docker/api/types/filters"
 )
+
+const wasPaused, wasDisconnected = "was paused", "was disconnected from the run's network"
+
+// watchEvents notes the changes of containers that can be undone before the next inspection, until the fleet is closed.
+func (f *Fleet) watchEvents(ctx context.Context) {
+	watching, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	f.stopWatching = cancel
+	defer context.AfterFunc(ctx, cancel)() // ctx limits only the subscription
+	reported, failed := f.engine.client.Events(watching, events.ListOptions{Filters: filters.NewArgs(
+		filters.Arg("event", string(events.ActionPause)), filters.Arg("event", string(events.ActionDisconnect)),
+	)})
+	go func() {
+		for {
+			select {
+			case e := <-reported:
+				f.noteEvent(e)
+			case <-failed: // also when the fleet is closed; without events, Inspect still sees the current state
+				return
+			}
+		}
+	}()
+}
+
+func (f *Fleet) noteEvent(e events.Message) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case e.Action == events.ActionPause:
+		f.disturbed[e.Actor.ID] = wasPaused
+	case e.Actor.ID == f.network:
+		f.disturbed[e.Actor.Attributes["container"]] = wasDisconnected
+	}
+}
 
 // Inspect implements [node.Inspector]. A clean-up script or a chaos tool may hit a run's containers. Without this
 // check, that would look like a cluster that does not recover.
 func (f *Fleet) Inspect(ctx context.Context) error {
 	f.mu.Lock()
-	agents := f.agents
+	agents, disturbed := f.agents, maps.Clone(f.disturbed)
 	f.mu.Unlock()
 	errs := []error{context.Cause(f.control)}
 	for _, a := range agents {
 		c, err := f.engine.client.ContainerInspect(ctx, a.id)
-		var happened string
+		happened := disturbed[a.id]
 		switch p := f.pods[a.label]; {
 		case cerrdefs.IsNotFound(err):
 			happened = "was removed"
 		case err != nil: // an engine that does not answer shows elsewhere
 		case c.State.Paused:
-			happened = "was paused"
+			happened = wasPaused
 		case !c.State.Running:
 			happened = fmt.Sprintf("exited with code %d", c.State.ExitCode)
 		case p != nil && !f.plugged(c, p):
-			happened = "was disconnected from the run's network"
+			happened = wasDisconnected
 		}
 		if happened != "" {
 			errs = append(errs, fmt.Errorf("the container of %s %s", a.label, happened))

@@ -3,6 +3,7 @@
 package docker
 
 import (
+	"fmt"
 	"io"
 	"strings"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/network"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder"
@@ -40,16 +42,21 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 	require.NoError(t, c.ContainerPause(ctx, p.pods["n1"].id))
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused")
 	require.NoError(t, c.ContainerUnpause(ctx, p.pods["n1"].id))
-	require.NoError(t, p.Inspect(ctx))
+	reports := func(text string) func() bool {
+		return func() bool { return strings.Contains(fmt.Sprint(p.Inspect(ctx)), text) }
+	}
+	p.eventually(reports("the container of n1 was paused"), "the end of a pause does not hide it")
 
-	require.NoError(t, c.NetworkDisconnect(ctx, p.network, p.pods["n2"].id, true))
+	n2 := p.pods["n2"]
+	require.NoError(t, c.NetworkDisconnect(ctx, p.network, n2.id, true))
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n2 was disconnected from the run's network")
+	require.NoError(t, c.NetworkConnect(ctx, p.network, n2.id,
+		&network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n2.addr.String()}}))
+	p.eventually(reports("the container of n2 was disconnected"), "a new connection does not hide it")
 
 	require.NoError(t, c.ContainerKill(ctx, p.pods["n3"].id, "SIGKILL"))
 	<-p.Lost()
-	p.eventually(func() bool {
-		return strings.Contains(p.Inspect(ctx).Error(), "the container of n3 exited with code 137")
-	}, "the engine reports the exit")
+	p.eventually(reports("the container of n3 exited with code 137"), "the engine reports the exit")
 	select {
 	case <-p.nodes["n3"].Exited():
 		t.Fatal("the end of a container must not pass for a crash of the server")
