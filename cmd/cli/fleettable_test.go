@@ -13,11 +13,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 )
 
+const inOwnImages = ", in [sunder's images](#images)"
+
 // fleetFeatures are the rows of the table in docs/fleets.md. Each stands for faults and further capabilities.
 var fleetFeatures = []struct {
 	about  string
 	faults []string
 	needs  []capability.Name
+	// oneMachine excludes the fleets whose members run on several hosts.
+	oneMachine bool
 	// inContainers qualifies the "yes" of the docker fleet.
 	inContainers string
 }{
@@ -33,7 +37,8 @@ var fleetFeatures = []struct {
 	},
 	{about: "Raft's rules on disk", needs: []capability.Name{capability.NodeRot}},
 	{about: "Raft's rules on the wire", needs: []capability.Name{capability.LinkTap}},
-	{about: ", `--speed`", faults: []string{"clock", "failpoint", "freeze"}, inContainers: ", in [sunder's images](#images)"},
+	{faults: []string{"clock", "failpoint", "freeze"}, inContainers: inOwnImages},
+	{about: "`--speed`", needs: []capability.Name{capability.NodeClock}, oneMachine: true, inContainers: inOwnImages},
 	{
 		faults:       []string{"power", "lost-names", "disk-error", "slow-disk", "failpoint-power"},
 		inContainers: ", [on request](#privileges)",
@@ -66,7 +71,7 @@ func TestGeneratedTablesOfFleets(t *testing.T) {
 				all = this
 			}
 			switch {
-			case !all:
+			case !all || feature.oneMachine && c.Fleets[name].MembersOnly:
 				row = append(row, "no")
 			case name == "docker":
 				row = append(row, "yes"+feature.inContainers)
