@@ -94,6 +94,6 @@ const (
 	OldTermCommit  = "old-term commit"          // a leader committed an entry of an earlier term by counting replicas
 	MissingQuorum  = "missing quorum"           // a node led, or committed an entry, without a majority
 	StaleVote      = "stale vote"               // a node voted for a candidate that lacks an entry which it had accepted
-	ForgottenEntry = "forgotten entry"          // a candidate lacks an entry that it had acknowledged
+	ForgottenEntry = "forgotten entry"          // a node lacks an entry that it had acknowledged
 	UnsyncedAck    = "unsynced acknowledgement" // a node acknowledged an entry, or granted a vote, before it had synced
 )

@@ -132,6 +132,8 @@ func describeMessage(m history.Message) string {
 		return fmt.Sprintf("acknowledged entry %d to %s in term %d", m.Index, to, m.Term)
 	case m.Type == history.MessageAck:
 		return fmt.Sprintf("answered %s in term %d", to, m.Term)
+	case m.Type == history.MessageLack:
+		return fmt.Sprintf("told %s in term %d that it lacked entry %d", to, m.Term, m.Index)
 	case m.Entry != nil:
 		return fmt.Sprintf("sent %s entry %d of term %d with checksum %08x", to, m.Entry.Index, m.Entry.Term, m.Entry.Sum)
 	case m.Type == history.MessageAppend:

@@ -130,6 +130,21 @@ func TestWireRules(t *testing.T) {
 	oldCommit := func(between func(w *tapHistory)) func(*tapHistory) {
 		return func(w *tapHistory) { w.commit("n1", 2, 1); between(w); w.commit("n1", 2, 3) }
 	}
+	// n2 acknowledges entry 9, and is then asked something that it answers without an entry.
+	lacks := func(index uint64, between func(w *tapHistory)) func(*tapHistory) {
+		return func(w *tapHistory) {
+			w.ack("n2", "n1", 2, 9)
+			between(w)
+			w.send("n2", "n1", history.MessageLack, 2, history.Message{Index: index, Asked: w.now() - time.Millisecond})
+		}
+	}
+	rejects := func(between func(w *tapHistory)) func(*tapHistory) {
+		return func(w *tapHistory) {
+			w.ack("n2", "n1", 2, 9)
+			between(w)
+			w.send("n2", "n1", history.MessageLack, 2, history.Message{Index: 9})
+		}
+	}
 	nothing := func(*tapHistory) {}
 	for _, c := range []struct {
 		name string
@@ -238,6 +253,17 @@ func TestWireRules(t *testing.T) {
 		}), ""},
 		{"a wipe removed the entry", fullTap, staleVote(func(w *tapHistory) { w.wipe("n2") }), ""},
 		{"an unseen leader may have removed the entry", fullTap, staleVote((*tapHistory).lose), ""},
+		{"a follower's log shrinks", fullTap, lacks(9, nothing), "forgotten-entry/follower"},
+		{"a follower lacks the next entry", fullTap, lacks(10, nothing), ""},
+		{"a later leader has cut a follower's log", fullTap, lacks(9, func(w *tapHistory) { w.elect("n3", "n1", 3, 3, 1) }), ""},
+		{"a snapshot has cut a follower's log", fullTap, lacks(9, func(w *tapHistory) {
+			w.send("n1", "n2", history.MessageSnapshot, 2, history.Message{Index: 7, LogTerm: 2})
+		}), ""},
+		{"an unseen leader may have cut a follower's log", fullTap, lacks(9, (*tapHistory).lose), ""},
+		{"a delayed rejection", fullTap, rejects(nothing), ""},
+		{"a rejection after a restart", fullTap, rejects(restart), "forgotten-entry/follower"},
+		{"a rejection after a restart without syncs", noSync, rejects(restart), ""},
+		{"a rejection after a wipe", fullTap, rejects(func(w *tapHistory) { w.wipe("n2") }), ""},
 		{"a candidate has its entries", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); restart(w); w.ask("n2", "n3", 3, 9, 2) }, ""},
 		{"a candidate lacks its entries", fullTap, func(w *tapHistory) {
 			w.ack("n2", "n1", 2, 9)

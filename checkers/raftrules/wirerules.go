@@ -44,6 +44,7 @@ type raftRules struct {
 	inherited map[nodeTerm]wireNote      // by leader: its first commit index within the log it was elected with
 	entries   map[[2]uint64]wireNote     // by index and term
 	acked     map[string]wireNote        // by follower: its highest entry of a leader's own term
+	matched   map[nodeTerm]wireNote      // by follower: its highest acknowledgement in a term
 	snapshot  map[string]uint64          // by follower: the highest term in which it was sent a snapshot
 	reached   map[string][]wireNote      // by node: for each of its processes, the first message in the highest term
 	entered   map[nodeTerm]time.Duration // when a node first sent a message in a term
@@ -58,7 +59,7 @@ func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 		leaderOf: map[uint64][]wireNote{}, requests: map[nodeTerm][]wireNote{}, votes: map[nodeTerm][]wireNote{},
 		grants: map[nodeTerm][]wireNote{}, inherited: map[nodeTerm]wireNote{}, entries: map[[2]uint64]wireNote{},
 		acked: map[string]wireNote{}, snapshot: map[string]uint64{}, reached: map[string][]wireNote{},
-		entered: map[nodeTerm]time.Duration{},
+		entered: map[nodeTerm]time.Duration{}, matched: map[nodeTerm]wireNote{},
 	}
 	if i := slices.IndexFunc(notes.Taps, func(t history.Said[history.Tap]) bool { return t.What.Lost != "" }); i >= 0 {
 		r.loss = &notes.Taps[i]
@@ -89,7 +90,12 @@ func (r *raftRules) checkMessage(m wireNote) {
 		if a := r.acked[m.Node].What; m.What.LogTerm == m.What.Term && compareEntries(m.What, a) > 0 {
 			r.acked[m.Node] = m
 		}
+		if m.What.Index > r.matched[key].What.Index {
+			r.matched[key] = m
+		}
 		r.checkSync(m)
+	case history.MessageLack:
+		r.checkFollowerLog(m)
 	default:
 		r.checkLeader(m)
 		if m.What.Type == history.MessageSnapshot {
@@ -329,85 +335,6 @@ func (r *raftRules) checkCommit(m wireNote) {
 			fmt.Sprintf("%s, the leader of term %d, raised its commit index from %d to %d at %s, "+
 				"although its entries up to %d are of earlier terms", prose.Quote(m.Node), m.What.Term, low.What.Commit,
 				high.What.Commit, prose.Seconds(high.What.Sent), request.What.Index), high, request, low)
-	}
-}
-
-// retainedEntry returns an entry that the sender of a vote, or of a request for votes, must still have had, and the
-// acknowledgement that proves it. It returns false if no entry is certain.
-//
-// Suppose that the node acknowledged entry i of term T to the leader of T, and sends m in a later term.
-//
-//  1. Terms only grow, so the acknowledgement came first. The node's log then matched the leader's up to i.
-//  2. Unless it loses its disk or installs a snapshot, a node removes an entry only if it conflicts with the log of a
-//     later leader. A complete tap has seen every leader that can have reached the node before m.
-//  3. The node therefore keeps the entries that all leaders after T had when they were elected. The request for votes
-//     of each shows the end of its log, from which the loop below derives what it had.
-//
-// The argument does not assume that entry i was committed, or that any message arrived.
-func (r *raftRules) retainedEntry(m wireNote) (ack wireNote, entry history.Message, ok bool) {
-	ack, ok = r.acked[m.Node]
-	term := ack.What.Term
-	if !ok || term >= m.What.Term || r.snapshot[m.Node] >= term || !r.tapComplete(m) || !r.keptState(ack, m) {
-		return ack, entry, false
-	}
-	entry = history.Message{Index: ack.What.Index, LogTerm: term}
-	r.budget.Step(len(r.leaders))
-	for _, leader := range r.leaders {
-		if leader.What.Term <= term {
-			continue
-		}
-		switch request, known := r.candidacy(leader); {
-		case known && request.What.LogTerm == term:
-			// Its log is a prefix of that of T's leader, so it can have replaced only the entries after its last one.
-			entry.Index = min(entry.Index, request.What.Index)
-		case !known || request.What.LogTerm < term || len(r.leaderOf[request.What.LogTerm]) == 0:
-			// It has no entry of T, or its log is unknown. It may have replaced all entries of T.
-			return ack, entry, false
-		}
-		// Otherwise its last entry is from another leader after T. By Log Matching, it has the whole log with which that
-		// leader was elected, and this loop covers that leader too.
-	}
-	return ack, entry, true
-}
-
-// checkUpToDate checks that a node votes only for a log that is at least as up to date as its own.
-//
-// A vote does not show the voter's log, but [raftRules.retainedEntry] gives a lower bound of it. Nor does it show which
-// request it answers, so the best request is an upper bound of the candidate's log. If the upper bound is below the
-// lower one, the vote is wrong for every request.
-func (r *raftRules) checkUpToDate(vote wireNote) {
-	var requests []wireNote // several if the candidate has lost its disk
-	for _, request := range r.requests[nodeTerm{vote.What.To, vote.What.Term}] {
-		if request.What.To == vote.Node {
-			requests = append(requests, request)
-		}
-	}
-	ack, entry, ok := r.retainedEntry(vote)
-	if !ok || len(requests) == 0 {
-		return
-	}
-	request := slices.MaxFunc(requests, func(a, b wireNote) int { return compareEntries(a.What, b.What) })
-	if compareEntries(request.What, entry) < 0 {
-		r.report(checking.StaleVote, "",
-			fmt.Sprintf("%s voted for %s in term %d at %s, whose log ends with %s, although it had "+
-				"acknowledged %s%s", prose.Quote(vote.Node), prose.Quote(request.Node), vote.What.Term,
-				prose.Seconds(vote.What.Sent),
-				describeEntry(request.What), describeEntry(entry), restartClause(ack, vote)), vote, ack, request)
-	}
-}
-
-// checkRetained checks that a candidate still has the entries that it acknowledged.
-//
-// Indices and terms never decrease along a log. If the log has the entry that [raftRules.retainedEntry] returns, its
-// last entry, which the request shows, is at least as up to date.
-func (r *raftRules) checkRetained(request wireNote) {
-	if len(r.requests[nodeTerm{request.Node, request.What.Term}]) > 1 {
-		return // it asks every voter with the same log
-	}
-	if ack, entry, ok := r.retainedEntry(request); ok && compareEntries(request.What, entry) < 0 {
-		r.report(checking.ForgottenEntry, "", fmt.Sprintf("%s had acknowledged %s at %s, but its log ended with %s at %s%s",
-			prose.Quote(request.Node), describeEntry(entry), prose.Seconds(ack.What.Sent), describeEntry(request.What),
-			prose.Seconds(request.What.Sent), restartClause(ack, request)), request, ack)
 	}
 }
 

@@ -40,7 +40,7 @@ type Tap struct {
 // MessageType is the type of a [Message].
 type MessageType string
 
-// The types of messages. Pre-votes and rejections are not recorded.
+// The types of messages. Pre-votes and refused votes are not recorded.
 const (
 	MessageRequestVote MessageType = "request-vote"
 	MessageVote        MessageType = "vote" // a granted vote
@@ -48,7 +48,13 @@ const (
 	MessageHeartbeat   MessageType = "heartbeat"
 	MessageSnapshot    MessageType = "snapshot"
 	MessageAck         MessageType = "ack" // the acceptance of an append, a heartbeat or a snapshot
+	// MessageLack is an answer to the leader which shows that its sender lacks the leader's entry at Index: a rejection,
+	// or any answer that says where the sender's log ends.
+	MessageLack MessageType = "lack"
 )
+
+// fromOthers are the types of the messages of candidates and followers.
+var fromOthers = []MessageType{MessageRequestVote, MessageVote, MessageAck, MessageLack}
 
 // FromLeader reports whether only the leader of a term sends messages of this type.
 func (t MessageType) FromLeader() bool {
@@ -76,7 +82,8 @@ type Message struct {
 	// Entry is one of the entries of an append.
 	Entry *Entry `json:"entry,omitempty"`
 	// Asked is, for an acknowledgement or a vote, the earliest time at which the entry or a request for a vote in this
-	// term can have been sent to its sender. It is 0 if that is unknown.
+	// term can have been sent to its sender. For a lack, it is when the request that it answers was sent. It is 0 if
+	// that is unknown.
 	Asked time.Duration `json:"asked_ns,omitempty"`
 	// Synced is when the sender began the latest of the syncs that it had finished, or 0 if it had finished none. It is
 	// nil if an earlier process of the node may have stored the entry or the vote, or if syncs were not seen.
@@ -115,7 +122,7 @@ func (r *noteReader) message(i int, at time.Duration, node string, value json.Ra
 	case err != nil:
 	case len(r.Taps) == 0:
 		err = errors.New("no tap was started")
-	case !m.Type.FromLeader() && !slices.Contains([]MessageType{MessageRequestVote, MessageVote, MessageAck}, m.Type):
+	case !m.Type.FromLeader() && !slices.Contains(fromOthers, m.Type):
 		err = fmt.Errorf("unknown type %s", quote(m.Type))
 	default:
 		err = r.member(m.To)

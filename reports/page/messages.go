@@ -90,6 +90,8 @@ func messageLabel(m history.Message) string {
 		return text + fmt.Sprintf(": last entry %d of term %d", m.Index, m.LogTerm)
 	case m.Type == history.MessageAppend:
 		return text + fmt.Sprintf(": commit index %d", m.Commit)
+	case m.Type == history.MessageLack:
+		return fmt.Sprintf("answer, term %d: lacks entry %d", m.Term, m.Index)
 	case m.Index > 0:
 		return text + fmt.Sprintf(": up to entry %d", m.Index)
 	}

@@ -22,6 +22,8 @@ type Message struct {
 	// Sent is the time of the packet that completed the message, and Opened that of its sender's first packet on the
 	// connection.
 	Sent, Opened time.Time
+	// Asked is, for a lack, the Sent of the request that it answers. It is zero if the protocol does not tell.
+	Asked time.Time
 }
 
 // Output receives the results of a [Digest].
@@ -48,6 +50,7 @@ type Output interface {
 //   - both copies of an entry that differ, once for each term
 //   - for each follower and term, the first acknowledgement after a sync, the first without a sync, and the first after
 //     the follower had reached a higher term
+//   - for each follower and term, the first later answer that lacks an acknowledged entry, with the acknowledgement
 //
 // It draws no conclusions: whether the messages break a rule is for the checker to say.
 type Digest struct {
@@ -99,8 +102,9 @@ type peer struct {
 	known   bool      // by then, the process that started at life was seen in a lower term
 	life    time.Duration
 	offers  offers
-	match   uint64 // its highest acknowledgement
+	acked   history.Message // its highest acknowledgement
 	sampled [3]bool
+	lacked  bool // a lack was recorded
 }
 
 // maxTerms is how many terms a digest remembers.
@@ -158,6 +162,10 @@ func (d *Digest) term(number uint64) *term {
 
 // Message takes the next message.
 func (d *Digest) Message(m Message) {
+	if m.Type == history.MessageLack {
+		d.lack(m)
+		return
+	}
 	d.messages++
 	t, from := d.term(m.Term), d.nodes[m.From]
 	if t == nil {
@@ -165,10 +173,7 @@ func (d *Digest) Message(m Message) {
 		return
 	}
 	started := from.startedBefore(m.Opened)
-	note := history.Message{
-		Type: m.Type, To: d.nodes[m.To].name, Term: m.Term, Sent: d.at(m.Sent), Started: started.Sub(d.origin),
-		Index: m.Index, LogTerm: m.LogTerm, Commit: m.Commit,
-	}
+	note := d.note(m, started)
 	keep := true
 	switch m.Type {
 	case history.MessageRequestVote:
@@ -187,6 +192,35 @@ func (d *Digest) Message(m Message) {
 		d.out.Record(from.name, note)
 	}
 	d.compare(m, note)
+}
+
+// note returns a message of a process that started at the given time, in the form of the history.
+func (d *Digest) note(m Message, started time.Time) history.Message {
+	return history.Message{
+		Type: m.Type, To: d.nodes[m.To].name, Term: m.Term, Sent: d.at(m.Sent), Started: started.Sub(d.origin),
+		Index: m.Index, LogTerm: m.LogTerm, Commit: m.Commit,
+	}
+}
+
+// lack takes a sign that a follower lacks an entry. Nearly all are about entries that it has yet to acknowledge.
+func (d *Digest) lack(m Message) {
+	t := d.terms[m.Term]
+	if t == nil || m.Index == 0 {
+		return
+	}
+	from, follower := d.nodes[m.From], &t.peers[m.From]
+	if follower.lacked || m.Index > follower.acked.Index {
+		return
+	}
+	note := d.note(m, from.startedBefore(m.Opened))
+	if !m.Asked.IsZero() {
+		note.Asked = d.at(m.Asked)
+	}
+	if note.Started > follower.acked.Started || note.Asked > follower.acked.Sent {
+		follower.lacked = true
+		d.out.Record(from.name, follower.acked)
+		d.out.Record(from.name, note)
+	}
 }
 
 func (d *Digest) request(t *term, m Message) {
@@ -241,10 +275,10 @@ const (
 // ack takes an acknowledgement of a process that started at the given time, and reports whether to record it.
 func (d *Digest) ack(t *term, m Message, note *history.Message, started time.Time) (keep bool) {
 	from, follower := d.nodes[m.From], &t.peers[m.From]
-	if m.Index <= follower.match {
+	if m.Index <= follower.acked.Index {
 		return false
 	}
-	follower.match = m.Index
+	follower.acked = *note
 	d.out.Acknowledged(from.name)
 	if m.LogTerm == 0 && t.own != 0 && m.Index >= t.own {
 		note.LogTerm = m.Term
@@ -326,7 +360,7 @@ func (d *Digest) committed(t *term, m Message, note *history.Message) (keep bool
 		return false
 	}
 	leader.commit = m.Commit
-	holds := func(node int) bool { return node == m.From || t.peers[node].match >= m.Commit }
+	holds := func(node int) bool { return node == m.From || t.peers[node].acked.Index >= m.Commit }
 	holders := 0
 	for node := range t.peers {
 		if holds(node) {

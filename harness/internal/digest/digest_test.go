@@ -96,6 +96,41 @@ func TestSteadyReplicationIsNotRecorded(t *testing.T) {
 	require.Equal(t, []int64{4*rounds + 5, rounds, 2 * rounds}, []int64{messages, entries, timed})
 }
 
+func TestLacks(t *testing.T) {
+	before := func(c *cluster, asked time.Time) time.Time { return asked }
+	after := func(c *cluster, _ time.Time) time.Time { return c.tick() }
+	unknown := func(*cluster, time.Time) time.Time { return time.Time{} }
+	restart := func(c *cluster, _ time.Time) time.Time { c.Started(n2, c.tick()); return time.Time{} }
+	for name, test := range map[string]struct {
+		index    uint64
+		asked    func(c *cluster, beforeAck time.Time) time.Time
+		recorded bool
+	}{
+		"asked after the acknowledgement":  {5, after, true},
+		"asked before the acknowledgement": {5, before, false},
+		"perhaps a delayed rejection":      {5, unknown, false},
+		"by a later process":               {4, restart, true},
+		"a later entry":                    {6, after, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := elected()
+			beforeAck := c.tick()
+			c.ack(n2, 5)
+			c.recorded = nil
+			lack := Message{Type: history.MessageLack, Term: 2, Index: test.index, Asked: test.asked(c, beforeAck)}
+			c.send(n2, n1, lack)
+			c.send(n2, n1, lack)
+			if !test.recorded {
+				require.Empty(t, c.recorded)
+				return
+			}
+			require.Len(t, c.recorded, 2, "once in a term")
+			require.EqualValues(t, 5, c.only(history.MessageAck)[0].Index)
+			require.Equal(t, test.index, c.only(history.MessageLack)[0].Index)
+		})
+	}
+}
+
 func TestSyncs(t *testing.T) {
 	for _, test := range []struct {
 		name     string

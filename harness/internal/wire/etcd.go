@@ -219,9 +219,11 @@ func (b *etcdBody) finish(m Message) {
 	}
 }
 
+const etcdAppendResponse = 4
+
 // etcdTypes maps the values of raftpb.MessageType that matter here.
 var etcdTypes = map[uint64]history.MessageType{
-	3: history.MessageAppend, 4: history.MessageAck, 5: history.MessageRequestVote, 6: history.MessageVote,
+	3: history.MessageAppend, etcdAppendResponse: history.MessageAck, 5: history.MessageRequestVote, 6: history.MessageVote,
 	7: history.MessageSnapshot, 8: history.MessageHeartbeat, 9: history.MessageAck,
 }
 
@@ -233,8 +235,12 @@ func (b *etcdBody) decode(data []byte) (Message, error) {
 	}
 	const kind, from, term, logTerm, index, entries, commit, snapshot, reject = 1, 3, 4, 5, 6, 7, 8, 9, 10
 	m := Message{Term: f[term].number, LogTerm: f[logTerm].number, Index: f[index].number, Entries: b.entries}
-	if f[from].number != 0 && f[reject].number == 0 { // keep-alives are heartbeats from member 0
+	switch {
+	case f[from].number == 0: // keep-alives are heartbeats from member 0
+	case f[reject].number == 0:
 		m.Type = etcdTypes[f[kind].number]
+	case f[kind].number == etcdAppendResponse: // Index is that of the entry before the rejected ones
+		m.Type, m.LogTerm = history.MessageLack, 0
 	}
 	switch m.Type {
 	case history.MessageAppend:

@@ -89,7 +89,7 @@ func etcdMessages() []turn {
 		send(message(6, 10, 1), ""),
 		send(message(8, 8, 6), "1: heartbeat term 5 at 0/0 commit 0"),
 		send(message(4, 6, 9), "1: ack term 5 at 9/0 commit 0"),
-		send(message(4, 6, 9, 10, 1), ""),
+		send(message(4, 5, 2, 6, 9, 10, 1), "1: lack term 5 at 9/0 commit 0"),
 		send(message(2, 7, entry(0, 0, "a proposal")), ""),
 		send(message(3, 7, entry(1, 5, large)), "1: append term 5 at 0/0 commit 0 [1/5 after 0: "+sum(large)+"]"),
 		{server, []byte("\r\n0\r\n\r\n"), ""},

@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
@@ -47,6 +48,16 @@ type hashicorpRequest struct {
 		Data              []byte
 	}
 }
+
+// hashicorpResponse has the fields of all responses that matter here.
+type hashicorpResponse struct {
+	Success, Granted bool
+	Term             uint64
+	LastLog          uint64 // where the follower's log ended before it handled an append or a heartbeat
+}
+
+// noLastLog stands for a response without that field.
+const noLastLog = math.MaxUint64
 
 // msgpack configures the decoders. The default of MaxInitLen must stay: a value is copied again each time that it grows
 // by so many bytes.
@@ -98,6 +109,9 @@ func (c *hashicorpConn) request(s *stream, d *codec.Decoder) error {
 	if m.Type != "" {
 		s.emit(m)
 	}
+	if kind == rpcAppendEntries {
+		answer.Asked = s.now
+	}
 	if err := c.open.push(answer); err != nil || kind != rpcInstallSnapshot {
 		return err
 	}
@@ -138,9 +152,9 @@ func (c *hashicorpConn) responses(s *stream) error {
 		return errNotRaft
 	}
 	var failure string
-	var r struct{ Success, Granted bool }
+	var r hashicorpResponse
 	for d := codec.NewDecoder(s.Reader, msgpack); ; {
-		failure, r.Success, r.Granted = "", false, false
+		failure, r = "", hashicorpResponse{LastLog: noLastLog}
 		if err := d.Decode(&failure); err != nil {
 			return err
 		}
@@ -152,7 +166,13 @@ func (c *hashicorpConn) responses(s *stream) error {
 			return err
 		}
 		s.release()
-		if answer.Type != "" && failure == "" && (r.Success || r.Granted) {
+		if answer.Type == "" || failure != "" {
+			continue
+		}
+		if !answer.Asked.IsZero() && r.Term == answer.Term && r.LastLog != noLastLog {
+			s.emit(Message{Type: history.MessageLack, Term: r.Term, Index: r.LastLog + 1, Asked: answer.Asked})
+		}
+		if r.Success || r.Granted {
 			s.emit(answer)
 		}
 	}

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 func pack(values ...any) (all []byte) {
@@ -57,6 +60,31 @@ func hashicorpTurns() []turn {
 		{server, pack("", fields{}), ""},
 	}
 }
+
+func TestHashicorpTellsWhereALogEnds(t *testing.T) {
+	l := newLink(t, Hashicorp(""))
+	var lacks []Message
+	l.sink = sinkFunc(func(m Message) {
+		if m.Type == history.MessageLack {
+			lacks = append(lacks, Message{Term: m.Term, Index: m.Index, Asked: m.Asked})
+		}
+	})
+	asked := l.now
+	for _, kind := range []byte{rpcAppendEntries, rpcAppendEntries, rpcAppendEntries, rpcInstallSnapshot} {
+		l.write(client, rpc(kind, map[string]any{"Term": 5}))
+		l.now = l.now.Add(time.Second)
+	}
+	l.write(server, pack("", map[string]any{"Term": 5, "LastLog": 8}))
+	l.write(server, pack("", map[string]any{"Term": 6, "LastLog": 8}))
+	l.write(server, pack("failed", map[string]any{"Term": 5, "LastLog": 8}))
+	l.write(server, pack("", map[string]any{"Term": 5, "LastLog": 8}))
+	require.Equal(t, []Message{{Term: 5, Index: 9, Asked: asked}}, lacks)
+}
+
+type sinkFunc func(Message)
+
+func (f sinkFunc) Message(m Message) { f(m) }
+func (sinkFunc) Lost(why string)     { panic(why) }
 
 func TestHashicorp(t *testing.T) {
 	converse(t, Hashicorp("\x01"), hashicorpTurns())

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"iter"
+	"time"
 )
 
 // stream is one direction of a connection, as its decoder reads it. The decoder is a coroutine: it can use ordinary
@@ -11,6 +12,7 @@ import (
 type stream struct {
 	*bufio.Reader
 	emit func(Message)
+	now  time.Time // of the packet that is being read
 
 	data   []byte // fed, but not read yet
 	held   int    // bytes that were fed since the last call of release

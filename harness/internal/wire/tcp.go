@@ -168,6 +168,7 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 			a.sink.Message(m)
 		})
 	}
+	h.stream.now = at
 	a.held -= h.held()
 	err := h.take(p.segment)
 	a.held += h.held()
