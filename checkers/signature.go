@@ -43,8 +43,10 @@ var vocabularies = map[string]vocabulary{
 	"leader:single": {anomalies: []string{checking.LeadersAtOnce}},
 	"state":         {anomalies: []string{checking.DivergedState}, open: true},
 	"monotonic":     {anomalies: []string{checking.ForgottenTerm}},
-	"stored": {anomalies: []string{checking.DivergedLog, checking.DoubleVote, checking.ForgottenTerm,
-		checking.UnsavedVote}}, "wire": {anomalies: []string{
+	"stored": {anomalies: []string{
+		checking.DivergedLog, checking.DoubleVote, checking.ForgottenTerm, checking.MisloadedState, checking.UnsavedVote,
+	}, variants: []string{"term", "log", "beyond-snapshot"}},
+	"wire": {anomalies: []string{
 		checking.DivergedLog, checking.DoubleLeader, checking.DoubleVote, checking.ForgottenEntry, checking.ForgottenTerm,
 		checking.MissingQuorum, checking.OldTermCommit, checking.StaleVote,
 		checking.UnsyncedAck,

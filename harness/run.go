@@ -174,7 +174,7 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	if err := r.cluster.Launch(launch, r.test.Seed, r.output); err != nil {
 		return errors.Join(err, r.inspect(ctx))
 	}
-	disks := observe.WatchDisks(r.cluster, r.record)
+	disks := r.observer.WatchDisks(r.cluster, r.started)
 	stopObserving := r.guard.Background("the observer", func(ctx context.Context) { r.observer.Poll(ctx, r.cluster) })
 	defer stopObserving()
 	stopComparing := r.guard.Background("the comparison of members", r.comparer.Loop)

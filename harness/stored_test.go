@@ -65,3 +65,38 @@ func TestDisksAreReadBeforeRestartsAndAtTheEnd(t *testing.T) {
 		})
 	}
 }
+
+// reloading is a fake whose members are in a higher term at each reading, and report a term when they serve.
+type reloading struct {
+	*harnesstest.Fake
+	term *atomic.Uint64
+	lag  uint64 // of the loaded term
+}
+
+func (reloading) DataDir(node string) string { return node }
+
+func (r reloading) Stored(context.Context, string) (stored history.Stored, _ error) {
+	stored.AddState(history.HardState{Term: 1<<20 + r.term.Add(1)})
+	stored.AddEntry(9, 1, 0, nil)
+	stored.AddEntry(5, 2, 0, nil)
+	return stored, nil
+}
+
+func (r reloading) Loaded(line []byte) (history.LogState, bool) {
+	return history.LogState{Term: 1<<20 + r.term.Load() - r.lag, LastIndex: 5, LastTerm: 2}, string(line) == "serving"
+}
+
+func TestALoadIsComparedWithTheReadingBeforeIt(t *testing.T) {
+	for lag, want := range map[uint64]checking.Verdict{0: checking.Valid, 1: checking.Invalid} {
+		synctest.Test(t, func(t *testing.T) {
+			r := reloading{harnesstest.New(harnesstest.Mistakes{}), new(atomic.Uint64), lag}
+			r.Announcing = true
+			test := newTest(t, r.Fake, "kill@n2=4s/4s")
+			test.Target, test.Fleet, test.About.Checkers = r, r, []string{"stored"}
+			h, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Equal(t, want, results["stored"].Verdict, results["stored"].Why)
+			require.Len(t, h.Notes().Reloads, len(h.Notes().Faults), "the first start follows no reading")
+		})
+	}
+}

@@ -86,6 +86,9 @@ const (
 	NoRestart     = "no restart"      // a member of the healed cluster exited at every start
 )
 
+// MisloadedState is the anomaly of a restarted node whose term or log differs from that in its files.
+const MisloadedState = "misloaded state"
+
 // Unclassified is the anomaly of a violation whose checker returns no finding.
 const Unclassified = "violation"
 

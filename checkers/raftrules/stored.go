@@ -46,6 +46,9 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	for claim := range checkutil.Budgeted(b, checkutil.NoteBytes, slices.Values(notes.Claims)) {
 		add(votes.elected(b, claim))
 	}
+	for r := range checkutil.Budgeted(b, checkutil.NoteBytes, slices.Values(notes.Reloads)) {
+		add(checkReload(r, votes.excuses))
+	}
 	var unread []string
 	members := notes.MembersAt(h.End())
 	for i, node := range members {
@@ -54,11 +57,16 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 			unread = append(unread, node)
 		}
 	}
-	// The items are the readings, the elections, and the final state of each member.
-	tally := checking.NewTally(votes.readings+len(notes.Claims)+len(members), "observation", votes.excuses.Take())
+	// The items are the readings, the elections, the reloads, and the final state of each member.
+	items := votes.readings + len(notes.Claims) + len(notes.Reloads) + len(members)
+	tally := checking.NewTally(items, "observation", votes.excuses.Take())
+	reloads := ""
+	if n := len(notes.Reloads); n > 0 {
+		reloads = "; members loaded what they had stored in " + prose.Count(n, "restart")
+	}
 	rest := tally.Passf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; "+
-		"logs matched in %s", prose.Count(votes.readings, "reading"), prose.Count(len(votes.confirmed), "election"),
-		prose.Count(entries.compared, "comparison"))
+		"logs matched in %s%s", prose.Count(votes.readings, "reading"), prose.Count(len(votes.confirmed), "election"),
+		prose.Count(entries.compared, "comparison"), reloads)
 	switch n := len(unread); {
 	case n > 0:
 		rest = tally.WithUndecided(n).Unknownf("the disk of %s was not read: %s", prose.Quote(unread[n-1]),

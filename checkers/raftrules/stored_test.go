@@ -58,6 +58,14 @@ func (d *diskHistory) all() *diskHistory {
 	return d.states("n1", inTerm(99)).states("n2", inTerm(99)).states("n3", inTerm(99))
 }
 
+// reloads records a restart of n2, whose files have term 7 and end with entry 50 of term 6.
+func (d *diskHistory) reloads(term, index, logTerm, snapshot uint64) *diskHistory {
+	return d.note(history.FReload, "n2", history.Reload{
+		Stored: history.LogState{Term: 7, LastIndex: 50, LastTerm: 6},
+		Loaded: history.LogState{Term: term, LastIndex: index, LastTerm: logTerm, Snapshot: snapshot},
+	}).all()
+}
+
 func inTerm(term uint64) history.HardState { return history.HardState{Term: term} }
 
 func voted(term uint64, candidate string) history.HardState {
@@ -118,6 +126,17 @@ func TestStored(t *testing.T) {
 		{"another term overwrites", func(d *diskHistory) { d.entries("n1", 2, 5, "ab").entries("n1", 3, 6, "x").all() }, checking.Valid, "", ""},
 		{"logs differ", func(d *diskHistory) { d.entries("n1", 2, 62, "abcd").entries("n2", 2, 64, "cx") },
 			checking.Invalid, "stored/diverged-log", "diverged-log term=2 n1@1 !n2@2; index 65"},
+		{"a faithful reload", func(d *diskHistory) { d.reloads(7, 50, 6, 40) }, checking.Valid, "", "stored in 1 restart"},
+		{"a snapshot is ahead of the log", func(d *diskHistory) { d.reloads(7, 80, 7, 80) }, checking.Valid, "", ""},
+		{"another term is loaded", func(d *diskHistory) { d.reloads(6, 50, 6, 40) }, checking.Invalid, "stored/misloaded-state/term", ""},
+		{"entries are not loaded", func(d *diskHistory) { d.reloads(7, 40, 6, 40) }, checking.Invalid, "stored/misloaded-state/log", ""},
+		{"an overwritten entry is loaded", func(d *diskHistory) { d.reloads(7, 50, 5, 40) }, checking.Invalid, "stored/misloaded-state/log", ""},
+		{"overwritten entries follow the snapshot", func(d *diskHistory) { d.reloads(7, 60, 5, 50) },
+			checking.Invalid, "stored/misloaded-state/beyond-snapshot", ""},
+		{"a power failure does not excuse a reload", func(d *diskHistory) { d.fault(history.Impact{Unsynced: n2}).reloads(7, 45, 6, 40) },
+			checking.Invalid, "stored/misloaded-state/log", ""},
+		{"the files were replaced after the reading", func(d *diskHistory) { d.fault(history.Impact{Erased: n2}).reloads(7, 60, 6, 40) },
+			checking.Valid, "", ""},
 		{"a disk cannot be read", func(d *diskHistory) { d.all().note(history.FStored, "n2", history.Stored{Err: "no"}) },
 			checking.Unknown, "", "the disk of n2 was not read: no"},
 		{"nothing was read", func(*diskHistory) {}, checking.Unknown, "", "was not read"},

@@ -194,6 +194,8 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		return r.members(&r.Voters, i, rec.at, node, value.Text())
 	case FStored:
 		return r.stored(i, rec, node)
+	case FReload:
+		return r.reload(i, rec, node)
 	case FLeadership:
 		return r.leadership(i, rec, node)
 	case FMessage:

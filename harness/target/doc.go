@@ -79,6 +79,7 @@
 //	VoterReporter        recording changes of the voters that the server makes itself
 //	LogCompactor         scenarios that force a snapshot transfer
 //	StorageReader        Raft's rules on disk
+//	LoadParser           checking that a restarted member loaded what it had stored
 //	Tappable             Raft's rules on the wire (RaftMessages)
 //	StepParser           triggers and coverage goals from votes, candidacies and snapshots
 //	AliasParser          node names in place of the IDs in logs

@@ -54,6 +54,13 @@ type StorageReader interface {
 	Stored(ctx context.Context, dataDir string) (history.Stored, error)
 }
 
+// LoadParser is a [StorageReader] whose members log, at each start, what they have loaded. The checker stored compares
+// that with their files. The last entry that Stored returns must be the last of the member's log.
+type LoadParser interface {
+	// Loaded returns the state if the line reports it.
+	Loaded(line []byte) (s history.LogState, ok bool)
+}
+
 // LogCompactor is a target whose members compact their logs. A member that falls further behind is sent a snapshot.
 type LogCompactor interface {
 	// LogKept returns the largest number of entries that a member keeps.

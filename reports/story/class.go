@@ -86,6 +86,7 @@ var kinds = []kind{
 	{checking.DivergedLog, BrokenRule, "Diverged log"},
 	{checking.DoubleVote, BrokenRule, "Double vote"},
 	{checking.UnsavedVote, BrokenRule, "Unsaved vote"},
+	{checking.MisloadedState, BrokenRule, "Misloaded state"},
 	{checking.ForgottenTerm, ForgottenTerm, "Forgotten term"},
 	{checking.OldTermCommit, BrokenRule, "Old-term commit"},
 	{checking.MissingQuorum, BrokenRule, "Missing quorum"},

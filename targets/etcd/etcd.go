@@ -147,6 +147,7 @@ var _ interface {
 	target.HazardReporter
 	target.Initializer
 	target.LeaderMover
+	target.LoadParser
 	target.LockProvider
 	target.LogCompactor
 	target.MembershipChanger

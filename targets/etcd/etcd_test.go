@@ -189,6 +189,20 @@ func TestClaims(t *testing.T) {
 	}
 }
 
+func TestLoaded(t *testing.T) {
+	const state = "newRaft 8e9e [peers: [8e9e,ab01], term: 7, commit: 90, applied: 80, lastindex: 95, lastterm: 6]"
+	for line, want := range map[string]history.LogState{
+		`{"level":"info","logger":"raft","msg":"` + state + `"}`:                    {Term: 7, LastIndex: 95, LastTerm: 6, Snapshot: 80},
+		`{"msg":"a client wrote: ` + state + `"}`:                                   {},
+		`{"msg":"` + strings.Replace(state, "95", "99999999999999999999", 1) + `"}`: {},
+		state: {},
+	} {
+		got, ok := new(Target).Loaded([]byte(line))
+		require.Equal(t, want, got, line)
+		require.Equal(t, want.Term > 0, ok, line)
+	}
+}
+
 func TestTell(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)

@@ -33,6 +33,30 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	return term, true
 }
 
+// loaded matches the log message with which Raft starts (raft/raft.go). Nothing but the snapshot is applied by then.
+var loaded = regexp.MustCompile(
+	`^newRaft [0-9a-f]+ \[peers: \[.*\], term: (\d+), commit: \d+, applied: (\d+), lastindex: (\d+), lastterm: (\d+)\]$`)
+
+// Loaded implements [target.LoadParser].
+func (t *Target) Loaded(line []byte) (s history.LogState, ok bool) {
+	var said struct{ Msg string }
+	if !bytes.Contains(line, []byte("newRaft ")) || json.Unmarshal(line, &said) != nil {
+		return s, false
+	}
+	m := loaded.FindStringSubmatch(said.Msg)
+	if m == nil {
+		return s, false
+	}
+	for i, field := range []*uint64{&s.Term, &s.Snapshot, &s.LastIndex, &s.LastTerm} {
+		n, err := strconv.ParseUint(m[i+1], 10, 64)
+		if err != nil {
+			return history.LogState{}, false
+		}
+		*field = n
+	}
+	return s, true
+}
+
 var localID = regexp.MustCompile(`"local-member-id":"([0-9a-f]+)"`)
 
 // Alias implements [target.AliasParser]. Members refer to each other by ID.

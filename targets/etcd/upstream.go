@@ -95,6 +95,10 @@ var upstreamBugs = []target.UpstreamBug{
 		Narrow: true, Signatures: []string{"log/panic/received-snapshot-is-gone"},
 	},
 	{
+		Ref: "etcd#22442", About: "a restarted member has overwritten entries again, if a snapshot covers their replacements",
+		Narrow: true, Signatures: []string{"stored/misloaded-state/beyond-snapshot"},
+	},
+	{
 		Ref: "etcd#13871", About: "transactions refuse ranges of negative revisions", Narrow: true,
 		Signatures: []string{"kv/wrong-answer/negative-revision-refused"},
 	},

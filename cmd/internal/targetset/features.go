@@ -30,6 +30,7 @@ type optional struct {
 	target.Initializer
 	target.LeaderMover
 	target.LeaderServed
+	target.LoadParser
 	target.LockProvider
 	target.LogCompactor
 	target.MembershipChanger

@@ -55,6 +55,8 @@ type observedNode struct {
 	claims  map[history.Claim]bool
 	alarms  int
 	alias   string
+	// reload has what was read from the disk before the current process started, until that logs what it has loaded.
+	reload *history.Reload
 }
 
 // NewObserver returns an observer that has seen nothing yet.
@@ -214,10 +216,14 @@ func (o *Observer) Poll(ctx context.Context, c *control.Cluster) {
 	wg.Wait()
 }
 
-// Tap returns a writer that copies a node's output to w, and records the alarms, aliases, claims, steps and
-// triggered bugs in it.
+// Tap returns a writer that copies a node's output to w, and records the alarms, aliases, claims, loaded states,
+// steps and triggered bugs in it.
 func (o *Observer) Tap(node string, w io.Writer) io.Writer {
-	return &nodelog.Tap{Writer: w, OnReset: func() { o.silent(node) }, OnLine: func(line []byte) {
+	restarting := func() {
+		o.silent(node)
+		o.expectReload(node, nil)
+	}
+	return &nodelog.Tap{Writer: w, OnReset: restarting, OnLine: func(line []byte) {
 		defer o.guard.Catch("the log parser of " + node)
 		if o.retired.Load() {
 			return
@@ -235,6 +241,11 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 		if witness, ok := o.target.(target.ClaimParser); ok {
 			if term, ok := witness.Claim(line); ok {
 				o.claim(node, history.Claim{Term: term, Source: "log"})
+			}
+		}
+		if p, ok := o.target.(target.LoadParser); ok {
+			if state, ok := p.Loaded(line); ok {
+				o.loaded(node, state)
 			}
 		}
 		if teller, ok := o.target.(target.StepParser); ok {

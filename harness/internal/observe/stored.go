@@ -43,8 +43,9 @@ type diskReader struct {
 	recorded map[uint64][]history.EntrySums // by term
 }
 
-// WatchDisks starts to read the disks of a launched cluster, if the target and the fleet allow that.
-func WatchDisks(cluster *control.Cluster, record Recorder) DiskReaders {
+// WatchDisks starts to read the disks of a launched cluster, if the target and the fleet allow that. The run began at
+// origin.
+func (o *Observer) WatchDisks(cluster *control.Cluster, origin time.Time) DiskReaders {
 	target, decodes := cluster.Target.(target.StorageReader)
 	fleet, readable := cluster.Fleet.(node.LocalDisks)
 	if !decodes || !readable {
@@ -53,19 +54,50 @@ func WatchDisks(cluster *control.Cluster, record Recorder) DiskReaders {
 	all := DiskReaders{cluster, map[string]*diskReader{}}
 	for _, name := range cluster.Nodes() {
 		d := &diskReader{
-			target: target, node: name, dir: fleet.DataDir(name), record: record, recorded: map[uint64][]history.EntrySums{},
+			target: target, node: name, dir: fleet.DataDir(name), record: o.record,
+			recorded: map[uint64][]history.EntrySums{},
 		}
 		d.copier, _ = cluster.Node(name).(node.DiskCopier)
 		all.byName[name] = d
 		cluster.BeforeRestart(name, func(ctx context.Context) {
-			if !d.slow && time.Now().After(d.next) {
-				ctx, cancel := context.WithTimeout(ctx, readingTimeout)
-				defer cancel()
-				d.read(ctx)
+			if d.slow || !time.Now().After(d.next) {
+				return
+			}
+			ctx, cancel := context.WithTimeout(ctx, readingTimeout)
+			defer cancel()
+			read := time.Since(origin)
+			if stored := d.read(ctx); len(stored.States) > 0 { // otherwise the files may be elsewhere
+				o.expectReload(name, &history.Reload{Read: read, Stored: endOf(stored)})
 			}
 		})
 	}
 	return all
+}
+
+// endOf returns the last state and the last entry of a reading that has states.
+func endOf(s history.Stored) history.LogState {
+	end := history.LogState{Term: s.States[len(s.States)-1].Term}
+	if n := len(s.Entries); n > 0 {
+		last := s.Entries[n-1]
+		end.LastIndex, end.LastTerm = last.First+uint64(last.Len())-1, last.Term
+	}
+	return end
+}
+
+// expectReload sets what the next process of a node should load, or nil if that is unknown.
+func (o *Observer) expectReload(node string, r *history.Reload) {
+	o.update(node, func(n *observedNode) { n.reload = r })
+}
+
+// loaded records the state that a process has loaded, if the node's disk was read just before its start.
+func (o *Observer) loaded(node string, state history.LogState) {
+	o.update(node, func(n *observedNode) {
+		if n.reload != nil {
+			n.reload.Loaded = state
+			o.record.Observed(node, history.FReload, Encode(n.reload))
+			n.reload = nil
+		}
+	})
 }
 
 // ReadAll kills the members and reads their disks.
@@ -85,7 +117,8 @@ func (d *diskReader) decode(ctx context.Context) (history.Stored, error) {
 	return d.target.Stored(ctx, d.dir)
 }
 
-func (d *diskReader) read(ctx context.Context) {
+// read records a reading and returns it. The result is empty if it failed.
+func (d *diskReader) read(ctx context.Context) history.Stored {
 	began := time.Now()
 	stored, err := d.decode(ctx)
 	took := time.Since(began)
@@ -93,10 +126,10 @@ func (d *diskReader) read(ctx context.Context) {
 	note := func(s history.Stored) { d.record.Observed(d.node, history.FStored, Encode(s)) }
 	switch {
 	case ctx.Err() != nil:
-		return
+		return history.Stored{}
 	case err != nil:
 		note(history.Stored{Err: err.Error()})
-		return
+		return history.Stored{}
 	case len(stored.States) > 0:
 		note(history.Stored{States: stored.States})
 	}
@@ -116,6 +149,7 @@ func (d *diskReader) read(ctx context.Context) {
 	if entries > 0 {
 		note(fresh)
 	}
+	return stored
 }
 
 // unrecorded removes from e the leading entries that are in the history already, and remembers the rest.
