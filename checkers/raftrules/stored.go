@@ -62,7 +62,7 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	tally := checking.NewTally(items, "observation", votes.excuses.Take())
 	reloads := ""
 	if n := len(notes.Reloads); n > 0 {
-		reloads = "; members loaded what they had stored in " + prose.Count(n, "restart")
+		reloads = "; the loaded state was checked in " + prose.Count(n, "restart")
 	}
 	rest := tally.Passf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; "+
 		"logs matched in %s%s", prose.Count(votes.readings, "reading"), prose.Count(len(votes.confirmed), "election"),

@@ -126,7 +126,7 @@ func TestStored(t *testing.T) {
 		{"another term overwrites", func(d *diskHistory) { d.entries("n1", 2, 5, "ab").entries("n1", 3, 6, "x").all() }, checking.Valid, "", ""},
 		{"logs differ", func(d *diskHistory) { d.entries("n1", 2, 62, "abcd").entries("n2", 2, 64, "cx") },
 			checking.Invalid, "stored/diverged-log", "diverged-log term=2 n1@1 !n2@2; index 65"},
-		{"a faithful reload", func(d *diskHistory) { d.reloads(7, 50, 6, 40) }, checking.Valid, "", "stored in 1 restart"},
+		{"a faithful reload", func(d *diskHistory) { d.reloads(7, 50, 6, 40) }, checking.Valid, "", "checked in 1 restart"},
 		{"a snapshot is ahead of the log", func(d *diskHistory) { d.reloads(7, 80, 7, 80) }, checking.Valid, "", ""},
 		{"another term is loaded", func(d *diskHistory) { d.reloads(6, 50, 6, 40) }, checking.Invalid, "stored/misloaded-state/term", ""},
 		{"entries are not loaded", func(d *diskHistory) { d.reloads(7, 40, 6, 40) }, checking.Invalid, "stored/misloaded-state/log", ""},
