@@ -24,8 +24,9 @@ type Bug struct {
 	// HeldOut says that the defaults were not tuned on this bug. Such bugs show how well the defaults work on unknown
 	// bugs.
 	HeldOut bool
-	// NotByDefault says that the faults of a default run cannot expose the bug; only its Hunt or tests of the target's
-	// core do. Scores leave it out unless it is named.
+	// NotByDefault says that a default run is not expected to find the bug. Only its Hunt or tests of the target's core
+	// do, or, if it has Edits and no Hunt, no run is known to find it reliably. Scores leave it out unless it is asked
+	// for.
 	NotByDefault bool
 	// Breaks lists the properties of the protocol that a simulation of the target may find violated because of the
 	// bug. One violated property is enough to show the bug. Breaks is nil if only clients can observe the bug.

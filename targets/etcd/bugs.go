@@ -1,6 +1,8 @@
 package etcd
 
 import (
+	"slices"
+
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
 )
@@ -12,8 +14,10 @@ const (
 )
 
 // Bugs returns the bugs that can be planted in etcd. Each is modelled on a past etcd bug or a known pitfall of Raft. A
-// default run should find each, unless its Hunt field names the workload that it needs.
-func Bugs() []target.Bug { return append(tunedBugs(), heldOutBugs()...) }
+// default run should find each, unless its Hunt field names the workload that it needs, or it is marked NotByDefault.
+func Bugs() []target.Bug {
+	return slices.Concat(tunedBugs(), heldOutBugs(), unsealedBugs(), sealedBugs())
+}
 
 // tunedBugs returns the bugs on which the defaults were tuned. Each edit calls sunderSwitch only where the correct code
 // would do something else, because the call also reports that the bug was triggered.
