@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,6 +43,25 @@ func TestEveryBugHasAReproductionCommand(t *testing.T) {
 			require.NoError(t, err, b.Name)
 		}
 	}
+}
+
+// The sealed half of the benchmark is the one that the seed selects, and no test or suite runs it.
+func TestSealedBugsAreChosenBySeed(t *testing.T) {
+	targets := Default().targets()
+	var names, sealed []string
+	for _, b := range targets.Bugs() { // sorted by name
+		if b.InBenchmark() {
+			names = append(names, b.Name)
+		}
+		if b.Sealed() {
+			sealed = append(sealed, b.Name)
+		}
+	}
+	require.Len(t, names, 20)
+	rand.New(rand.NewPCG(52, 0)).Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	require.ElementsMatch(t, names[:len(names)/2], sealed)
+	require.False(t, slices.ContainsFunc(targets.Reproducible(), targetset.Bug.Sealed),
+		"a sealed bug has a reproduction command")
 }
 
 // leastSeeds is how many seeds a search tries before it gives up. Most bugs need a race, which one run may not win.

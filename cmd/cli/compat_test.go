@@ -145,7 +145,7 @@ func flagValues(t *testing.T, a app, root *cobra.Command) []string {
 		_, _, err := a.Checkers.Find(value)
 		return err
 	})
-	v.probe("score --bugs", []string{"all", "tuned", "heldout"}, func(value string) error {
+	v.probe("score --bugs", []string{"all", "tuned", "heldout", "sealed", "unsealed"}, func(value string) error {
 		f := a.scoreFlags()
 		require.NoError(t, f.Command().Flags().Set("bugs", value))
 		_, _, err := f.Plan()

@@ -82,7 +82,11 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 	case "bugs":
 		for _, b := range f.bugs() {
 			p.Item(b.Name+": ", fmt.Sprintf("%s (%s; %s)", b.About, b.Layer, b.Source))
-			fmt.Fprintf(p, "    %s\n", b.Command()) // not wrapped, so that it can be copied
+			command := b.Command()
+			if b.InBenchmark() && b.Hunt == "" {
+				command += "    # not known to find it"
+			}
+			fmt.Fprintf(p, "    %s\n", command) // not wrapped, so that it can be copied
 		}
 		return nil
 	case "matrix":

@@ -263,11 +263,12 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
 		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
 		"wrote; [Measurements](../measurements.md#planted-bugs) has the commands.\n" +
-		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.")
+		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.\n" +
+		"The sealed half of [the benchmark](../scoring.md#the-benchmark) is not listed.")
 	each(a.Targets, func(target string, _ target.Entry) {
 		var rows [][]string
 		for _, b := range a.targets().Bugs() {
-			if b.Target != target {
+			if b.Target != target || b.Sealed() {
 				continue
 			}
 			name, found, median := code(b.Name), "–", "–"
@@ -279,6 +280,8 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 				found, median = fmt.Sprintf("%d of %d", r.Found, r.Runs), score.Seconds(r.Median)
 			case b.NotByDefault && b.Hunt != "":
 				found = "only by its reproduction command"
+			case b.InBenchmark():
+				name += " (benchmark)"
 			case b.NotByDefault:
 				found = "only by tests of the core"
 			}

@@ -76,6 +76,7 @@ func TestScoreOfParts(t *testing.T) {
 		"a run without verdict": {[]string{savedScore(t, "", score.Broken, 1, 1)}, child.Invalid, "1 errors"},
 		"a missing part":        {[]string{t.TempDir()}, child.Usage, "no such file"},
 		"an unknown bug":        {[]string{"--bugs", "beetle"}, child.Usage, `--bugs: "beetle" is not all, tuned, heldout`},
+		"an empty group":        {[]string{"--bugs", "sealed"}, child.Usage, "raft has no sealed bugs"},
 		"no seeds":              {[]string{"--seeds", "0"}, child.Usage, "--seeds must be at least 1"},
 		"an unknown profile":    {[]string{"--profile", "calm"}, child.Usage, `unknown profile "calm"`},
 	} {
@@ -84,6 +85,22 @@ func TestScoreOfParts(t *testing.T) {
 			require.Equal(t, c.code, code, "%s%s", stdout, stderr)
 			require.Contains(t, stdout+stderr, c.says)
 		})
+	}
+}
+
+// The benchmark is planned only on request, so the other groups keep the sizes that docs/measurements.md reports.
+func TestScoreGroupsOfBugs(t *testing.T) {
+	for group, want := range map[string]int{"all": 35, "tuned": 29, "held-out": 6, "sealed": 10, "unsealed": 10} {
+		planned := 0
+		for _, target := range []string{"etcd", "consul"} {
+			f := app{Catalogue: Default()}.scoreFlags()
+			args := []string{"--target", target, "--bugs", group, "--seeds", "1", "--right", "0"}
+			require.NoError(t, f.Command().Flags().Parse(args))
+			cells, _, err := f.Plan()
+			require.NoError(t, err)
+			planned += len(cells)
+		}
+		require.Equal(t, want, planned, group)
 	}
 }
 

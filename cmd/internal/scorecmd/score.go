@@ -48,6 +48,9 @@ const (
 	bugsAll     = "all"
 	bugsTuned   = "tuned"
 	bugsHeldOut = "heldout"
+	// The halves of the benchmark, which are not part of the other groups.
+	bugsSealed   = "sealed"
+	bugsUnsealed = "unsealed"
 )
 
 // Command returns the command, whose flags set f.
@@ -80,7 +83,8 @@ was found less often than in --baseline. Otherwise it is 0.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.target, "target", "raft", "target in which to plant the bugs")
 	flags.StringVar(&f.bugs, "bugs", bugsAll,
-		"bugs to plant: all, tuned, heldout or held-out (not used for tuning the defaults), or a list of names")
+		"bugs to plant: all, tuned, heldout or held-out (not used for tuning the defaults), sealed or unsealed "+
+			"(undone upstream fixes, which the other groups omit), or a list of names")
 	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
 		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
@@ -216,22 +220,37 @@ func (f *Flags) choose() (cells []scoring.Cell, err error) {
 		if b.Target != f.target {
 			continue
 		}
-		group := bugsTuned
-		if b.HeldOut {
-			group = bugsHeldOut
-		}
-		if !b.NotByDefault && (f.bugs == bugsAll || f.bugs == group) || slices.Contains(names, b.Name) {
+		if slices.Contains(groupsOf(b), f.bugs) || slices.Contains(names, b.Name) {
 			cells = append(cells, scoring.Cell{Target: b.Target, Bug: b.Name, HeldOut: b.HeldOut, Reports: len(b.Edits) > 0})
 		}
 	}
-	if f.bugs != bugsAll && f.bugs != bugsTuned && f.bugs != bugsHeldOut && len(cells) != len(names) {
-		return nil, fmt.Errorf(
-			"%q is not all, tuned, heldout, or a list of bugs of %s; 'sunder list bugs' has their names", f.bugs, f.target)
+	groups := []string{bugsAll, bugsTuned, bugsHeldOut, bugsSealed, bugsUnsealed}
+	if !slices.Contains(groups, f.bugs) && len(cells) != len(names) {
+		return nil, fmt.Errorf("%q is not %s, or a list of bugs of %s; 'sunder list bugs' has their names",
+			f.bugs, strings.Join(groups, ", "), f.target)
+	}
+	if len(cells) == 0 && (f.bugs == bugsSealed || f.bugs == bugsUnsealed) {
+		return nil, fmt.Errorf("%s has no %s bugs", f.target, f.bugs)
 	}
 	if len(cells) == 0 {
 		return nil, fmt.Errorf("no bugs can be planted in %s", f.target)
 	}
 	return cells, nil
+}
+
+// groupsOf returns the values of --bugs that select a bug without naming it.
+func groupsOf(b targetset.Bug) []string {
+	switch {
+	case b.Sealed():
+		return []string{bugsSealed}
+	case b.InBenchmark():
+		return []string{bugsUnsealed}
+	case b.NotByDefault:
+		return nil
+	case b.HeldOut:
+		return []string{bugsAll, bugsHeldOut}
+	}
+	return []string{bugsAll, bugsTuned}
 }
 
 // begin loads the score in the output directory, or creates one, and merges the other scores into it.
