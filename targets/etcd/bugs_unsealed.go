@@ -84,7 +84,8 @@ func unsealedBugs() []target.Bug {
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/api/membership/cluster.go",
 				Old: "		if _, ok := membersMap[id]; ok {\n",
-				New: "		if _, ok := membersMap[id]; ok && (c.members[id] != nil || !sunderSwitch(\"etcd-promotion-not-replayed\")) {\n",
+				New: "		if _, ok := membersMap[id]; ok && (c.members[id] != nil || " +
+					"!sunderSwitch(\"etcd-promotion-not-replayed\")) {\n",
 			}},
 		},
 		{
@@ -111,7 +112,8 @@ func unsealedBugs() []target.Bug {
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "raft.go",
 				Old: "	r.trk.ResetVotes()\n	r.tick = r.tickElection\n",
-				New: "	if n := len(r.trk.Votes); n == 0 || n == 1 && r.trk.Votes[r.id] || !sunderSwitch(\"etcd-votes-not-reset\") {\n" +
+				New: "	if n := len(r.trk.Votes); n == 0 || n == 1 && r.trk.Votes[r.id] || " +
+					"!sunderSwitch(\"etcd-votes-not-reset\") {\n" +
 					"		r.trk.ResetVotes()\n	}\n	r.tick = r.tickElection\n",
 			}},
 		},
