@@ -47,8 +47,7 @@ func unsealedBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-index-left-behind", Layer: "server", Source: "etcd-io/etcd#14419",
-			About: "listing alarms does not raise the applied index, so a member cannot restart from a snapshot " +
-				"taken there",
+			About:    "an alarm request that writes nothing leaves the applied index behind, so a restart can fail",
 			Property: "log or recovery", NotByDefault: true,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/server.go",
