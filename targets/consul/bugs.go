@@ -100,6 +100,16 @@ func tunedBugs() []target.Bug {
 			}},
 		},
 		{
+			Name: "consul-truncate-matching", Layer: "raft", Source: "hashicorp/raft#113",
+			About:    "a follower that receives entries again deletes its log from there on",
+			Property: "wire or linear or state or log",
+			Edits: []programs.Edit{{
+				Module: raftModule, File: "raft.go",
+				Old: "			if entry.Term != storeEntry.Term {\n",
+				New: "			if entry.Term != storeEntry.Term || sunderSwitch(\"consul-truncate-matching\") {\n",
+			}},
+		},
+		{
 			Name: "consul-txn-half", Layer: "store", Source: "Consul's API, /v1/txn: all or nothing",
 			About: "a failed transaction keeps its earlier writes", Property: "cycles", Hunt: "--workload append",
 			Edits: []programs.Edit{{

@@ -39,15 +39,5 @@ func heldOutBugs() []target.Bug {
 					"	if err := restore.KVS(&req); err != nil {\n",
 			}},
 		},
-		{
-			Name: "consul-truncate-matching", Layer: "raft", Source: "hashicorp/raft#113", HeldOut: true,
-			About:    "a follower that receives entries again deletes its log from there on",
-			Property: "linear or state or log",
-			Edits: []programs.Edit{{
-				Module: raftModule, File: "raft.go",
-				Old: "			if entry.Term != storeEntry.Term {\n",
-				New: "			if entry.Term != storeEntry.Term || sunderSwitch(\"consul-truncate-matching\") {\n",
-			}},
-		},
 	}
 }

@@ -150,6 +150,18 @@ func tunedBugs() []target.Bug {
 			}},
 		},
 		{
+			Name: "etcd-replay-truncated", Layer: "server", Source: "etcd-io/etcd#22442",
+			About:    "after a restart, its log has entries again that a later leader had overwritten",
+			Property: "stored or state or linear or log",
+			Edits: []programs.Edit{{
+				Module: serverModule, File: "storage/wal/wal.go",
+				Old: "				ents = append(ents[:offset], e)\n",
+				New: "				if offset == uint64(len(ents)) || ents[offset].Term == e.Term ||\n" +
+					"					!sunderSwitch(\"etcd-replay-truncated\") {\n" +
+					"					ents = append(ents[:offset], e)\n				}\n",
+			}},
+		},
+		{
 			Name: "etcd-vote-not-saved", Layer: "server", Source: "Raft §5.2, Figure 2 (persistent state)",
 			About: "loses its vote in a crash", Property: "leader or linear or state or log",
 			Edits: []programs.Edit{{

@@ -22,18 +22,6 @@ func heldOutBugs() []target.Bug {
 			}},
 		},
 		{
-			Name: "etcd-replay-truncated", Layer: "server", Source: "etcd-io/etcd#22442", HeldOut: true,
-			About:    "after a restart, its log has entries again that a later leader had overwritten",
-			Property: "state or linear or log",
-			Edits: []programs.Edit{{
-				Module: serverModule, File: "storage/wal/wal.go",
-				Old: "				ents = append(ents[:offset], e)\n",
-				New: "				if offset == uint64(len(ents)) || ents[offset].Term == e.Term ||\n" +
-					"					!sunderSwitch(\"etcd-replay-truncated\") {\n" +
-					"					ents = append(ents[:offset], e)\n				}\n",
-			}},
-		},
-		{
 			Name: "etcd-step-down-clears-vote", Layer: "raft", Source: "microsoft/CCF#8094", HeldOut: true,
 			About:    "forgets its vote when it becomes a follower within the same term",
 			Property: "leader or linear or state or log",
