@@ -225,7 +225,7 @@ func (o *options) offer(
 				features(lost)))
 		}
 		if image.plain && strings.HasSuffix(version, "+"+target.BugsEdition) {
-			limits = append(limits, fmt.Sprintf("%s may lack the planted bugs, because this sunder did not build it.", image.ref))
+			limits = append(limits, image.ref+" may lack the planted bugs, because this sunder did not build it.")
 		}
 		if image.plain {
 			wanted = capability.Missing(wanted, []capability.Name{capability.NodeClock, capability.NodeFailpoint})
@@ -256,8 +256,8 @@ func (o *options) offer(
 	return limits, nil
 }
 
-// agentImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the image
-// also has that server, from the image base or else from this machine.
+// agentImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the
+// image also has that server, from the image base or else from this machine.
 func agentImage(ctx context.Context, engine *Engine, c provider.Config, base string) (string, error) {
 	if !c.Target.Installed {
 		return engine.OwnImage(ctx, c.Sunder, c.Say)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 
 	cerrdefs "github.com/containerd/errdefs"
@@ -27,7 +28,8 @@ func (f *Fleet) watchEvents(ctx context.Context) {
 			select {
 			case e := <-reported:
 				f.noteEvent(e)
-			case <-failed: // also when the fleet is closed; without events, Inspect still sees the current state
+			case err := <-failed: // also when the fleet is closed
+				slog.Debug("the engine's events have ended; inspections see only the current state", "err", err)
 				return
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
@@ -64,7 +65,7 @@ func (s imageSupply) engine(t *testing.T) *Engine {
 	fake.on("POST /images/create", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch query := r.URL.Query(); {
 		case query.Has("fromSrc"):
-			require.Contains(t, query["changes"], "LABEL "+labelRecipe+"="+recipe.Fingerprint())
+			assert.Contains(t, query["changes"], "LABEL "+labelRecipe+"="+recipe.Fingerprint())
 			has(builtStore, recipe.Fingerprint())
 		case s.registry:
 			has(officialStore, "")
