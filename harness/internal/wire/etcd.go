@@ -223,8 +223,8 @@ const etcdAppendResponse = 4
 
 // etcdTypes maps the values of raftpb.MessageType that matter here.
 var etcdTypes = map[uint64]history.MessageType{
-	3: history.MessageAppend, etcdAppendResponse: history.MessageAck, 5: history.MessageRequestVote, 6: history.MessageVote,
-	7: history.MessageSnapshot, 8: history.MessageHeartbeat, 9: history.MessageAck,
+	3: history.MessageAppend, etcdAppendResponse: history.MessageAck, 5: history.MessageRequestVote,
+	6: history.MessageVote, 7: history.MessageSnapshot, 8: history.MessageHeartbeat, 9: history.MessageAck,
 }
 
 // decode decodes and emits a raftpb.Message.
