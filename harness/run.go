@@ -183,7 +183,15 @@ func (r *runner) phases(ctx context.Context) (err error) {
 		return errors.Join(err, r.inspect(ctx))
 	}
 
+	stopSurvey := func() {}
+	if r.test.RecordFailpoints {
+		stopSurvey = r.guard.Background("the survey of failpoints", func(ctx context.Context) {
+			observe.SurveyFailpoints(ctx, r.record, r.cluster)
+		})
+	}
+	defer stopSurvey()
 	cpuWait, err := r.load(ctx, loading, endLoad)
+	stopSurvey()
 	if err != nil {
 		return errors.Join(err, context.Cause(ctx))
 	}

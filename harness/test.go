@@ -76,6 +76,8 @@ type Test struct {
 	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see
 	// [target.UpstreamBugLister].
 	FailOnKnownBugs bool
+	// RecordFailpoints adds to the history which failpoints the members have passed.
+	RecordFailpoints bool
 }
 
 // Progress is the state of a run that is under way.

@@ -111,6 +111,8 @@ type pointSettings struct {
 	During []capability.Name `json:"during,omitempty"`
 	// For is how long the other goroutines keep running before this one resumes or the process is killed.
 	For fault.Duration `json:"for,omitempty"`
+	// Caught has, by node, the failpoint at which a recorded run stopped it. A replay prefers that one.
+	Caught map[string]string `json:"caught,omitempty"`
 }
 
 type pointPowerSettings struct {

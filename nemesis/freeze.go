@@ -16,33 +16,51 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 )
 
-// freeze holds goroutines that have just been woken, while the rest of their process continues. Whatever they had
+// newFreeze returns the family for one run, which continues from what earlier runs have tried.
+//
+// A freeze holds goroutines that have just been woken, while the rest of their process continues. Whatever they had
 // checked before may be false when they resume, such as that their node leads. Unlike a stall at a failpoint, it lasts
 // until it is healed, so other faults can take place meanwhile.
-var freeze = newFamily(Family{
-	About: "hold a few goroutines of a server between a wake-up and their next step, until the heal",
-	Aims:  anyNodes,
-	Rare:  true,
-	Deeds: fault.ActionKinds{"freeze": nodeAction(fault.ActionKind{
-		About: "hold the next goroutines that return from a select statement",
-		Needs: []capability.Name{capability.NodeFailpoint},
-		Asks:  []capability.Name{capability.Failpoints},
-	}, func(nodes []string, s freezeSettings) (history.Impact, error) {
-		if s.Goroutines < 1 || s.Goroutines > maxFrozen {
-			return history.Impact{}, fmt.Errorf(`"goroutines" must be from 1 to %d, got %d`, maxFrozen, s.Goroutines)
+func newFreeze(tried Tried) Family {
+	chooser := &pointChooser{tried: tried.clone()}
+	return newFamily(Family{
+		About: "hold a few goroutines of a server between a wake-up and their next step, until the heal",
+		Aims:  anyNodes,
+		Rare:  true,
+		Deeds: fault.ActionKinds{"freeze": nodeAction(fault.ActionKind{
+			About: "hold the next goroutines that return from a select statement, or one in the code of an operation",
+			Needs: []capability.Name{capability.NodeFailpoint},
+			Asks:  []capability.Name{capability.Failpoints},
+		}, func(nodes []string, s freezeSettings) (history.Impact, error) {
+			switch {
+			case s.Goroutines < 1 || s.Goroutines > maxFrozen:
+				return history.Impact{}, fmt.Errorf(`"goroutines" must be from 1 to %d, got %d`, maxFrozen, s.Goroutines)
+			case s.During != "" && (s.Goroutines > 1 || len(nodes) > 1):
+				return history.Impact{}, errors.New(`with "during", the action holds one goroutine of one node`)
+			case s.Delay < 0 || s.Delay > fault.Duration(scheduler.LongestDelay):
+				return history.Impact{}, fmt.Errorf(`"delay" must be from 0s to %v, got %v`,
+					scheduler.LongestDelay, time.Duration(s.Delay))
+			}
+			return history.Impact{Frozen: nodes}, nil
+		}, func(ctx context.Context, in *fault.Injection, nodes []string, s freezeSettings) error {
+			if s.During != "" {
+				return chooser.holdInOperation(ctx, in, nodes[0], s)
+			}
+			return freezeNodes(ctx, in, nodes, s)
+		})},
+		hints: scheduler.Hints{Tried: tried},
+	}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
+		if slices.Contains(v.Avoid, target.StalledGoroutines) {
+			return nil
 		}
-		return history.Impact{Frozen: nodes}, nil
-	}, freezeNodes)},
-}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
-	if slices.Contains(v.Avoid, target.StalledGoroutines) {
-		return nil
-	}
-	sel = random.Or(r, sel, anyNodes)
-	settings := freezeSettings{Goroutines: 1 + r.IntN(maxFrozen), Draw: uint64(r.Uint32())}
-	return nodeFault("freeze", "", sel, running(r, v, sel), "freeze", settings)
-})
+		sel = random.Or(r, sel, anyNodes)
+		settings := freezeSettings{Goroutines: 1 + r.IntN(maxFrozen), Draw: uint64(r.Uint32())}
+		return nodeFault("freeze", "", sel, running(r, v, sel), "freeze", settings)
+	})
+}
 
 // maxFrozen limits the goroutines that one fault holds in a node.
 const maxFrozen = 3
@@ -51,6 +69,14 @@ type freezeSettings struct {
 	// Goroutines is how many to hold, and Draw is the seed that chooses their failpoints.
 	Goroutines int    `json:"goroutines"`
 	Draw       uint64 `json:"draw,omitempty"`
+	// During names an operation that other faults are about to cause, and Then those that they will cause while the
+	// goroutine is held. With During, the goroutine is caught in code that the load seldom passes.
+	During string   `json:"during,omitempty"`
+	Then   []string `json:"then,omitempty"`
+	// Delay is how long the operation may take to begin.
+	Delay fault.Duration `json:"delay,omitempty"`
+	// Caught has, by node, the failpoints at which a recorded run held goroutines. A replay prefers those.
+	Caught map[string][]string `json:"caught,omitempty"`
 }
 
 func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s freezeSettings) error {
@@ -64,7 +90,7 @@ func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s fre
 	catches := make(chan catch, len(nodes)*s.Goroutines)
 	var errs []error
 	for i, name := range nodes {
-		waits, err := setHolds(ctx, holding, in.Node(name), rand.New(rand.NewPCG(s.Draw, uint64(i))), s.Goroutines)
+		waits, err := setHolds(ctx, holding, in.Node(name), rand.New(rand.NewPCG(s.Draw, uint64(i))), s)
 		errs = append(errs, err)
 		for _, wait := range waits {
 			traps.Go(func() {
@@ -79,6 +105,7 @@ func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s fre
 	}
 	if held := awaitCatches(ctx, catches); len(held) > 0 {
 		in.Saw("held_at", held)
+		pinCaught(in, held)
 		return nil
 	}
 	release()
@@ -109,7 +136,7 @@ func awaitCatches(ctx context.Context, catches <-chan catch) map[string][]string
 // setHolds sets traps that hold goroutines until holding ends. Each has a random half of the failpoints after select
 // statements, so that busy ones are likely but not certain.
 func setHolds(
-	ctx, holding context.Context, n node.Node, r *rand.Rand, count int,
+	ctx, holding context.Context, n node.Node, r *rand.Rand, s freezeSettings,
 ) (waits []func() (string, error), err error) {
 	node, ok := n.(node.FailpointSetter)
 	if !ok {
@@ -125,19 +152,29 @@ func setHolds(
 	if len(points) == 0 {
 		return nil, fmt.Errorf("the server has no failpoint after a select statement: %w", capability.ErrUnsupported)
 	}
-	for range count {
+	for i := range s.Goroutines {
 		trap := failpoint.Trap{After: map[string]time.Duration{}, Hold: true}
 		for _, p := range points {
 			trap.After[p.Name] = time.Duration(r.IntN(2)) * pointWait / 4
 		}
-		setting, abandon := context.WithCancel(holding)
-		keep := context.AfterFunc(ctx, abandon) // another fault may pause the node before it answers
-		wait, err := node.SetTrap(setting, trap)
-		keep()
+		if caught := s.Caught[n.Name()]; i < len(caught) {
+			prefer(trap.After, caught[i])
+		}
+		wait, err := setLasting(ctx, holding, node, trap)
 		if err != nil {
 			return waits, fmt.Errorf("%s: %w", n.Name(), err)
 		}
 		waits = append(waits, wait)
 	}
 	return waits, nil
+}
+
+// setLasting sets a trap that lasts until holding ends. It gives up when ctx ends, because another fault may pause the
+// node before it answers.
+func setLasting(
+	ctx, holding context.Context, n node.FailpointSetter, trap failpoint.Trap,
+) (wait func() (string, error), err error) {
+	setting, abandon := context.WithCancel(holding)
+	defer context.AfterFunc(ctx, abandon)()
+	return n.SetTrap(setting, trap)
 }

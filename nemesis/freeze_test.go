@@ -41,7 +41,7 @@ func TestHeldGoroutineOutlastsTheInjection(t *testing.T) {
 	})}
 	injecting, injected := context.WithCancel(t.Context())
 	holding, heal := context.WithCancel(t.Context())
-	waits, err := setHolds(injecting, holding, n, rand.New(rand.NewPCG(1, 1)), 1)
+	waits, err := setHolds(injecting, holding, n, rand.New(rand.NewPCG(1, 1)), freezeSettings{Goroutines: 1})
 	require.NoError(t, err)
 	injected()
 	resumed := make(chan struct{})
@@ -62,7 +62,7 @@ func TestHeldGoroutineOutlastsTheInjection(t *testing.T) {
 func TestAvoidedStalls(t *testing.T) {
 	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Avoid: []string{target.StalledGoroutines}}
 	r := rand.New(rand.NewPCG(1, 1))
-	require.Nil(t, freeze.New("", "").Next(r, v))
+	require.Nil(t, newFreeze(nil).New("", "").Next(r, v))
 	for range 20 {
 		require.Equal(t, crashVariant, failpoints.New("", "all").Next(r, v).Shape)
 	}

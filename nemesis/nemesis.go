@@ -81,7 +81,7 @@ func Default() Families {
 		"partition":       partition,
 		"hold":            holdLinks,
 		"hold-connection": holdConnection,
-		"freeze":          freeze,
+		"freeze":          newFreeze(nil),
 		"large-entry":     largeEntry,
 		"kill":            kill,
 		"restart":         restart,
@@ -102,6 +102,7 @@ func Default() Families {
 		"duplicate":       duplicate,
 		"corrupt":         corrupt,
 		"clients":         cutClients,
+		"idle":            idle,
 		"amnesia":         amnesia,
 		"bitrot":          bitrot,
 		"move-leader":     moveLeader,
@@ -138,13 +139,13 @@ func Lists() map[string]string {
 // Parse parses a value of --nemesis into fault streams:
 //
 //	spec    = "none" | stream { "+" stream }
-//	stream  = "swarm" | "watch" | "failover" [ ":" rounds ]
+//	stream  = "swarm" | "watch" | "search" | "failover" [ ":" rounds ]
 //	        | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
 // Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as
 // in "n1:n3". The keys of [Lists] abbreviate lists of nemeses. The arguments hold and rest are the default mean
-// duration of a fault and of the pause after it. The schedulers "swarm" and "watch" choose their own faults and timing.
+// duration of a fault and of the pause after it. The [Directors] choose their own faults and timing.
 func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream, error) {
 	var streams []fault.Stream
 	for text := range strings.SplitSeq(spec, "+") {
@@ -191,8 +192,9 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream
 
 // The names of the schedulers.
 const (
-	swarmSpec = "swarm"
-	watchSpec = "watch"
+	swarmSpec  = "swarm"
+	watchSpec  = "watch"
+	searchSpec = "search"
 )
 
 // Directors returns the names and descriptions of the schedulers, which choose their own faults and timing.
@@ -201,6 +203,7 @@ func Directors() map[string]string {
 		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
 		watchSpec:    "alternates between swarm and scenarios that time faults to elections and writes; the default",
+		searchSpec:   "like watch, but half of the time it holds a server in one operation while it causes another",
 	}
 }
 
@@ -211,6 +214,10 @@ func (all Families) director(spec string) (func() fault.Director, error) {
 		return func() fault.Director { return scheduler.Swarm(all.catalogue()) }, nil
 	case watchSpec:
 		return func() fault.Director { return scheduler.Watch(all.catalogue()) }, nil
+	case searchSpec:
+		if _, taken := all[searchSpec]; !taken { // a user's family may be older than the scheduler
+			return func() fault.Director { return scheduler.Search(all.catalogue()) }, nil
+		}
 	}
 	if name, variant, _ := strings.Cut(spec, ":"); name == watchSpec || name == swarmSpec {
 		return nil, fmt.Errorf("%s has no variant %q", name, variant)
@@ -220,12 +227,19 @@ func (all Families) director(spec string) (func() fault.Director, error) {
 
 // catalogue returns the families that a scheduler may choose from.
 func (all Families) catalogue() scheduler.Catalogue {
-	c := scheduler.Catalogue{Families: map[string]scheduler.Family{}, Actions: all.Deeds()}
+	c := scheduler.Catalogue{
+		Families: map[string]scheduler.Family{}, Explicit: map[string]scheduler.Family{}, Actions: all.Deeds(),
+	}
 	for name, f := range all {
-		if !f.Unsafe && !f.Explicit {
-			c.Families[name] = scheduler.Family{
-				Weight: f.Weight, Rare: f.Rare, Selectors: f.Aims, Needs: f.Needs(), New: f.New, Hints: f.hints,
-			}
+		family := scheduler.Family{
+			Weight: f.Weight, Rare: f.Rare, Selectors: f.Aims, Needs: f.Needs(), New: f.New, Hints: f.hints,
+		}
+		switch {
+		case f.Unsafe:
+		case f.Explicit:
+			c.Explicit[name] = family
+		default:
+			c.Families[name] = family
 		}
 	}
 	return c
@@ -285,7 +299,7 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 	role, inRole, byRole := strings.Cut(sel, ".")
 	family, ok := all[name]
 	switch {
-	case name == swarmSpec || name == watchSpec || name == failoverSpec && !ok:
+	case name == swarmSpec || name == watchSpec || (name == failoverSpec || name == searchSpec) && !ok:
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))

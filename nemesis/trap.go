@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -112,6 +113,9 @@ func (t *trapper) record() error {
 		return errors.Join(t.errs...)
 	}
 	t.in.Saw("stood_at", t.caught)
+	if t.Point == "" {
+		pinCaught(t.in, t.caught)
+	}
 	return nil
 }
 
@@ -148,6 +152,7 @@ func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
 	if trap.After, err = t.choose(r, points); err != nil {
 		return "", err
 	}
+	prefer(trap.After, t.Caught[n.Name()])
 	awaitHit, err := node.SetTrap(ctx, trap)
 	if err != nil {
 		return "", err
@@ -236,4 +241,22 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 		}
 	}
 	return after
+}
+
+// pinCaught records in the schedule where nodes were caught.
+func pinCaught[P string | []string](in *fault.Injection, byNode map[string]P) {
+	value, _ := json.Marshal(byNode) // strings always marshal
+	in.Pin("caught", value)
+}
+
+// prefer arms a failpoint of a trap at once, and all others only after preferFor. It does nothing if the trap lacks the
+// failpoint, as it may in another version of the server.
+func prefer(after map[string]time.Duration, point string) {
+	if _, ok := after[point]; !ok {
+		return
+	}
+	for name := range after {
+		after[name] = max(after[name], preferFor)
+	}
+	after[point] = 0
 }

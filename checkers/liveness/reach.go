@@ -55,7 +55,7 @@ func quorate(faults []history.Fault, nodes []string, part interval) bool {
 		taken.Stranded = append(taken.Stranded, f.Took.Stranded...)
 		taken.Stalled = append(taken.Stalled, f.Took.Stalled...)
 		taken.Frozen = append(taken.Frozen, f.Took.Frozen...)
-		taken.ReadOnly = taken.ReadOnly || f.Took.ReadOnly
+		taken.ReadOnly, taken.Idle = taken.ReadOnly || f.Took.ReadOnly, taken.Idle || f.Took.Idle
 		taken.Cut = append(taken.Cut, slices.Concat(f.Took.Cut, f.Took.Lossy)...)
 	}
 	return taken.Served(nodes)

@@ -87,6 +87,14 @@ func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
 	return in.impl().Upgrade(ctx, version, node)
 }
 
+// PauseClients keeps the clients from beginning calls until the fault is healed, and waits briefly for the calls in
+// flight. Canaries go on reading, and open watches stay open.
+func (in *Injection) PauseClients(ctx context.Context) { in.impl().PauseClients(ctx) }
+
+// Pin adds a setting to the current action in the run's schedule. An action that decides something while it runs, such
+// as the failpoint at which it stops a node, pins the result so that a replay does the same.
+func (in *Injection) Pin(setting string, value json.RawMessage) { in.impl().Pin(setting, value) }
+
 // OnHeal registers a function that undoes an action. It runs once, even if the action failed.
 func (in *Injection) OnHeal(undo func(context.Context) error) { in.impl().OnHeal(undo) }
 

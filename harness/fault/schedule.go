@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -73,12 +74,35 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 		if err := json.Unmarshal(f.FaultEvent.Fault, &what); err != nil || len(what.Deeds) == 0 {
 			return nil, fmt.Errorf("fault %d (%s) does not list its actions, because an earlier sunder recorded it", f.ID, f.F)
 		}
+		if err := what.pin(f.Pinned); err != nil {
+			return nil, fmt.Errorf("fault %d (%s): %w", f.ID, f.F, err)
+		}
 		begun := min(f.InForce, h.End())
 		s.Faults = append(s.Faults, Scheduled{
 			Lane: f.Lane, At: Duration(f.Began - load.From), For: Duration(max(min(f.Healing, h.End())-begun, 0)), Fault: &what,
 		})
 	}
 	return s, nil
+}
+
+// pin adds settings to the actions of a fault; see [history.FaultEvent].Pinned.
+func (f *Fault) pin(pinned map[int]map[string]json.RawMessage) error {
+	for i, more := range pinned {
+		if i < 0 || i >= len(f.Deeds) {
+			return fmt.Errorf("it pins settings of action %d, which it does not have", i)
+		}
+		settings, err := Settings[map[string]json.RawMessage](f.Deeds[i])
+		if err != nil {
+			return err
+		}
+		all := map[string]json.RawMessage{}
+		maps.Copy(all, settings)
+		maps.Copy(all, more)
+		if f.Deeds[i].With, err = json.Marshal(all); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Check validates a schedule for a cluster with this layout and these kinds of actions. Faults must start before until,

@@ -63,4 +63,6 @@ type Active struct {
 	Since time.Duration
 	// Changing says that the fault is being injected or healed. A request to heal it is ignored.
 	Changing bool
+	// Unconfirmed says that the injection has ended without an observed effect. The fault must still be healed.
+	Unconfirmed bool
 }

@@ -25,7 +25,14 @@ const (
 	FUpgrade      = "upgrade"      // an [Upgrade]
 	FRestore      = "restore"      // a [Restore]
 	FInterference = "interference" // an [Interference]
+	FFailpoints   = "failpoints"   // a [Failpoints]
 )
+
+// Failpoints says which of the servers' failpoints a run has passed on any member. The names are sorted.
+type Failpoints struct {
+	Passed []string `json:"passed"`
+	Missed []string `json:"missed"`
+}
 
 // Upgrade is the state of a rolling upgrade or downgrade after the last heal.
 type Upgrade struct {

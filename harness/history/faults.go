@@ -89,7 +89,7 @@ func (r *noteReader) fault(e Event) error {
 			f.Healed = e.At
 		}
 	case e.F == f.F && outcome && f.InForce == Never && f.Healing == Never && (e.Kind != OK || !v.Nothing):
-		f.InForce, f.Evidence, f.Nothing, f.Lesser = e.At, v.Evidence, v.Nothing, v.Lesser
+		f.InForce, f.Evidence, f.Nothing, f.Lesser, f.Pinned = e.At, v.Evidence, v.Nothing, v.Lesser, v.Pinned
 		f.Confirmed = e.Kind == OK
 		if f.Confirmed && !isEvidence(v.Evidence) {
 			f.Confirmed, f.Err = false, "it was recorded as confirmed, but has no evidence"

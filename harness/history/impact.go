@@ -57,6 +57,8 @@ type Impact struct {
 	Past bool `json:"past,omitempty"`
 	// ReadOnly says that the whole cluster refuses writes.
 	ReadOnly bool `json:"read_only,omitempty"`
+	// Idle says that the clients begin no calls.
+	Idle bool `json:"idle,omitempty"`
 }
 
 // And combines two impacts.
@@ -75,7 +77,7 @@ func (t Impact) And(other Impact) Impact {
 		Upgraded: slices.Concat(t.Upgraded, other.Upgraded),
 		Stopped:  slices.Concat(t.Stopped, other.Stopped),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
-		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly,
+		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly, Idle: t.Idle || other.Idle,
 	}
 }
 
@@ -87,7 +89,8 @@ func (t Impact) Quorate(nodes []string) bool {
 	})
 }
 
-// Served reports whether clients can write: they reach a node that has a quorum, and the cluster is not read-only.
+// Served reports whether clients can write: they are not paused, they reach a node that has a quorum, and the
+// cluster is not read-only.
 // A node that needs a stalled link for its quorum can block the whole cluster: if it leads, its heartbeats may keep the
 // others from replacing it, although it cannot commit.
 func (t Impact) Served(nodes []string) bool {
@@ -95,7 +98,7 @@ func (t Impact) Served(nodes []string) bool {
 	stuck := func(n string) bool {
 		return slices.Contains(nodes, n) && !slices.Contains(t.Down, n) && !t.majority(n, nodes)
 	}
-	if t.ReadOnly || len(t.Frozen) > 0 || slices.ContainsFunc(ends(t.Stalled), stuck) {
+	if t.ReadOnly || t.Idle || len(t.Frozen) > 0 || slices.ContainsFunc(ends(t.Stalled), stuck) {
 		return false
 	}
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n string) bool {

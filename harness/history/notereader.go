@@ -122,6 +122,8 @@ func (r *noteReader) read(i int, rec *record) error {
 		return once(&r.Restore, f, value, "began_ns", "ended_ns")
 	case FInterference:
 		return once(&r.Interference, f, value, "why")
+	case FFailpoints:
+		return once(&r.Failpoints, f, value)
 	case FRecovery:
 		if r.in() != PhaseRecover {
 			return fmt.Errorf("the recovery is recorded outside of phase %s", PhaseRecover)

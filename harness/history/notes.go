@@ -48,6 +48,8 @@ type Notes struct {
 	Upgrade      *Upgrade
 	Restore      *Restore
 	Interference *Interference
+	// Failpoints is nil unless the run was asked to record them, and its servers have some.
+	Failpoints *Failpoints
 	// Findings are the violations that were found while the run was under way.
 	Findings []Finding
 	Problems []Problem

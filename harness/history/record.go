@@ -196,6 +196,9 @@ type FaultEvent struct {
 	Nothing bool `json:"nothing,omitempty"`
 	// Lesser names the simpler fault that this one degraded to, if it did.
 	Lesser string `json:"lesser,omitempty"`
+	// Pinned has further settings with which a replay repeats what the fault did, by the index of the action and then by
+	// name. Only the outcome of the injection has it.
+	Pinned map[int]map[string]json.RawMessage `json:"pinned,omitempty"`
 }
 
 // Exit is the unexpected exit of a node.

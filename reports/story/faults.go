@@ -74,6 +74,20 @@ func failpoint(f history.Fault) string {
 	return fmt.Sprintf(" at the failpoint %q", at)
 }
 
+// heldAt names the failpoint at which a fault held a single goroutine, or returns "".
+func heldAt(f history.Fault) string {
+	var seen struct {
+		At map[string][]string `json:"held_at"`
+	}
+	if json.Unmarshal(f.Evidence, &seen) != nil {
+		return ""
+	}
+	if at := seen.At[f.Took.Frozen[0]]; len(at) == 1 && len(at[0]) <= mostOfAName {
+		return at[0]
+	}
+	return ""
+}
+
 // mostOfAName is the longest failpoint name that a sentence quotes.
 const mostOfAName = 100
 
@@ -98,6 +112,8 @@ func what(f history.Fault) string {
 		return "Links were slow (" + links(took.Slow) + ")"
 	case len(took.Clock) > 0:
 		return prose.List(took.Clock) + " had a wrong clock"
+	case len(took.Frozen) == 1 && heldAt(f) != "":
+		return fmt.Sprintf("A goroutine of %s was held at the failpoint %q", took.Frozen[0], heldAt(f))
 	case len(took.Frozen) > 0:
 		return "Some goroutines of " + prose.List(took.Frozen) + " were held"
 	case len(took.Disk) > 0:
@@ -110,6 +126,8 @@ func what(f history.Fault) string {
 		return prose.List(took.Version) + " ran another version"
 	case took.ReadOnly:
 		return "The cluster refused writes"
+	case took.Idle:
+		return "The clients were paused"
 	}
 	return "The fault " + quoted(f.F) + " was active"
 }

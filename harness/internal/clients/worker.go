@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
@@ -96,14 +97,15 @@ func (w *worker) work(loading, running context.Context) {
 		if w.pool.rush.joins(w.rank, rushed) != nil && !w.group.accompanied {
 			continue // a rush began during the sleep, and an ordinary call could block until it is over
 		}
+		if !w.pool.Cluster.Calls.Enter() {
+			wait.Sleep(loading, control.PollInterval)
+			due = w.nextDue(time.Now(), load)
+			continue
+		}
 		w.moveTo(w.route(load))
 		call := w.group.Next(w.rand, w.turn())
-		during := running
-		if call.Lasting {
-			during = loading
-		}
 		began := time.Now()
-		answered := w.call(during, call)
+		answered := w.callAndLeave(loading, running, call)
 		w.pool.pacer.observe(answered, time.Since(began))
 		due = w.nextDue(due, load)
 		if answered {
@@ -115,6 +117,17 @@ func (w *worker) work(loading, running context.Context) {
 		}
 		w.failures++
 	}
+}
+
+// callAndLeave makes a call that has entered the gate. A pause of the clients does not wait for one that lasts, such as
+// a watch.
+func (w *worker) callAndLeave(loading, running context.Context, call workload.Call) (answered bool) {
+	if call.Lasting {
+		w.pool.Cluster.Calls.Leave()
+		return w.call(loading, call)
+	}
+	defer w.pool.Cluster.Calls.Leave()
+	return w.call(running, call)
 }
 
 // moveTo chooses the node of the next call.

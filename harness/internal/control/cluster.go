@@ -30,6 +30,7 @@ type Cluster struct {
 	monitor  linkMonitor
 	delays   delayGauge
 	Holders  holderSet
+	Calls    Gate
 }
 
 // NewCluster returns a cluster that is not launched yet. It calls onExit, from any goroutine, when a node exits

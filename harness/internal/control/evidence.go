@@ -1,6 +1,7 @@
 package control
 
 import (
+	"encoding/json"
 	"fmt"
 	"sync"
 )
@@ -13,6 +14,7 @@ type evidence struct {
 	acted      bool // some action had an effect, or may have
 	idle       bool // some action certainly had none
 	degradedTo string
+	pinned     map[int]map[string]json.RawMessage // see [history.FaultEvent].Pinned
 }
 
 // note records an observation. For each action of a fault but the first, it adds the action's number to the key.
@@ -37,4 +39,17 @@ func (e *evidence) degrade(to string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.degradedTo = to
+}
+
+// pin adds a setting to the current action for a replay.
+func (e *evidence) pin(setting string, value json.RawMessage) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.pinned == nil {
+		e.pinned = map[int]map[string]json.RawMessage{}
+	}
+	if e.pinned[e.action] == nil {
+		e.pinned[e.action] = map[string]json.RawMessage{}
+	}
+	e.pinned[e.action][setting] = value
 }

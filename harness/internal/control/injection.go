@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // Injection implements fault.Injection, which describes it.
@@ -73,6 +74,24 @@ func (in *Injection) DidNot(what string, seen any) { in.evidence.noteEffect(what
 // CameTo implements fault.Injection.CameTo.
 func (in *Injection) CameTo(lesser string) { in.evidence.degrade(lesser) }
 
+// Pin implements fault.Injection.Pin.
+func (in *Injection) Pin(setting string, value json.RawMessage) { in.evidence.pin(setting, value) }
+
+// PauseClients implements fault.Injection.PauseClients.
+func (in *Injection) PauseClients(ctx context.Context) {
+	gate := &in.cluster.Calls
+	in.OnHeal(func(context.Context) error {
+		gate.closed.Add(-1)
+		return nil
+	})
+	gate.closed.Add(1)
+	ctx, cancel := context.WithTimeout(ctx, callsTimeout)
+	defer cancel()
+	for gate.inside.Load() > 0 && wait.Sleep(ctx, time.Millisecond) {
+	}
+	in.Saw("calls_in_flight", gate.inside.Load())
+}
+
 // BeginAction attributes further evidence to the fault's action with this index.
 func (in *Injection) BeginAction(i int) {
 	e := &in.evidence
@@ -87,7 +106,7 @@ func (in *Injection) Summary() (history.FaultEvent, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	facts, err := json.Marshal(e.facts)
-	return history.FaultEvent{Evidence: facts, Nothing: e.idle && !e.acted, Lesser: e.degradedTo}, err
+	return history.FaultEvent{Evidence: facts, Nothing: e.idle && !e.acted, Lesser: e.degradedTo, Pinned: e.pinned}, err
 }
 
 // InjectTimeout limits the injection of one fault, and each change of flapping links.

@@ -25,12 +25,11 @@ type activeFault struct {
 	fault.Active
 	owner  *ledgerAccount
 	stream string
-	// injection and unconfirmed are set when the injection has ended. A fault that is unconfirmed is still healed.
-	injection   *control.Injection
-	unconfirmed error
+	// injection is set when the injection has ended.
+	injection *control.Injection
 }
 
-func (f *activeFault) confirmed() bool { return f.injection != nil && f.unconfirmed == nil }
+func (f *activeFault) confirmed() bool { return f.injection != nil && !f.Unconfirmed }
 
 func (l *Ledger) newID() int {
 	l.mu.Lock()
@@ -88,7 +87,8 @@ func (a *ledgerAccount) open(stream string, chosen fault.Fault) *activeFault {
 func (a *ledgerAccount) injected(f *activeFault, in *control.Injection, unconfirmed error) fault.Active {
 	a.ledger.mu.Lock()
 	defer a.ledger.mu.Unlock()
-	f.injection, f.unconfirmed, f.Since, f.Changing = in, unconfirmed, time.Since(a.ledger.Began), false
+	f.injection, f.Since, f.Changing = in, time.Since(a.ledger.Began), false
+	f.Unconfirmed = unconfirmed != nil
 	a.notify()
 	return f.Active
 }

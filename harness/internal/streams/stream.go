@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/control"
@@ -51,7 +52,8 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 	}, nil)
 	if err == nil {
 		timeout := control.InjectTimeout
-		if s.env.Slow { // a command or a clean shutdown can be slow, and others wait for it
+		// A command or a clean shutdown can be slow, and others wait for it.
+		if s.env.Slow || slices.Contains(kinds.Needs(f.Fault), capability.NodeStop) {
 			timeout = HealTimeout
 		}
 		injecting, cancel := context.WithTimeout(ctx, timeout)

@@ -34,6 +34,13 @@ const (
 	lagOut                    // delay their outgoing links by several election timeouts
 	slowIn                    // delay their incoming links by most of an election timeout, more than a heartbeat
 	slowDown                  // delay all links by a fraction of an election timeout, to act between messages
+	compact                   // make them compact the store
+	defragment                // make them defragment their database
+	replace                   // remove one from the cluster, and add it again
+	alarm                     // raise the quota alarm through one
+	shutDown                  // stop them gracefully
+	idle                      // pause all clients
+	holdInside                // hold a goroutine of one in the code of an operation; see [overlaps]
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -85,6 +92,15 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		return plainFault("move-leader", selector.Up(v, nodes))
 	case largeEntry:
 		return plainFault("large-entry", selector.Up(v, nodes))
+	case compact, defragment, replace, alarm, shutDown, idle:
+		family := map[action]string{
+			compact: "compact", defragment: "defragment", replace: "replace", alarm: "quota", shutDown: "restart",
+			idle: "idle",
+		}[a]
+		if !c.supports(v, family) {
+			return nil
+		}
+		return inject(family, "")
 	case holdOne:
 		if !c.supports(v, "hold-connection") {
 			return nil

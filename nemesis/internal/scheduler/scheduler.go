@@ -1,5 +1,5 @@
 // Package scheduler decides which faults to inject and when to heal them. [Swarm] is the random scheduler, and [Watch]
-// alternates it with scenarios that time faults to elections and writes.
+// alternates it with scenarios that time faults to elections and writes. [Search] adds overlaps of operations.
 //
 // The random scheduler knows a fault only by the properties that it declares: those of its [Family], and the
 // capabilities and impact of its actions. The one fault that it names is its own background delay. Scenarios name the
@@ -20,6 +20,7 @@ import (
 // A Catalogue has the faults that a scheduler can inject.
 type Catalogue struct {
 	Families map[string]Family // only those that may be chosen at random
+	Explicit map[string]Family // safe ones that only an overlap injects
 	Actions  fault.ActionKinds
 }
 
@@ -39,6 +40,8 @@ type Hints struct {
 	HolderWeight int
 	// Scaled, if set, replaces New for a family whose severity must scale with the election timeout.
 	Scaled func(r *rand.Rand, v fault.View, sel string, by time.Duration) *fault.Fault
+	// Tried is what earlier runs have tried with the family that holds goroutines; see nemesis.Tried.
+	Tried map[string]map[string]map[string]int
 }
 
 // Swarm returns a random scheduler for one run.
@@ -47,6 +50,19 @@ func Swarm(c Catalogue) fault.Director { return &adaptive{Catalogue: c, inner: n
 // Watch returns a scheduler for one run that plays scenarios between the episodes of a [Swarm].
 func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
+}
+
+// Search returns a scheduler for one run that is like [Watch], and also makes pairs of operations overlap.
+func Search(c Catalogue) fault.Director {
+	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c), overlaps: true}}
+}
+
+// withExplicit returns a catalogue that also offers the explicit families.
+func (c Catalogue) withExplicit() Catalogue {
+	all := map[string]Family{}
+	maps.Copy(all, c.Families)
+	maps.Copy(all, c.Explicit)
+	return Catalogue{Families: all, Actions: c.Actions}
 }
 
 // supports reports whether the catalogue has the named family, and the fleet and target can inject it.

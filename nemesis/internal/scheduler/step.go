@@ -21,6 +21,9 @@ type play struct {
 	term     uint64             // the term of the last election that a step waited for
 	faults   map[faultKey][]int // the IDs of the active faults, oldest first
 	starting *faultKey          // the fault that the last move started; its ID appears in the next view
+	// Steps do not see the faults in the background, so they neither wait for those nor avoid them.
+	background map[faultKey]bool
+	hidden     []fault.Active // the faults in the background, as of the current view
 }
 
 // A faultKey identifies a scenario's fault by its action and the role that it hits.
@@ -32,7 +35,7 @@ type faultKey struct {
 // newPlay starts a scenario. All faults are healed before and after its steps.
 func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 	return &play{
-		Catalogue: c, faults: map[faultKey][]int{},
+		Catalogue: c, faults: map[faultKey][]int{}, background: map[faultKey]bool{},
 		steps: slices.Concat([]step{healAll, awaitUp(all), awaitWrite, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
 	}
 }
@@ -43,9 +46,11 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 		p.faults[*p.starting] = append(p.faults[*p.starting], v.Standing[len(v.Standing)-1].ID)
 		p.starting = nil
 	}
+	standing := v.Standing
 	for len(p.steps) > 0 {
+		v.Standing, p.hidden = p.split(standing)
 		if p.began == nil {
-			p.began = &v
+			p.began = new(v)
 		}
 		m, done := p.steps[0](p, r, v)
 		if done {

@@ -13,6 +13,7 @@ import (
 // the swarm reaches unforeseen ones.
 type watch struct {
 	swarm      *swarm
+	overlaps   bool // overlaps of operations are among the scenarios
 	candidates []candidate
 	candidate  *candidate // the scenario chosen last
 	playing    *play      // nil during an episode
@@ -30,7 +31,7 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
 			w.candidate, w.since = w.nextScenario(r, v), v.Elapsed
-			w.playing = newPlay(w.swarm.Catalogue, r, w.candidate.scenario)
+			w.playing = newPlay(w.swarm.withExplicit(), r, w.candidate.scenario)
 		}
 		if m, over := w.playing.next(r, v); !over {
 			return m
@@ -58,6 +59,9 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
 		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
+		if w.overlaps {
+			w.candidates = withOverlaps(w.swarm.withExplicit(), v, w.candidates)
+		}
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
 		}

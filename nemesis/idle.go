@@ -1,0 +1,33 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// idle pauses the load. Leases then expire, and the newest write stays the newest while other faults act: a later write
+// would repair some kinds of damage, such as a revision that has fallen.
+var idle = newFamily(Family{
+	About:    "pause all clients; canaries and open watches go on",
+	Explicit: true,
+	Deeds: fault.ActionKinds{"pause-clients": {
+		About: "keep clients from beginning calls",
+		Takes: func(d fault.Action) (history.Impact, error) {
+			_, err := fault.Settings[noSettings](d)
+			if err == nil && len(d.Nodes)+len(d.Links) > 0 {
+				err = errors.New("the action takes no nodes and no links")
+			}
+			return history.Impact{Idle: true}, err
+		},
+		Do: func(ctx context.Context, in *fault.Injection, _ fault.Action) error {
+			in.PauseClients(ctx)
+			return nil
+		},
+	}},
+}, func(*rand.Rand, fault.View, string, string) *fault.Fault {
+	return &fault.Fault{Family: "idle", Deeds: []fault.Action{{Kind: "pause-clients"}}}
+})

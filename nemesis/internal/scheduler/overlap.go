@@ -1,0 +1,188 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+)
+
+// overlaps makes two operations meet on one member: it holds a goroutine in the middle of the first, and causes the
+// second. By chance, that almost never happens, because each operation is rare and short. Enumerating the places to
+// hold finds more than choosing them at random does (Dong et al., ATC 2025).
+type overlaps struct {
+	firsts, seconds []operation
+	tried           map[[2]string]int // by the names of two operations
+	points          map[string]int    // by operation: the number of failpoints at which it was held
+	// mustCrash says that a held goroutine must not resume.
+	mustCrash bool
+}
+
+// withOverlaps adds overlaps to the scenarios of a cluster that has failpoints. They get more time than all others
+// together, because each is different.
+func withOverlaps(c Catalogue, v fault.View, others []candidate) []candidate {
+	if !c.supports(v, "freeze") || !c.supports(v, "kill") {
+		return others
+	}
+	o := &overlaps{
+		tried: map[[2]string]int{}, points: map[string]int{}, mustCrash: slices.Contains(v.Avoid, target.StalledGoroutines),
+	}
+	for _, op := range operations {
+		if !c.supports(v, op.family) || op.needs != nil && !op.needs(v) {
+			continue
+		}
+		if !op.onlySecond && !(o.mustCrash && op.ends) {
+			o.firsts = append(o.firsts, op)
+		}
+		if !op.onlyFirst && !(o.mustCrash && op.ends && op.name != crashName) {
+			o.seconds = append(o.seconds, op)
+		}
+	}
+	for first, points := range c.Families["freeze"].Tried {
+		o.points[first] = len(points)
+		for _, counts := range points {
+			for second, n := range counts {
+				o.tried[[2]string{first, second}] += n
+			}
+		}
+	}
+	weight := 0.0
+	for _, other := range others {
+		weight += 1.5 * other.weight
+	}
+	return append(others, candidate{scenario: o.scenario, weight: weight})
+}
+
+// next returns the pair that was tried least, relative to the number of places at which its first can be held.
+func (o *overlaps) next(r *rand.Rand) (first, second operation) {
+	const mostPoints = 20 // or the load, which passes hundreds, would take all the time
+	least := math.Inf(1)
+	for _, a := range o.firsts {
+		for _, b := range o.seconds {
+			// The random term breaks ties, also between searches that continue from the same counts.
+			tried := (float64(o.tried[[2]string{a.name, b.name}]) + r.Float64()) / float64(mostPoints/2+
+				min(o.points[a.name], mostPoints))
+			if tried < least && !(a.ends && b.ends) {
+				least, first, second = tried, a, b
+			}
+		}
+	}
+	o.tried[[2]string{first.name, second.name}]++
+	return first, second
+}
+
+// scenario plays the next overlap. Sometimes a third operation comes between the two, the clients pause, or the subject
+// restarts at the end, which shows what the overlap has left on its disk.
+func (o *overlaps) scenario(r *rand.Rand) []step {
+	first, second := o.next(r)
+	then := []operation{second}
+	if third := random.OneOf(r, o.seconds...); r.IntN(3) == 0 && !o.mustCrash && !third.ends &&
+		third.name != second.name {
+		then = []operation{third, second}
+	}
+	if o.mustCrash && second.name != crashName {
+		then = append(then, operations[slices.IndexFunc(operations, func(op operation) bool { return op.name == crashName })])
+	}
+	steps := []step{chooseSubject(first.leads), recast}
+	if first.prepare != nil {
+		steps = append(steps, first.prepare(r)...)
+	}
+	if writes := first.writes || slices.ContainsFunc(then, func(op operation) bool { return op.writes }); !writes &&
+		r.IntN(3) == 0 {
+		steps = append(steps, launch(idle, all), awaitLaunched(idle, all))
+	}
+	steps = append(steps, o.hold(r, first, then), awaitArmed)
+	for _, s := range first.cause(r) {
+		steps = append(steps, untilCaught(s))
+	}
+	var meanwhile []step
+	for _, op := range then {
+		meanwhile = append(meanwhile, recast)
+		if op.prepare != nil {
+			meanwhile = append(meanwhile, op.prepare(r)...)
+		}
+		meanwhile = append(meanwhile, op.cause(r)...)
+	}
+	if !then[len(then)-1].ends {
+		meanwhile = append(meanwhile, sleep(r, 0.1, 1))
+	}
+	return slices.Concat(steps,
+		[]step{ifCaught(meanwhile), release(holdInside, subject), heal(crash, subject), surface(idle), wait(r, 0.5, 2)},
+		[]step{healAll, awaitUp(all)},
+		maybe(r, begin(crash, subject), heal(crash, subject), awaitUp(subject)), []step{surface()})
+}
+
+// chooseSubject chooses the leader or, unless it must lead, more often a follower.
+func chooseSubject(leads bool) step {
+	return func(p *play, r *rand.Rand, _ fault.View) (fault.Move, bool) {
+		p.roles[subject] = p.roles[follower]
+		if leads || r.IntN(3) == 0 {
+			p.roles[subject] = p.roles[leader]
+		}
+		return fault.Move{}, true
+	}
+}
+
+// hold sets the trap. Its fault stays in the background, and takes effect when it has caught a goroutine.
+func (o *overlaps) hold(r *rand.Rand, first operation, then []operation) step {
+	settings := struct {
+		Goroutines int            `json:"goroutines"`
+		Draw       uint32         `json:"draw"`
+		During     string         `json:"during"`
+		Then       []string       `json:"then"`
+		Delay      fault.Duration `json:"delay,omitempty"`
+	}{Goroutines: 1, Draw: r.Uint32(), During: first.name}
+	for _, op := range then {
+		settings.Then = append(settings.Then, op.name)
+	}
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		if o.mustCrash && v.Left < LongestHold { // the end of the run would let the goroutine resume
+			return fault.Move{}, true
+		}
+		if first.delay != nil {
+			settings.Delay = fault.Duration(min(first.delay(v), LongestDelay))
+		}
+		with, _ := json.Marshal(settings) // plain data always marshals
+		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
+		p.starting, p.background[key] = &key, true
+		return fault.Move{Start: &fault.Fault{
+			Family: "freeze", Shape: first.name, Aim: subject, Nodes: nodes,
+			Deeds: []fault.Action{{Kind: "freeze", Nodes: nodes, With: with}},
+		}}, true
+	}
+}
+
+// awaitArmed leaves the trap time to be set. Nothing confirms that, because a fault is confirmed by its effect.
+func awaitArmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	const arming = 60 * time.Millisecond
+	left := p.began.Elapsed + arming - v.Elapsed
+	return fault.Move{Wait: left}, left <= 0
+}
+
+// untilCaught returns a step that acts as s does, but stops waiting once the trap has caught a goroutine.
+func untilCaught(s step) step {
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+		m, done := s(p, r, v)
+		trap, ok := p.inBackground(holdInside, subject)
+		return m, done || ok && !trap.Changing && m.Wait > minHold && !changing(v)
+	}
+}
+
+// ifCaught waits for the trap, and continues with the steps only if it has caught a goroutine.
+func ifCaught(steps []step) step {
+	return func(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
+		trap, ok := p.inBackground(holdInside, subject)
+		if ok && trap.Changing {
+			return fault.Move{Wait: pollInterval}, false
+		}
+		if ok && !trap.Unconfirmed {
+			p.steps = slices.Insert(p.steps, 1, steps...)
+		}
+		return fault.Move{}, true
+	}
+}
