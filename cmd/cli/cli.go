@@ -103,15 +103,15 @@ type app struct {
 }
 
 func (a app) scoreFlags() *scorecmd.Flags {
-	return &scorecmd.Flags{Set: a.targets(), Try: a.try, Prepare: a.prepare}
+	return &scorecmd.Flags{Set: a.targets(), Try: a.try, Prepare: a.prepare, NewSearch: a.newSearch}
 }
 
 // commandGroups returns the visible commands, in the order of the main help.
 func (a app) commandGroups() []cmdline.Group {
 	return []cmdline.Group{
 		{Title: "Run tests", Commands: []*cobra.Command{
-			newRunCommand(a), newFailoverCommand(a), newSuiteCommand(a), newDemoCommand(a), newListCommand(a),
-			cmdline.WithoutDefaults(newInitCommand()),
+			newRunCommand(a), newFailoverCommand(a), newSuiteCommand(a), newSearchCommand(a), newDemoCommand(a),
+			newListCommand(a), cmdline.WithoutDefaults(newInitCommand()),
 		}},
 		{Title: "Inject faults interactively", Commands: []*cobra.Command{
 			newUpCommand(a), cmdline.WithoutDefaults(newDoCommand()), cmdline.WithoutDefaults(newDownCommand()),

@@ -1,12 +1,16 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -14,10 +18,11 @@ import (
 func newMergeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "merge OUT DIR...",
-		Short: "Merge the shards of a suite into one directory",
+		Short: "Merge the shards of a suite or search into one directory",
 		Long: `Copy the runs of several shards into the new directory OUT, and write its
 suite.json, junit.xml, summary.md and index.html. A missing or empty shard is
 listed as an error. A DIR may also be a directory that contains the shards.
+The shards of a search also get one ledger.json and one search.html.
 
 If a shard was retried, give all its attempts. Each test gets the worst result
 that it had in any of them. The exit codes are those of 'sunder suite'.`,
@@ -33,11 +38,24 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 			if err != nil {
 				return cmdline.Usage(cmd, err)
 			}
+			var partDirs []string
+			for _, p := range parts {
+				partDirs = append(partDirs, p.Dir())
+			}
+			searched, err := search.MergeLedgers(partDirs)
+			if err != nil {
+				return cmdline.Usage(cmd, err)
+			}
 			joined, err := suite.Merge(out, parts)
 			if err != nil {
 				return err
 			}
-			err = publish(cmd, out, joined, cmdline.Text)
+			page := reports.IndexFile
+			if searched != nil {
+				page = search.PageFile
+				err = errors.Join(searched.Write(filepath.Join(out, ledger.File)), search.WritePage(out, searched, joined))
+			}
+			err = errors.Join(err, publish(cmd, out, joined, cmdline.Text, page))
 			if verdict := verdictOf(joined); err == nil || joined.Worst() == reports.Failed {
 				if err != nil {
 					fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err)

@@ -24,7 +24,7 @@ var runFlagGroups = []flagGroup{
 	{"Common flags", "detach target workload nemesis time-limit nodes seed fleet target-flag bug fail-fast out verbose"},
 	{"Deployment", "server-config tls auth program hosts attach dry-run"},
 	{"Load", "clients load rate roam canaries op-timeout"},
-	{"Faults", "hold rest schedule"},
+	{"Faults", "hold rest schedule ledger"},
 	{"Cluster", "profile restore speed sites sites-apart launch-timeout recover-timeout"},
 	{"Checking", "expect threshold known-bugs accept consistency-model min-rate engine check-timeout check-memory"},
 	{"Output", "format quiet"},

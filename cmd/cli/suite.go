@@ -156,7 +156,11 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 		return err
 	}
 	result.Took = time.Since(result.Started)
-	err = publish(cmd, f.out, result, f.format)
+	return conclude(cmd, result, publish(cmd, f.out, result, f.format, reports.IndexFile))
+}
+
+// conclude returns the error for the exit code of a suite, given any error in writing its results.
+func conclude(cmd *cobra.Command, result reports.Suite, err error) error {
 	if verdict := verdictOf(result); result.Worst() == reports.Failed || err == nil && cmd.Context().Err() == nil {
 		if err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "sunder: %v\n", err) // a failed test takes precedence over a write error
@@ -201,8 +205,9 @@ func verdictOf(s reports.Suite) error {
 	}
 }
 
-// publish prints the outcome of a suite, and writes its files. It prints the outcome even if writing fails.
-func publish(cmd *cobra.Command, dir string, s reports.Suite, format cmdline.Format) error {
+// publish prints the outcome of a suite, and writes its files. It prints the outcome even if writing fails. The
+// last line is the path of the page with the given name.
+func publish(cmd *cobra.Command, dir string, s reports.Suite, format cmdline.Format, page string) error {
 	w := cmd.OutOrStdout()
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
 		fmt.Fprint(cmd.ErrOrStderr(), index.Annotations(s))
@@ -224,7 +229,7 @@ func publish(cmd *cobra.Command, dir string, s reports.Suite, format cmdline.For
 		s.Name, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),
 		s.Count(reports.NotRun), s.Took.Round(time.Second))
 	err := errors.Join(index.WriteSuite(dir, s), writeIndexes(dir))
-	fmt.Fprintln(w, filepath.Join(dir, reports.IndexFile))
+	fmt.Fprintln(w, filepath.Join(dir, page))
 	return err
 }
 

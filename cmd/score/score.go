@@ -99,6 +99,9 @@ type Runner struct {
 	Budget time.Duration
 	// Ended is called after each run.
 	Ended func(done, of int, r score.Run)
+	// Search, if set, makes a run of the profile "search". It searches in the directory out for the time limit, stops at
+	// the first finding, and calls ended after each of its runs.
+	Search func(ctx context.Context, c Cell, out string, ended func(child.Ended)) error
 }
 
 // A run outlasts its load by at most slack, and typically by usualSlack.
@@ -145,13 +148,26 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 
 // run executes one run. setUp is false if that refused to start, or its cluster never served.
 func (r Runner) run(ctx context.Context, c Cell) (run score.Run, setUp bool) {
+	if r.Search != nil && c.Searches() {
+		return r.search(ctx, c)
+	}
 	limited, stop := context.WithTimeout(ctx, r.Limit+slack)
 	defer stop()
+	end, err := child.Run(limited, r.Program, r.Out, c.Args(r.Limit))
+	run, setUp = r.judge(c, end, err)
+	if run.Status == score.Found || run.Status == score.Missed || run.Status == score.Passed {
+		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // only other runs need inspection; a leftover is harmless
+		run.Dir = ""
+	}
+	return run, setUp
+}
+
+// judge returns the result of a child process that has ended in Out, with this error.
+func (r Runner) judge(c Cell, end child.Ended, err error) (run score.Run, setUp bool) {
 	run = score.Run{
 		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken,
 		Command: child.CommandLine(c.Args(r.Limit)),
 	}
-	end, err := child.Run(limited, r.Program, r.Out, c.Args(r.Limit))
 	run.CPU, run.Dir = end.CPU, end.Dir
 	verdict, ok := end.Says()
 	switch {
@@ -187,10 +203,6 @@ func (r Runner) run(ctx context.Context, c Cell) (run score.Run, setUp bool) {
 			return run, true
 		}
 		explain(&run, c, of.Violated, h)
-	}
-	if run.Status == score.Found || run.Status == score.Missed || run.Status == score.Passed {
-		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // only other runs need inspection; a leftover is harmless
-		run.Dir = ""
 	}
 	return run, true
 }

@@ -37,6 +37,8 @@ type Shrinker struct {
 	Out, Program string
 	// Say receives the result of each smaller run.
 	Say func(format string, args ...any)
+	// Signature, if set, is the violation that an invalid run must have in order to count.
+	Signature string
 }
 
 // Tried is the result of the tries of one run.
@@ -45,6 +47,9 @@ type Tried struct {
 	Made, invalid, verdicts int
 	trouble                 string // error of the last try without a verdict
 }
+
+// Invalid returns how many of the tries were invalid.
+func (t Tried) Invalid() int { return t.invalid }
 
 // String says how many of the tries were invalid.
 func (t Tried) String() string {
@@ -64,8 +69,12 @@ func (s Shrinker) Shrink(
 	verdicts, trouble := 0, ""
 	for again := true; again; {
 		again = false
-		for _, smaller := range smallerRuns(smallest.Flags, within) {
-			t, err := s.try(ctx, smaller)
+		replays, err := s.smallerReplays(smallest.Flags)
+		if err != nil {
+			return smallest, err
+		}
+		for _, smaller := range slices.Concat(replays, smallerRuns(smallest.Flags, within)) {
+			t, err := s.Try(ctx, smaller)
 			if err != nil {
 				return smallest, err
 			}
@@ -84,8 +93,8 @@ func (s Shrinker) Shrink(
 	return smallest, index.Write(s.Out)
 }
 
-// try repeats a run up to Tries times. It stops as soon as Need is out of reach.
-func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, error) {
+// Try repeats a run up to Tries times. It stops as soon as Need is out of reach.
+func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, error) {
 	t := Tried{Flags: flags}
 	for t.Made < s.Tries && t.invalid+s.Tries-t.Made >= s.Need {
 		end, err := child.Run(ctx, s.Program, s.Out, argsOf(flags))
@@ -103,7 +112,7 @@ func (s Shrinker) try(ctx context.Context, flags map[string]string) (Tried, erro
 			t.trouble = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
 		default:
 			t.verdicts++
-			if verdict == checking.Invalid {
+			if verdict == checking.Invalid && (s.Signature == "" || slices.Contains(end.Summary.Signatures, s.Signature)) {
 				t.invalid++
 			}
 		}

@@ -34,12 +34,12 @@ func TestShrinkIgnoresRunsWithoutVerdict(t *testing.T) {
 	flags := map[string]string{"nemesis": "none", "time-limit": "2s", "nodes": "3", "clients": "2", "keys": "1"}
 	_, err := s.Shrink(t.Context(), flags, 0)
 	require.ErrorContains(t, err, "no run reached a verdict: exit code 255: no engine")
-	got, err := s.try(t.Context(), flags)
+	got, err := s.Try(t.Context(), flags)
 	require.NoError(t, err)
 	require.Equal(t, "0 of 2 tries (2 came to no verdict)", got.String(), "the third could not have made two of them invalid")
 
 	s.Program = childtest.Shim(t, "exit 254")
-	got, err = s.try(t.Context(), flags)
+	got, err = s.Try(t.Context(), flags)
 	require.NoError(t, err)
 	require.Equal(t, 1, got.Made, "it is no run at all")
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -19,6 +20,19 @@ type Part struct {
 	dir   string
 	suite reports.Suite
 	err   error // why it cannot be read
+	// search says that a search wrote it. Its first outcome is its only test; the others are what it happened to find.
+	search bool
+}
+
+// Dir returns the part's directory.
+func (p Part) Dir() string { return p.dir }
+
+// tests returns the outcomes that every attempt of the part has.
+func (p Part) tests() []reports.Outcome {
+	if p.search {
+		return p.suite.Outcomes[:min(1, len(p.suite.Outcomes))]
+	}
+	return p.suite.Outcomes
 }
 
 // broken returns the outcome that stands for a part with an error.
@@ -40,6 +54,8 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 		}
 		p := Part{dir: dir}
 		p.suite, p.err = reports.ReadSuite(dir)
+		_, err := os.Stat(filepath.Join(dir, ledger.File))
+		p.search = err == nil
 		for _, other := range parts {
 			switch a, b := p.suite, other.suite; {
 			case p.err != nil || other.err != nil || a.Name != b.Name:
@@ -48,7 +64,7 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 			case a.Parts != b.Parts:
 				return nil, fmt.Errorf("%s and %s split %s into %d and %d parts, so their runs overlap", other.dir, dir,
 					a.Name, max(b.Parts, 1), max(a.Parts, 1))
-			case p.sameShard(other) && !slices.EqualFunc(a.Outcomes, b.Outcomes, sameTest):
+			case p.sameShard(other) && !slices.EqualFunc(p.tests(), other.tests(), sameTest):
 				return nil, fmt.Errorf("%s and %s are the same part of %s, but have different tests", other.dir, dir, a.Name)
 			}
 		}
@@ -113,7 +129,7 @@ func Merge(out string, parts []Part) (joined reports.Suite, err error) {
 	joined.Name = strings.Join(names, "+")
 	starts := make([]int, len(parts)) // where the outcomes of each part begin
 	for i, p := range parts {
-		tests := len(p.suite.Outcomes)
+		tests := len(p.tests())
 		p.suite.Outcomes = slices.Concat(p.suite.Outcomes, p.unrecorded())
 		outcomes, err := copyRuns(out, p)
 		if first := slices.IndexFunc(parts[:i], p.sameShard); first >= 0 {

@@ -19,7 +19,7 @@ func RefuseSecondFiles(flags *pflag.FlagSet, isTargetFile func(string) bool) {
 			}
 		}
 	}
-	for _, name := range []string{"accept", "attach", "attempts", "hosts", "run", "schedule"} {
+	for _, name := range []string{"accept", "attach", "attempts", "hosts", "ledger", "run", "schedule"} {
 		guard(name, func(string) []string { return []string{"--" + name} })
 	}
 	guard("target", func(text string) []string {

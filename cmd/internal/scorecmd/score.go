@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	scoring "github.com/sunder-dev/sunder/cmd/score"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -32,6 +33,8 @@ type Flags struct {
 	Try func(args []string) error
 	// Prepare builds the servers of a run, and writes its progress to say.
 	Prepare func(ctx context.Context, args []string, say io.Writer) error
+	// NewSearch returns a search whose runs have these arguments.
+	NewSearch func(args []string, budget time.Duration) (search.Search, error)
 
 	target, bugs, out, shard, baseline string
 	attempts                           string
@@ -76,6 +79,7 @@ was found less often than in --baseline. Otherwise it is 0.`,
 		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
   sunder score --profile swarm --profile fixed     # compare, on the same seeds
   sunder score --profile swarm --profile 'swarm --nemesis swarm'
+  sunder score --target etcd --profile search --time-limit 5m
   sunder score --shard 1/4 -o part-1 --baseline old/score.json
   sunder score -o whole --list part-1 part-2       # merge without running`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
@@ -86,7 +90,8 @@ was found less often than in --baseline. Otherwise it is 0.`,
 		"bugs to plant: all, tuned, heldout or held-out (not used for tuning the defaults), sealed or unsealed "+
 			"(undone upstream fixes, which the other groups omit), or a list of names")
 	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
-		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated")
+		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated; "+
+			"with search, each run is a whole 'sunder search'")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
 	flags.IntVar(&f.controls, "control-runs", -1,
 		"runs without a bug for each profile; -1 means as many as with a bug; --right is an alias")
@@ -127,7 +132,7 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 		if err := f.prepare(cmd, cells, &s); err != nil {
 			return err
 		}
-		runner := scoring.Runner{Program: program, Out: f.out, Limit: f.limit, Budget: f.budget}
+		runner := scoring.Runner{Program: program, Out: f.out, Limit: f.limit, Budget: f.budget, Search: f.search}
 		runner.Ended = func(done, of int, r score.Run) {
 			what := r.Bug
 			if what == "" {
@@ -149,6 +154,18 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 		return err
 	}
 	return f.conclude(cmd, s, former)
+}
+
+// search implements [scoring.Runner].Search.
+func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended func(child.Ended)) error {
+	s, err := f.NewSearch(c.SearchArgs(), f.limit)
+	if err != nil {
+		return err
+	}
+	s.Out, s.Seed, s.FailFast, s.Ended = out, c.Seed, true, func(r search.Run) { ended(r.Ended) }
+	s.RaceArgs = nil // the planted bugs are not in that build
+	_, err = s.Run(ctx)
+	return err
 }
 
 // prepare builds the servers of the missing runs. Those of a profile need at most two: one with the planted bugs, and

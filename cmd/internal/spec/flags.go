@@ -55,6 +55,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.Uint64Var(&s.Seed, "seed", 0, "seed of settings, calls and faults (default random)")
 	flags.StringVar(&s.Schedule, "schedule", "",
 		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
+	flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
+		"least tried, and the history records the failpoints that were passed; the file is only read")
 	flags.StringSliceVar(&s.Bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
 	flags.StringToStringVar(&s.TargetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
 	flags.BoolVar(&s.Restore, "restore", false,

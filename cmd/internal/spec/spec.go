@@ -26,6 +26,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
@@ -52,7 +53,7 @@ type Spec struct {
 	Roam, Canaries, FailFast      bool
 	Restore                       bool
 	Bugs                          []string
-	Schedule                      string
+	Schedule, Ledger              string
 	TargetFlags                   map[string]string
 	Expect                        reports.Expectation
 
@@ -145,6 +146,13 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 	if err != nil {
 		return nil, Placement{}, err
 	}
+	if s.Ledger != "" {
+		l, err := ledger.Read(s.Ledger)
+		if err != nil {
+			return nil, Placement{}, fmt.Errorf("--ledger: %w", err)
+		}
+		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Overlaps)
+	}
 	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
 	about.Workload, about.Nemesis, about.Bug = s.Workload, s.Nemesis, strings.Join(s.Bugs, ",")
 	if s.Manual {
@@ -156,6 +164,7 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 		Rate: s.Rate, Roam: s.Roam, Canaries: s.Canaries,
 		TimeLimit: s.TimeLimit, OpTimeout: s.OpTimeout, LaunchTimeout: s.LaunchTimeout, RecoverTimeout: s.RecoverTimeout,
 		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), FailFast: s.FailFast, Restore: s.Restore,
+		RecordFailpoints: s.Ledger != "",
 	}
 	if len(chosen) == 1 {
 		test.Workload, test.Workloads = chosen[0].Workload, nil

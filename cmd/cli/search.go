@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+type searchFlags struct {
+	app
+	out, ledger, shard string
+	seed               uint64
+	budget             time.Duration
+	failFast           bool
+	format             cmdline.Format
+	// ofRuns are the flags that go to each run.
+	ofRuns *pflag.FlagSet
+}
+
+// notForSearch are the flags of run that a search does not pass on.
+var notForSearch = []string{"attach", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
+
+func newSearchCommand(a app) *cobra.Command {
+	f := &searchFlags{app: a, ofRuns: pflag.NewFlagSet("run", pflag.ContinueOnError)}
+	cmd := &cobra.Command{
+		Use:   "search",
+		Short: "Search for bugs with many short runs, night after night",
+		Long: `Make short runs until the time budget is spent, each with the settings and the
+overlaps of operations that were tried least. A finding does not end the search:
+it is replayed and shrunk, and reported with a command that reproduces it.
+
+The output directory gets search.html, junit.xml and ledger.json, which records
+what was tried. A search in the same directory continues from it. Other flags of
+'sunder run', such as --nodes or --server-config, apply to each run.
+
+Exit codes: 1 if a run was invalid; else 255 if one had an error; else 2 if more
+than one in ten is unknown; else 0.`,
+		Example: `  sunder search --target etcd --time-budget 8h -o night
+  sunder search --target consul --fleet docker --disk-faults
+  sunder search --target etcd --ledger last/ledger.json --shard 1/4 -o part-1
+  sunder merge night part-1 part-2 part-3 part-4`,
+		Args: a.noRunArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+	}
+	flags := cmd.Flags()
+	flags.DurationVar(&f.budget, "time-budget", 10*time.Minute, "do not start runs that would end after this time")
+	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/search-<target>)")
+	flags.StringVar(&f.ledger, "ledger", "", "also continue from this ledger `file`, which is only read")
+	flags.StringVar(&f.shard, "shard", "1/1", "be search i of n that run at once, as `i/n`; 'sunder merge' joins them")
+	flags.Uint64Var(&f.seed, "seed", 0, "seed from which those of the runs are chosen (default random)")
+	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not replay it")
+	f.format.Add(flags)
+	newRunCommand(a).Flags().VisitAll(func(flag *pflag.Flag) {
+		if flags.Lookup(flag.Name) == nil && !slices.Contains(notForSearch, flag.Name) {
+			flag.Hidden = !slices.Contains([]string{"target", "fleet", "bug", "time-limit"}, flag.Name)
+			flags.AddFlag(flag)
+			f.ofRuns.AddFlag(flag)
+		}
+	})
+	flags.Lookup("time-limit").Usage = "duration of the load of each run"
+	return cmd
+}
+
+func (f *searchFlags) run(cmd *cobra.Command) error {
+	s, err := f.plan(cmd)
+	if err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	say := cmd.ErrOrStderr()
+	for _, args := range [][]string{s.Args, slices.Concat(s.Args, s.RaceArgs)} {
+		if err := f.prepare(cmd.Context(), args, say); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
+	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
+	s.Ended = func(r search.Run) { printSearchRun(s.Say, r) }
+	result, err := s.Run(cmd.Context())
+	if errors.Is(err, search.ErrDirectory) {
+		return cmdline.Usage(cmd, err)
+	}
+	return conclude(cmd, result, errors.Join(err, publish(cmd, s.Out, result, f.format, search.PageFile)))
+}
+
+// plan validates the flags, and returns the search.
+func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
+	args := []string{"--profile=" + search.Profile}
+	f.ofRuns.VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed {
+			args = append(args, "--"+flag.Name+"="+spec.FlagValue(flag))
+		}
+	})
+	if s, err = f.newSearch(args, f.budget); err != nil {
+		return s, err
+	}
+	s.Out = cmp.Or(f.out, filepath.Join(sunder.DefaultOut, "search-"+s.Target))
+	s.Seed, s.FailFast = f.seed, f.failFast
+	if !cmd.Flags().Changed("seed") {
+		s.Seed = uint64(rand.Uint32()) // it is printed and recorded
+	}
+	if s.Shard, s.Shards, err = cmdline.ParseShard(f.shard); err != nil {
+		return s, err
+	}
+	if s.Shards == 1 {
+		s.Shard, s.Shards = 0, 0
+	}
+	if f.ledger != "" {
+		if s.Earlier, err = ledger.Read(f.ledger); err != nil {
+			return s, fmt.Errorf("--ledger: %w", err)
+		}
+	}
+	return s, nil
+}
+
+// newSearch validates the arguments of a search's runs, and returns a search that lacks only its directory.
+func (a app) newSearch(args []string, budget time.Duration) (s search.Search, err error) {
+	if budget <= 0 {
+		return s, fmt.Errorf("--time-budget must be above 0, got %s", budget)
+	}
+	f := &runFlags{app: a}
+	p, err := f.parse(args)
+	if err != nil {
+		return s, err
+	}
+	defer func() { _ = targetset.Close(p.Test.Target) }() // idle connections
+	if p.Mode != nil {
+		return s, errors.New("a search needs clusters of its own, and cannot use one that already runs")
+	}
+	const slack = 10 * time.Minute // for the checkers, and the harness's own timeouts
+	t := p.Test
+	s = search.Search{
+		Args: args, Budget: budget, Flags: a.changed, TimeLimit: t.TimeLimit,
+		Longest: t.TimeLimit + t.LaunchTimeout + t.RecoverTimeout + spec.Overtime(t) + slack,
+		Settings: func(args []string) (map[string]string, error) {
+			p, err := a.planOf(args)
+			if err != nil {
+				return nil, err
+			}
+			return p.Randomized, targetset.Close(p.Test.Target)
+		},
+	}
+	s.Target, _, _ = strings.Cut(t.About.Target, "@")
+	s.Program, err = os.Executable()
+	return s, err
+}
+
+// printSearchRun prints a line of progress, and what is new or wrong in a run.
+func printSearchRun(say func(format string, args ...any), r search.Run) {
+	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.Status]
+	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.Status)))
+	if t := r.Totals; t.Failpoints > 0 {
+		line += fmt.Sprintf("; %d failpoints passed and %d overlaps tried so far", t.Failpoints, t.Overlaps)
+	}
+	say("%s", line)
+	if len(r.New) > 0 {
+		say("new: %s", strings.Join(r.New, ", "))
+	}
+	if len(r.New) > 0 || verdict == "" {
+		say("%s", r.Why)
+	}
+}

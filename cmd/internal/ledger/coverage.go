@@ -1,0 +1,136 @@
+package ledger
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// Goals is the group of features that has the coverage goals.
+const Goals = "coverage goals"
+
+// Record adds what a run has tried and reached.
+func (l *Ledger) Record(h *history.History, s reports.Summary) {
+	l.Overlaps.Record(h)
+	if test, ok := h.Test(); ok {
+		drawn := map[string]string{}
+		for _, name := range test.Drawn {
+			drawn[name] = test.Options[name]
+		}
+		l.addSettings(pairs(drawn))
+	}
+	if survey := h.Notes().Failpoints; survey != nil { // the ledger forgets the failpoints of other versions
+		before := l.Failpoints
+		l.Failpoints = map[string]bool{}
+		for _, name := range survey.Missed {
+			l.Failpoints[name] = before[name] || l.held(name)
+		}
+		for _, name := range survey.Passed {
+			l.Failpoints[name] = true
+		}
+	}
+	for _, goal := range s.Coverage {
+		if !goal.Unseen {
+			l.reach(Goals, goal.Name, goal.Times > 0)
+		}
+	}
+	for _, g := range s.APICoverage {
+		for _, name := range slices.Concat(g.Reached, g.Missed) {
+			l.reach("API: "+g.Name, name, slices.Contains(g.Reached, name))
+		}
+	}
+}
+
+// held reports whether a goroutine was ever held at a failpoint. A survey misses one that a process passes as it ends.
+func (l *Ledger) held(point string) bool {
+	for _, points := range l.Overlaps {
+		if points[point] != nil {
+			return true
+		}
+	}
+	return false
+}
+
+func (l *Ledger) reach(group, name string, reached bool) {
+	if l.Features[group] == nil {
+		l.Features[group] = map[string]bool{}
+	}
+	l.Features[group][name] = l.Features[group][name] || reached
+}
+
+// Novelty returns the share of the pairs among some randomized settings that no run has had. Most bugs that depend on
+// settings depend on at most two (Kuhn et al., IEEE TSE 2004).
+func (l *Ledger) Novelty(settings map[string]string) float64 {
+	all := pairs(settings)
+	unseen := slices.DeleteFunc(slices.Clone(all), func(pair string) bool { return l.Settings[pair] })
+	return float64(len(unseen)) / float64(max(1, len(all)))
+}
+
+func (l *Ledger) addSettings(pairs []string) {
+	for _, pair := range pairs {
+		if len(l.Settings) < maxSettings {
+			l.Settings[pair] = true
+		}
+	}
+}
+
+// continuous are the settings that hardly ever have the same value twice.
+var continuous = []string{"clients", "keys", "op-timeout", "ops-per-key"}
+
+// pairs returns all pairs of settings. Each item of a list of assignments, such as the servers' flags, is a setting.
+func pairs(settings map[string]string) (all []string) {
+	var items []string
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		switch value := settings[name]; {
+		case slices.Contains(continuous, name):
+		case strings.Contains(value, "="):
+			items = append(items, slices.Sorted(strings.SplitSeq(value, ","))...)
+		default:
+			items = append(items, name+"="+value)
+		}
+	}
+	for i, a := range items {
+		for _, b := range items[i+1:] {
+			all = append(all, a+" "+b)
+		}
+	}
+	return all
+}
+
+// Sample adds the ledger's totals to a search. It drops every other sample when there are too many.
+func (l *Ledger) Sample(s *Search) {
+	if n := len(s.Samples); n > 1 && s.Samples[n-1].Runs-s.Samples[n-2].Runs < s.Runs()*2/maxSamples {
+		s.Samples = s.Samples[:n-1] // the newest one moves on until it is far enough from its predecessor
+	}
+	if len(s.Samples) >= maxSamples {
+		var thinned []Sample
+		for i := 0; i < len(s.Samples); i += 2 {
+			thinned = append(thinned, s.Samples[i])
+		}
+		s.Samples = thinned
+	}
+	totals := l.Totals()
+	totals.Runs = s.Runs()
+	s.Samples = append(slices.Clip(s.Samples), totals)
+}
+
+// Totals returns the numbers of runs, of passed failpoints, of different overlaps and of findings.
+func (l *Ledger) Totals() Sample {
+	t := Sample{Runs: l.Runs(), Findings: len(l.Findings)}
+	for _, passed := range l.Failpoints {
+		if passed {
+			t.Failpoints++
+		}
+	}
+	for _, points := range l.Overlaps {
+		for point, counts := range points {
+			if point != "" {
+				t.Overlaps += len(counts)
+			}
+		}
+	}
+	return t
+}

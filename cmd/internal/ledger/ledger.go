@@ -1,0 +1,222 @@
+// Package ledger is the memory of 'sunder search': what its runs have tried, reached and found, over many nights.
+//
+// A ledger's size does not depend on the number of runs. Merging is idempotent, commutative and associative, so shards
+// that continued from one ledger, and their retries, can be merged in any order.
+package ledger
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// File is the name of the ledger in a search's directory.
+const File = "ledger.json"
+
+// Version is the version of the format.
+const Version = 1
+
+// These bound the size of a ledger.
+const (
+	maxSettings = 20_000
+	maxFindings = 300
+	maxSearches = 500
+	maxSamples  = 32
+	maxBytes    = 64 << 20 // of a file that is read
+)
+
+// A Ledger belongs to one target, whatever its version.
+type Ledger struct {
+	Version int    `json:"version"`
+	Target  string `json:"target"`
+	// Overlaps counts the pairs of operations that were made to meet.
+	Overlaps nemesis.Tried `json:"overlaps"`
+	// Settings has the pairs of randomized settings that some run had together.
+	Settings map[string]bool `json:"settings"`
+	// Failpoints says for each failpoint of the server whether a run has passed it.
+	Failpoints map[string]bool `json:"failpoints"`
+	// Features says the same for coverage goals and parts of the API, by group and then by name.
+	Features map[string]map[string]bool `json:"features"`
+	// Findings are the violations, by signature.
+	Findings map[string]Finding `json:"findings"`
+	// Searches are the latest searches, oldest first.
+	Searches []Search `json:"searches"`
+}
+
+// A Finding is all violations with one signature.
+type Finding struct {
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+	// Why, Command and Dir describe a run that had it. Dir is relative to the directory of that run's search.
+	Why     string `json:"why"`
+	Command string `json:"command"`
+	Dir     string `json:"dir"`
+	// With is the signature of the first violation of that run, if that is another one. They may have one cause, so only
+	// that one is replayed.
+	With string `json:"with,omitempty"`
+	// Replay is nil until the finding has been replayed.
+	Replay *Replay `json:"replay,omitempty"`
+}
+
+// A Replay is the smallest command that showed a finding again, and how often fresh tries of it did.
+type Replay struct {
+	Command    string `json:"command"`
+	Tries      int    `json:"tries"`
+	Reproduced int    `json:"reproduced"`
+}
+
+// A Search is one invocation of the command.
+type Search struct {
+	Started time.Time     `json:"started"`
+	Took    time.Duration `json:"took_ns"`
+	Seed    uint64        `json:"seed"`
+	Shard   int           `json:"shard,omitempty"`
+	// These count its runs by their result.
+	Valid   int `json:"valid"`
+	Invalid int `json:"invalid"`
+	Unknown int `json:"unknown"`
+	Errors  int `json:"errors"`
+	// Found counts its runs by the signatures that they had.
+	Found   map[string]int `json:"found,omitempty"`
+	Samples []Sample       `json:"samples"`
+}
+
+// Runs returns the number of runs.
+func (s Search) Runs() int { return s.Valid + s.Invalid + s.Unknown + s.Errors }
+
+// A Sample has the totals of the ledger after some runs of a search.
+type Sample struct {
+	Runs       int `json:"runs"`
+	Failpoints int `json:"failpoints"`
+	Overlaps   int `json:"overlaps"`
+	Findings   int `json:"findings"`
+}
+
+// New returns an empty ledger for the target with this name.
+func New(target string) *Ledger {
+	return &Ledger{
+		Version: Version, Target: target, Overlaps: nemesis.Tried{}, Settings: map[string]bool{},
+		Failpoints: map[string]bool{}, Features: map[string]map[string]bool{}, Findings: map[string]Finding{},
+	}
+}
+
+// Read reads a ledger from a file, or from a search's directory.
+func Read(path string) (*Ledger, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		path = filepath.Join(path, File)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	var stored Ledger
+	if err := json.NewDecoder(io.LimitReader(f, maxBytes)).Decode(&stored); err != nil {
+		return nil, fmt.Errorf("%s is not a ledger: %w", path, err)
+	}
+	if err := stored.check(); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	l := New(stored.Target)
+	return l, l.Merge(&stored) // which also replaces missing maps
+}
+
+func (l *Ledger) check() error {
+	switch {
+	case l.Version == 0 || l.Target == "":
+		return errors.New(`it is not a ledger: it lacks "version" or "target"`)
+	case l.Version != Version:
+		return fmt.Errorf("the ledger has version %d, but this sunder reads only version %d", l.Version, Version)
+	}
+	return nil
+}
+
+// Write writes the ledger to a file, atomically.
+func (l *Ledger) Write(path string) error {
+	return reports.ReplaceFile(path, func(w io.Writer) error { return json.NewEncoder(w).Encode(l) })
+}
+
+// Merge adds what another ledger of the same target knows.
+func (l *Ledger) Merge(other *Ledger) error {
+	if other.Target != l.Target {
+		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
+	}
+	l.Overlaps.Merge(other.Overlaps)
+	l.addSettings(slices.Sorted(maps.Keys(other.Settings)))
+	for name, passed := range other.Failpoints {
+		l.Failpoints[name] = l.Failpoints[name] || passed
+	}
+	for group, features := range other.Features {
+		for name, reached := range features {
+			l.reach(group, name, reached)
+		}
+	}
+	for _, signature := range slices.Sorted(maps.Keys(other.Findings)) {
+		l.AddFinding(signature, other.Findings[signature])
+	}
+	for _, s := range other.Searches {
+		l.PutSearch(s)
+	}
+	return nil
+}
+
+// AddFinding adds a finding, or merges it with the one that has its signature. The description of the run comes from
+// the later one, whose files are more likely to exist. If the ledger is full, it forgets the finding that it has not
+// seen for longest.
+func (l *Ledger) AddFinding(signature string, f Finding) {
+	if old, ok := l.Findings[signature]; ok {
+		if cmp.Or(old.Last.Compare(f.Last), cmp.Compare(old.Dir, f.Dir)) > 0 {
+			old, f = f, old
+		}
+		if old.First.Before(f.First) {
+			f.First = old.First
+		}
+		f.Replay = better(old.Replay, f.Replay)
+	}
+	l.Findings[signature] = f
+	if len(l.Findings) > maxFindings {
+		delete(l.Findings, slices.MinFunc(slices.Sorted(maps.Keys(l.Findings)), func(a, b string) int {
+			return l.Findings[a].Last.Compare(l.Findings[b].Last)
+		}))
+	}
+}
+
+// better returns the replay that reproduces its finding more often. Either may be nil.
+func better(a, b *Replay) *Replay {
+	if a == nil || b != nil && cmp.Or(b.Reproduced-a.Reproduced, b.Tries-a.Tries, cmp.Compare(a.Command, b.Command)) > 0 {
+		return b
+	}
+	return a
+}
+
+// PutSearch adds a search, or replaces an earlier state of it.
+func (l *Ledger) PutSearch(s Search) {
+	i, found := slices.BinarySearchFunc(l.Searches, s, func(a, b Search) int {
+		return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Seed, b.Seed))
+	})
+	switch {
+	case !found:
+		l.Searches = slices.Insert(l.Searches, i, s)
+		l.Searches = l.Searches[max(0, len(l.Searches)-maxSearches):]
+	case s.Took >= l.Searches[i].Took:
+		l.Searches[i] = s
+	}
+}
+
+// Runs returns the number of runs of all searches that the ledger remembers.
+func (l *Ledger) Runs() (runs int) {
+	for _, s := range l.Searches {
+		runs += s.Runs()
+	}
+	return runs
+}

@@ -1,0 +1,136 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/shrink"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// maxWhy limits the description of a finding or of an error.
+const maxWhy = 2000
+
+// signatures returns those of an invalid run, beginning with one of the checker that first had evidence. A checker
+// that gives no signature stands for its violations.
+func signatures(s reports.Summary) []string {
+	all := slices.Clone(s.Signatures)
+	if len(all) == 0 {
+		all = slices.Clone(s.Violated)
+	}
+	if s.Found != nil {
+		checker, _, _ := strings.Cut(s.Found.Checker, ":")
+		if i := slices.IndexFunc(all, func(one string) bool { return strings.HasPrefix(one, checker+"/") }); i > 0 {
+			all[0], all[i] = all[i], all[0]
+		}
+	}
+	return all
+}
+
+// recordFindings enters the violations of a run. It returns the first signature that this search had not seen, and
+// whether there is one. Only then do the findings point to this run.
+func (s *state) recordFindings(run *Run) (first string, keep bool) {
+	if s.this.Found == nil {
+		s.this.Found = map[string]int{}
+	}
+	now, all := time.Now(), signatures(*run.Summary)
+	for _, signature := range all {
+		f, known := s.ledger.Findings[signature]
+		if !known {
+			run.New = append(run.New, signature)
+		}
+		if s.this.Found[signature]++; s.this.Found[signature] == 1 || !known {
+			f = ledger.Finding{First: now, Why: foreign.Clip(run.Why, maxWhy), Command: run.Summary.Command, Dir: run.Dir}
+			if f.With = first; first == "" {
+				first = signature
+			}
+		}
+		f.Last = now
+		s.ledger.AddFinding(signature, f)
+	}
+	return first, first != ""
+}
+
+const (
+	// Replays get at most replayShare of the budget, and those of one finding the time of replayRuns runs.
+	replayShare = 1.0 / 3
+	replayRuns  = 20
+	// finalTries measure the smallest command. They are fresh ones: the tries that chose it were selected for success.
+	finalTries = 5
+)
+
+// replay looks for a small command that reproduces a finding, and measures it. It does nothing if an earlier search has
+// such a command, or if too little time is left.
+func (s *state) replay(ctx context.Context, signature string, run Run, h *history.History) error {
+	began, f := time.Now(), s.ledger.Findings[signature]
+	allowed := min(replayRuns*s.usualRun(), time.Duration(replayShare*float64(s.Budget))-s.replaying, s.Budget-s.elapsed())
+	test, ok := h.Test()
+	if s.FailFast || f.Replay != nil && f.Replay.Reproduced > 0 || !ok || allowed < finalTries*s.usualRun() {
+		return nil
+	}
+	defer func() { s.replaying += time.Since(began) }()
+	s.say("replaying and shrinking %s for up to %s", signature, allowed.Round(time.Second))
+	shrinker := shrink.Shrinker{
+		Tries: 3, Need: 2, Program: s.Program, Out: filepath.Join(s.Out, run.Dir, "replays"),
+		Say: func(string, ...any) {},
+	}
+	if slices.Contains(run.Summary.Signatures, signature) {
+		shrinker.Signature = signature
+	}
+	if err := os.Mkdir(shrinker.Out, 0o755); err != nil {
+		return err
+	}
+	var within time.Duration
+	if run.Summary.Found != nil && signature == signatures(*run.Summary)[0] {
+		within = run.Summary.Found.After
+	}
+	shrinking, cancel := context.WithTimeout(ctx, allowed-finalTries*s.usualRun())
+	flags := smallest(shrinking, shrinker, s.Flags(test.Options), h, within)
+	cancel()
+	measuring, cancel := context.WithTimeout(ctx, allowed-time.Since(began)+s.usualRun())
+	defer cancel()
+	shrinker.Tries, shrinker.Need = finalTries, 0
+	if tried, _ := shrinker.Try(measuring, flags); tried.Made > 0 { // the error says only that it was cut short
+		f.Replay = &ledger.Replay{Command: shrink.Command(flags), Tries: tried.Made, Reproduced: tried.Invalid()}
+		s.ledger.AddFinding(signature, f)
+		s.say("%s showed again in %s", signature, tried)
+	}
+	return removeReplays(shrinker.Out, flags["schedule"])
+}
+
+// smallest returns the flags of the smallest run that shows the violation in most tries, as far as ctx allows to find
+// it. It prefers a replay of the recorded faults, which holds goroutines at the same failpoints, to the seed.
+func smallest(
+	ctx context.Context, s shrink.Shrinker, flags map[string]string, h *history.History, within time.Duration,
+) map[string]string {
+	if schedule, err := fault.ScheduleOf(h); err == nil {
+		if replay, err := s.Replay(flags, *schedule, within); err == nil && replay != nil {
+			// One success is evidence for the replay: the seed has had only one, too, and was chosen for it.
+			if tried, _ := s.Try(ctx, replay); tried.Invalid() > 0 {
+				flags, within = replay, 0
+			}
+		}
+	}
+	tried, _ := s.Shrink(ctx, flags, within) // after an error, the flags are still those of the smallest run so far
+	return tried.Flags
+}
+
+// removeReplays removes everything in the directory of replays, except one file.
+func removeReplays(dir, keep string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); path != keep {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	return err
+}
