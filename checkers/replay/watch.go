@@ -357,7 +357,8 @@ func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
 const silence = 5 * time.Second
 
 // silent looks for a change that a watch never received, although its member had the change long before the watch
-// ended. Only the time before the first fault on that member counts.
+// ended. Only the time before the first fault on that member counts, and only that after the watch's last event: etcd
+// sends a backlog in batches, and does not promise to catch up with the writers.
 func (w *watched) silent() *Finding {
 	asked, end := w.call.Op.Watch, w.call.Result.Watched
 	if end.End != "" && asked.CancelAfter > 0 || end.Compacted > 0 || asked.Slow { // the client may have ignored events
@@ -369,6 +370,11 @@ func (w *watched) silent() *Finding {
 	}
 	shown := w.shownBy(w.call.Node, c.Revision)
 	since, until := max(shown, w.call.Begin), w.call.End
+	for _, b := range end.Batches {
+		if len(b.Events) > 0 {
+			since = max(since, w.call.Begin+b.After)
+		}
+	}
 	if since > until-silence {
 		return nil
 	}

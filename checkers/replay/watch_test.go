@@ -253,6 +253,9 @@ func TestSilentWatch(t *testing.T) {
 		{name: "at another member", spoil: func(w *Call, _ *mvcc.Watch, _ *mvcc.Watched) { w.Node = "n2" }},
 		{name: "of another key", spoil: func(_ *Call, asked *mvcc.Watch, _ *mvcc.Watched) { asked.Key = "b" }},
 		{name: "to a slow client", spoil: func(_ *Call, asked *mvcc.Watch, _ *mvcc.Watched) { asked.Slow = true }},
+		{name: "while it catches up", spoil: func(_ *Call, _ *mvcc.Watch, sent *mvcc.Watched) {
+			sent.Batches = []mvcc.Batch{{Revision: 3, Events: sent.Batches[0].Events, After: 16 * s}}
+		}},
 		{name: "as the connection broke", spoil: func(_ *Call, _ *mvcc.Watch, sent *mvcc.Watched) { sent.End = "EOF" }},
 		{name: "of a member that was down", faults: []history.Fault{at(3*s, 16*s, "n1")}},
 		{name: "of a member that is down", faults: []history.Fault{at(3*s, history.Never, "n1")}},
