@@ -42,24 +42,45 @@ func (t *Target) Stored(ctx context.Context, dataDir string) (s history.Stored, 
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
-	for _, file := range files {
-		if err == nil && strings.HasSuffix(file.Name(), ".wal") {
-			if strings.HasPrefix(file.Name(), "0000000000000000-") { // nothing was purged
-				s.AddState(history.HardState{})
-			}
-			err = errors.Join(ctx.Err(), readSegmentFile(filepath.Join(dir, file.Name()), &s))
+	buffer := bufio.NewReaderSize(nil, 1<<18) // one for all, because small segments come in hundreds
+	for _, name := range lastSegments(files) {
+		if err != nil {
+			break
 		}
+		if strings.HasPrefix(name, "0000000000000000-") { // nothing was purged
+			s.AddState(history.HardState{})
+		}
+		err = errors.Join(ctx.Err(), readSegmentFile(filepath.Join(dir, name), buffer, &s))
 	}
 	return s, err
 }
 
-func readSegmentFile(path string, s *history.Stored) error {
+// lastSegments returns the names of the segments after the last gap in their sequence. etcd does not sync the removal
+// of old segments, so a power failure may bring some of them back. The votes in a gap would then look unsaved.
+func lastSegments(files []fs.DirEntry) (names []string) {
+	var next uint64
+	for _, file := range files {
+		prefix, _, _ := strings.Cut(file.Name(), "-")
+		sequence, err := strconv.ParseUint(prefix, 16, 64)
+		if err != nil || !strings.HasSuffix(file.Name(), ".wal") {
+			continue
+		}
+		if sequence > next {
+			names = nil
+		}
+		names, next = append(names, file.Name()), sequence+1
+	}
+	return names
+}
+
+func readSegmentFile(path string, buffer *bufio.Reader, s *history.Stored) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	if err := readSegment(bufio.NewReaderSize(f, 1<<18), s); err != nil {
+	buffer.Reset(f)
+	if err := readSegment(buffer, s); err != nil {
 		return fmt.Errorf("%s: %w", filepath.Base(path), err)
 	}
 	return nil

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,6 +43,28 @@ func TestStored(t *testing.T) {
 		next += uint64(e.Len())
 	}
 	require.Len(t, s.Entries, 3)
+}
+
+// A reading has the segments after the last gap. It begins with the empty state only if it has the first segment.
+func TestStoredSegments(t *testing.T) {
+	for _, c := range []struct {
+		sequence []int
+		read     int
+		first    uint64 // the term of the first state
+	}{
+		{[]int{0, 1, 2}, 3, 0}, {[]int{9, 10, 11}, 3, 1}, {[]int{0, 15, 16}, 2, 1},
+	} {
+		dataDir := t.TempDir()
+		dir := filepath.Join(dataDir, "etcd", "member", "wal")
+		require.NoError(t, os.MkdirAll(dir, 0o755))
+		for _, n := range c.sequence {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf("%016x-%016x.wal", n, n)), recordedWAL(t), 0o644))
+		}
+		s, err := (&Target{}).Stored(t.Context(), dataDir)
+		require.NoError(t, err)
+		require.Len(t, s.Entries, 3*c.read, c.sequence)
+		require.Equal(t, c.first, s.States[0].Term, c.sequence)
+	}
 }
 
 // Whichever byte a crash has lost, the reader returns only states and entries that were written.
