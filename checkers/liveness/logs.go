@@ -22,8 +22,11 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
 	var bad []history.Said[history.Alarm]
 	excuses := excuse.For(h)
-	for _, a := range notes.Alarms {
-		mistake := a.What.What == "data race" || a.What.What == "memory error" // no disk fault excuses these
+	for i, a := range notes.Alarms {
+		if a.What.What == dataRace && summedUp(a.Node, notes.Alarms[i+1:]) {
+			continue
+		}
+		mistake := strings.HasPrefix(a.What.What, dataRace) || a.What.What == "memory error" // no disk fault excuses these
 		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk) {
 			bad = append(bad, a)
 		}
@@ -68,6 +71,16 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		found = checkutil.Group(found, checking.Violation{Result: r, Continued: true})
 	}
 	return checking.Combine(tally.Passf("no other panics or corruption alarms in the logs"), found...)
+}
+
+// dataRace is the alarm for the first line of a race report. A second alarm follows, with the functions in parentheses,
+// unless the report is cut off.
+const dataRace = "data race"
+
+// summedUp reports whether a node's next alarm names the functions of a race.
+func summedUp(node string, later []history.Said[history.Alarm]) bool {
+	i := slices.IndexFunc(later, func(a history.Said[history.Alarm]) bool { return a.Node == node })
+	return i >= 0 && strings.HasPrefix(later[i].What.What, dataRace+" (")
 }
 
 var (

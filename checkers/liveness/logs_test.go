@@ -39,6 +39,32 @@ func TestLogs(t *testing.T) {
 	require.Equal(t, checking.Valid, checktest.Check(t, "log", h).Verdict, "a server may take a bad disk for its end")
 }
 
+// The signature of a race names its two functions, unless the report was cut off. A failed disk excuses neither.
+func TestSignatureOfARace(t *testing.T) {
+	bare := history.Alarm{What: "data race", Line: "WARNING: DATA RACE"}
+	named := history.Alarm{What: "data race (a.Get and b.store.put)", Line: "WARNING: DATA RACE between"}
+	for _, c := range []struct {
+		alarms   []history.Alarm
+		variants []string
+	}{
+		{[]history.Alarm{bare, named}, []string{"a-get-and-b-store-put"}},
+		{[]history.Alarm{bare}, []string{"warning-data-race"}},
+		{[]history.Alarm{bare, bare, named}, []string{"warning-data-race", "a-get-and-b-store-put"}},
+	} {
+		h := &history.History{}
+		checktest.AddFault(t, h, "disk-error", history.Impact{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() {
+			for _, a := range c.alarms {
+				checktest.AddNote(t, h, 5, history.Observer, history.FAlarm, "n1", a)
+			}
+		})
+		var variants []string
+		for _, f := range checktest.Check(t, "log", h).Findings {
+			variants = append(variants, f.Variant)
+		}
+		require.Equal(t, c.variants, variants)
+	}
+}
+
 // A slow disk does not excuse an alarm.
 func TestAlarmsOfSlowDisks(t *testing.T) {
 	h := &history.History{}

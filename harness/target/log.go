@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 )
 
 // ClaimParser is a target whose members log when they become leader. Unlike polling, the log misses no short term.
@@ -59,8 +60,13 @@ var alarmInfixes = []struct{ text, kind string }{
 	{"WARNING: ThreadSanitizer: data race", "data race"},
 }
 
-// ParseAlarm reports whether a log line shows a panic, fatal error, data race or memory error, and which of them.
+// ParseAlarm reports whether a log line shows a panic, fatal error, data race or memory error, and which of them. The
+// harness sums up a report of Go's race detector in a further line, for which what has the two functions in
+// parentheses.
 func ParseAlarm(line []byte) (what string, ok bool) {
+	if functions, ok := bytes.CutPrefix(line, []byte(nodelog.RaceSummary)); ok {
+		return "data race (" + string(functions) + ")", true
+	}
 	for _, a := range alarmPrefixes {
 		if bytes.HasPrefix(line, []byte(a.text)) {
 			return a.kind, true

@@ -11,6 +11,7 @@ func TestAlarm(t *testing.T) {
 		"panic: runtime error: index out of range [3] with length 3":            "panic",
 		"fatal error: concurrent map writes":                                    "fatal error",
 		"WARNING: DATA RACE":                                                    "data race",
+		"WARNING: DATA RACE between a.Get and b.Put":                            "data race (a.Get and b.Put)",
 		"==4711==ERROR: AddressSanitizer: heap-use-after-free":                  "memory error",
 		"WARNING: ThreadSanitizer: data race (pid=4711)":                        "data race",
 		"2026/12/21 10:00:00 http: panic serving 127.0.0.1:4711: runtime error": "panic",

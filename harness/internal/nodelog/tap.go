@@ -9,7 +9,8 @@ import (
 // maxTappedLine limits the part of a line that a [Tap] passes to OnLine.
 const maxTappedLine = 64 << 10
 
-// Tap copies a stream to Writer, and calls OnLine with each complete line.
+// Tap copies a stream to Writer, and calls OnLine with each complete line. For a report of Go's race detector, which
+// spans many lines, OnLine also gets a line that sums it up.
 type Tap struct {
 	io.Writer
 	OnLine  func(line []byte)
@@ -17,6 +18,7 @@ type Tap struct {
 
 	mu   sync.Mutex
 	line []byte
+	race raceReport
 }
 
 // Write implements [io.Writer].
@@ -33,6 +35,9 @@ func (t *Tap) split(p []byte) {
 		t.line = append(t.line, line[:min(maxTappedLine-len(t.line), len(line))]...)
 		if complete {
 			t.OnLine(t.line)
+			if summary := t.race.add(t.line); summary != nil {
+				t.OnLine(summary)
+			}
 			t.line = t.line[:0]
 		}
 		p = rest
@@ -42,7 +47,7 @@ func (t *Tap) split(p []byte) {
 // Reset drops the unfinished line of a process that has exited, here and in a Writer that is also a Tap.
 func (t *Tap) Reset() {
 	t.mu.Lock()
-	t.line = t.line[:0]
+	t.line, t.race = t.line[:0], raceReport{}
 	t.mu.Unlock()
 	if t.OnReset != nil {
 		t.OnReset()
