@@ -3,14 +3,13 @@ package programs
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -26,19 +25,26 @@ const pointsModule = "sunder.invalid/failpoint"
 
 // addPointsModule writes that module below dir, and lets mod use it.
 func addPointsModule(dir string, mod *modfile.File) error {
-	const name = "failpoint"
-	if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
-		return err
+	return addModule(dir, mod, pointsModule, failpoint.Source()+"\nvar This = Serve()\n")
+}
+
+// hasPoints reports whether the program has failpoints.
+func (r Recipe) hasPoints() bool { return len(r.Points) > 0 || len(r.PointDirs) > 0 }
+
+// addPoints adds the recipe's failpoints to one module, which is in dir.
+func (r Recipe) addPoints(module, dir string) error {
+	if slices.Contains(r.Points, module) {
+		return addPoints(dir, path.Base(strings.TrimSuffix(module, "/v3")))
 	}
-	for file, text := range map[string]string{
-		"go.mod":     "module " + pointsModule + "\n\ngo 1.24\n",
-		"process.go": failpoint.Source() + "\nvar This = Serve()\n",
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name, file), []byte(text), 0o644); err != nil {
+	if module != r.Module {
+		return nil
+	}
+	for _, in := range r.PointDirs {
+		if err := packagePoints(filepath.Join(dir, filepath.FromSlash(in)), strings.ReplaceAll(in, "/", ".")); err != nil {
 			return err
 		}
 	}
-	return errors.Join(mod.AddRequire(pointsModule, "v0.0.0"), mod.AddReplace(pointsModule, "", "./"+name, ""))
+	return nil
 }
 
 // addPoints adds failpoints to the module in dir: those that its authors marked with gofail comments, one before each
@@ -66,9 +72,7 @@ func addPoints(dir, module string) error {
 
 // packagePoints adds failpoints to the package in dir, if there is one. Their names begin with name.
 func packagePoints(dir, name string) error {
-	linux := build.Default
-	linux.GOOS, linux.CgoEnabled = "linux", false
-	pkg, err := linux.ImportDir(dir, 0)
+	pkg, err := linuxPackage(dir)
 	if err != nil {
 		return nil //nolint:nilerr // the directory has no package for Linux
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
@@ -40,7 +41,13 @@ type Recipe struct {
 	// Points lists the modules of the program that get failpoints: places in the code at which a run can stop the
 	// program; see package failpoint.
 	Points []string
-	// Edits are changes of the source. Edition names the result, such as "bugs".
+	// PointDirs lists packages of Module that get failpoints, by directory, if the whole module is too large for Points.
+	PointDirs []string
+	// Limits are the internal limits that a run can set. One that this version's source lacks is left out.
+	Limits []Limit
+	// Race builds the program with Go's race detector; see [CanBuildRace].
+	Race bool
+	// Edits are changes of the source. Edition names the result, such as "bugs" or "race+bugs".
 	Edits   []Edit
 	Edition string
 	// Licence is a notice for users who want to distribute the program. It may be empty.
@@ -60,8 +67,11 @@ func (r Recipe) Ref() string {
 // Fingerprint returns a short hash of all changes that the recipe makes to the source.
 func (r Recipe) Fingerprint() string {
 	all := fmt.Append(nil, edition, r.Clock, r.Points, r.Edits)
-	if len(r.Points) > 0 {
+	if r.hasPoints() {
 		all = append(all, failpoint.Source()...)
+	}
+	if len(r.PointDirs) > 0 || len(r.Limits) > 0 || r.Race { // other recipes keep their fingerprints
+		all = fmt.Append(all, r.PointDirs, r.Limits, limitsSource, r.Race)
 	}
 	if len(r.Edits) > 0 {
 		all = append(all, switches...)
@@ -76,8 +86,11 @@ func (r Recipe) Origin() string {
 	if r.Clock {
 		text += ", with support for clock faults"
 	}
-	if len(r.Points) > 0 {
+	if r.hasPoints() {
 		text += ", with failpoints"
+	}
+	if r.Race {
+		text += ", with the race detector"
 	}
 	return text
 }
@@ -89,7 +102,7 @@ func (r Recipe) edition(separator string) string {
 	if r.Edition == "" {
 		return r.Version
 	}
-	return r.Version + separator + r.Edition
+	return r.Version + separator + strings.ReplaceAll(r.Edition, "+", separator)
 }
 
 // Build builds a static Linux program for the given architecture, and returns its path. It needs Go and, for modules
@@ -99,6 +112,9 @@ func Build(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) 
 	mod, err := r.goMod()
 	if err != nil {
 		return "", err
+	}
+	if err := r.checkRace(ctx, arch); err != nil {
+		return "", fmt.Errorf("build %s %s: %w", r.Name, r.Called(), err)
 	}
 	write := func() error {
 		text, err := mod.Format()
@@ -135,6 +151,7 @@ func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress
 	if r.Local {
 		t.system = runtime.GOOS
 	}
+	t.race = r.Race
 	if !r.Clock {
 		return t.build(ctx, arch, program, progress, "-mod=mod", r.Package)
 	}
@@ -146,6 +163,7 @@ func (r Recipe) compile(ctx context.Context, dir, arch, program string, progress
 	if t, err = findToolchain(ctx, dir, version); err != nil {
 		return err
 	}
+	t.race = r.Race
 	if t, err = t.allowingOverlays(); err != nil {
 		return fmt.Errorf("link the downloaded toolchain: %w", err)
 	}

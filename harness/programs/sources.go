@@ -14,7 +14,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/mod/modfile"
 )
@@ -69,7 +68,7 @@ func sunderSwitch(name string) bool {
 `
 
 // changed reports whether the server is built from changed source.
-func (r Recipe) changed() bool { return len(r.Edits) > 0 || len(r.Points) > 0 }
+func (r Recipe) changed() bool { return len(r.Edits) > 0 || r.hasPoints() || len(r.Limits) > 0 }
 
 // change copies the modules to change into dir, changes them, and makes mod use the copies.
 func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error {
@@ -77,7 +76,14 @@ func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error
 	for _, e := range r.Edits {
 		modules = append(modules, e.Module)
 	}
+	for _, l := range r.Limits {
+		modules = append(modules, l.Module)
+	}
+	if len(r.PointDirs) > 0 {
+		modules = append(modules, r.Module)
+	}
 	slices.Sort(modules)
+	var limits []string
 	for i, module := range slices.Compact(modules) {
 		source, err := moduleDir(ctx, dir, module)
 		if err != nil {
@@ -91,19 +97,48 @@ func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error
 		if err := r.edit(module, to); err != nil {
 			return fmt.Errorf("%s: %w", module, err)
 		}
-		if slices.Contains(r.Points, module) {
-			if err := addPoints(to, path.Base(strings.TrimSuffix(module, "/v3"))); err != nil {
-				return fmt.Errorf("failpoints of %s: %w", module, err)
-			}
+		if err := r.addPoints(module, to); err != nil {
+			return fmt.Errorf("failpoints of %s: %w", module, err)
 		}
+		found, err := r.addLimits(module, to)
+		if err != nil {
+			return fmt.Errorf("limits of %s: %w", module, err)
+		}
+		limits = append(limits, found...)
 		if err := mod.AddReplace(module, "", "./"+name, ""); err != nil {
 			return err
 		}
 	}
-	if len(r.Points) == 0 {
+	if len(limits) > 0 {
+		if err := addLimitsModule(dir, mod, limits); err != nil {
+			return err
+		}
+	}
+	if !r.hasPoints() {
 		return nil
 	}
 	return addPointsModule(dir, mod)
+}
+
+// addModule writes a module with one source file below dir, and lets mod use it.
+func addModule(dir string, mod *modfile.File, module, source string) error {
+	name := path.Base(module)
+	if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
+		return err
+	}
+	for file, text := range map[string]string{"go.mod": "module " + module + "\n\ngo 1.24\n", name + ".go": source} {
+		if err := os.WriteFile(filepath.Join(dir, name, file), []byte(text), 0o644); err != nil {
+			return err
+		}
+	}
+	return errors.Join(mod.AddRequire(module, "v0.0.0"), mod.AddReplace(module, "", "./"+name, ""))
+}
+
+// linuxPackage returns the package in dir, as it is built for nodes.
+func linuxPackage(dir string) (*build.Package, error) {
+	linux := build.Default
+	linux.GOOS, linux.CgoEnabled = "linux", false
+	return linux.ImportDir(dir, 0)
 }
 
 // moduleDir downloads the version of a module that the server in dir requires, and returns its directory.

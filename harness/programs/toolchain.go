@@ -24,6 +24,7 @@ type toolchain struct {
 	dir     string // of the module
 	env     []string
 	system  string // GOOS, or "" for Linux
+	race    bool   // programs get the race detector
 
 	root, moduleCache string // GOROOT and GOMODCACHE
 }
@@ -60,7 +61,11 @@ func (t toolchain) with(env ...string) toolchain {
 
 // forNodes returns the toolchain set up for static programs.
 func (t toolchain) forNodes(arch string) toolchain {
-	return t.with("CGO_ENABLED=0", "GOOS="+cmp.Or(t.system, "linux"), "GOARCH="+arch)
+	cgo := "CGO_ENABLED=0"
+	if t.race {
+		cgo = "CGO_ENABLED=1"
+	}
+	return t.with(cgo, "GOOS="+cmp.Or(t.system, "linux"), "GOARCH="+arch)
 }
 
 // conflictingFlags are dropped from the user's GOFLAGS.
@@ -109,7 +114,11 @@ func (t toolchain) allowingOverlays() (toolchain, error) {
 
 // build runs go build. Flags in args come before the package.
 func (t toolchain) build(ctx context.Context, arch, out string, progress io.Writer, args ...string) error {
-	args = append([]string{"build", "-v", "-trimpath", "-ldflags=-s -w", "-o", out}, args...)
+	mode := []string{"-ldflags=-s -w"}
+	if t.race { // the program must still run in an empty image, so it cannot use the C library to look up names
+		mode = []string{"-race", "-tags=netgo,osusergo", "-ldflags=-s -w -linkmode=external -extldflags=-static"}
+	}
+	args = slices.Concat([]string{"build", "-v", "-trimpath", "-o", out}, mode, args)
 	_, err := t.forNodes(arch).run(ctx, progress, args...)
 	return err
 }

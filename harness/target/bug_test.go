@@ -30,6 +30,21 @@ func TestBugsAreAnEdition(t *testing.T) {
 	require.Error(t, entry.Source(buggy).Check(), "there is no such edition of a program without bugs")
 }
 
+func TestRaceIsAnEdition(t *testing.T) {
+	entry := target.Entry{
+		Recipe: func(version string) programs.Recipe { return programs.Recipe{Name: "store", Version: version} },
+		Bugs:   []target.Bug{{Name: "forget", Edits: []programs.Edit{{File: "store.go"}}}},
+	}
+	for edits, version := range []string{"v1.0.0+race", entry.Built("v1.0.0+race", []string{"forget"})} {
+		recipe := entry.Source(version)
+		require.True(t, recipe.Race)
+		require.Equal(t, "v1.0.0", recipe.Version)
+		require.Equal(t, version, recipe.Called())
+		require.Len(t, recipe.Edits, edits)
+		require.NotContains(t, recipe.Ref(), "+")
+	}
+}
+
 func TestSwitchOn(t *testing.T) {
 	bugs := []target.Bug{{Name: "forget"}, {Name: "repeat"}}
 	for name, c := range map[string]struct {

@@ -42,6 +42,10 @@ type Entry struct {
 	// Draw chooses reasonable random values for flags of the server, such as timeouts and the snapshot interval. It
 	// must be pure, and may be nil.
 	Draw func(r *rand.Rand) map[string]string
+	// Search chooses further settings for the runs of a search, which test rare code: values of the flags of 'sunder run',
+	// such as "limits" and "target-flag", by name. Its target flags are added to those of Draw, and override them. It must
+	// be pure, and may be nil.
+	Search func(r *rand.Rand, version string) map[string]string
 	// Speed returns the harness.Test.Speed of most default runs, given the flags that Draw chose. If it is nil, they run
 	// at real speed.
 	Speed func(flags map[string]string) int
@@ -73,17 +77,26 @@ func (e Entry) Built(version string, bugs []string) string {
 	return version + edition
 }
 
-// Source returns the recipe for building a version: "v3.6.16" or, with all planted bugs, "v3.6.16+bugs". The target
-// must have a Recipe.
+// RaceEdition names the edition of a server that is built with Go's race detector, as in "v3.7.5+race".
+const RaceEdition = "race"
+
+// Source returns the recipe for building a version: "v3.6.16", "v3.6.16+race" or, with all planted bugs,
+// "v3.6.16+bugs" and "v3.6.16+race+bugs". The target must have a Recipe.
 func (e Entry) Source(version string) programs.Recipe {
 	plain, buggy := strings.CutSuffix(version, "+"+BugsEdition)
-	if !buggy || len(e.Bugs) == 0 {
+	if buggy && len(e.Bugs) == 0 {
 		return e.Recipe(version)
 	}
+	plain, race := strings.CutSuffix(plain, "+"+RaceEdition)
 	r := e.Recipe(plain)
-	r.Edition = BugsEdition
-	for _, b := range e.Bugs {
-		r.Edits = append(r.Edits, b.Edits...)
+	if race {
+		r.Race, r.Edition = true, RaceEdition
+	}
+	if buggy {
+		r.Edition = strings.TrimPrefix(r.Edition+"+"+BugsEdition, "+")
+		for _, b := range e.Bugs {
+			r.Edits = append(r.Edits, b.Edits...)
+		}
 	}
 	return r
 }

@@ -1,0 +1,39 @@
+package programs
+
+import (
+	"io"
+	"os/exec"
+	"runtime"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var racyTool = Recipe{
+	Name: "tool", Version: "v1.2.0", Module: "example.com/tool", Package: "example.com/tool", Race: true,
+	Edits: []Edit{{Module: "example.com/tool", File: "main.go", Old: `println("here")`,
+		New: `n, done := 0, make(chan bool); go func() { n++; close(done) }(); n++; <-done`}},
+}
+
+func TestRaceBuild(t *testing.T) {
+	if err := CanBuildRace(t.Context()); err != nil {
+		t.Skip(err)
+	}
+	aProxy(t)
+	program, err := Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
+	require.NoError(t, err)
+	require.True(t, runsInScratch(program, runtime.GOARCH))
+	said, _ := exec.CommandContext(t.Context(), program).CombinedOutput() // the detector sets the exit code
+	require.Contains(t, string(said), "WARNING: DATA RACE")
+}
+
+func TestRaceBuildIsRefused(t *testing.T) {
+	_, err := Build(t.Context(), racyTool, "mips", t.TempDir(), io.Discard)
+	require.ErrorContains(t, err, "only for this machine's architecture")
+	if runtime.GOOS == "linux" {
+		t.Setenv("CC", "no-such-compiler")
+		require.ErrorContains(t, CanBuildRace(t.Context()), "needs a C compiler")
+		_, err = Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
+		require.ErrorContains(t, err, "needs a C compiler")
+	}
+}
