@@ -26,6 +26,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
+	"github.com/sunder-dev/sunder/targets/internal/tuning"
 )
 
 // The ports of a server. Gossip needs UDP as well as TCP.
@@ -61,12 +62,13 @@ func Entry() target.Entry {
 		Bugs:        Bugs(),
 		BugsVersion: "v1.21.0",
 		Hazards:     hazards,
+		Search:      searchSettings,
 		Speed:       func(map[string]string) int { return defaultSpeed },
 		Shell:       func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },
 		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			consistency := flags.String("consistency", "",
 				"consistency of reads: consistent, default or stale (default consistent)")
-			deployed := deploy.Declare(flags)
+			deployed, limits := deploy.Declare(flags), tuning.Declare(flags)
 			return func(c target.Config) (target.Target, error) {
 				args := c.Arguments("-")
 				if _, isClient, _ := deploy.Inherited(); isClient { // it may not see the files; deploy reports the error
@@ -85,6 +87,10 @@ func Entry() target.Entry {
 				if t.env, err = target.SwitchOn(Bugs(), c.Bugs); err != nil {
 					return nil, err
 				}
+				if err := limits.Check(Recipe, c); err != nil {
+					return nil, err
+				}
+				t.limits = limits
 				return t, t.deploy(*deployed)
 			}
 		},
@@ -95,7 +101,8 @@ func Entry() target.Entry {
 func Recipe(version string) programs.Recipe {
 	r := programs.Recipe{
 		Name: "consul", Version: version, Module: consulModule, Package: consulModule, Path: program, Clock: true,
-		Points: []string{raftModule},
+		Points: []string{raftModule}, Limits: tuning.Declared(serverLimits),
+		PointDirs: []string{"agent/consul", "agent/consul/fsm", "agent/consul/state", "agent/consul/stream"},
 	}
 	if semver.Compare(version, firstWithOwnAWSAuth) < 0 {
 		// These releases compile with this commit. Later ones need the one that they require, for version 2 of AWS's SDK.
@@ -138,7 +145,8 @@ type Target struct {
 	users   sync.Map // the [aclUser]s that exist, by number
 	peers   sync.Map // the latest Raft configuration in each server's status, by node name
 	version string
-	env     []string // the servers' environment
+	env     []string       // the servers' environment
+	limits  *tuning.Limits // may be nil
 	speed   speed.Factor
 	status  *http.Client
 
@@ -248,7 +256,7 @@ func (t *Target) Caveat() string {
 // (replication.go:397). The timing is unknown if Flags may have changed it.
 func (t *Target) Timing() history.Timing {
 	for _, flag := range t.Flags {
-		if strings.Contains(deploy.Fold(flag), "raft") || strings.HasPrefix(strings.TrimLeft(flag, "-"), "config") {
+		if strings.Contains(deploy.Fold(flag), "multiplier") || strings.HasPrefix(strings.TrimLeft(flag, "-"), "config") {
 			return history.Timing{}
 		}
 	}
@@ -338,7 +346,8 @@ func (t *Target) Spec(p node.Placement) node.Spec {
 			command = append(command, "-retry-join="+m.Addr[portGossip])
 		}
 	}
-	return t.deployed(node.Spec{Name: p.Node, Command: command, Env: t.env, DataDir: p.DataDir}, host)
+	env := slices.Concat(t.env, t.limits.Env())
+	return t.deployed(node.Spec{Name: p.Node, Command: command, Env: env, DataDir: p.DataDir}, host)
 }
 
 // nodeID returns an ID that stays the same for a server. Without it, a server that lost its data would get a new ID,

@@ -24,6 +24,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
 	"github.com/sunder-dev/sunder/targets/internal/speed"
+	"github.com/sunder-dev/sunder/targets/internal/tuning"
 )
 
 // The ports of a member.
@@ -46,7 +47,7 @@ func Recipe(version string) programs.Recipe {
 	}
 	return programs.Recipe{
 		Name: "etcd", Version: version, Module: serverModule, Package: serverModule,
-		Path: program, Clock: true, Points: []string{serverModule, "go.etcd.io/bbolt", raft},
+		Path: program, Clock: true, Points: []string{serverModule, "go.etcd.io/bbolt", raft}, Limits: limitsOf(version),
 	}
 }
 
@@ -61,6 +62,7 @@ func Entry() target.Entry {
 			return "etcdctl --endpoints=" + strings.Join(clients, ",") + " endpoint status"
 		},
 		Draw:        randomFlags,
+		Search:      searchSettings,
 		Speed:       speedFor,
 		Bugs:        Bugs(),
 		BugsVersion: "v3.6.16",
@@ -69,7 +71,7 @@ func Entry() target.Entry {
 		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			serializable := flags.Bool("serializable", false,
 				"use serializable reads, which a node answers from its own, possibly stale state")
-			deployed := deploy.Declare(flags)
+			deployed, limits := deploy.Declare(flags), tuning.Declare(flags)
 			return func(c target.Config) (target.Target, error) {
 				t, err := New(c.Version, *serializable, c.Arguments("--"))
 				if err != nil {
@@ -81,6 +83,10 @@ func Entry() target.Entry {
 				if err := t.setOthers(c.OtherVersions); err != nil {
 					return nil, err
 				}
+				if err := limits.Check(Recipe, c); err != nil {
+					return nil, err
+				}
+				t.limits = limits
 				return t, t.deploy(*deployed)
 			}
 		},
@@ -122,9 +128,10 @@ type Target struct {
 
 	deployment
 	tokens   tokens
-	users    sync.Map // the numbers of the users that exist
-	prepared sync.Map // the names of the members that are ready for a downgrade
-	env      []string // the members' environment
+	users    sync.Map       // the numbers of the users that exist
+	prepared sync.Map       // the names of the members that are ready for a downgrade
+	env      []string       // the members' environment
+	limits   *tuning.Limits // may be nil
 	speed    speed.Factor
 	mu       sync.Mutex
 	members  map[uint64]string           // the known node names, by member ID

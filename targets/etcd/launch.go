@@ -18,7 +18,7 @@ const (
 // Spec implements [target.Target].
 func (t *Target) Spec(p node.Placement) node.Spec {
 	// From v3.6 on, a member then panics if it breaks one of its own invariants (client/pkg/verify).
-	env := append([]string{"ETCD_VERIFY=assert"}, t.env...)
+	env := slices.Concat([]string{"ETCD_VERIFY=assert"}, t.env, t.limits.Env())
 	command := []string{cmp.Or(p.Program, program)}
 	return t.deployed(node.Spec{Name: p.Node, Command: command, Env: env, DataDir: p.DataDir}, p)
 }
@@ -80,6 +80,11 @@ func (t *Target) LogKept() uint64 {
 	kept := uint64(catchUpEntries)
 	if catchUpFlag(v) == "" || t.config != nil {
 		kept = fixedCatchUp
+	}
+	if name := strings.TrimPrefix(catchUpFlag(v), "--"); name != "" {
+		if n, err := strconv.ParseUint(t.setting(name), 10, 64); err == nil {
+			kept = n
+		}
 	}
 	every := uint64(snapshotCount)
 	if t.config != nil {

@@ -126,8 +126,29 @@ func cancelWatch(stream etcdserverpb.Watch_WatchClient, id int64, seen *mvcc.Wat
 	}
 }
 
-// slowReadDelay is the time that a slow reader spends on each message.
-const slowReadDelay = 20 * time.Millisecond
+// A slow reader alternates between pauses and reading at full speed. In a pause, the buffers of gRPC and then those of
+// the member fill up. The reader must empty them again to see what the member did meanwhile.
+const (
+	firstPause   = 250 * time.Millisecond
+	longestPause = 4 * time.Second
+	readingTime  = 500 * time.Millisecond
+)
+
+// A slowReader decides when a client does not read. Its pauses double, so that both short and long watches have some.
+type slowReader struct {
+	last time.Duration // the length of the last pause
+	next time.Duration // the start of the next one, since the start of the watch
+}
+
+// pause returns for how long the client stops reading at some time after the start of its watch.
+func (r *slowReader) pause(now time.Duration) time.Duration {
+	if now < r.next {
+		return 0
+	}
+	r.last = min(max(firstPause, 2*r.last), longestPause)
+	r.next = now + r.last + readingTime
+	return r.last
+}
 
 // maxWatched limits the messages and events of one watch, because they all go into one line of the history.
 const maxWatched = 50_000
@@ -138,6 +159,7 @@ func (c *Client) follow(
 	w mvcc.Watch, seen *mvcc.Watched, began time.Time,
 ) (cancel bool) {
 	ours := m.WatchId
+	var slow slowReader
 	for taken := 0; taken < maxWatched; {
 		switch {
 		case m.WatchId != ours && (m.WatchId != noWatch || m.Created): // about another watch
@@ -156,7 +178,7 @@ func (c *Client) follow(
 				return true
 			}
 		}
-		if w.Slow && !wait.Sleep(ctx, slowReadDelay) {
+		if w.Slow && !wait.Sleep(ctx, slow.pause(time.Since(began))) {
 			return false
 		}
 		var err error

@@ -1,0 +1,55 @@
+package consul
+
+import (
+	"math/rand/v2"
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/targets/internal/tuning"
+)
+
+// serverLimits are the internal limits of Consul and its Raft library. The upper bounds are the released values, except
+// that hashicorp/raft allowed 130 requests in flight before 1.5.
+var serverLimits = []tuning.Limit{
+	limit(consulModule, "agent/consul", "raftLogCacheSize", 512, 1, 16),
+	limit(consulModule, "agent/consul", "snapshotsRetained", 2, 1),
+	limit(consulModule, "agent/consul", "MaxPool", 3, 1),
+	limit(raftModule, ".", "MaxAppendEntries", 64, 4, 16),
+	limit(raftModule, ".", "DefaultMaxRPCsInFlight", 130, 1, 8), // 1 turns pipelining off
+}
+
+func limit(module, dir, name string, most int64, small ...int64) tuning.Limit {
+	return tuning.Limit{
+		Limit: programs.Limit{Name: name, Module: module, Dir: dir, Type: "int", Least: 1, Most: most}, Small: small,
+	}
+}
+
+// firstWithWAL is a version from which on raft-wal is the default log store, and pre-votes can be turned off.
+const firstWithWAL = "v1.21.0"
+
+// searchSettings chooses small limits, and settings that select another log store or make rare work frequent.
+func searchSettings(r *rand.Rand, version string) map[string]string {
+	small := tuning.Choose(r, serverLimits)
+	var hcl []string
+	sometimes := func(oneIn int, settings ...string) {
+		if r.IntN(oneIn) == 0 {
+			hcl = append(hcl, tuning.OneOf(r, settings...))
+		}
+	}
+	sometimes(2, "raft_snapshot_threshold=50", "raft_snapshot_threshold=200")
+	sometimes(2, "raft_trailing_logs=10", "raft_trailing_logs=100")
+	sometimes(3, `raft_snapshot_interval="500ms"`)
+	stores := []string{`raft_logstore { backend="boltdb" boltdb { no_freelist_sync=true } }`}
+	if semver.Compare(version, firstWithWAL) >= 0 {
+		stores = append(stores, `raft_logstore { backend="boltdb" }`, "raft_logstore { wal { segment_size_mb=1 } }")
+		sometimes(6, "raft_prevote_disabled=true")
+	}
+	sometimes(2, stores...)
+	flags := map[string]string{}
+	if len(hcl) > 0 {
+		flags["hcl"] = strings.Join(hcl, " ")
+	}
+	return tuning.Settings(small, flags)
+}

@@ -1,0 +1,32 @@
+package consul
+
+import (
+	"encoding/csv"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The settings of a search are valid, and leave the checkers all that they know without them.
+func TestSearchSettings(t *testing.T) {
+	for _, version := range []string{"v1.16.3", DefaultVersion} {
+		plain, err := New(version, "", nil)
+		require.NoError(t, err)
+		for seed := range uint64(200) {
+			settings := searchSettings(rand.New(rand.NewPCG(seed, 0)), version)
+			limits := strings.FieldsFunc(settings["limits"], func(r rune) bool { return r == ',' })
+			require.NoError(t, Recipe(version).CheckLimits(limits))
+			flags, _ := csv.NewReader(strings.NewReader(settings["target-flag"])).Read() // none is io.EOF
+			for _, flag := range flags {
+				target, err := New(version, "", []string{"-" + flag})
+				require.NoError(t, err)
+				require.Equal(t, plain.Timing(), target.Timing())
+				require.Equal(t, plain.RaftWire(), target.RaftWire())
+				require.Equal(t, plain.Traits(), target.Traits())
+				require.False(t, version == "v1.16.3" && strings.Contains(flag, "prevote"))
+			}
+		}
+	}
+}
