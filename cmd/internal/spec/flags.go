@@ -30,7 +30,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.Float64Var(&s.Rate, "rate", 2000,
 		"calls per second of all clients together; implies --load steady; 0 means no limit")
 	flags.StringVar(&s.Profile, "profile", sunder.DefaultProfile,
-		"source of the settings that you do not give: swarm randomizes them, fixed uses constants")
+		"source of the settings that you do not give: swarm randomizes them, search also the servers' features "+
+			"and limits, fixed uses constants")
 	flags.StringVar(&s.Load, "load", LoadSteady,
 		"load pattern: steady keeps --rate; tides varies the rate and the number of active clients every few seconds")
 	flags.BoolVar(&s.Roam, "roam", false,

@@ -41,6 +41,9 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 	if s.Speed > 1 && !s.randomSpeed { // otherwise the default nemesis asks for clocks, where the fleet has them
 		demands = append(demands, harness.Demand{Name: "--speed", Needs: []capability.Name{capability.NodeClock}})
 	}
+	if s.option("limits") != "" && !s.randomLimits {
+		demands = append(demands, harness.Demand{Name: "--limits", Needs: []capability.Name{ownBuild}})
+	}
 	if s.Restore {
 		localDisks := []capability.Name{capability.NodeRot}
 		demands = append(demands, harness.Demand{Name: "--restore", Needs: localDisks})
@@ -48,6 +51,9 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 	p.Config = provider.Config{
 		Target: system.Entry, Version: system.Entry.Built(system.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
 		Sunder: test.About.Build["sunder"], Nodes: s.Nodes, Faults: s.mayNeed(test, demands),
+	}
+	if s.randomLimits {
+		p.Config.Faults = append(p.Config.Faults, ownBuild)
 	}
 	for _, d := range demands {
 		p.Config.Required = append(p.Config.Required, d.Needs...)

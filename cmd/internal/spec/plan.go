@@ -76,7 +76,7 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 	if err := apply(s.implied(system.Entry)); err != nil {
 		return nil, err
 	}
-	random, err := s.randomize(system.Entry)
+	random, err := s.randomize(system)
 	if err := apply(random, err); err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (s *Spec) resolveTarget() (t Target, err error) {
 	if len(s.Bugs) > 0 && t.Entry.BugsVersion != "" && !strings.Contains(s.Target, "@") {
 		t.Versions = []string{t.Entry.BugsVersion}
 	}
-	return t, nil
+	return t, s.checkBuild(t)
 }
 
 func (s *Spec) newTarget(t Target) (target.Target, error) {
@@ -146,7 +146,7 @@ func (s *Spec) newTarget(t Target) (target.Target, error) {
 		create = t.Entry.New(flag.NewFlagSet(t.Name, flag.ContinueOnError))
 	}
 	target, err := create(target.Config{
-		Version:       strings.TrimSuffix(t.Versions[0], "+"+target.BugsEdition), // only the fleet needs the edition
+		Version:       release(t.Versions[0]), // only the fleet needs the edition
 		OtherVersions: t.Versions[1:], Flags: s.TargetFlags, Bugs: s.Bugs,
 	})
 	if err != nil {
@@ -191,8 +191,12 @@ func (p *Plan) Settle(ctx context.Context, options map[string]provider.Options, 
 		strings.Join(lacks, "\n  "))
 }
 
-// FitSpeed handles an opened fleet without fast clocks: a randomized speed is reset, and a given one is an error.
+// FitSpeed handles an opened fleet whose servers lack fast clocks or settable limits: a randomized speed or limit is
+// reset, and a given one is an error.
 func (s *Spec) FitSpeed(p *Plan) error {
+	if err := s.fitLimits(p); err != nil {
+		return err
+	}
 	t := p.Test
 	_, accelerates := t.Fleet.(node.Accelerator)
 	if t.Speed <= 1 || accelerates && slices.Contains(t.Fleet.Can(), capability.NodeClock) {

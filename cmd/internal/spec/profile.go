@@ -29,6 +29,9 @@ const ProfileFixed = "fixed"
 // ProfileFailover is the profile of sunder failover. It randomizes nothing either.
 const ProfileFailover = "failover"
 
+// ProfileSearch is the profile that also varies what only rare code depends on.
+const ProfileSearch = "search"
+
 // Profiles are all profiles, by name.
 var Profiles = map[string]Profile{
 	ProfileFixed: {
@@ -45,6 +48,10 @@ var Profiles = map[string]Profile{
 	"swarm": {
 		"settings randomized from the seed: nodes, timeouts, load, faults, and the workloads of some targets",
 		swarm,
+	},
+	ProfileSearch: {
+		"like swarm, but mostly three nodes, and with random feature flags and small internal limits of the servers",
+		search,
 	},
 }
 
@@ -91,6 +98,25 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 	return chosen
 }
 
+// search adds the target's own choices to the settings that swarm has for the same seed. It prefers three nodes, which
+// need the fewest faults to lose a quorum and the least CPU time.
+func search(r *rand.Rand, system target.Entry) Settings {
+	chosen := swarm(r, system)
+	if r.IntN(4) > 0 {
+		chosen["nodes"] = "3"
+	}
+	if system.Search == nil {
+		return chosen
+	}
+	for name, value := range system.Search(r, system.Version) {
+		if name == "target-flag" && chosen[name] != "" {
+			value = chosen[name] + "," + value // the last value of a flag counts
+		}
+		chosen[name] = value
+	}
+	return chosen
+}
+
 // One run in realSpeedOneIn has real speed. Only these runs test locks, and have the proportions of a deployment
 // between timeouts and the work of processors and disks.
 const realSpeedOneIn = 6
@@ -102,12 +128,20 @@ const accessWorkload = "access"
 const clientsPerWorkload = 6
 
 // randomize returns the profile's settings, without those that were given or that conflict with a given one.
-func (s *Spec) randomize(target target.Entry) (Settings, error) {
+func (s *Spec) randomize(system Target) (Settings, error) {
 	p, err := suggest.Find("profile", Profiles, s.Profile)
 	if err != nil {
 		return nil, fmt.Errorf("--profile: %w", err)
 	}
-	chosen := p.Settings(s.Seed, target)
+	entry := system.Entry
+	entry.Version = release(system.Versions[0])
+	if len(system.Versions) > 1 || s.supplied() != "" { // the choices suit one version, as sunder builds it
+		entry.Search = nil
+	}
+	chosen := p.Settings(s.Seed, entry)
+	if hasRace(system.Versions[0]) { // the race detector already makes a server several times slower
+		delete(chosen, "speed")
+	}
 	if s.Given["hold"] || s.Given["rest"] { // the default nemesis would ignore them
 		chosen["nemesis"] = "mix"
 	}
@@ -128,7 +162,9 @@ func (s *Spec) randomize(target target.Entry) (Settings, error) {
 	if clients, err := strconv.Atoi(chosen["clients"]); err == nil {
 		chosen["clients"] = strconv.Itoa(clients + clientsPerWorkload*strings.Count(workloads, ","))
 	}
-	maps.DeleteFunc(chosen, func(name, _ string) bool { return !s.Parts.Applies(name, workloads) })
+	s.randomLimits = chosen["limits"] != ""
+	used := append(Owners("workload", workloads), Owner{"target", system.Name})
+	maps.DeleteFunc(chosen, func(name, _ string) bool { return !s.Parts.usedBy(name, used) })
 	return chosen, nil
 }
 
@@ -141,7 +177,7 @@ func (s *Spec) pins(name string) bool {
 		return s.Schedule != "" && s.Profile != ProfileFailover
 	case "load":
 		return s.Given["rate"]
-	case "target-flag": // a short timeout may not tolerate the latency, and would not be the user's
+	case "target-flag", "limits": // a short timeout or a small batch may not tolerate the latency, and is not the user's
 		return s.Given["latency"] || s.Given["sites"] || s.Given["server-config"] || s.Given["threshold"]
 	case "speed": // these settings have durations, or may name faults or locks, that are meant for real speed
 		if fleet, ok := s.Parts.Fleets[s.Fleet]; ok && !slices.Contains(fleet.Can, capability.NodeClock) {

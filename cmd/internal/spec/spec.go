@@ -71,6 +71,8 @@ type Spec struct {
 	randomSpeed bool
 	// randomTimeout says that the profile chose OpTimeout.
 	randomTimeout bool
+	// randomLimits says that the profile chose the target's option limits.
+	randomLimits bool
 }
 
 // Settings are values of settings and of the options of catalogue entries, by name.
