@@ -2,8 +2,10 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -21,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -85,10 +88,11 @@ func (f *searchFlags) run(cmd *cobra.Command) error {
 		return cmdline.Usage(cmd, err)
 	}
 	say := cmd.ErrOrStderr()
-	for _, args := range [][]string{s.Args, slices.Concat(s.Args, s.RaceArgs)} {
-		if err := f.prepare(cmd.Context(), args, say); err != nil {
-			return err
-		}
+	if err := f.prepare(cmd.Context(), s.Args, say); err != nil {
+		return err
+	}
+	if s.RaceArgs, err = f.prepareRace(cmd.Context(), s, say); err != nil {
+		fmt.Fprintf(say, "No run will use the race detector: %s\n", console.OneLine(err.Error()))
 	}
 	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
 	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
@@ -100,9 +104,27 @@ func (f *searchFlags) run(cmd *cobra.Command) error {
 	return conclude(cmd, result, errors.Join(err, publish(cmd, s.Out, result, f.format, search.PageFile)))
 }
 
+// raceBudget is the least budget for which a second build of the server, with the race detector, is worth its time.
+const raceBudget = 30 * time.Minute
+
+// prepareRace builds the server with the race detector, and returns the arguments that select it. They are nil if the
+// search is short, or if its server has no such edition.
+func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
+	name, versions, entry, err := f.targets().Find(f.ofRuns.Lookup("target").Value.String())
+	if err != nil || entry.Recipe == nil || s.Budget < raceBudget || strings.Contains(versions[0], "+") ||
+		len(versions) > 1 || f.ofRuns.Changed("bug") {
+		return nil, err
+	}
+	race := []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}
+	if err := f.prepare(ctx, slices.Concat(s.Args, race), say); err != nil {
+		return nil, err
+	}
+	return race, nil
+}
+
 // plan validates the flags, and returns the search.
 func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
-	args := []string{"--profile=" + search.Profile}
+	args := []string{"--profile=" + spec.ProfileSearch}
 	f.ofRuns.VisitAll(func(flag *pflag.Flag) {
 		if flag.Changed {
 			args = append(args, "--"+flag.Name+"="+spec.FlagValue(flag))

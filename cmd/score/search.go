@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
 // Searches reports whether the run is a whole search, with an empty ledger.
-func (c Cell) Searches() bool { return strings.Fields(c.Profile)[0] == search.Profile }
+func (c Cell) Searches() bool { return strings.Fields(c.Profile)[0] == spec.ProfileSearch }
 
 // SearchArgs returns the arguments that all runs of its search have.
 func (c Cell) SearchArgs() []string {

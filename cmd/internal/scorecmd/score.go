@@ -163,7 +163,6 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 		return err
 	}
 	s.Out, s.Seed, s.FailFast, s.Ended = out, c.Seed, true, func(r search.Run) { ended(r.Ended) }
-	s.RaceArgs = nil // the planted bugs are not in that build
 	_, err = s.Run(ctx)
 	return err
 }

@@ -21,9 +21,6 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Profile is the profile of a search's runs.
-const Profile = "search"
-
 // A Search is one invocation of the command.
 type Search struct {
 	// Program is the path of the sunder binary, and Args are the arguments that all runs have.

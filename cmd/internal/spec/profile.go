@@ -50,7 +50,7 @@ var Profiles = map[string]Profile{
 		swarm,
 	},
 	ProfileSearch: {
-		"like swarm, but mostly three nodes, and with random feature flags and small internal limits of the servers",
+		"the runs of sunder search: like swarm, with overlaps of operations, and random features and limits of the servers",
 		search,
 	},
 }
@@ -102,6 +102,7 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 // need the fewest faults to lose a quorum and the least CPU time.
 func search(r *rand.Rand, system target.Entry) Settings {
 	chosen := swarm(r, system)
+	chosen["nemesis"] = "search"
 	if r.IntN(4) > 0 {
 		chosen["nodes"] = "3"
 	}

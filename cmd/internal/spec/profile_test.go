@@ -64,7 +64,7 @@ func TestSearchExtendsSwarm(t *testing.T) {
 		if more["nodes"] == "3" {
 			three++
 		}
-		for _, name := range []string{"nodes", "limits", "target-flag"} {
+		for _, name := range []string{"nodes", "limits", "nemesis", "target-flag"} {
 			delete(base, name)
 			delete(more, name)
 		}
