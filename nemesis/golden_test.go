@@ -66,7 +66,7 @@ func TestPinnedSeeds(t *testing.T) {
 	}
 	for _, name := range Default().Names() {
 		specs := []string{name, name + "@leader", name + "@n2:n3"}
-		if name == "upgrade" { // it chooses its nodes itself
+		if name == "upgrade" || name == "idle" { // they take no selector
 			specs = specs[:1]
 		}
 		for _, shape := range Default()[name].Shapes {

@@ -145,6 +145,22 @@ jobs:
             !pairwise/*/data
             !pairwise/latest
           retention-days: 14
+  search:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [etcd, consul, raft]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/suite
+        with:
+          search: ${{ matrix.target }}
+          flags: --time-budget 2h
+          name: search
   score:
     strategy:
       fail-fast: false

@@ -322,7 +322,7 @@ func TestWorkflowRules(t *testing.T) {
 }
 
 func requireSafeStep(t *testing.T, s step) {
-	require.Regexp(t, `^$|^[a-z/-]+@[0-9a-f]{40}$`, s.Uses, "actions are pinned")
+	require.Regexp(t, `^$|^\./|^[a-z/-]+@[0-9a-f]{40}$`, s.Uses, "actions are pinned")
 	require.NotContains(t, s.Run, "${{ inputs.", "an input must not become part of a script")
 }
 
@@ -377,6 +377,31 @@ func TestSuiteAction(t *testing.T) {
 	_, artifact, newKey := use(map[string]string{"strategy.job-index": "2", "strategy.job-total": "4"})
 	require.Equal(t, "sunder-runs-job2", artifact)
 	require.NotEqual(t, key, newKey, "a cache entry is never saved twice")
+}
+
+// A search that fails leaves its ledger for the cache, too, and the next one continues from it.
+func TestSearchAction(t *testing.T) {
+	search := findStep(t, readWorkflow(t, "actions/suite/action.yml").Runs.Steps, `"$sunder" search`)
+	r := newHostedRunner(t)
+	require.NoError(t, os.Remove(r.path("bin/sunder")))
+	r.program("sunder", `mkdir "$5"; echo "$@" | tee "$5/ledger.json"; exit 1`)
+	r.program("go", "pwd")
+	r.env = []string{"HOME=" + r.dir}
+	r.values = map[string]string{
+		"inputs.suite": "", "inputs.search": "etcd", "inputs.flags": "--time-budget 1h", "inputs.name": "night",
+		"strategy.job-index": "0", "strategy.job-total": "1",
+	}
+	cached := r.path(".cache", "sunder", "ledger.json")
+	for _, want := range []string{"night --time-budget 1h", "night-2 --time-budget 1h --ledger " + cached} {
+		out, err := r.try(search)
+		require.EqualError(t, err, "exit status 1")
+		require.Equal(t, "search --target etcd -o "+want+"\n", out)
+		require.Equal(t, out, string(storedBytes(t, cached)))
+	}
+	r.values["inputs.suite"] = "smoke"
+	out, err := r.try(search)
+	require.Error(t, err)
+	require.Contains(t, out, "give either suite or search")
 }
 
 // The nightly job opens one issue per failing test case, or comments on the open one. A target's output is treated as

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/child/childtest"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -136,5 +137,34 @@ func TestSetUpErrorsEndAScore(t *testing.T) {
 			require.ErrorIs(t, r.Run(t.Context(), cells, &s), want.err)
 			require.Len(t, s.Runs, want.runs)
 		})
+	}
+}
+
+func TestASearchCountsAsOneRun(t *testing.T) {
+	for _, c := range []struct {
+		bugs []string // of the runs of the search
+		want score.Status
+	}{
+		{[]string{"unsure", "missed", "found"}, score.Found},
+		{[]string{"missed", "unsure"}, score.Missed},
+		{[]string{"missed", "crash", "missed"}, score.Broken},
+		{[]string{"missed", "unrelated"}, score.Alarm},
+	} {
+		program := childtest.Shim(t, pretend)
+		r := Runner{Out: t.TempDir(), Limit: time.Minute}
+		r.Search = func(ctx context.Context, _ Cell, out string, ended func(child.Ended)) error {
+			for _, bug := range c.bugs {
+				end, err := child.Run(ctx, program, out, []string{"--bug", bug})
+				require.NoError(t, err)
+				ended(end)
+			}
+			return nil
+		}
+		run, setUp := r.run(t.Context(), Cell{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
+		require.True(t, setUp)
+		require.Equal(t, c.want, run.Status, c.bugs)
+		require.Equal(t, c.want == score.Found || c.want == score.Alarm, run.After < r.Limit)
+		require.Equal(t, "sunder search --fail-fast --time-budget 1m0s --seed 4 --target raft --profile search --nodes 3 --bug b",
+			run.Command)
 	}
 }

@@ -49,3 +49,15 @@ func TestShrinkIgnoresRunsWithoutVerdict(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 	require.Equal(t, flags, smallest.Flags)
 }
+
+func TestOnlyTheSignatureCounts(t *testing.T) {
+	const invalid = `mkdir -p $4/run; cd $4/run; touch report.html history.jsonl
+echo '{"schema":1,"verdict":"invalid","summary":{"verdict":"invalid","target":"raft","signatures":["log/panic"]},"results":[]}' >results.json
+echo $PWD/report.html; exit 1`
+	for signature, want := range map[string]int{"": 2, "log/panic": 2, "linear/stale-read": 0} {
+		s := Shrinker{Tries: 2, Out: t.TempDir(), Program: childtest.Shim(t, invalid), Signature: signature}
+		got, err := s.Try(t.Context(), nil)
+		require.NoError(t, err)
+		require.Equal(t, want, got.Invalid(), signature)
+	}
+}

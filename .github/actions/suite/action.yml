@@ -1,5 +1,5 @@
-# Runs a suite in any repository, and uploads its results. sunder is not published yet, so use the action from a copy of
-# its source in that repository (docs/nightly.md):
+# Runs a suite or a search in any repository, and uploads its results. sunder is not published yet, so use the action from
+# a copy of its source in that repository (docs/nightly.md):
 #
 #   - uses: ./tools/sunder/.github/actions/suite
 #     with:
@@ -9,9 +9,12 @@ description: Inject faults into a cluster and check its consistency guarantees
 inputs:
   suite:
     description: a file with a list of runs (docs/suites.md), or the name of a built-in suite
-    required: true
+    default: ""
+  search:
+    description: instead of a suite, the target of `sunder search` (docs/search.md); its ledger is cached under the name
+    default: ""
   flags:
-    description: extra flags for `sunder suite`, such as --time-budget 20m
+    description: extra flags for `sunder suite` or `sunder search`, such as --time-budget 20m
     default: ""
   version:
     description: a tag, branch or commit of sunder, once it is published (defaults to the source around this action)
@@ -50,11 +53,19 @@ runs:
         path: ~/.cache/sunder/programs
         key: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
         restore-keys: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
+    - name: Restore the ledger of the last search
+      if: inputs.search
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/sunder/ledger.json
+        key: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
+        restore-keys: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
     - name: Run the suite
       id: suite
       shell: bash
       env:
         SUITE: ${{ inputs.suite }}
+        SEARCH: ${{ inputs.search }}
         FLAGS: ${{ inputs.flags }}
         NAME: ${{ inputs.name }}
         JOB: ${{ strategy.job-index }}
@@ -69,7 +80,30 @@ runs:
         done
         echo "name=$name" >>"$GITHUB_OUTPUT"
         read -ra flags <<<"${FLAGS//$'\n'/ }"
-        "$(go env GOPATH)/bin/sunder" suite "$SUITE" -o "$name" "${flags[@]}"
+        sunder=$(go env GOPATH)/bin/sunder
+        case "${SUITE:+suite}${SEARCH:+search}" in
+        suite) "$sunder" suite "$SUITE" -o "$name" "${flags[@]}" ;;
+        search)
+          ledger=~/.cache/sunder/ledger.json
+          mkdir -p "${ledger%/*}"
+          if [ -e "$ledger" ]; then
+            flags+=(--ledger "$ledger")
+          fi
+          trap 'if [ -e "$name/ledger.json" ]; then cp "$name/ledger.json" "$ledger"; fi' EXIT
+          "$sunder" search --target "$SEARCH" -o "$name" "${flags[@]}"
+          ;;
+        *) echo "::error::give either suite or search" && exit 254 ;;
+        esac
+    - name: Keep the ledger for the next search
+      if: always() && inputs.search
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/sunder/ledger.json
+        key: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-${{ github.run_id }}-${{ github.run_attempt }}
+    - name: Leave no ledger for another search of this job
+      if: always()
+      shell: bash
+      run: rm -f ~/.cache/sunder/ledger.json
     - name: Derive a cache key from the built servers
       id: built
       if: always()

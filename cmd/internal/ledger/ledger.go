@@ -138,6 +138,13 @@ func (l *Ledger) check() error {
 	case l.Version != Version:
 		return fmt.Errorf("the ledger has version %d, but this sunder reads only version %d", l.Version, Version)
 	}
+	for first, points := range l.Overlaps {
+		for _, counts := range points {
+			if slices.ContainsFunc(slices.Collect(maps.Values(counts)), func(n int) bool { return n < 0 }) {
+				return fmt.Errorf("the overlaps of %q have a negative count", first)
+			}
+		}
+	}
 	return nil
 }
 

@@ -27,6 +27,9 @@ func signatures(s reports.Summary) []string {
 	if len(all) == 0 {
 		all = slices.Clone(s.Violated)
 	}
+	if len(all) == 0 { // an invalid run must never go unreported
+		all = []string{s.Verdict.String()}
+	}
 	if s.Found != nil {
 		checker, _, _ := strings.Cut(s.Found.Checker, ":")
 		if i := slices.IndexFunc(all, func(one string) bool { return strings.HasPrefix(one, checker+"/") }); i > 0 {

@@ -51,6 +51,8 @@ type Search struct {
 	// Ended is called after each run, while its directory exists. Say receives other progress. Both may be nil.
 	Ended func(Run)
 	Say   func(format string, args ...any)
+
+	maxRuns int // ends a search before its budget does, for tests; 0 means no limit
 }
 
 // A Run is a finished run of a search.
@@ -132,7 +134,8 @@ func (s *state) usualRun() time.Duration {
 }
 
 func (s *state) hasTimeToRun() bool {
-	return s.this.Runs() == 0 || s.elapsed()+s.usualRun() <= s.Budget
+	runs := s.this.Runs()
+	return runs == 0 || runs != s.maxRuns && s.elapsed()+s.usualRun() <= s.Budget
 }
 
 // step makes one run, records it, and replays what is new in it.

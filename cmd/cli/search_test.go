@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+func TestSearchRefusesBadFlags(t *testing.T) {
+	for args, want := range map[string]string{
+		"--time-budget 0s":         "--time-budget must be above 0",
+		"--shard 3/2":              "--shard",
+		"--ledger missing.json":    "--ledger: open missing.json",
+		"--nodes 0":                "at least one node",
+		"--schedule schedule.json": "--schedule",
+		"etcd":                     "did you mean 'sunder search --target etcd'",
+	} {
+		out := filepath.Join(t.TempDir(), "out")
+		code, _, stderr := typed(t, append(strings.Fields("search "+args), "-o", out)...)
+		require.Equal(t, child.Usage, code, args)
+		require.Contains(t, strings.Join(strings.Fields(stderr), " "), want)
+		require.NoDirExists(t, out)
+	}
+}
+
+// No fault begins within the time limit, so each search is one short run that is unknown.
+func TestShardsOfASearchMergeAndContinue(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	searchIn := func(out string, more ...string) {
+		args := strings.Fields("search --time-budget 1ms --nodes 1 --time-limit 300ms --nemesis kill=1s/1h -o")
+		stdout := requireExit(t, child.Unknown, append(append(args, filepath.Join(dir, out)), more...)...)
+		require.Equal(t, filepath.Join(dir, out, search.PageFile), lastLine(stdout))
+	}
+	searchIn("shards/1", "--shard", "1/2")
+	searchIn("shards/2", "--shard", "2/2")
+	requireExit(t, child.Unknown, "merge", filepath.Join(dir, "merged"), filepath.Join(dir, "shards"))
+	require.FileExists(t, filepath.Join(dir, "merged", search.PageFile))
+	searchIn("next", "--ledger", filepath.Join(dir, "merged", ledger.File))
+	l, err := ledger.Read(filepath.Join(dir, "next"))
+	require.NoError(t, err)
+	require.Equal(t, 3, l.Runs())
+	require.NotEmpty(t, l.Settings)
+	junit, err := os.ReadFile(filepath.Join(dir, "next", reports.JUnitFile))
+	require.NoError(t, err)
+	require.Contains(t, string(junit), "--nodes=1")
+}
+
+func TestIdlePausesTheClients(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	typed(t, strings.Fields("run --profile fixed --nodes 1 --rate 500 --time-limit 3s --nemesis idle=400ms/400ms -o "+out)...)
+	h, _, err := history.ReadDir(filepath.Join(out, "latest"))
+	require.NoError(t, err)
+	idle := h.Notes().Faults[0]
+	require.True(t, idle.Confirmed)
+	during, after := 0, 0
+	for c := range h.Calls() {
+		if c.Begin() > idle.Healing {
+			after++
+		} else if c.Begin() > idle.InForce {
+			during++
+		}
+	}
+	// A client that had passed the gate may record its call late. The evidence counts those.
+	var seen struct {
+		InFlight int `json:"calls_in_flight"`
+	}
+	require.NoError(t, json.Unmarshal(idle.Evidence, &seen))
+	require.LessOrEqual(t, during, seen.InFlight)
+	require.Positive(t, after)
+}

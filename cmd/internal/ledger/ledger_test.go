@@ -1,0 +1,138 @@
+package ledger
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/reportstest"
+)
+
+var midnight = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+
+// shard returns a ledger that has continued from an empty one.
+func shard(i int) *Ledger {
+	l, name, at := New("etcd"), fmt.Sprint("point", i), midnight.Add(time.Duration(i)*time.Hour)
+	l.Overlaps = nemesis.Tried{"compact": {name: {"crash": 1}, "shared": {"crash": i}}}
+	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
+	l.reach(Goals, "goal", i == 2)
+	l.addSettings([]string{name})
+	l.AddFinding("log/panic", Finding{First: at, Last: at, Dir: name, Replay: &Replay{name, 5, i % 3}})
+	l.PutSearch(Search{Started: midnight, Shard: i, Valid: 10})
+	return l
+}
+
+func TestMergeInAnyOrderAndMoreThanOnce(t *testing.T) {
+	merged := func(order ...int) *Ledger {
+		l := New("etcd")
+		for _, i := range order {
+			require.NoError(t, l.Merge(shard(i)))
+		}
+		return l
+	}
+	l := merged(1, 2, 3)
+	require.Equal(t, l, merged(3, 1, 2, 1, 3))
+	require.Equal(t, Sample{Runs: 30, Failpoints: 3, Overlaps: 4, Findings: 1}, l.Totals())
+	require.True(t, l.Features[Goals]["goal"])
+	require.Equal(t, Finding{
+		First: midnight.Add(time.Hour), Last: midnight.Add(3 * time.Hour), Dir: "point3", Replay: &Replay{"point2", 5, 2},
+	}, l.Findings["log/panic"])
+	require.EqualError(t, l.Merge(New("consul")), "the ledger is for consul, not for etcd")
+}
+
+// Every later release must read this file.
+func TestReadVersion1(t *testing.T) {
+	l, err := Read(filepath.Join("testdata", "ledger-v1.json"))
+	require.NoError(t, err)
+	path := filepath.Join(t.TempDir(), File)
+	require.NoError(t, l.Write(path))
+	stored, err := os.ReadFile(filepath.Join("testdata", "ledger-v1.json"))
+	require.NoError(t, err)
+	written, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.JSONEq(t, string(stored), string(written))
+}
+
+func TestReadRefusesOtherFiles(t *testing.T) {
+	for text, want := range map[string]string{
+		``:                              "is not a ledger",
+		`{"version":1,"faults":[]}`:     `it lacks "version" or "target"`,
+		`{"version":2,"target":"etcd"}`: "has version 2",
+		`{"version":1,"target":"etcd","overlaps":{"compact":{"p":{"crash":-1}}}}`: "negative",
+	} {
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, File), []byte(text), 0o644))
+		_, err := Read(dir)
+		require.ErrorContains(t, err, want, text)
+	}
+}
+
+func TestRecord(t *testing.T) {
+	l := New("etcd")
+	record := func(nodes string, survey history.Failpoints) {
+		b := reportstest.NewBuilder(t)
+		b.Note(history.Controller, history.FTest, "", history.Test{
+			Version: 1, Checkers: []string{"linear"}, Drawn: []string{"nodes", "clients", "target-flag"},
+			Options: map[string]string{"nodes": nodes, "clients": "17", "target-flag": "b=2,a=1", "seed": "1"},
+		})
+		b.Note(history.Controller, history.FFailpoints, "", survey)
+		l.Record(&b.History, reports.Summary{Coverage: reports.Coverage{{Name: "seen"}, {Name: "unseen", Unseen: true}}})
+	}
+	record("3", history.Failpoints{Passed: []string{"a", "old"}, Missed: []string{"b", "c"}})
+	record("5", history.Failpoints{Passed: []string{"b"}, Missed: []string{"a", "c"}})
+	require.Equal(t, map[string]bool{"a": true, "b": true, "c": false}, l.Failpoints)
+	require.Equal(t, map[string]map[string]bool{Goals: {"seen": false}}, l.Features)
+	require.Zero(t, l.Novelty(map[string]string{"nodes": "3", "clients": "9", "target-flag": "a=1,b=2"}))
+	require.InDelta(t, 2.0/3, l.Novelty(map[string]string{"nodes": "4", "target-flag": "a=1,b=2"}), 0.01)
+}
+
+// The ledger is filled beyond all its bounds, with every operation held at every failpoint of a server like etcd.
+func TestSizeIsBounded(t *testing.T) {
+	l := New("etcd")
+	firsts, seconds := l.Overlaps.Operations()
+	counts, found := map[string]int{}, map[string]int{}
+	for _, second := range seconds {
+		counts[second] = 1000
+	}
+	for i := range 2 * maxFindings {
+		signature, long := fmt.Sprint("linear/stale-read/", i), strings.Repeat("x", 1500)
+		l.AddFinding(signature, Finding{Why: long, Command: long, Replay: &Replay{Command: long}})
+		if i < 20 {
+			found[signature] = 1
+		}
+	}
+	for _, first := range firsts {
+		l.Overlaps[first] = map[string]map[string]int{}
+		for i := range 1000 {
+			point := fmt.Sprint("storage.mvcc.watchableStore.syncWatchersLoop.select.", i)
+			l.Overlaps[first][point], l.Failpoints[point] = counts, true
+		}
+	}
+	for i := range 2 * maxSettings {
+		l.addSettings([]string{fmt.Sprint("watch-progress-notify-interval=100ms snapshot-catchup-entries=", i)})
+	}
+	s := Search{Found: found}
+	for ; s.Valid < 2000; s.Valid++ {
+		New("etcd").Sample(&s)
+		require.LessOrEqual(t, len(s.Samples), maxSamples)
+	}
+	require.Greater(t, len(s.Samples), maxSamples/4)
+	require.Less(t, s.Samples[1].Runs, 500, "early samples are kept, too")
+	for night := range 2 * maxSearches {
+		s.Started = midnight.AddDate(0, 0, night)
+		l.PutSearch(s)
+	}
+	path := filepath.Join(t.TempDir(), File)
+	require.NoError(t, l.Write(path))
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	require.Less(t, info.Size(), int64(10<<20))
+}

@@ -1,0 +1,152 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// ableView returns the view of a cluster that has every operation.
+func ableView(n int) fault.View {
+	v := ledByN1(n)
+	for _, f := range builtIn().Explicit {
+		v.Can = append(v.Can, f.Needs...)
+	}
+	v.LogKept, v.Lease, v.Left = 10, time.Second, time.Minute
+	return v
+}
+
+// An enactment is what happened in the play of an overlap.
+type enactment struct {
+	During string   `json:"during"`
+	Then   []string `json:"then"`
+	// held has the actions that began while a goroutine was held, and resumed says that its process outlived the hold.
+	held    []fault.Action
+	subject string
+	resumed bool
+}
+
+// enact plays an overlap. Its trap takes effect after a while, and catches a goroutine or not. As if a lock were held,
+// a request to the subject is not answered until the hold has been healed.
+func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e enactment) {
+	c, r := builtIn().withExplicit(), rand.New(rand.NewPCG(seed, 1))
+	isTrap := func(f fault.Active) bool { return f.Fault.Family == "freeze" }
+	for p, id := newPlay(c, r, s), 0; ; {
+		m, over := p.next(r, v)
+		if over {
+			require.Empty(t, v.Standing, "all is healed")
+			return e
+		}
+		require.Less(t, v.Elapsed, time.Minute, "it ends")
+		for _, f := range v.Standing {
+			if slices.Contains(m.Heal, f.ID) {
+				require.False(t, f.Changing, "such a heal would be ignored")
+				e.resumed = e.resumed || isTrap(f) && !f.Unconfirmed && slices.Contains(v.Up, e.subject)
+			}
+		}
+		v.Standing = afterHealing(v, m.Heal).Standing
+		trap := slices.IndexFunc(v.Standing, isTrap)
+		if f := m.Start; f != nil {
+			require.NoError(t, c.Actions.Check(*f, v.Nodes))
+			if f.Family == "freeze" {
+				require.NoError(t, json.Unmarshal(f.Deeds[0].With, &e))
+				e.subject = f.Nodes[0]
+			}
+			if trap >= 0 && !v.Standing[trap].Changing {
+				e.held = append(e.held, f.Deeds...)
+			}
+			blocks := f.Family == "freeze" || trap >= 0 && c.onlyOperations(f) && f.Nodes[0] == e.subject
+			v.Standing, id = append(v.Standing, fault.Active{ID: id, Fault: *f, Since: v.Elapsed, Changing: blocks}), id+1
+		}
+		v.Elapsed += min(m.Wait, 50*time.Millisecond)
+		v.Up, v.Statuses = v.Nodes, map[string]history.Status{}
+		for i, f := range v.Standing {
+			if f.Changing && (isTrap(f) && v.Elapsed > f.Since+100*time.Millisecond || !slices.ContainsFunc(v.Standing, isTrap)) {
+				v.Standing[i].Changing, v.Standing[i].Unconfirmed = false, isTrap(f) && !catches
+			}
+			v.Up = selector.Without(v.Up, c.impact(f.Fault.Deeds...).Down)
+		}
+		for _, node := range v.Up {
+			v.Statuses[node] = history.Status{Applied: uint64(v.Elapsed.Milliseconds())}
+		}
+	}
+}
+
+func overlapsOf(t *testing.T, c Catalogue, v fault.View) scenario {
+	all := withOverlaps(c.withExplicit(), v, []candidate{{weight: 1}})
+	require.Len(t, all, 2)
+	return all[1].scenario
+}
+
+func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
+	firsts, seconds := Operations()
+	kinds := map[string]string{
+		"compact": "compact", "defragment": "defragment", "save-snapshot": "snapshot", "transfer-leadership": "move-leader",
+		"change-members": "replace", "alarm": "quota-alarm", "expire-leases": "pause-clients",
+		"shut-down": "stop-gracefully", "crash": "kill",
+	}
+	s, met := overlapsOf(t, builtIn(), ableView(3)), map[[2]string]bool{}
+	for seed := range uint64(len(firsts)*len(seconds) - 2) { // a process that shuts down cannot end a second time
+		e := enact(t, s, seed, ableView(3+int(seed%3)), true)
+		second := e.Then[len(e.Then)-1]
+		require.False(t, met[[2]string{e.During, second}], "%s and %s", e.During, second)
+		met[[2]string{e.During, second}] = true
+		if kind := kinds[second]; kind != "" && e.During != "shut-down" { // the simulated subject is down at once
+			require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
+				return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
+			}), "%s and %v: %v", e.During, e.Then, e.held)
+		}
+	}
+}
+
+func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
+	c, tried := builtIn(), map[string]map[string]map[string]int{}
+	firsts, seconds := Operations()
+	for _, first := range firsts {
+		tried[first] = map[string]map[string]int{"point": {}}
+		for _, second := range seconds {
+			tried[first]["point"][second] = 5
+		}
+	}
+	tried["defragment"]["point"]["election"] = 3
+	freeze := c.Families["freeze"]
+	freeze.Tried = tried
+	c.Families["freeze"] = freeze
+	e := enact(t, overlapsOf(t, c, ableView(3)), 1, ableView(3), true)
+	require.Equal(t, []string{"defragment", "election"}, []string{e.During, e.Then[len(e.Then)-1]})
+}
+
+func TestNothingIsCausedIfNothingIsHeld(t *testing.T) {
+	s := overlapsOf(t, builtIn(), ableView(3))
+	for seed := range uint64(150) {
+		e := enact(t, s, seed, ableView(3), false)
+		require.False(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
+			return a.Kind == "defragment" && e.During != "defragment" || a.Kind == "compact" && e.During != "compact"
+		}), "%s and %v: %v", e.During, e.Then, e.held)
+	}
+}
+
+func TestAHeldGoroutineNeverResumesIfThatIsAvoided(t *testing.T) {
+	v := ableView(3)
+	v.Avoid = []string{target.StalledGoroutines}
+	s := overlapsOf(t, builtIn(), v)
+	for seed := range uint64(150) {
+		e := enact(t, s, seed, v, true)
+		require.False(t, e.resumed, "%s and %v", e.During, e.Then)
+	}
+	v.Left = time.Second
+	require.Empty(t, enact(t, s, 1, v, true).subject, "the end of the run would release it")
+}
+
+func TestOverlapsNeedFailpoints(t *testing.T) {
+	require.Empty(t, withOverlaps(builtIn(), fault.View{Can: builtIn().Families["kill"].Needs}, nil))
+}

@@ -1,0 +1,62 @@
+package nemesis
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// overlapped returns the history of a run with three holds: one caught a goroutine, one caught none, and the run ended
+// during the last.
+func overlapped(t *testing.T) *history.History {
+	h, at := &history.History{}, time.Duration(0)
+	add := func(process int, kind history.Kind, f, value string) {
+		at += time.Second
+		require.NoError(t, h.Append(history.Event{At: at, Process: process, Kind: kind, F: f, Value: json.RawMessage(value)}))
+	}
+	add(history.Controller, history.Note, history.FTest, `{"version":1,"nodes":["n1"],"checkers":["linear"]}`)
+	add(history.Controller, history.Note, history.FPhase, `"load"`)
+	const hold = `{"id":%d,"takes":{"frozen":["n1"]},"fault":{"family":"freeze","deeds":[{"deed":"freeze","nodes":["n1"],` +
+		`"with":{"goroutines":1,"during":"compact","then":["election","crash"]}}]}}`
+	const caught = `{"id":%d,"evidence":{"held_at":{"n1":["p"]}},"pinned":{"0":{"caught":{"n1":["p"]}}}}`
+	for id, outcome := range []string{caught, `{"id":%d,"nothing":true}`, caught} {
+		add(history.Nemesis, history.Invoke, "freeze", fmt.Sprintf(hold, id))
+		add(history.Nemesis, map[bool]history.Kind{true: history.OK, false: history.Info}[outcome == caught], "freeze",
+			fmt.Sprintf(outcome, id))
+		add(history.Nemesis, history.Invoke, history.FHeal, fmt.Sprintf(`{"id":%d}`, id))
+		add(history.Nemesis, history.OK, history.FHeal, fmt.Sprintf(`{"id":%d}`, id))
+	}
+	require.NoError(t, h.Notes().Err())
+	return h
+}
+
+func TestTriedRecordsFinishedOverlaps(t *testing.T) {
+	tried := Tried{}
+	tried.Record(overlapped(t))
+	both := map[string]int{"election": 1, "crash": 1}
+	require.Equal(t, Tried{"compact": {"p": both, "": both}}, tried)
+}
+
+func TestAScheduleRecordsTheFailpointThatWasCaught(t *testing.T) {
+	s, err := fault.ScheduleOf(overlapped(t))
+	require.NoError(t, err)
+	require.NoError(t, s.Check(Default().Deeds(), fault.Layout{Nodes: []string{"n1"}}, time.Minute))
+	settings, err := fault.Settings[freezeSettings](s.Faults[0].Fault.Deeds[0])
+	require.NoError(t, err)
+	require.Equal(t, freezeSettings{
+		Goroutines: 1, During: "compact", Then: []string{"election", "crash"}, Caught: map[string][]string{"n1": {"p"}},
+	}, settings)
+}
+
+func TestTriedMergesWithoutCountingThePastTwice(t *testing.T) {
+	a, b := Tried{"compact": {"p": {"crash": 3, "alarm": 1}}}, Tried{"compact": {"p": {"crash": 2}, "q": {"crash": 1}}}
+	a.Merge(b)
+	a.Merge(b)
+	require.Equal(t, Tried{"compact": {"p": {"crash": 3, "alarm": 1}, "q": {"crash": 1}}}, a)
+}
