@@ -48,7 +48,7 @@ var vocabularies = map[string]vocabulary{
 	}, variants: []string{"term", "log", "beyond-snapshot"}},
 	"wire": {anomalies: []string{
 		checking.DivergedLog, checking.DoubleLeader, checking.DoubleVote, checking.ForgottenEntry, checking.ForgottenTerm,
-		checking.MissingQuorum, checking.OldTermCommit, checking.StaleVote,
+		checking.MissingQuorum, checking.NeglectedFollower, checking.OldTermCommit, checking.StaleVote,
 		checking.UnsyncedAck,
 	}, variants: []string{"election", "commit", "entry", "vote", "skipped-term", "follower"}},
 	"log":      {anomalies: []string{checking.Panic}, open: true},

@@ -39,7 +39,7 @@ func operation(name, about string, call capability.Name) Family {
 		Deeds: fault.ActionKinds{name: nodeAction(fault.ActionKind{
 			About: about, Asks: []capability.Name{call}, Operation: true,
 		}, func([]string, noSettings) (history.Impact, error) {
-			return history.Impact{Past: call == capability.Compact}, nil
+			return history.Impact{Past: call == capability.Compact, Transfer: transfer}, nil
 		}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
 			return operate(ctx, in, call, nodes)
 		})},

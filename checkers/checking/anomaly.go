@@ -99,4 +99,6 @@ const (
 	StaleVote      = "stale vote"               // a node voted for a candidate that lacks an entry which it had accepted
 	ForgottenEntry = "forgotten entry"          // a node lacks an entry that it had acknowledged
 	UnsyncedAck    = "unsynced acknowledgement" // a node acknowledged an entry, or granted a vote, before it had synced
+
+	NeglectedFollower = "neglected follower" // a leader sent no entries to a follower that lagged and answered
 )

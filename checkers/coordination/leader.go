@@ -67,8 +67,11 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 	}
 	if len(split) == 0 {
-		return checking.NewTally(len(terms), "term", nil).Passf("%s had a leader, and none had two",
-			prose.Count(len(terms), "term"))
+		why := prose.Count(len(terms), "term") + " had a leader, and none had two"
+		if n := min(transfers(notes), len(terms)-1); n > 0 {
+			why += fmt.Sprintf("; %d of them began with a leadership transfer", n)
+		}
+		return checking.NewTally(len(terms), "term", nil).Passf("%s", why)
 	}
 	slices.Sort(split)
 	for _, term := range split {
@@ -89,6 +92,22 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		Verdict: checking.Invalid, Why: why, Ops: ops, Attach: checking.Attach(KindClaims, evidence),
 		Findings: []checking.Finding{doubleLeader(sortedClaims(terms[split[0]]))},
 	}
+}
+
+// transfers counts the confirmed leadership transfers: those of faults, and those of the final rotation, which begins
+// with the member that leads. Their elections have one candidate and no timeout, so they test less than others.
+func transfers(notes *history.Notes) (n int) {
+	for _, f := range notes.Faults {
+		if f.Confirmed && f.Took.Transfer {
+			n++
+		}
+	}
+	for i, turn := range notes.Leaderships {
+		if i > 0 && turn.What.Led {
+			n++
+		}
+	}
+	return n
 }
 
 // doubleLeader returns the finding for the first two claims to a term.

@@ -350,3 +350,35 @@ func TestWireIsLive(t *testing.T) {
 	}
 	require.Contains(t, checktest.CheckLive(t, h, "wire")[0].Why, "n2 voted for n1 at 4.000 s and for n3 at 6.000 s")
 }
+
+func TestNeglectedFollower(t *testing.T) {
+	etcd := fullTap
+	etcd.Protocol = probingProtocol
+	calm := func(w *tapHistory) {
+		for range 5 {
+			w.beat("n1", "n2", 2)
+		}
+	}
+	for name, c := range map[string]struct {
+		tap     history.Tap
+		before  func(*tapHistory)
+		invalid bool
+	}{
+		"without a fault":          {etcd, calm, true},
+		"long after a fault":       {etcd, func(w *tapHistory) { w.wipe("n2"); calm(w) }, true},
+		"soon after a fault":       {etcd, func(w *tapHistory) { w.wipe("n2") }, false},
+		"the tap missed traffic":   {etcd, (*tapHistory).lose, false},
+		"the leader was deposed":   {etcd, func(w *tapHistory) { w.elect("n2", "n3", 3, 3, 1) }, false},
+		"a protocol that may wait": {fullTap, calm, false},
+	} {
+		w := newTapHistory(t, c.tap)
+		w.elect("n1", "n2", 2, 3, 1)
+		c.before(w)
+		w.send("n3", "n1", history.MessageWait, 2, history.Message{Index: 3, Commit: 9, Asked: w.now() - time.Second/2})
+		r := w.check()
+		require.Equal(t, c.invalid, r.Verdict == checking.Invalid, "%s: %s", name, r.Why)
+		if c.invalid {
+			require.Equal(t, "wire/neglected-follower", r.Findings[0].Signature)
+		}
+	}
+}

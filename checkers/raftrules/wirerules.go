@@ -68,6 +68,10 @@ func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 }
 
 func (r *raftRules) checkMessage(m wireNote) {
+	if m.What.Type == history.MessageWait { // it summarizes other messages
+		r.checkCatchUp(m)
+		return
+	}
 	key := nodeTerm{m.Node, m.What.Term}
 	r.checkTerm(m)
 	switch m.What.Type {

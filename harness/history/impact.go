@@ -55,6 +55,8 @@ type Impact struct {
 	Upgraded []string `json:"upgraded,omitempty"`
 	// Past says that the store may have compacted all but the newest version of each key.
 	Past bool `json:"past,omitempty"`
+	// Transfer says that a leader was asked to hand over, which starts a term without a timeout.
+	Transfer bool `json:"transfer,omitempty"`
 	// ReadOnly says that the whole cluster refuses writes.
 	ReadOnly bool `json:"read_only,omitempty"`
 	// Idle says that the clients begin no calls.
@@ -78,6 +80,7 @@ func (t Impact) And(other Impact) Impact {
 		Stopped:  slices.Concat(t.Stopped, other.Stopped),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
 		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly, Idle: t.Idle || other.Idle,
+		Transfer: t.Transfer || other.Transfer,
 	}
 }
 

@@ -91,6 +91,7 @@ var kinds = []kind{
 	{checking.OldTermCommit, BrokenRule, "Old-term commit"},
 	{checking.MissingQuorum, BrokenRule, "Missing quorum"},
 	{checking.ForgottenEntry, BrokenRule, "Forgotten entry"},
+	{checking.NeglectedFollower, BrokenRule, "Neglected follower"},
 	{checking.StaleVote, BrokenRule, "Stale vote"},
 	{checking.UnsyncedAck, BrokenRule, "Answer before sync"},
 	{checking.Panic, Panic, "Panic"},

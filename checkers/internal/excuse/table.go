@@ -206,9 +206,9 @@ var (
 	})
 	RecentFault = rule(Rule{
 		Name: "recent-fault", windows: recentFaults,
-		Checkers: []string{"wakeup", "tree"},
+		Checkers: []string{"wakeup", "tree", "wire"},
 		Event:    "any fault",
-		Anomaly:  "a wait misses a change that its node has not shown",
+		Anomaly:  "a wait misses a change that its node has not shown, or a follower is sent no entries",
 		Node:     "any",
 		Period:   "until 5 s after the heal",
 		Why:      "The node may not have the change yet.",

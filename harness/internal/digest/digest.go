@@ -51,6 +51,7 @@ type Output interface {
 //   - for each follower and term, the first acknowledgement after a sync, the first without a sync, and the first after
 //     the follower had reached a higher term
 //   - for each follower and term, the first later answer that lacks an acknowledged entry, with the acknowledgement
+//   - a note for every [history.WaitAnswers] heartbeats in a row that a lagging follower answers without being served
 //
 // It draws no conclusions: whether the messages break a rule is for the checker to say.
 type Digest struct {
@@ -96,6 +97,7 @@ type peer struct {
 	inherited      []uint64 // the recorded commit indices up to last
 	commit         uint64   // its highest commit index
 	holders        int      // the fewest holders of a recorded commit index beyond last, or 0
+	announced      uint64   // the highest commit index in any of its appends
 
 	// As a voter and follower.
 	asked   time.Time // when it was first asked for its vote
@@ -105,6 +107,7 @@ type peer struct {
 	acked   history.Message // its highest acknowledgement
 	sampled [3]bool
 	lacked  bool // a lack was recorded
+	neglect neglect
 }
 
 // maxTerms is how many terms a digest remembers.
@@ -192,6 +195,7 @@ func (d *Digest) Message(m Message) {
 		d.out.Record(from.name, note)
 	}
 	d.compare(m, note)
+	d.trackCatchUp(t, m, note)
 }
 
 // note returns a message of a process that started at the given time, in the form of the history.

@@ -310,3 +310,36 @@ func TestOldTermsAreForgotten(t *testing.T) {
 	c.ack(n2, 4)
 	require.Equal(t, []string{"lost: a message was of a term that is too old"}, c.events)
 }
+
+func TestAFollowerThatLagsAndIsNotServed(t *testing.T) {
+	beats := func(c *cluster, n int) {
+		for range n {
+			c.send(n1, n3, Message{Type: history.MessageHeartbeat, Term: 2})
+			c.ack(n3, 0)
+		}
+	}
+	for name, test := range map[string]struct {
+		between func(c *cluster)
+		waits   int
+	}{
+		"nothing is sent":    {func(*cluster) {}, 1},
+		"another is served":  {func(c *cluster) { c.append(n2, 6, 5) }, 1},
+		"an append is sent":  {func(c *cluster) { c.append(n3, 5, 5) }, 0},
+		"it catches up":      {func(c *cluster) { c.ack(n3, 5); beats(c, 200) }, 0},
+		"it gets a snapshot": {func(c *cluster) { c.send(n1, n3, Message{Type: history.MessageSnapshot, Term: 2}); beats(c, 200) }, 0},
+		"it goes on":         {func(c *cluster) { beats(c, 2*maxWaits*history.WaitAnswers) }, maxWaits},
+	} {
+		c := elected()
+		c.ack(n3, 4)
+		c.append(n2, 5, 5)
+		beats(c, history.WaitAnswers-1)
+		test.between(c)
+		beats(c, history.WaitAnswers-1)
+		waits := c.only(history.MessageWait)
+		require.Len(t, waits, test.waits, name)
+		for _, w := range waits {
+			require.Equal(t, []uint64{4, 5}, []uint64{w.Index, w.Commit})
+			require.GreaterOrEqual(t, w.Sent-w.Asked, 2*(history.WaitAnswers-1)*time.Millisecond)
+		}
+	}
+}

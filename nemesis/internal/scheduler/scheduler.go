@@ -54,7 +54,7 @@ func Watch(c Catalogue) fault.Director {
 
 // Search returns a scheduler for one run that is like [Watch], and also makes pairs of operations overlap.
 func Search(c Catalogue) fault.Director {
-	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c), overlaps: true}}
+	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c), search: true}}
 }
 
 // withExplicit returns a catalogue that also offers the explicit families.

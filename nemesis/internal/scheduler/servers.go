@@ -3,6 +3,7 @@ package scheduler
 import (
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -42,6 +43,19 @@ func tapped(v fault.View) bool {
 // calm leaves the cluster alone for a while. A new leader resets leases and wakes all waiting clients, and a fault
 // excuses a late notification, so the other scenarios would hide bugs in these.
 func calm(*rand.Rand) []step { return []step{awaitCalm} }
+
+// longCalm interrupts a follower, and then leaves the cluster alone until nothing excuses it for lagging. Any election
+// would make the new leader start afresh with it (Raft §5.5).
+func longCalm(r *rand.Rand) []step {
+	away := random.OneOf(r, cutAway, deafen, crash, suspend)
+	return []step{begin(away, follower), awaitWrite, wait(r, 1, 8), heal(away, follower), awaitEffect, awaitLongCalm}
+}
+
+// awaitLongCalm waits for the five seconds that checkers allow after a fault, and for enough heartbeats to judge.
+func awaitLongCalm(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	left := p.left(v, 2*patience) + 5*time.Second
+	return fault.Move{Wait: left}, left <= 0
+}
 
 // frozenLeader replaces a leader while some of its goroutines are held. They resume after the others have heard from
 // the successor, and act on what they knew before (Raft §5.1).

@@ -13,7 +13,7 @@ import (
 // the swarm reaches unforeseen ones.
 type watch struct {
 	swarm      *swarm
-	overlaps   bool // overlaps of operations are among the scenarios
+	search     bool // the scenarios include those that pay only over many runs
 	candidates []candidate
 	candidate  *candidate // the scenario chosen last
 	playing    *play      // nil during an episode
@@ -59,7 +59,10 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
 		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
-		if w.overlaps {
+		if w.search && tapped(v) {
+			w.candidates = append(w.candidates, candidate{scenario: longCalm, weight: 3})
+		}
+		if w.search {
 			w.candidates = withOverlaps(w.swarm.withExplicit(), v, w.candidates)
 		}
 		for i := range w.candidates {
