@@ -23,7 +23,7 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 				continue
 			}
 			for _, b := range append([]history.KnownBug{*f.Known}, t.KnownBugs...) { // several may share a signature
-				if b.Avoided == "" && slices.Contains(b.Signatures, f.Signature) {
+				if b.Avoided == "" && b.Causes(f.Signature) {
 					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
 				}
 			}

@@ -33,8 +33,7 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	if !ok {
 		return unsupported("stop nodes at failpoints")
 	}
-	// A trap lasts as long as its context.
-	holding, release := context.WithTimeout(context.WithoutCancel(ctx), scheduler.LongestHold)
+	holding, release := context.WithCancel(context.WithoutCancel(ctx)) // a trap lasts as long as its context
 	in.OnHeal(func(context.Context) error {
 		release()
 		return nil
@@ -51,6 +50,8 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 		in.DidNot("did_not_stand", err.Error())
 		return err
 	}
+	timer := time.AfterFunc(scheduler.LongestHold, release)
+	context.AfterFunc(holding, func() { timer.Stop() })
 	held := map[string][]string{name: {point}}
 	in.Saw("held_at", held)
 	pinCaught(in, held)

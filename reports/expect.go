@@ -8,6 +8,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
@@ -101,7 +102,10 @@ func (e Expectation) Unmet(s Summary) string {
 	kind, names, named := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
 	found := slices.IndexFunc(s.Signatures, func(signature string) bool {
-		return slices.Contains(wanted, signature) || kind == lacks && slices.Contains(wanted, path.Dir(signature))
+		return history.KnownBug{Signatures: wanted}.Causes(signature) ||
+			kind == lacks && slices.ContainsFunc(wanted, func(w string) bool {
+				return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)
+			})
 	})
 	switch {
 	case kind == finds && found < 0:

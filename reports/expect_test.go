@@ -32,3 +32,12 @@ func TestExpectationsIgnoreRulesThatTheyDoNotName(t *testing.T) {
 		require.Equal(t, tt.met, tt.expect.Unmet(s) == "", tt.expect)
 	}
 }
+
+// The signature that every data race had in earlier releases still stands for all of them.
+func TestTheSignatureOfAnyRace(t *testing.T) {
+	s := Summary{Verdict: checking.Invalid, Signatures: []string{"log/panic/warning-data-race/f-and-g"}}
+	require.Empty(t, Expectation("finds:log/panic/warning-data-race").Unmet(s))
+	require.NotEmpty(t, Expectation("finds:log/panic").Unmet(s))
+	require.NotEmpty(t, Expectation("lacks:log/panic/warning-data-race").Unmet(s))
+	require.NotEmpty(t, Expectation("lacks:log/panic").Unmet(s))
+}

@@ -103,7 +103,7 @@ func (t Tally) tolerating(tolerated []Finding) Tally {
 func (f *Finding) identify(checker string, known []history.KnownBug) {
 	f.Signature = strings.TrimSuffix(checker+"/"+prose.Slug(f.Anomaly.Name)+"/"+f.Variant, "/")
 	if i := slices.IndexFunc(known, func(b history.KnownBug) bool {
-		return b.Avoided == "" && slices.Contains(b.Signatures, f.Signature)
+		return b.Avoided == "" && b.Causes(f.Signature)
 	}); i >= 0 {
 		f.Known = &known[i]
 	}

@@ -144,7 +144,7 @@ func leadersOf(notes *history.Notes) (leaders []leaderChange) {
 }
 
 // writesOf returns the sorted times at which writes succeeded, between the start and the end of the load, or its limit
-// on writes. It returns nil if none did.
+// on writes. It returns nil if none did. While the clients are paused, every moment counts as such a time.
 func writesOf(h *history.History) (times []time.Duration) {
 	notes := h.Notes()
 	load, _ := notes.Phase(history.PhaseLoad)
@@ -160,6 +160,12 @@ func writesOf(h *history.History) (times []time.Duration) {
 	}
 	if times != nil {
 		times = append(times, load.From, end)
+		for _, f := range notes.Faults {
+			const step = 10 * time.Millisecond
+			for at := f.Began; f.Took.Idle && at <= min(f.Healed, end); at += step { // no write is due meanwhile
+				times = append(times, at)
+			}
+		}
 		slices.Sort(times)
 	}
 	return times

@@ -98,7 +98,10 @@ var preconditions = map[string]*excuse.Rule{
 
 // variantOf returns the variant that the target gave an alarm, or else the gist of its line.
 func variantOf(a history.Said[history.Alarm], excuses *excuse.Ledger) string {
-	_, variant, named := strings.Cut(a.What.What, "(")
+	kind, variant, named := strings.Cut(a.What.What, "(")
+	if named && kind == dataRace+" " {
+		return "warning-data-race/" + prose.Slug(variant) // see [history.KnownBug.Causes]
+	}
 	if rule := preconditions[prose.Slug(variant)]; named && (rule == nil || excuses.Covers(rule, a.Node, a.At, a.At)) {
 		return prose.Slug(variant)
 	}

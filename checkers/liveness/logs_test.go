@@ -47,9 +47,9 @@ func TestSignatureOfARace(t *testing.T) {
 		alarms   []history.Alarm
 		variants []string
 	}{
-		{[]history.Alarm{bare, named}, []string{"a-get-and-b-store-put"}},
+		{[]history.Alarm{bare, named}, []string{"warning-data-race/a-get-and-b-store-put"}},
 		{[]history.Alarm{bare}, []string{"warning-data-race"}},
-		{[]history.Alarm{bare, bare, named}, []string{"warning-data-race", "a-get-and-b-store-put"}},
+		{[]history.Alarm{bare, bare, named}, []string{"warning-data-race", "warning-data-race/a-get-and-b-store-put"}},
 	} {
 		h := &history.History{}
 		checktest.AddFault(t, h, "disk-error", history.Impact{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() {

@@ -53,6 +53,7 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 			page := reports.IndexFile
 			if searched != nil {
 				page = search.PageFile
+				search.Relocate(out, searched, joined)
 				err = errors.Join(searched.Write(filepath.Join(out, ledger.File)), search.WritePage(out, searched, joined))
 			}
 			err = errors.Join(err, publish(cmd, out, joined, cmdline.Text, page))

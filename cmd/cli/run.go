@@ -158,14 +158,7 @@ func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
 	}
 	out.Linef("%s", parts)
 	out.Settings(t.About.Settings, verbose)
-	for _, h := range t.About.Hazards {
-		out.Item("Warning: ", h.String()+".")
-	}
-	if w, ok := t.Target.(target.Warner); ok {
-		for _, warning := range w.Warnings() {
-			out.Item("Warning: ", warning+".")
-		}
-	}
+	warnOfSettings(out, p)
 	if verbose || p.FellBack {
 		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.Why))
 	}
@@ -184,6 +177,18 @@ func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
 		fmt.Fprintln(out, "With all settings:", console.EscapeLine(t.About.Command))
 	}
 	fmt.Fprintln(out)
+}
+
+// warnOfSettings prints the target's warnings.
+func warnOfSettings(out console.Printer, p *spec.Plan) {
+	for _, h := range p.Test.About.Hazards {
+		out.Item("Warning: ", h.String()+".")
+	}
+	if w, ok := p.Test.Target.(target.Warner); ok {
+		for _, warning := range w.Warnings() {
+			out.Item("Warning: ", warning+".")
+		}
+	}
 }
 
 // runner returns a runner with the catalogue's checkers, which writes warnings to w.

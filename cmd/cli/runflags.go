@@ -39,6 +39,7 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.Lookup("lesson").Hidden = true
 	f.format.Add(flags)
 	f.spec.Parts = f.parts(flags)
+	f.spec.DeclareLedger()
 }
 
 // plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.

@@ -88,7 +88,7 @@ func (f *searchFlags) run(cmd *cobra.Command) error {
 		return cmdline.Usage(cmd, err)
 	}
 	say := cmd.ErrOrStderr()
-	if err := f.prepare(cmd.Context(), s.Args, say); err != nil {
+	if err := errors.Join(f.warn(s.Args, say), f.prepare(cmd.Context(), s.Args, say)); err != nil {
 		return err
 	}
 	if s.RaceArgs, err = f.prepareRace(cmd.Context(), s, say); err != nil {
@@ -104,6 +104,18 @@ func (f *searchFlags) run(cmd *cobra.Command) error {
 	return conclude(cmd, result, errors.Join(err, publish(cmd, s.Out, result, f.format, search.PageFile)))
 }
 
+// warn prints once the warnings of a run with these arguments.
+func (f *searchFlags) warn(args []string, say io.Writer) error {
+	run := &runFlags{app: f.app}
+	p, err := run.parse(args)
+	if err != nil {
+		return err
+	}
+	warnOfSettings(console.New(say), p)
+	run.check.Accept.WarnOfMistakes(say, f.Checkers)
+	return targetset.Close(p.Test.Target)
+}
+
 // raceBudget is the least budget for which a second build of the server, with the race detector, is worth its time.
 const raceBudget = 30 * time.Minute
 
@@ -112,7 +124,7 @@ const raceBudget = 30 * time.Minute
 func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
 	name, versions, entry, err := f.targets().Find(f.ofRuns.Lookup("target").Value.String())
 	if err != nil || entry.Recipe == nil || s.Budget < raceBudget || strings.Contains(versions[0], "+") ||
-		len(versions) > 1 || f.ofRuns.Changed("bug") {
+		len(versions) > 1 || f.ofRuns.Changed("bug") || f.ofRuns.Changed("threshold") { // it is several times slower
 		return nil, err
 	}
 	race := []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}

@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/reports"
@@ -86,7 +87,11 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	if err := os.MkdirAll(s.Out, 0o755); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	smallest, err := s.Shrink(cmd.Context(), f.changed(test.Options), shrink.TimeToViolation(h, results))
+	flags := f.changed(test.Options)
+	if input := filepath.Join(dir, ledger.InputFile); exists(input) { // the run may have been moved
+		flags["ledger"] = input
+	}
+	smallest, err := s.Shrink(cmd.Context(), flags, shrink.TimeToViolation(h, results))
 	if err != nil && !errors.Is(err, context.Canceled) {
 		return err
 	}

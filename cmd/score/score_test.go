@@ -147,6 +147,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 	}{
 		{[]string{"unsure", "missed", "found"}, score.Found},
 		{[]string{"missed", "unsure"}, score.Missed},
+		{[]string{"", "unsure"}, score.Unsure},
 		{[]string{"missed", "crash", "missed"}, score.Broken},
 		{[]string{"missed", "unrelated"}, score.Alarm},
 	} {

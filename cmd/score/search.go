@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -35,13 +36,22 @@ func (r Runner) search(ctx context.Context, c Cell) (sum score.Run, setUp bool) 
 		sum.Why = err.Error()
 		return sum, false
 	}
-	inner, began, runs := r, time.Now(), 0
+	inner, began, runs, unsure := r, time.Now(), 0, 0
 	inner.Out = dir
 	err = r.Search(ctx, c, dir, func(end child.Ended) {
 		run, ok := inner.judge(c, end, nil)
 		runs, setUp = runs+1, setUp || ok
+		if run.Status == score.Found && runs > 1 && time.Since(began) > r.Limit { // too late
+			run.Status = score.Missed
+		}
+		if run.Status == score.Unsure {
+			unsure++
+		}
 		sum = add(sum, run, runs)
 	})
+	if sum.Status == score.Passed && search.TooManyUnknown(unsure, runs) {
+		sum.Status = score.Unsure
+	}
 	sum.After = r.Limit
 	if sum.Status == score.Found || sum.Status == score.Alarm {
 		sum.After = min(time.Since(began), r.Limit)

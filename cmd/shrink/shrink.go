@@ -39,6 +39,8 @@ type Shrinker struct {
 	Say func(format string, args ...any)
 	// Signature, if set, is the violation that an invalid run must have in order to count.
 	Signature string
+	// Ended, if set, is called after each try.
+	Ended func(child.Ended)
 }
 
 // Tried is the result of the tries of one run.
@@ -98,6 +100,9 @@ func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, erro
 	t := Tried{Flags: flags}
 	for t.Made < s.Tries && t.invalid+s.Tries-t.Made >= s.Need {
 		end, err := child.Run(ctx, s.Program, s.Out, argsOf(flags))
+		if s.Ended != nil {
+			s.Ended(end)
+		}
 		if err := ctx.Err(); err != nil {
 			return t, err
 		}

@@ -37,7 +37,7 @@ func (p Part) unrecorded() (outcomes []reports.Outcome) {
 			continue
 		}
 		s, err := reports.ReadSummary(filepath.Join(p.dir, e.Name()))
-		if err != nil || s.Verdict != checking.Invalid {
+		if err != nil || s.Verdict != checking.Invalid || p.search && s.Started.Before(p.suite.Started) { // an earlier night's
 			continue
 		}
 		unmet := 0

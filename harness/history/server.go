@@ -1,5 +1,10 @@
 package history
 
+import (
+	"slices"
+	"strings"
+)
+
 // Trait is a behaviour that a server has only in some versions or with some settings, and that decides how its
 // answers are judged.
 type Trait string
@@ -59,6 +64,15 @@ type KnownBug struct {
 	Tolerated bool `json:"tolerated,omitempty"`
 	// Avoided names the trigger that the workloads left out, because the bug would wreck the rest of the run.
 	Avoided string `json:"avoided,omitempty"`
+}
+
+// anyRace is the signature of a data race whose functions are unknown. Those of other races begin with it.
+const anyRace = "log/panic/warning-data-race"
+
+// Causes reports whether the bug has a signature. The signature of an unknown data race stands for all races.
+func (b KnownBug) Causes(signature string) bool {
+	return slices.Contains(b.Signatures, signature) ||
+		strings.HasPrefix(signature, anyRace+"/") && slices.Contains(b.Signatures, anyRace)
 }
 
 // String names the bug for a sentence.

@@ -53,13 +53,19 @@ runs:
         path: ~/.cache/sunder/programs
         key: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
         restore-keys: sunder-programs-${{ runner.os }}-${{ runner.arch }}-
+    - name: Derive a cache key for the ledger
+      id: ledger
+      shell: bash
+      env:
+        KEY: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
+      run: echo "key=${KEY//[^A-Za-z0-9.-]/_}" >>"$GITHUB_OUTPUT"
     - name: Restore the ledger of the last search
       if: inputs.search
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/sunder/ledger.json
-        key: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
-        restore-keys: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
+        key: ${{ steps.ledger.outputs.key }}
+        restore-keys: ${{ steps.ledger.outputs.key }}
     - name: Run the suite
       id: suite
       shell: bash
@@ -99,7 +105,7 @@ runs:
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/sunder/ledger.json
-        key: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-${{ github.run_id }}-${{ github.run_attempt }}
+        key: ${{ steps.ledger.outputs.key }}${{ github.run_id }}-${{ github.run_attempt }}
     - name: Leave no ledger for another search of this job
       if: always()
       shell: bash

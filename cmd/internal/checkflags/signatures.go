@@ -28,16 +28,16 @@ func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 
 // WarnOfUnused names the other accepted signatures that no finding has. Their variants may be misspelt.
 func (a *Accept) WarnOfUnused(w io.Writer, all checkers.Registry, results []checking.Result) {
-	found := map[string]bool{}
+	var found []string
 	for _, r := range results {
 		for _, f := range slices.Concat(r.Findings, r.Tolerated) {
-			found[f.Signature] = true
+			found = append(found, f.Signature)
 		}
 	}
 	var unused []string
 	for _, accepted := range a.findings {
 		signature := accepted.Signatures[0]
-		if _, err := all.CheckSignature(signature); err == nil && !found[signature] {
+		if _, err := all.CheckSignature(signature); err == nil && !slices.ContainsFunc(found, accepted.Causes) {
 			unused = append(unused, fmt.Sprintf("the accepted signature %.200q matched no finding", signature))
 		}
 	}

@@ -20,19 +20,20 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// File is the name of the ledger in a search's directory.
-const File = "ledger.json"
+// File is the name of the ledger in a search's directory, and InputFile that of the copy in a run's.
+const File, InputFile = "ledger.json", "ledger-input.json"
 
 // Version is the version of the format.
 const Version = 1
 
 // These bound the size of a ledger.
 const (
-	maxSettings = 20_000
-	maxFindings = 300
-	maxSearches = 500
-	maxSamples  = 32
-	maxBytes    = 64 << 20 // of a file that is read
+	maxSettings           = 20_000
+	maxFindings           = 300
+	maxSearches           = 300
+	maxSamples            = 32
+	maxCaveats, maxCaveat = 20, 160  // for each search, and in characters
+	maxBytes              = 64 << 20 // of a file that is read
 )
 
 // A Ledger belongs to one target, whatever its version.
@@ -64,15 +65,19 @@ type Finding struct {
 	// With is the signature of the first violation of that run, if that is another one. They may have one cause, so only
 	// that one is replayed.
 	With string `json:"with,omitempty"`
-	// Replay is nil until the finding has been replayed.
+	// Replay is nil until the finding has been replayed. It may be from an earlier run than Command.
 	Replay *Replay `json:"replay,omitempty"`
 }
 
 // A Replay is the smallest command that showed a finding again, and how often fresh tries of it did.
 type Replay struct {
-	Command    string `json:"command"`
-	Tries      int    `json:"tries"`
-	Reproduced int    `json:"reproduced"`
+	At         time.Time `json:"at"`
+	Command    string    `json:"command"`
+	Tries      int       `json:"tries"`
+	Reproduced int       `json:"reproduced"`
+	// Server names the version and the planted bugs that Command tests, and Files are those that it reads.
+	Server string   `json:"server"`
+	Files  []string `json:"files,omitempty"`
 }
 
 // A Search is one invocation of the command.
@@ -87,7 +92,9 @@ type Search struct {
 	Unknown int `json:"unknown"`
 	Errors  int `json:"errors"`
 	// Found counts its runs by the signatures that they had.
-	Found   map[string]int `json:"found,omitempty"`
+	Found map[string]int `json:"found,omitempty"`
+	// Caveats counts its runs by the known bugs that they tolerated or avoided, and by what they did not check.
+	Caveats map[string]int `json:"caveats,omitempty"`
 	Samples []Sample       `json:"samples"`
 }
 
@@ -188,7 +195,7 @@ func (l *Ledger) AddFinding(signature string, f Finding) {
 		if old.First.Before(f.First) {
 			f.First = old.First
 		}
-		f.Replay = better(old.Replay, f.Replay)
+		f.Replay = later(old.Replay, f.Replay)
 	}
 	l.Findings[signature] = f
 	if len(l.Findings) > maxFindings {
@@ -198,9 +205,9 @@ func (l *Ledger) AddFinding(signature string, f Finding) {
 	}
 }
 
-// better returns the replay that reproduces its finding more often. Either may be nil.
-func better(a, b *Replay) *Replay {
-	if a == nil || b != nil && cmp.Or(b.Reproduced-a.Reproduced, b.Tries-a.Tries, cmp.Compare(a.Command, b.Command)) > 0 {
+// later returns the later of two replays. Either may be nil.
+func later(a, b *Replay) *Replay {
+	if a == nil || b != nil && cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Command, b.Command)) > 0 {
 		return b
 	}
 	return a

@@ -25,7 +25,7 @@ func shard(i int) *Ledger {
 	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
 	l.reach(Goals, "goal", i == 2)
 	l.addSettings([]string{name})
-	l.AddFinding("log/panic", Finding{First: at, Last: at, Dir: name, Replay: &Replay{name, 5, i % 3}})
+	l.AddFinding("log/panic", Finding{First: at, Last: at, Dir: name, Replay: &Replay{At: at.Add(-time.Duration(i/3) * 2 * time.Hour), Command: name}})
 	l.PutSearch(Search{Started: midnight, Shard: i, Valid: 10})
 	return l
 }
@@ -43,7 +43,8 @@ func TestMergeInAnyOrderAndMoreThanOnce(t *testing.T) {
 	require.Equal(t, Sample{Runs: 30, Failpoints: 3, Overlaps: 4, Findings: 1}, l.Totals())
 	require.True(t, l.Features[Goals]["goal"])
 	require.Equal(t, Finding{
-		First: midnight.Add(time.Hour), Last: midnight.Add(3 * time.Hour), Dir: "point3", Replay: &Replay{"point2", 5, 2},
+		First: midnight.Add(time.Hour), Last: midnight.Add(3 * time.Hour), Dir: "point3",
+		Replay: &Replay{At: midnight.Add(2 * time.Hour), Command: "point2"},
 	}, l.Findings["log/panic"])
 	require.EqualError(t, l.Merge(New("consul")), "the ledger is for consul, not for etcd")
 }
@@ -119,7 +120,11 @@ func TestSizeIsBounded(t *testing.T) {
 	for i := range 2 * maxSettings {
 		l.addSettings([]string{fmt.Sprint("watch-progress-notify-interval=100ms snapshot-catchup-entries=", i)})
 	}
-	s := Search{Found: found}
+	caveats := map[string]int{}
+	for i := range maxCaveats {
+		caveats[fmt.Sprint(strings.Repeat("x", maxCaveat), i)] = 1
+	}
+	s := Search{Found: found, Caveats: caveats}
 	for ; s.Valid < 2000; s.Valid++ {
 		New("etcd").Sample(&s)
 		require.LessOrEqual(t, len(s.Samples), maxSamples)

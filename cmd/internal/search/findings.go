@@ -5,10 +5,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -39,6 +42,9 @@ func signatures(s reports.Summary) []string {
 	return all
 }
 
+// inputOfRun matches the flag with which the search has given a run its ledger.
+var inputOfRun = regexp.MustCompile(`--ledger (?:'.*?|\S*)ledger-\d+-\d+\.json'?`)
+
 // recordFindings enters the violations of a run. It returns the first signature that this search had not seen, and
 // whether there is one. Only then do the findings point to this run.
 func (s *state) recordFindings(run *Run) (first string, keep bool) {
@@ -53,6 +59,8 @@ func (s *state) recordFindings(run *Run) (first string, keep bool) {
 		}
 		if s.this.Found[signature]++; s.this.Found[signature] == 1 || !known {
 			f = ledger.Finding{First: now, Why: foreign.Clip(run.Why, maxWhy), Command: run.Summary.Command, Dir: run.Dir}
+			f.Command = inputOfRun.ReplaceAllLiteralString(f.Command,
+				"--ledger "+child.Quote(filepath.Join(s.Out, run.Dir, ledger.InputFile)))
 			if f.With = first; first == "" {
 				first = signature
 			}
@@ -77,7 +85,8 @@ func (s *state) replay(ctx context.Context, signature string, run Run, h *histor
 	began, f := time.Now(), s.ledger.Findings[signature]
 	allowed := min(replayRuns*s.usualRun(), time.Duration(replayShare*float64(s.Budget))-s.replaying, s.Budget-s.elapsed())
 	test, ok := h.Test()
-	if s.FailFast || f.Replay != nil && f.Replay.Reproduced > 0 || !ok || allowed < finalTries*s.usualRun() {
+	server := strings.TrimSpace(test.Target + " " + test.Bug)
+	if s.FailFast || works(f.Replay, server) || !ok || allowed < finalTries*s.usualRun() {
 		return nil
 	}
 	defer func() { s.replaying += time.Since(began) }()
@@ -85,6 +94,12 @@ func (s *state) replay(ctx context.Context, signature string, run Run, h *histor
 	shrinker := shrink.Shrinker{
 		Tries: 3, Need: 2, Program: s.Program, Out: filepath.Join(s.Out, run.Dir, "replays"),
 		Say: func(string, ...any) {},
+	}
+	var keep []string
+	shrinker.Ended = func(end child.Ended) {
+		if s.recordReplay(end, filepath.Join(run.Dir, "replays"), test) {
+			keep = append(keep, filepath.Join(shrinker.Out, end.Dir))
+		}
 	}
 	if slices.Contains(run.Summary.Signatures, signature) {
 		shrinker.Signature = signature
@@ -97,17 +112,54 @@ func (s *state) replay(ctx context.Context, signature string, run Run, h *histor
 		within = run.Summary.Found.After
 	}
 	shrinking, cancel := context.WithTimeout(ctx, allowed-finalTries*s.usualRun())
-	flags := smallest(shrinking, shrinker, s.Flags(test.Options), h, within)
+	flags := s.Flags(test.Options)
+	if flags["ledger"] != "" {
+		flags["ledger"] = filepath.Join(s.Out, run.Dir, ledger.InputFile)
+	}
+	flags = smallest(shrinking, shrinker, flags, h, within)
 	cancel()
 	measuring, cancel := context.WithTimeout(ctx, allowed-time.Since(began)+s.usualRun())
 	defer cancel()
 	shrinker.Tries, shrinker.Need = finalTries, 0
 	if tried, _ := shrinker.Try(measuring, flags); tried.Made > 0 { // the error says only that it was cut short
-		f.Replay = &ledger.Replay{Command: shrink.Command(flags), Tries: tried.Made, Reproduced: tried.Invalid()}
+		f = s.ledger.Findings[signature]
+		f.Replay = &ledger.Replay{
+			At: time.Now(), Command: shrink.Command(flags), Tries: tried.Made, Reproduced: tried.Invalid(), Server: server,
+			Files: slices.DeleteFunc([]string{flags["schedule"], flags["ledger"]}, func(s string) bool { return s == "" }),
+		}
 		s.ledger.AddFinding(signature, f)
 		s.say("%s showed again in %s", signature, tried)
 	}
-	return removeReplays(shrinker.Out, flags["schedule"])
+	return removeRuns(shrinker.Out, keep)
+}
+
+// works reports whether a replay, which may be nil, has reproduced its finding and can still be run for a server.
+func works(r *ledger.Replay, server string) bool {
+	return r != nil && r.Reproduced > 0 && r.Server == server && !slices.ContainsFunc(r.Files, func(path string) bool {
+		_, err := os.Stat(path)
+		return err != nil
+	})
+}
+
+// recordReplay enters the violations of a replay, in a directory below Out, if this search has not seen them all. It
+// leaves out the known bugs that the original run avoided, because a shortened schedule no longer avoids them.
+func (s *state) recordReplay(end child.Ended, dir string, original history.Test) (recorded bool) {
+	if verdict, _ := end.Says(); verdict != checking.Invalid {
+		return false
+	}
+	summary := *end.Summary
+	summary.Signatures = slices.DeleteFunc(signatures(summary), func(signature string) bool {
+		return s.this.Found[signature] > 0 || slices.ContainsFunc(original.KnownBugs, func(b history.KnownBug) bool {
+			return b.Avoided != "" && b.Causes(signature)
+		})
+	})
+	if len(summary.Signatures) == 0 {
+		return false
+	}
+	end.Summary, end.Dir = &summary, filepath.Join(dir, end.Dir)
+	s.recordFindings(&Run{Ended: end, Why: summary.Why})
+	s.say("a replay also found %s", strings.Join(summary.Signatures, ", "))
+	return true
 }
 
 // smallest returns the flags of the smallest run that shows the violation in most tries, as far as ctx allows to find
@@ -127,13 +179,35 @@ func smallest(
 	return tried.Flags
 }
 
-// removeReplays removes everything in the directory of replays, except one file.
-func removeReplays(dir, keep string) error {
+// removeRuns removes all that is in the directory of replays, except their schedules and some runs.
+func removeRuns(dir string, keep []string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); path != keep {
+		if path := filepath.Join(dir, e.Name()); filepath.Ext(path) != ".json" && !slices.Contains(keep, path) {
 			err = errors.Join(err, os.RemoveAll(path))
 		}
 	}
 	return err
+}
+
+// carryOver takes over the findings of the directory's last search, if that did not finish: it may have been killed
+// before anything reported them. They include that of a run which had ended, but was not yet recorded.
+func (s *state) carryOver() {
+	last, err := reports.ReadSuite(s.Out)
+	if err != nil || len(last.Outcomes) == 0 || last.Done && last.Outcomes[0].Status != reports.NotRun {
+		return
+	}
+	for _, o := range last.Outcomes {
+		if o.Status == reports.Failed {
+			s.result.carried = append(s.result.carried, o)
+		}
+	}
+	entries, _ := os.ReadDir(s.Out) // open has read it
+	for _, e := range entries {
+		summary, err := reports.ReadSummary(filepath.Join(s.Out, e.Name()))
+		listed := slices.ContainsFunc(last.Outcomes, func(o reports.Outcome) bool { return o.Dir == e.Name() })
+		if err == nil && e.IsDir() && !listed && summary.Verdict == checking.Invalid && summary.Started.After(last.Started) {
+			s.recordFindings(&Run{Ended: child.Ended{Dir: e.Name(), Summary: &summary}, Why: summary.Why})
+		}
+	}
 }

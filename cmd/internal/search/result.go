@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/index"
 )
 
 // open locks the search's directory, and returns the ledger to continue from.
@@ -65,14 +67,21 @@ func (s *state) save() error {
 	s.this.Took = s.elapsed()
 	s.ledger.PutSearch(s.this)
 	suite := s.suite()
-	return cmp.Or(s.ledger.Write(filepath.Join(s.Out, ledger.File)), suite.Save(s.Out), WritePage(s.Out, s.ledger, suite))
+	return cmp.Or(
+		s.ledger.Write(filepath.Join(s.Out, ledger.File)), suite.Save(s.Out), WritePage(s.Out, s.ledger, suite),
+		reports.ReplaceFile(filepath.Join(s.Out, reports.JUnitFile), func(w io.Writer) error {
+			return index.JUnit(w, suite)
+		}),
+		os.WriteFile(filepath.Join(s.Out, reports.SummaryFile), []byte(index.Markdown(suite)), 0o644))
 }
 
 // result is what a search knows besides its ledger.
 type result struct {
 	// unknown and broken are the first few runs of their kind.
 	unknown, broken []reports.Outcome
-	finished        bool
+	// carried are the findings of an unfinished search that this one continues.
+	carried  []reports.Outcome
+	finished bool
 }
 
 // maxTroubles limits the unknown runs that a search keeps, and also those with an error.
@@ -95,9 +104,9 @@ func (r *result) addTrouble(run Run) (kept bool) {
 	return true
 }
 
-// unknownOneIn is the share of unknown runs that a search tolerates. Among hundreds of runs, a few always meet a busy
+// TooManyUnknown reports whether more than one run in ten is unknown. Among hundreds of runs, a few always meet a busy
 // moment or an unlucky series of faults.
-const unknownOneIn = 10
+func TooManyUnknown(unknown, runs int) bool { return 10*unknown > runs }
 
 // suite returns the result. Its first test stands for the runs; the others vary from search to search.
 func (s *state) suite() reports.Suite {
@@ -107,16 +116,24 @@ func (s *state) suite() reports.Suite {
 		Why: fmt.Sprintf("%s: %d valid, %d invalid, %d unknown, %d without a verdict",
 			prose.Count(t.Runs(), "run"), t.Valid, t.Invalid, t.Unknown, t.Errors),
 	}
+	for _, caveat := range slices.Sorted(maps.Keys(t.Caveats)) {
+		runs.Why += fmt.Sprintf("; in %d, %s", t.Caveats[caveat], caveat)
+	}
 	more := s.result.broken
 	switch {
 	case !s.result.finished:
 		runs.Status, runs.Why = reports.NotRun, "the search has not finished; "+runs.Why
-	case t.Valid+t.Invalid == 0 || t.Unknown*unknownOneIn > t.Runs():
+	case t.Valid+t.Invalid == 0 || TooManyUnknown(t.Unknown, t.Runs()):
 		runs.Status, more = reports.Unknown, slices.Concat(more, s.result.unknown)
 	}
 	outcomes := []reports.Outcome{runs}
 	for _, signature := range slices.Sorted(maps.Keys(t.Found)) {
-		outcomes = append(outcomes, outcomeOf(signature, s.ledger.Findings[signature], t.Found[signature]))
+		outcomes = append(outcomes, s.outcomeOf(signature))
+	}
+	for _, o := range s.result.carried {
+		if t.Found[o.Name] == 0 {
+			outcomes = append(outcomes, o)
+		}
 	}
 	name := "search of " + s.Target
 	outcomes = append(outcomes, more...)
@@ -138,8 +155,9 @@ func (s *state) command() string {
 	return fmt.Sprintf("%s --time-budget=%s --seed=%d", line, s.Budget, s.Seed)
 }
 
-// outcomeOf returns the failed test that stands for a finding in some runs.
-func outcomeOf(signature string, f ledger.Finding, runs int) reports.Outcome {
+// outcomeOf returns the failed test that stands for a finding of this search.
+func (s *state) outcomeOf(signature string) reports.Outcome {
+	f, runs := s.ledger.Findings[signature], s.this.Found[signature]
 	o := reports.Outcome{
 		Name: signature, Class: "findings", Status: reports.Failed, Command: f.Command, Dir: f.Dir,
 		Why: fmt.Sprintf("In %s: %s", prose.Count(runs, "run"), f.Why),
@@ -147,7 +165,11 @@ func outcomeOf(signature string, f ledger.Finding, runs int) reports.Outcome {
 	if f.With != "" {
 		o.Why = fmt.Sprintf("In %s, first together with %s.", prose.Count(runs, "run"), f.With)
 	}
-	if r := f.Replay; r != nil {
+	switch r := f.Replay; {
+	case r == nil || r.At.Before(s.this.Started): // the page has an earlier one
+	case r.Reproduced == 0:
+		o.Why += fmt.Sprintf(" None of %d replays reproduced it.", r.Tries)
+	default:
 		o.Command = r.Command
 		o.Why += fmt.Sprintf(" The command reproduced it in %d of %d tries.", r.Reproduced, r.Tries)
 	}

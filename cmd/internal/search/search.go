@@ -104,6 +104,7 @@ func (s Search) Run(ctx context.Context) (_ reports.Suite, err error) {
 	defer func() { err = errors.Join(err, unlock()) }()
 	st := &state{Search: s, ledger: l, this: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard}}
 	st.rand = rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))) // another night has other seeds
+	st.carryOver()
 	for errorsInARow := 0; errorsInARow < maxErrorsInARow && ctx.Err() == nil && st.hasTimeToRun(); {
 		if err := st.save(); err != nil {
 			return st.suite(), err
@@ -144,7 +145,7 @@ func (s *state) step(ctx context.Context) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	// The ledger changes, so each run gets a copy of its own. That stays with a run that is kept.
+	// The ledger changes, so each run gets a copy of its own. The report of a run that is kept names that.
 	input := filepath.Join(s.Out, fmt.Sprintf("ledger-%d-%d.json", s.ledger.Runs(), seed))
 	tried := ledger.New(s.ledger.Target)
 	tried.Overlaps = s.ledger.Overlaps
@@ -163,13 +164,24 @@ func (s *state) step(ctx context.Context) (Run, error) {
 			s.Ended(run)
 		}
 	}
+	if keep && run.Dir != "" { // the directory may be moved without the search
+		err = copyFile(filepath.Join(s.Out, run.Dir, ledger.InputFile), input)
+	}
 	if keep {
-		return run, errors.Join(s.save(), replay())
+		return run, errors.Join(err, s.save(), replay())
 	}
 	if run.Dir != "" {
 		err = os.RemoveAll(filepath.Join(s.Out, run.Dir))
 	}
 	return run, errors.Join(err, os.Remove(input))
+}
+
+func copyFile(to, from string) error {
+	text, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, text, 0o644)
 }
 
 func (s *state) argsOf(seed uint64) []string {
@@ -233,6 +245,7 @@ func (s *state) record(ctx context.Context, run *Run) (keep bool, replay func() 
 		switch h, _, err = history.ReadDir(filepath.Join(s.Out, run.Dir)); {
 		case err == nil:
 			s.ledger.Record(h, *run.Summary)
+			s.this.AddCaveats(*run.Summary)
 		case run.Status != reports.Failed:
 			run.Status, run.Why = reports.Broken, fmt.Sprintf("read the history: %v", err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/child/childtest"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/suite"
@@ -35,7 +36,7 @@ error) echo no engine >&2; exit 255;;
 esac
 mkdir $dir
 echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"checkers":["log"],"options":{"nodes":"5"}}}' >$dir/history.jsonl
-echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
+echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"started\":\"$(date -u +%FT%T.%NZ)\",\"known_bugs\":[\"tolerated x\"],\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
 touch $dir/report.html; echo $dir/report.html; exit $code`
 
 // scripted returns a search whose runs have these results, and whose budget ends with the last of them.
@@ -82,7 +83,7 @@ func TestResult(t *testing.T) {
 		"findings": {[]string{`"log/a","log/b"`, "valid", `"log/a"`, `"log/b","log/c"`}, []string{
 			"runs passed", "log/a failed", "log/b failed", "log/c failed",
 		}, 2},
-		"an invalid run without a signature": {[]string{" "}, []string{"runs passed", "invalid failed"}, 1},
+		"an invalid run without a signature": {[]string{" "}, []string{"runs passed", "invalid failed", "log/a failed"}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := t.TempDir()
@@ -99,18 +100,17 @@ func TestResult(t *testing.T) {
 func TestANewFindingIsReplayedOnce(t *testing.T) {
 	out := t.TempDir()
 	first := scripted(t, out, `"log/a","log/b"`, `"log/a"`)
-	result, err := first.Run(t.Context())
-	require.NoError(t, err)
+	result := finish(t, first)
 	require.Equal(t, "sunder run --nodes=5 --profile=fixed", result.Outcomes[1].Command, "with three nodes it is valid")
 	require.Equal(t, "In 2 runs: <b>why</b> The command reproduced it in 5 of 5 tries.", result.Outcomes[1].Why)
 	require.Equal(t, "In 1 run, first together with log/a.", result.Outcomes[2].Why)
 	require.Len(t, calls(t, first), 2+2+finalTries)
+	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
 
 	second := scripted(t, out, `"log/a"`)
 	var runs []Run
 	second.Ended = func(r Run) { runs = append(runs, r) }
-	result, err = second.Run(t.Context())
-	require.NoError(t, err)
+	result = finish(t, second)
 	require.Equal(t, []string{"runs passed", "log/a failed"}, statuses(result), "a known finding still fails")
 	require.Len(t, calls(t, second), 1)
 	require.Empty(t, runs[0].New)
@@ -229,4 +229,73 @@ func TestPage(t *testing.T) {
 	require.NotContains(t, earlier, "report of a run", "its directory is not here")
 	require.Contains(t, earlier, "<li>defragBeforeRename</li>")
 	require.NotContains(t, earlier, "<li>defragBeforeCopy</li>")
+}
+
+// interrupt ends a search after its first run, and publishes nothing, as after a kill.
+func interrupt(t *testing.T, s Search) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	s.Ended = func(Run) { cancel() }
+	_, err := s.Run(ctx)
+	require.NoError(t, err)
+}
+
+func finish(t *testing.T, s Search) reports.Suite {
+	result, err := s.Run(t.Context())
+	require.NoError(t, err)
+	require.NoError(t, index.WriteSuite(s.Out, result))
+	return result
+}
+
+func TestTheFindingsOfAKilledSearchAreNotLost(t *testing.T) {
+	out := t.TempDir()
+	finish(t, scripted(t, out, "valid"))
+	killed := scripted(t, out, `"log/a"`, `"log/b"`)
+	interrupt(t, killed)
+	junit, err := os.ReadFile(filepath.Join(out, reports.JUnitFile))
+	require.NoError(t, err)
+	require.Contains(t, string(junit), `failures="1"`)
+	_, err = child.Run(t.Context(), killed.Program, out, nil) // its last run outlived it
+	require.NoError(t, err)
+
+	require.Equal(t, []string{"runs passed", "log/b failed", "log/a failed"}, statuses(finish(t, scripted(t, out, "valid"))))
+	require.Equal(t, []string{"runs passed"}, statuses(finish(t, scripted(t, out, "valid"))), "they have been reported")
+
+	interrupt(t, scripted(t, out, "valid", "valid"))
+	parts, err := suite.ReadParts([]string{out})
+	require.NoError(t, err)
+	joined, err := suite.Merge(t.TempDir(), parts)
+	require.NoError(t, err)
+	require.Equal(t, []string{"runs not run"}, statuses(joined), "the invalid runs are from earlier nights")
+}
+
+func TestAReplayMayFindSomethingElse(t *testing.T) {
+	s := scripted(t, t.TempDir(), `"log/z"`)
+	result := finish(t, s)
+	require.Equal(t, []string{"runs passed", "log/a failed", "log/z failed"}, statuses(result))
+	require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
+	require.Contains(t, result.Outcomes[2].Why, "None of 5 replays reproduced it")
+}
+
+func TestAReplayThatNoLongerWorksIsReplaced(t *testing.T) {
+	for _, old := range []ledger.Replay{{Files: []string{"gone.json"}, Reproduced: 5}, {Server: "old", Reproduced: 5}, {}} {
+		s := scripted(t, t.TempDir(), `"log/a"`)
+		s.Earlier = ledger.New("raft")
+		s.Earlier.Findings["log/a"] = ledger.Finding{Replay: &old}
+		require.Contains(t, finish(t, s).Outcomes[1].Why, "reproduced it in 5 of 5")
+	}
+}
+
+func TestRelocate(t *testing.T) {
+	out, l := filepath.Join(t.TempDir(), "new place"), ledger.New("raft")
+	require.NoError(t, os.MkdirAll(filepath.Join(out, "run"), 0o755))
+	l.Findings["a"] = ledger.Finding{
+		Dir: "run", Command: "sunder run --ledger 'part 1/run/l.json' --seed 1",
+		Replay: &ledger.Replay{Command: "sunder run --schedule=part/run/replays/s.json"},
+	}
+	result := reports.Suite{Outcomes: []reports.Outcome{{Dir: "gone", Command: "sunder run --ledger part/gone/l.json"}}}
+	Relocate(out, l, result)
+	require.Equal(t, "sunder run --ledger '"+out+"/run/l.json' --seed 1", l.Findings["a"].Command)
+	require.Equal(t, "sunder run '--schedule="+out+"/run/replays/s.json'", l.Findings["a"].Replay.Command)
+	require.Equal(t, "sunder run --ledger part/gone/l.json", result.Outcomes[0].Command)
 }

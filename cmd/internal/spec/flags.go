@@ -56,8 +56,6 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.Uint64Var(&s.Seed, "seed", 0, "seed of settings, calls and faults (default random)")
 	flags.StringVar(&s.Schedule, "schedule", "",
 		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
-	flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
-		"least tried, and the history records the failpoints that were passed; the file is only read")
 	flags.StringSliceVar(&s.Bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
 	flags.StringToStringVar(&s.TargetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
 	flags.BoolVar(&s.Restore, "restore", false,
@@ -66,4 +64,12 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
 			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+}
+
+// DeclareLedger declares --ledger after the options of the catalogue, unless one of a user's entries has that name.
+func (s *Spec) DeclareLedger() {
+	if s.flags.Lookup("ledger") == nil {
+		s.flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
+			"least tried, and the history records the failpoints that were passed; the file is only read")
+	}
 }

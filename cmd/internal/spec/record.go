@@ -42,7 +42,7 @@ func FlagValue(flag *pflag.Flag) string {
 	v := flag.Value.String()
 	switch flag.Value.Type() {
 	case "stringToString", "stringSlice", "intSlice":
-		return strings.Trim(v, "[]")
+		return strings.TrimSuffix(strings.TrimPrefix(v, "["), "]")
 	}
 	return v
 }

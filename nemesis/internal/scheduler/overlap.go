@@ -102,11 +102,16 @@ func (o *overlaps) scenario(r *rand.Rand) []step {
 	}
 	var meanwhile []step
 	for _, op := range then {
-		meanwhile = append(meanwhile, recast)
+		own := []step{recast}
 		if op.prepare != nil {
-			meanwhile = append(meanwhile, op.prepare(r)...)
+			own = append(own, op.prepare(r)...)
 		}
-		meanwhile = append(meanwhile, op.cause(r)...)
+		for _, s := range append(own, op.cause(r)...) {
+			if !op.ends {
+				s = whileHeld(s)
+			}
+			meanwhile = append(meanwhile, s)
+		}
 	}
 	if !then[len(then)-1].ends {
 		meanwhile = append(meanwhile, sleep(r, 0.1, 1))
@@ -141,11 +146,11 @@ func (o *overlaps) hold(r *rand.Rand, first operation, then []operation) step {
 		settings.Then = append(settings.Then, op.name)
 	}
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-		if o.mustCrash && v.Left < LongestHold { // the end of the run would let the goroutine resume
-			return fault.Move{}, true
-		}
 		if first.delay != nil {
 			settings.Delay = fault.Duration(min(first.delay(v), LongestDelay))
+		}
+		if o.mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
+			return fault.Move{}, true
 		}
 		with, _ := json.Marshal(settings) // plain data always marshals
 		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
@@ -170,6 +175,24 @@ func untilCaught(s step) step {
 		m, done := s(p, r, v)
 		trap, ok := p.inBackground(holdInside, subject)
 		return m, done || ok && !trap.Changing && m.Wait > minHold && !changing(v)
+	}
+}
+
+// crashTime is enough to kill the subject.
+const crashTime = 2 * time.Second
+
+// whileHeld returns a step that acts as s does, but is skipped shortly before the hold or the run ends. With long
+// election timeouts, the goroutine would otherwise resume before a crash that is meant to come first.
+func whileHeld(s step) step {
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+		trap, _ := p.inBackground(holdInside, subject)
+		left := min(trap.Since+LongestHold-v.Elapsed, v.Left) - crashTime
+		if left <= 0 {
+			return fault.Move{}, true
+		}
+		m, done := s(p, r, v)
+		m.Wait = min(m.Wait, left)
+		return m, done
 	}
 }
 

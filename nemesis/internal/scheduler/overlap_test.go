@@ -46,8 +46,11 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 			require.Empty(t, v.Standing, "all is healed")
 			return e
 		}
-		require.Less(t, v.Elapsed, time.Minute, "it ends")
+		require.Less(t, v.Elapsed, 100*max(time.Second, electionTimeout(v)), "it ends")
 		for _, f := range v.Standing {
+			if isTrap(f) && !f.Changing && slices.Contains(v.Up, e.subject) {
+				require.Less(t, v.Elapsed, f.Since+LongestHold)
+			}
 			if slices.Contains(m.Heal, f.ID) {
 				require.False(t, f.Changing, "such a heal would be ignored")
 				e.resumed = e.resumed || isTrap(f) && !f.Unconfirmed && slices.Contains(v.Up, e.subject)
@@ -139,7 +142,8 @@ func TestAHeldGoroutineNeverResumesIfThatIsAvoided(t *testing.T) {
 	v := ableView(3)
 	v.Avoid = []string{target.StalledGoroutines}
 	s := overlapsOf(t, builtIn(), v)
-	for seed := range uint64(150) {
+	for seed := range uint64(300) {
+		v.Timing = &history.Timing{Election: []time.Duration{100 * time.Millisecond, 5 * time.Second}[seed%2]}
 		e := enact(t, s, seed, v, true)
 		require.False(t, e.resumed, "%s and %v", e.During, e.Then)
 	}
