@@ -203,7 +203,7 @@ func Directors() map[string]string {
 		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
 		watchSpec:    "alternates between swarm and scenarios that time faults to elections and writes; the default",
-		searchSpec:   "like watch, but half of the time it holds a server in one operation while it causes another",
+		searchSpec:   "like watch, but half of the runs hold a server in one operation while they cause another",
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // operationWait is how long an operation has to reach an armed failpoint, beyond the time that it needs to begin.
-const operationWait = 1500 * time.Millisecond
+const operationWait = time.Second
 
 // A pointChooser chooses where to hold operations. It counts the catches of its run, on top of those of earlier runs.
 type pointChooser struct {
@@ -102,7 +102,7 @@ func (c *pointChooser) choose(r *rand.Rand, points []failpoint.Point, s freezeSe
 		switch {
 		case counts[p.Name] != nil:
 			known = append(known, p.Name)
-		case r.IntN(oneIn) == 0 || byAuthors(p) && r.IntN(2) == 0:
+		case r.IntN(oneIn*(1+4*c.caughtIn(p.Name))) == 0 || byAuthors(p) && r.IntN(2) == 0:
 			armed = append(armed, p.Name)
 		}
 	}
@@ -114,6 +114,17 @@ func (c *pointChooser) choose(r *rand.Rand, points []failpoint.Point, s freezeSe
 	then := append(s.Then, "")[max(0, len(s.Then)-1)]
 	slices.SortStableFunc(known, func(a, b string) int { return cmp.Compare(counts[a][then], counts[b][then]) })
 	return append(armed, known[:min(len(known), hedge)]...) // an operation does not pass all of them each time
+}
+
+// caughtIn counts the operations in which a failpoint has caught a goroutine. One that has done so elsewhere is
+// probably in code that runs now and then anyway, such as a timer's.
+func (c *pointChooser) caughtIn(point string) (operations int) {
+	for _, counts := range c.tried {
+		if counts[point] != nil {
+			operations++
+		}
+	}
+	return operations
 }
 
 func sum(counts map[string]int) (all int) {

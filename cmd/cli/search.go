@@ -104,10 +104,10 @@ func (f *searchFlags) run(cmd *cobra.Command) error {
 	return conclude(cmd, result, errors.Join(err, publish(cmd, s.Out, result, f.format, search.PageFile)))
 }
 
-// warn prints once the warnings of a run with these arguments.
+// warn prints once the warnings about the settings that the user gave.
 func (f *searchFlags) warn(args []string, say io.Writer) error {
 	run := &runFlags{app: f.app}
-	p, err := run.parse(args)
+	p, err := run.parse(append(slices.Clip(args), "--profile="+spec.ProfileFixed))
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,8 @@ type operation struct {
 	leads bool
 	// writes says that the operation needs the load, and ends that it ends the subject's process.
 	writes, ends bool
+	// quick says that one request causes it.
+	quick bool
 	// An operation that is onlyFirst cannot be caused while a goroutine is held. One that is onlySecond runs no code.
 	onlyFirst, onlySecond bool
 }
@@ -49,9 +51,9 @@ const crashName = "crash"
 
 var operations = []operation{
 	{name: Load, family: "freeze", cause: fixed(), writes: true, onlyFirst: true},
-	{name: "compact", family: "compact", cause: requested(compact, subject)},
-	{name: "defragment", family: "defragment", cause: requested(defragment, subject)},
-	{name: "save-snapshot", family: "snapshot", cause: requested(checkpoint, subject)},
+	{name: "compact", family: "compact", cause: requested(compact, subject), quick: true},
+	{name: "defragment", family: "defragment", cause: requested(defragment, subject), quick: true},
+	{name: "save-snapshot", family: "snapshot", cause: requested(checkpoint, subject), quick: true},
 	{
 		name: "receive-snapshot", family: "partition", needs: trimsLog, writes: true,
 		prepare: fallBehind(subject), cause: catchUp(subject),
@@ -60,7 +62,7 @@ var operations = []operation{
 		name: "send-snapshot", family: "partition", needs: trimsLog, writes: true, leads: true,
 		prepare: fixed(begin(cutAway, peer), awaitTrimmed), cause: catchUp(peer),
 	},
-	{name: "transfer-leadership", family: "move-leader", cause: requested(handOver, leader)},
+	{name: "transfer-leadership", family: "move-leader", cause: requested(handOver, leader), quick: true},
 	{
 		name: "election", family: "partition", delay: func(v fault.View) time.Duration { return 2 * electionTimeout(v) },
 		cause: fixed(begin(cutAway, leader), awaitSuccessor, heal(cutAway, leader)),

@@ -23,11 +23,10 @@ type overlaps struct {
 	mustCrash bool
 }
 
-// withOverlaps adds overlaps to the scenarios of a cluster that has failpoints. They get more time than all others
-// together, because each is different.
-func withOverlaps(c Catalogue, v fault.View, others []candidate) []candidate {
+// newOverlaps returns nil for a cluster without failpoints.
+func newOverlaps(c Catalogue, v fault.View) *overlaps {
 	if !c.supports(v, "freeze") || !c.supports(v, "kill") {
-		return others
+		return nil
 	}
 	o := &overlaps{
 		tried: map[[2]string]int{}, points: map[string]int{}, mustCrash: slices.Contains(v.Avoid, target.StalledGoroutines),
@@ -51,11 +50,7 @@ func withOverlaps(c Catalogue, v fault.View, others []candidate) []candidate {
 			}
 		}
 	}
-	weight := 0.0
-	for _, other := range others {
-		weight += 1.5 * other.weight
-	}
-	return append(others, candidate{scenario: o.scenario, weight: weight})
+	return o
 }
 
 // next returns the pair that was tried least, relative to the number of places at which its first can be held.
@@ -67,7 +62,8 @@ func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 			// The random term breaks ties, also between searches that continue from the same counts.
 			tried := (float64(o.tried[[2]string{a.name, b.name}]) + r.Float64()) / float64(mostPoints/2+
 				min(o.points[a.name], mostPoints))
-			if tried < least && !(a.ends && b.ends) {
+			// A process that is shutting down cannot end again, and does not stay to catch up.
+			if tried < least && !(a.ends && (b.ends || b.writes)) {
 				least, first, second = tried, a, b
 			}
 		}
@@ -76,15 +72,27 @@ func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 	return first, second
 }
 
-// scenario plays the next overlap. Sometimes a third operation comes between the two, the clients pause, or the subject
-// restarts at the end, which shows what the overlap has left on its disk.
+// fillers returns up to two quick operations to cause before the second, those that have met the first least often.
+// Reaching the hold takes longer than they do.
+func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
+	quick := slices.DeleteFunc(random.Shuffled(r, o.seconds), func(op operation) bool {
+		return !op.quick || op.name == second.name
+	})
+	slices.SortStableFunc(quick, func(a, b operation) int {
+		return o.tried[[2]string{first.name, a.name}] - o.tried[[2]string{first.name, b.name}]
+	})
+	quick = quick[:min(len(quick), r.IntN(3))]
+	for _, op := range quick {
+		o.tried[[2]string{first.name, op.name}]++
+	}
+	return quick
+}
+
+// scenario plays the next overlap. Sometimes the clients pause, or the subject restarts at the end, which shows what
+// the overlap has left on its disk.
 func (o *overlaps) scenario(r *rand.Rand) []step {
 	first, second := o.next(r)
-	then := []operation{second}
-	if third := random.OneOf(r, o.seconds...); r.IntN(3) == 0 && !o.mustCrash && !third.ends &&
-		third.name != second.name {
-		then = []operation{third, second}
-	}
+	then := append(o.fillers(r, first, second), second)
 	if o.mustCrash && second.name != crashName {
 		then = append(then, operations[slices.IndexFunc(operations, func(op operation) bool { return op.name == crashName })])
 	}
@@ -116,10 +124,12 @@ func (o *overlaps) scenario(r *rand.Rand) []step {
 	if !then[len(then)-1].ends {
 		meanwhile = append(meanwhile, sleep(r, 0.1, 1))
 	}
-	return slices.Concat(steps,
-		[]step{ifCaught(meanwhile), release(holdInside, subject), heal(crash, subject), surface(idle), wait(r, 0.5, 2)},
-		[]step{healAll, awaitUp(all)},
-		maybe(r, begin(crash, subject), heal(crash, subject), awaitUp(subject)), []step{surface()})
+	steps = append(steps, ifCaught(meanwhile), release(holdInside, subject), heal(crash, subject), surface(idle),
+		awaitEffect, healAll, awaitUp(all))
+	if !first.ends && !then[len(then)-1].ends {
+		steps = append(steps, maybe(r, wait(r, 0.5, 2), begin(crash, subject), heal(crash, subject), awaitUp(subject))...)
+	}
+	return append(steps, surface())
 }
 
 // chooseSubject chooses the leader or, unless it must lead, more often a follower.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -85,9 +86,9 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 }
 
 func overlapsOf(t *testing.T, c Catalogue, v fault.View) scenario {
-	all := withOverlaps(c.withExplicit(), v, []candidate{{weight: 1}})
-	require.Len(t, all, 2)
-	return all[1].scenario
+	o := newOverlaps(c.withExplicit(), v)
+	require.NotNil(t, o)
+	return o.scenario
 }
 
 func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
@@ -98,11 +99,13 @@ func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
 		"shut-down": "stop-gracefully", "crash": "kill",
 	}
 	s, met := overlapsOf(t, builtIn(), ableView(3)), map[[2]string]bool{}
-	for seed := range uint64(len(firsts)*len(seconds) - 2) { // a process that shuts down cannot end a second time
+	for seed := uint64(0); len(met) < len(firsts)*len(seconds)-4; seed++ { // four cannot follow a shutdown
 		e := enact(t, s, seed, ableView(3+int(seed%3)), true)
 		second := e.Then[len(e.Then)-1]
 		require.False(t, met[[2]string{e.During, second}], "%s and %s", e.During, second)
-		met[[2]string{e.During, second}] = true
+		for _, then := range e.Then {
+			met[[2]string{e.During, then}] = true
+		}
 		if kind := kinds[second]; kind != "" && e.During != "shut-down" { // the simulated subject is down at once
 			require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
 				return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
@@ -152,5 +155,18 @@ func TestAHeldGoroutineNeverResumesIfThatIsAvoided(t *testing.T) {
 }
 
 func TestOverlapsNeedFailpoints(t *testing.T) {
-	require.Empty(t, withOverlaps(builtIn(), fault.View{Can: builtIn().Families["kill"].Needs}, nil))
+	overlapping := func(v fault.View) (runs int) {
+		for seed := range uint64(100) {
+			s := Search(builtIn()).(*search)
+			s.Next(rand.New(rand.NewPCG(seed, 1)), v)
+			if s.overlaps != nil {
+				runs++
+			}
+		}
+		return runs
+	}
+	v := ableView(3)
+	require.InDelta(t, 50, overlapping(v), 15)
+	v.Can = slices.DeleteFunc(v.Can, func(c capability.Name) bool { return c == capability.NodeFailpoint })
+	require.Zero(t, overlapping(v))
 }

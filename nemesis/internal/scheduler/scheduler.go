@@ -52,10 +52,9 @@ func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
 }
 
-// Search returns a scheduler for one run that is like [Watch], and also makes pairs of operations overlap.
-func Search(c Catalogue) fault.Director {
-	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c), search: true}}
-}
+// Search returns a scheduler for one run. In half of the runs, it makes pairs of operations overlap, one after the
+// other. In the others, and in a cluster without failpoints, it is like [Watch].
+func Search(c Catalogue) fault.Director { return &search{Catalogue: c} }
 
 // withExplicit returns a catalogue that also offers the explicit families.
 func (c Catalogue) withExplicit() Catalogue {
