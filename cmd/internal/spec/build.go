@@ -25,6 +25,11 @@ func hasRace(version string) bool {
 	return strings.HasSuffix(strings.TrimSuffix(version, "+"+target.BugsEdition), "+"+target.RaceEdition)
 }
 
+// hosted returns the value of --target for client processes, which know no editions.
+func (s *Spec) hosted(t Target) string {
+	return strings.Replace(s.Target, "@"+t.Versions[0], "@"+release(t.Versions[0]), 1)
+}
+
 // option returns the value of an entry's option, or "" if the catalogue has none of that name.
 func (s *Spec) option(name string) string {
 	if flag := s.flags.Lookup(name); flag != nil {

@@ -137,6 +137,17 @@ func TestRaceEditionRunsAtRealSpeed(t *testing.T) {
 	}
 }
 
+func TestClientProcessesGetNoEdition(t *testing.T) {
+	for given, want := range map[string]string{
+		"etcd": "etcd", "etcd@v3.7.5+race": "etcd@v3.7.5", "consul@v1.21.0+race+bugs": "consul@v1.21.0",
+		"etcd@v3.6.16,v3.7.5": "etcd@v3.6.16,v3.7.5",
+	} {
+		s := &Spec{Target: given}
+		_, versions, _ := strings.Cut(given, "@")
+		require.Equal(t, want, s.hosted(Target{Versions: strings.Split(versions, ",")}))
+	}
+}
+
 type openedFleet struct {
 	node.Fleet
 	can []capability.Name

@@ -50,7 +50,7 @@ func (s *Spec) workloads(target Target) (chosen []workload.Named, err error) {
 			return nil, fmt.Errorf("--workload: %w", err)
 		}
 		if h, ok := w.(workload.Hosted); ok {
-			h.Host(s.Target)
+			h.Host(s.hosted(target))
 		}
 		chosen = append(chosen, workload.Named{Name: name, Workload: w})
 	}
