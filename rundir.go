@@ -26,8 +26,10 @@ func NewDir(out string, t harness.Test) (string, error) {
 			return '-'
 		}
 		return r
-	}, fmt.Sprintf("%s-%s-%s-%s-%d", began, a.Target, a.Workload, a.Nemesis, t.Seed))
-	return MakeDir(filepath.Join(out, name))
+	}, fmt.Sprintf("%s-%s-%s-%s", began, a.Target, a.Workload, a.Nemesis))
+	const most = 220 // leaves room for the seed and a suffix in the 255 bytes of a file name
+	name = strings.ToValidUTF8(name[:min(len(name), most)], "")
+	return MakeDir(filepath.Join(out, fmt.Sprintf("%s-%d", name, t.Seed)))
 }
 
 // LinkLatest points the symbolic link "latest", next to a run directory, to that directory. It ignores errors, because

@@ -117,7 +117,7 @@ func (r Run) firstFinding() (first *Finding) {
 // variants are the options that go into [Summary].Variant.
 var variants = []string{
 	"bug", "serializable", "consistency", "image", "target-flag", "latency", "schedule",
-	"server-config", "tls", "auth", "restore",
+	"server-config", "tls", "auth", "restore", "limits",
 }
 
 // describe fills in the parts of a summary that are known before the run.

@@ -40,6 +40,9 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 	case excuse.LateRenewal:
 		f.why += "; the session's end may already have been proposed when the renewal came"
 		f.variant += "-after-late-renewal"
+	case excuse.ExpiryDuringRenewal:
+		f.why += "; the lease fell due while the keep-alive was in flight"
+		f.variant += "-during-renewal"
 	default:
 		return false
 	}

@@ -43,6 +43,7 @@ const (
 	earlyExpiry         = "early-expiry"
 	earlyInHandover     = "early-expiry-in-handover"
 	earlyAfterReuse     = "early-expiry-of-reused-id"
+	earlyDuringRenewal  = "early-expiry-during-renewal"
 	compactionIgnored   = "compaction-ignored"
 	futureCompaction    = "compaction-of-future-revision"
 	refusedWriteApplied = "refused-write-applied"

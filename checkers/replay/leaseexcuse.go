@@ -17,8 +17,11 @@ func (s *past) attribute(f *Finding, l *leaseLog, promise *Call, alive, gone tim
 			e.Renewals = append(e.Renewals, renewal(step.call))
 		}
 	}
-	switch {
-	case s.excuses.Explain(e) != nil:
+	switch rule := s.excuses.Explain(e); {
+	case rule == excuse.ExpiryDuringRenewal:
+		f.Variant = earlyDuringRenewal
+		f.Why += "; the lease fell due while the keep-alive was in flight"
+	case rule != nil:
 		f.Variant = earlyInHandover
 		f.Why += "; leadership had just changed, and a deposed leader can still renew or end leases"
 	case s.endedByPredecessor(l, promise, gone):

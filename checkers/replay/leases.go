@@ -93,7 +93,8 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 			if f.Variant == earlyExpiry {
 				s.attribute(f, all[id], stuck.state.cause, stuck.state.at, stuck.step.last.at)
 			}
-			f.Passed = (f.Variant == earlyInHandover || f.Variant == earlyAfterReuse) && all[id].waive(stuck.state.cause)
+			known := slices.Contains([]string{earlyInHandover, earlyAfterReuse, earlyDuringRenewal}, f.Variant)
+			f.Passed = known && all[id].waive(stuck.state.cause)
 			found, again = append(found, f), f.Passed
 		}
 	}

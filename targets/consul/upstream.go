@@ -33,6 +33,10 @@ var upstreamBugs = []target.UpstreamBug{
 		Signatures: []string{"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover"},
 	},
 	{
+		Ref: "consul/rate-handler-race", About: "a starting server sets a field of its rate limiter without a lock",
+		Narrow: true, Signatures: []string{"log/panic/warning-data-race/rate-handler-allow-and-rate-handler-register"},
+	},
+	{
 		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed", Narrow: true,
 		Signatures: []string{
 			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",

@@ -123,6 +123,13 @@ var upstreamBugs = []target.UpstreamBug{
 		Narrow: true, Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"},
 	},
 	{
+		Ref: "what remains of etcd#20615", About: "a keep-alive can succeed although its lease expires meanwhile",
+		Narrow: true, Signatures: []string{
+			"lease/broken-lease/early-expiry-during-renewal", "lease/broken-lease/two-leases-during-renewal",
+			"kv/wrong-answer/early-expiry-during-renewal",
+		},
+	},
+	{
 		Ref: "what remains of etcd#15247", About: "a deposed leader can end a lease early", Narrow: true,
 		Planted: "etcd-lease-of-deposed", Signatures: earlyExpiry,
 	},

@@ -58,7 +58,23 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 	if sessions && l.lapsedJustBefore(e) {
 		return LateRenewal
 	}
+	if !sessions && l.fellDueDuringRenewal(e) {
+		return ExpiryDuringRenewal
+	}
 	return nil
+}
+
+// fellDueDuringRenewal reports whether the lease's time ran out while the broken promise was being made, and whether it
+// ended as soon as that would explain.
+func (l *Ledger) fellDueDuringRenewal(e Expiry) bool {
+	earliest, latest := time.Duration(-1), time.Duration(-1) // of the timer's last start before the promise
+	for _, r := range e.Renewals {
+		if r != e.Promise && r.Answered <= e.Promise.Sent {
+			earliest, latest = max(earliest, r.Sent), max(latest, r.Answered)
+		}
+	}
+	return earliest >= 0 && earliest+e.TTL <= e.Promise.Answered && e.Promise.Sent <= latest+e.TTL &&
+		e.Alive <= l.drained(AnyNode, after(e.Promise.Answered, margin))
 }
 
 // reachedLeader reports whether a renewal was certainly answered by the leader of its time.

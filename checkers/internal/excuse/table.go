@@ -418,6 +418,15 @@ var (
 		Period:   "one TTL, not counting faults, and at most until 0.5 s after a later grant or revocation",
 		Why:      "The end of the session has been proposed already.",
 	})
+	ExpiryDuringRenewal = rule(Rule{
+		Name: "expiry-during-renewal", Effect: Attributed,
+		Checkers: []string{"lease", "kv"},
+		Event:    "an etcd lease falls due while a keep-alive is in flight",
+		Anomaly:  "the keep-alive succeeds, and the lease still ends (variant during-renewal)",
+		Node:     "any",
+		Period:   "at most until 0.5 s after a later grant or revocation",
+		Why:      "The leader does not check again whether the lease has expired, and its revocation is under way.",
+	})
 	ReusedLeaseID = rule(Rule{
 		Name: "reused-lease-id", Effect: Attributed,
 		Checkers: []string{"kv"},

@@ -38,6 +38,15 @@ func (s *Spec) option(name string) string {
 	return ""
 }
 
+// limits returns the value of --limits, unless it is the option of a user's catalogue entry.
+func (s *Spec) limits() string {
+	name, _, _ := strings.Cut(s.Target, "@")
+	if e := s.Parts.Targets.Entries[name]; e.Recipe == nil || e.Search == nil {
+		return ""
+	}
+	return s.option("limits")
+}
+
 // supplied returns the flag with which the user has named a server, or "".
 func (s *Spec) supplied() string {
 	for _, name := range []string{"program", "image"} {
@@ -59,7 +68,7 @@ func (s *Spec) checkBuild(t Target) error {
 		return errors.New("--target: +race must directly follow the version, as in v3.6.16+race+bugs")
 	case race && supplied != "":
 		return fmt.Errorf("the edition +race is a server that sunder builds; remove it or %s", supplied)
-	case s.option("limits") != "" && supplied != "":
+	case s.limits() != "" && supplied != "":
 		return fmt.Errorf("--limits needs a server that sunder builds; remove it or %s", supplied)
 	}
 	return nil
@@ -69,7 +78,7 @@ func (s *Spec) checkBuild(t Target) error {
 func (s *Spec) fitLimits(p *Plan) error {
 	t := p.Test
 	switch {
-	case s.option("limits") == "" || slices.Contains(t.Fleet.Can(), ownBuild):
+	case s.limits() == "" || slices.Contains(t.Fleet.Can(), ownBuild):
 		return nil
 	case !s.randomLimits:
 		return errors.New("--limits needs a server that sunder builds, but the fleet has found another; install Go")

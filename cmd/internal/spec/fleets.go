@@ -41,7 +41,7 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 	if s.Speed > 1 && !s.randomSpeed { // otherwise the default nemesis asks for clocks, where the fleet has them
 		demands = append(demands, harness.Demand{Name: "--speed", Needs: []capability.Name{capability.NodeClock}})
 	}
-	if s.option("limits") != "" && !s.randomLimits {
+	if s.limits() != "" && !s.randomLimits {
 		demands = append(demands, harness.Demand{Name: "--limits", Needs: []capability.Name{ownBuild}})
 	}
 	if s.Restore {
