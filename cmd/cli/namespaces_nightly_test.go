@@ -59,9 +59,9 @@ func TestTheDefaultRunOfEtcd(t *testing.T) {
 	require.Contains(t, stdout, "/watch seed 1")
 }
 
-// search runs a command line with up to leastSeeds seeds, until a run reports a finding that matches a regular expression.
+// trySeeds runs a command line with up to leastSeeds seeds, until a run reports a finding that matches a regular expression.
 // It is for violations that need a race; recorded histories test their verdicts.
-func search(t *testing.T, flags, finding string) {
+func trySeeds(t *testing.T, flags, finding string) {
 	t.Helper()
 	for seed := 1; seed <= leastSeeds; seed++ {
 		code, stdout, stderr := typed(t, append([]string{"run", "-o", t.TempDir(), "--fleet", "netns", "--seed", strconv.Itoa(seed)}, strings.Fields(flags)...)...)
@@ -135,8 +135,8 @@ func TestRedisInNamespaces(t *testing.T) {
 	t.Parallel()
 	live(t, child.Valid, short(t, "--target", "redis", "--nodes", "3", "--fleet", "netns", "--nemesis", "none")...)
 	const split = smallCluster + "--target redis --nemesis partition:isolate@leader=7s/1s --time-limit 24s "
-	search(t, split+"--workload lock --fencing=false", `(?m)^mutex +invalid`)
-	search(t, split+"--workload lease", "how its lease was broken")
+	trySeeds(t, split+"--workload lock --fencing=false", `(?m)^mutex +invalid`)
+	trySeeds(t, split+"--workload lease", "how its lease was broken")
 }
 
 // NATS syncs every two minutes, so a power failure loses acknowledged writes. Either clients notice (linear), or the
@@ -145,7 +145,7 @@ func TestRedisInNamespaces(t *testing.T) {
 func TestNATSInNamespaces(t *testing.T) {
 	needNamespaces(t, "nats")
 	t.Parallel()
-	search(t, smallCluster+"--target nats --nemesis power@all=300ms/12s --time-limit 14s", `(?m)^(linear|recovery) +invalid`)
+	trySeeds(t, smallCluster+"--target nats --nemesis power@all=300ms/12s --time-limit 14s", `(?m)^(linear|recovery) +invalid`)
 	blackout := timetable{hold: 300 * time.Millisecond, tail: natsElections.tail}
 	live(t, child.Valid, blackout.run(t, "--target nats --fleet netns --sync always", "power:lost all")...)
 }
@@ -154,14 +154,14 @@ func TestNATSInNamespaces(t *testing.T) {
 func TestLocalReadsOfZooKeeper(t *testing.T) {
 	needNamespaces(t, "zookeeper")
 	t.Parallel()
-	search(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", notLinearizable)
+	trySeeds(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", notLinearizable)
 }
 
 // A run with default settings finds a bug planted in a real server's source.
 func TestABugOfARealServer(t *testing.T) {
 	needNamespaces(t, "etcd@v3.6.16+bugs")
 	t.Parallel()
-	search(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", notLinearizable)
+	trySeeds(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", notLinearizable)
 }
 
 // Inside a container, the netns fleet works with the options that its error message recommends.

@@ -113,8 +113,7 @@ func (s *state) suite() reports.Suite {
 	t := s.this
 	runs := reports.Outcome{
 		Name: "runs", Class: "runs", Status: reports.Passed, Took: t.Took, Command: s.command(),
-		Why: fmt.Sprintf("%s: %d valid, %d invalid, %d unknown, %d without a verdict",
-			prose.Count(t.Runs(), "run"), t.Valid, t.Invalid, t.Unknown, t.Errors),
+		Why: fmt.Sprintf("%d valid, %d invalid, %d unknown, %d without a verdict", t.Valid, t.Invalid, t.Unknown, t.Errors),
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(t.Caveats)) {
 		runs.Why += fmt.Sprintf("; in %d, %s", t.Caveats[caveat], caveat)
