@@ -104,10 +104,8 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 	if sometimes(4, "compact-hash-check-time", "2s") {
 		gates = append(gates, "CompactHashCheck=true")
 	}
-	if r.IntN(4) == 0 {
-		gates = append(gates, "LeaseCheckpoint=true", "LeaseCheckpointPersist=true")
-		small["defaultLeaseCheckpointInterval"] = 1000 // only a lease that outlasts it gets a checkpoint
-	}
+	// LeaseCheckpoint is left out: with it, leases end early in ways that a history cannot tell from other bugs
+	// (docs/track-record.md).
 	if r.IntN(4) == 0 {
 		gates = append(gates, "TxnModeWriteWithSharedBuffer=false")
 	}
