@@ -37,7 +37,8 @@ func (p Part) unrecorded() (outcomes []reports.Outcome) {
 			continue
 		}
 		s, err := reports.ReadSummary(filepath.Join(p.dir, e.Name()))
-		if err != nil || s.Verdict != checking.Invalid || p.search && s.Started.Before(p.suite.Started) { // an earlier night's
+		earlierNight := p.search && s.Started.Before(p.suite.Started)
+		if err != nil || s.Verdict != checking.Invalid || earlierNight {
 			continue
 		}
 		unmet := 0
