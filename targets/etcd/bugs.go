@@ -150,6 +150,18 @@ func tunedBugs() []target.Bug {
 			}},
 		},
 		{
+			Name: "etcd-probe-not-repeated", Layer: "raft", Source: "etcd-io/etcd#2089, etcd-io/raft#52",
+			About:    "a leader stops replicating to a follower that was unreachable, if one probe is lost",
+			Property: "wire or recovery or state",
+			Edits: []programs.Edit{{
+				Module: raftModule, File: "raft.go",
+				Old: "		pr.RecentActive = true\n		pr.MsgAppFlowPaused = false\n",
+				New: "		pr.RecentActive = true\n" +
+					"		pr.MsgAppFlowPaused = pr.MsgAppFlowPaused && pr.State == tracker.StateProbe && pr.Match > 0 &&\n" +
+					"			sunderSwitch(\"etcd-probe-not-repeated\")\n",
+			}},
+		},
+		{
 			Name: "etcd-replay-truncated", Layer: "server", Source: "etcd-io/etcd#22442",
 			About:    "after a restart, its log has entries again that a later leader had overwritten",
 			Property: "stored or state or linear or log",

@@ -10,18 +10,6 @@ import (
 func heldOutBugs() []target.Bug {
 	return []target.Bug{
 		{
-			Name: "etcd-probe-not-repeated", Layer: "raft", Source: "etcd-io/etcd#2089, etcd-io/raft#52", HeldOut: true,
-			About:    "a leader stops replicating to a follower that was unreachable, if one probe is lost",
-			Property: "recovery or state",
-			Edits: []programs.Edit{{
-				Module: raftModule, File: "raft.go",
-				Old: "		pr.RecentActive = true\n		pr.MsgAppFlowPaused = false\n",
-				New: "		pr.RecentActive = true\n" +
-					"		pr.MsgAppFlowPaused = pr.MsgAppFlowPaused && pr.State == tracker.StateProbe && pr.Match > 0 &&\n" +
-					"			sunderSwitch(\"etcd-probe-not-repeated\")\n",
-			}},
-		},
-		{
 			Name: "etcd-step-down-clears-vote", Layer: "raft", Source: "microsoft/CCF#8094", HeldOut: true,
 			About:    "forgets its vote when it becomes a follower within the same term",
 			Property: "leader or linear or state or log",

@@ -35,10 +35,13 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 		if !c.supports(v, op.family) || op.needs != nil && !op.needs(v) {
 			continue
 		}
-		if !op.onlySecond && !(o.mustCrash && op.ends) {
+		if o.mustCrash && op.ends && op.name != crashName { // a shutdown would let the goroutine resume
+			continue
+		}
+		if !op.onlySecond {
 			o.firsts = append(o.firsts, op)
 		}
-		if !op.onlyFirst && !(o.mustCrash && op.ends && op.name != crashName) {
+		if !op.onlyFirst {
 			o.seconds = append(o.seconds, op)
 		}
 	}
@@ -63,7 +66,8 @@ func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 			tried := (float64(o.tried[[2]string{a.name, b.name}]) + r.Float64()) / float64(mostPoints/2+
 				min(o.points[a.name], mostPoints))
 			// A process that is shutting down cannot end again, and does not stay to catch up.
-			if tried < least && !(a.ends && (b.ends || b.writes)) {
+			impossible := a.ends && (b.ends || b.writes)
+			if tried < least && !impossible {
 				least, first, second = tried, a, b
 			}
 		}
