@@ -308,7 +308,10 @@ func TestWorkflowRules(t *testing.T) {
 	for _, file := range files {
 		for name, job := range readWorkflow(t, file).Jobs {
 			t.Run(filepath.Base(file)+"/"+name, func(t *testing.T) {
-				require.Equal(t, string(minor)+".x", findStep(t, job.Steps, "setup-go").With["go-version"], "go.mod would pin the first patch")
+				// sunder's own action installs the Go that its users get.
+				if !slices.ContainsFunc(job.Steps, func(s step) bool { return s.Uses == "./.github/actions/suite" }) {
+					require.Equal(t, string(minor)+".x", findStep(t, job.Steps, "setup-go").With["go-version"], "go.mod would pin the first patch")
+				}
 				for i, s := range job.Steps {
 					requireSafeStep(t, s)
 					if strings.Contains(s.Run, "sunder suite") {
