@@ -64,7 +64,7 @@ than one in ten is unknown; else 0.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	flags.DurationVar(&f.budget, "time-budget", 10*time.Minute, "do not start runs that would end after this time")
+	flags.DurationVar(&f.budget, "time-budget", 20*time.Minute, "do not start runs that would end after this time")
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/search-<target>)")
 	flags.StringVar(&f.ledger, "ledger", "", "also continue from this ledger `file`, which is only read")
 	flags.StringVar(&f.shard, "shard", "1/1", "be search i of n that run at once, as `i/n`; 'sunder merge' joins them")

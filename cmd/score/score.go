@@ -148,7 +148,7 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 
 // run executes one run. setUp is false if that refused to start, or its cluster never served.
 func (r Runner) run(ctx context.Context, c Cell) (run score.Run, setUp bool) {
-	if r.Search != nil && c.Searches() {
+	if r.Search != nil && c.searches() {
 		return r.search(ctx, c)
 	}
 	limited, stop := context.WithTimeout(ctx, r.Limit+slack)

@@ -15,8 +15,8 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// Searches reports whether the run is a whole search, with an empty ledger.
-func (c Cell) Searches() bool { return strings.Fields(c.Profile)[0] == spec.ProfileSearch }
+// searches reports whether the run is a whole search, with an empty ledger.
+func (c Cell) searches() bool { return strings.Fields(c.Profile)[0] == spec.ProfileSearch }
 
 // SearchArgs returns the arguments that all runs of its search have.
 func (c Cell) SearchArgs() []string {

@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// CanBuildRace returns an error, with the remedy, unless this machine can build a [Recipe] with Race for its own
+// canBuildRace returns an error, with the remedy, unless this machine can build a [Recipe] with Race for its own
 // architecture. It links a small C program, which takes a fraction of a second.
-func CanBuildRace(ctx context.Context) (err error) {
+func canBuildRace(ctx context.Context) (err error) {
 	if runtime.GOOS != "linux" {
 		return errors.New("a server with the race detector can be built only on Linux")
 	}
@@ -54,5 +54,5 @@ func (r Recipe) checkRace(ctx context.Context, arch string) error {
 		return fmt.Errorf("a server with the race detector can be built only for this machine's architecture, not for %s",
 			arch)
 	}
-	return CanBuildRace(ctx)
+	return canBuildRace(ctx)
 }

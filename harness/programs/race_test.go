@@ -16,7 +16,7 @@ var racyTool = Recipe{
 }
 
 func TestRaceBuild(t *testing.T) {
-	if err := CanBuildRace(t.Context()); err != nil {
+	if err := canBuildRace(t.Context()); err != nil {
 		t.Skip(err)
 	}
 	aProxy(t)
@@ -32,7 +32,7 @@ func TestRaceBuildIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "only for this machine's architecture")
 	if runtime.GOOS == "linux" {
 		t.Setenv("CC", "no-such-compiler")
-		require.ErrorContains(t, CanBuildRace(t.Context()), "needs a C compiler")
+		require.ErrorContains(t, canBuildRace(t.Context()), "needs a C compiler")
 		_, err = Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
 		require.ErrorContains(t, err, "needs a C compiler")
 	}

@@ -45,7 +45,7 @@ type Recipe struct {
 	PointDirs []string
 	// Limits are the internal limits that a run can set. One that this version's source lacks is left out.
 	Limits []Limit
-	// Race builds the program with Go's race detector; see [CanBuildRace].
+	// Race builds the program with Go's race detector; see canBuildRace.
 	Race bool
 	// Edits are changes of the source. Edition names the result, such as "bugs" or "race+bugs".
 	Edits   []Edit

@@ -73,7 +73,15 @@ func (l *Ledger) fellDueDuringRenewal(e Expiry) bool {
 			earliest, latest = max(earliest, r.Sent), max(latest, r.Answered)
 		}
 	}
-	return earliest >= 0 && earliest+e.TTL <= e.Promise.Answered && e.Promise.Sent <= latest+e.TTL &&
+	if earliest < 0 {
+		return false
+	}
+	for _, r := range l.leaders() { // a new leader starts all timers again
+		if r.won <= e.Promise.Sent {
+			earliest = max(earliest, r.won-margin)
+		}
+	}
+	return earliest+e.TTL <= e.Promise.Answered && e.Promise.Sent <= latest+e.TTL &&
 		e.Alive <= l.drained(AnyNode, after(e.Promise.Answered, margin))
 }
 
