@@ -75,6 +75,8 @@ type freezeSettings struct {
 	Then   []string `json:"then,omitempty"`
 	// Delay is how long the operation may take to begin.
 	Delay fault.Duration `json:"delay,omitempty"`
+	// Outside names a package in which no goroutine is caught.
+	Outside string `json:"outside,omitempty"`
 	// Caught has, by node, the failpoints at which a recorded run held goroutines. A replay prefers those.
 	Caught map[string][]string `json:"caught,omitempty"`
 }

@@ -110,6 +110,7 @@ func Default() Families {
 		"defragment":      defragment,
 		"snapshot":        snapshot,
 		"quota":           quota,
+		"remove":          remove,
 		"replace":         replace,
 		"upgrade":         upgrade,
 		"version":         otherVersion,

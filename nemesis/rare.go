@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -93,6 +94,11 @@ func (c *pointChooser) choose(r *rand.Rand, points []failpoint.Point, s freezeSe
 	defer c.mu.Unlock()
 	if s.During != scheduler.Load {
 		points = rare(points)
+	}
+	if s.Outside != "" {
+		points = slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
+			return strings.HasPrefix(p.Name, s.Outside+".")
+		})
 	}
 	counts := c.tried[s.During]
 	var known []string

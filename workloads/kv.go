@@ -31,8 +31,9 @@ type storeMix struct {
 	mixes [periods]opMix
 	// avoiding omits the trigger revisionBesideWrites.
 	avoiding bool
-	// newest is the highest revision that any client has seen.
-	newest atomic.Int64
+	// newest is the highest revision that any client has seen, and edge the highest of those that any has tried to
+	// compact to.
+	newest, edge atomic.Int64
 }
 
 var _ interface {
@@ -73,6 +74,12 @@ func NewKV(keys int, seed uint64) (workload.Workload, error) {
 	w, r := &storeMix{keys: keys}, rand.New(rand.NewPCG(seed, 0x300d))
 	for i := range w.mixes {
 		w.mixes[i] = randomMix(r)
+	}
+	// A compaction destroys the evidence of bugs in old revisions, and ends the watches that would read them. So there
+	// is none in the second or the last third of every six periods.
+	spared := 1 + r.IntN(2)
+	for i := range w.mixes {
+		w.mixes[i].keepsAll = i/2%3 == spared
 	}
 	return w, nil
 }
@@ -219,13 +226,12 @@ func (w *storeMix) Invoke(
 	if err := json.Unmarshal(call.Value, &op); err != nil {
 		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
+	if op.Compact <= w.newest.Load() {
+		raise(&w.edge, int(op.Compact))
+	}
 	r, at, err := store.Do(ctx, op)
 	answer.Stamp = at
-	for now := int64(at.Revision); ; {
-		if known := w.newest.Load(); now <= known || w.newest.CompareAndSwap(known, now) {
-			break
-		}
-	}
+	raise(&w.newest, int(at.Revision))
 	if err != nil {
 		return answer, err
 	}

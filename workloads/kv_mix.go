@@ -16,6 +16,8 @@ import (
 type opMix struct {
 	sums []int // cumulative weights of requestKinds
 	kept int   // the most revisions that a compaction keeps
+	// keepsAll replaces compactions by reads.
+	keepsAll bool
 }
 
 const maxKept = 500
@@ -73,12 +75,25 @@ func (d kvGenerator) request() mvcc.Op {
 			return op
 		}
 	}
+	// A member that comes back has rebuilt its history from disk, and the next compaction would hide what it lost.
+	if edge := d.edge.Load(); edge > 0 && d.unanswered() && d.IntN(4) == 0 {
+		return d.atEdge(edge)
+	}
 	n := d.IntN(d.sums[len(d.sums)-1])
 	op := requestKinds[slices.IndexFunc(d.sums, func(sum int) bool { return n < sum })].op(d)
+	if op.Compact != 0 && d.keepsAll {
+		return d.list()
+	}
 	if op.Serializable() && !served { // a member without a quorum answers it, which would hide the outage
 		return d.list()
 	}
 	return op
+}
+
+// unanswered reports whether this client's last call got neither a result nor a refusal.
+func (d kvGenerator) unanswered() bool {
+	var refusal target.Refusal
+	return d.last != nil && d.last.Kind != history.OK && !errors.As(d.last.Err, &refusal)
 }
 
 // oldest chooses a revision to compact to: that of this client's last response, or an earlier one.
@@ -89,7 +104,7 @@ func (d kvGenerator) oldest() int64 {
 	return max(1, d.Revision-int64(d.IntN(d.kept)))
 }
 
-// atEdge follows a compaction. It asks for the oldest revision that is left, the one before it, or the one after.
+// atEdge asks for the oldest revision that a compaction has left, the one before it, or the one after.
 func (d kvGenerator) atEdge(edge int64) mvcc.Op {
 	at := max(1, edge+int64(d.IntN(3))-1)
 	if d.IntN(3) == 0 {

@@ -210,4 +210,7 @@ func printSearchRun(say func(format string, args ...any), r search.Run) {
 	if len(r.New) > 0 || verdict == "" {
 		say("%s", r.Why)
 	}
+	for _, bug := range r.KnownBugs {
+		say("%s", bug)
+	}
 }

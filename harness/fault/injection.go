@@ -74,6 +74,11 @@ func (in *Injection) Replace(ctx context.Context, name string) error {
 	return in.impl().Replace(ctx, name)
 }
 
+// ReplaceRunning is like [Injection.Replace], but removes the node while it runs, and kills it shortly afterwards.
+func (in *Injection) ReplaceRunning(ctx context.Context, name string) error {
+	return in.impl().ReplaceRunning(ctx, name)
+}
+
 // RunVersion restarts nodes with another version of the server until the fault is healed, and returns once they report
 // that version. At least one member keeps the launched version, because a fully upgraded cluster may reject older
 // members.

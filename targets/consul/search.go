@@ -51,5 +51,5 @@ func searchSettings(r *rand.Rand, version string) map[string]string {
 	if len(hcl) > 0 {
 		flags["hcl"] = strings.Join(hcl, " ")
 	}
-	return tuning.Settings(small, flags)
+	return tuning.Settings(r, small, flags)
 }

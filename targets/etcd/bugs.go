@@ -174,6 +174,16 @@ func tunedBugs() []target.Bug {
 			}},
 		},
 		{
+			Name: "etcd-stale-buffer-entry", Layer: "store", Source: "etcd-io/etcd#17247",
+			About: "an old write returns to the read buffer, so that a watch receives it twice", Property: "watch or kv or state",
+			Edits: []programs.Edit{{
+				Module: serverModule, File: "storage/backend/tx_buffer.go",
+				Old: "			txr.buckets[k] = wb\n",
+				New: "			if wb.used == 0 && wb.buf[0].key != nil && sunderSwitch(\"etcd-stale-buffer-entry\") {\n" +
+					"				wb.used = 1\n			}\n			txr.buckets[k] = wb\n",
+			}},
+		},
+		{
 			Name: "etcd-vote-not-saved", Layer: "server", Source: "Raft §5.2, Figure 2 (persistent state)",
 			About: "loses its vote in a crash", Property: "leader or linear or state or log",
 			Edits: []programs.Edit{{
@@ -203,7 +213,7 @@ func tunedBugs() []target.Bug {
 			}},
 		},
 		{
-			Name: "etcd-watch-goes-back", Layer: "watch", Source: "etcd-io/etcd#15271",
+			Name: "etcd-watch-goes-back", Layer: "watch", Source: "etcd-io/etcd#20221",
 			About: "a watch on a future revision receives past events after its member installs a snapshot", Property: "watch",
 			Hunt: "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
 			Edits: []programs.Edit{{
@@ -222,6 +232,17 @@ func tunedBugs() []target.Bug {
 				Old: "	for wa := range s.synced.watchers {\n		wa.restore = true\n",
 				New: "	if len(s.synced.watchers) > 0 && sunderSwitch(\"etcd-watch-lost-by-snapshot\") {\n		return nil\n	}\n" +
 					"	for wa := range s.synced.watchers {\n		wa.restore = true\n",
+			}},
+		},
+		{
+			Name: "etcd-watch-replayed", Layer: "watch", Source: "etcd-io/etcd#15271",
+			About: "a watch receives its events again after its member installs a snapshot", Property: "watch",
+			Hunt: "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
+			Edits: []programs.Edit{{
+				Module: serverModule, File: "storage/mvcc/watchable_store.go",
+				Old: "		// always update minRev\n",
+				New: "		if !w.victim && sunderSwitch(\"etcd-watch-replayed\") {\n			continue\n		}\n" +
+					"		// always update minRev\n",
 			}},
 		},
 		{

@@ -79,7 +79,7 @@ func (t *Target) LogKept() uint64 {
 	v, _ := parse(t.Version) // New has checked it
 	kept := uint64(catchUpEntries)
 	if catchUpFlag(v) == "" || t.config != nil {
-		kept = fixedCatchUp
+		kept = uint64(cmp.Or(t.limits.Value(catchUpLimit), fixedCatchUp))
 	}
 	if name := strings.TrimPrefix(catchUpFlag(v), "--"); name != "" {
 		if n, err := strconv.ParseUint(t.setting(name), 10, 64); err == nil {

@@ -57,7 +57,7 @@ func (t *Target) Loaded(line []byte) (s history.LogState, ok bool) {
 	return s, true
 }
 
-var localID = regexp.MustCompile(`"local-member-id":"([0-9a-f]+)"`)
+var localID = regexp.MustCompile(`"local-member-id":"([1-9a-f][0-9a-f]*)"`) // 0 stands for none yet
 
 // Alias implements [target.AliasParser]. Members refer to each other by ID.
 func (t *Target) Alias(line []byte) (alias string, ok bool) {

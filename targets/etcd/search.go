@@ -26,7 +26,7 @@ func serverLimits(v version) []tuning.Limit {
 		}
 	}
 	const server, peers, duration = "etcdserver", "etcdserver/api/rafthttp", "time.Duration"
-	return []tuning.Limit{
+	limits := []tuning.Limit{
 		limit(mvcc, "chanBufLen", "int", 1, 128, 1, 4),
 		limit(mvcc, "maxWatchersPerSync", "int", 1, 512, 2, 4),
 		limit(mvcc, "watchBatchMaxRevs", "int", 1, 1000, 5, 50),
@@ -42,7 +42,14 @@ func serverLimits(v version) []tuning.Limit {
 		limit("etcdserver/api/v3rpc", "ctrlStreamBufLen", "int", 1, 16, 1),
 		limit("lease", "defaultLeaseCheckpointInterval", duration, 500, 300_000),
 	}
+	if catchUpFlag(v) == "" {
+		limits = append(limits, limit(server, catchUpLimit, "uint64", 1, fixedCatchUp))
+	}
+	return limits
 }
+
+// catchUpLimit stands in for the flag that [catchUpFlag] names, in versions that lack it.
+const catchUpLimit = "DefaultSnapshotCatchUpEntries"
 
 // limitsOf returns the limits of a version's recipe.
 func limitsOf(text string) []programs.Limit {
@@ -86,6 +93,8 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 	sometimes(4, "snapshot-count", "25")
 	if name := catchUpFlag(v); name != "" {
 		sometimes(2, strings.TrimPrefix(name, "--"), "5", "20")
+	} else {
+		small[catchUpLimit] = tuning.OneOf[int64](r, 5, 20, catchUpEntries, catchUpEntries)
 	}
 	sometimes(3, "backend-batch-limit", "10", "100")
 	sometimes(3, "backend-batch-interval", "10ms", "1s")
@@ -95,7 +104,7 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 	sometimes(6, "pre-vote", "false")
 	sometimes(4, "initial-election-tick-advance", "false")
 	if v.minor == 5 { // its patch releases differ in the remaining features
-		return tuning.Settings(small, flags)
+		return tuning.Settings(r, small, flags)
 	}
 	sometimes(3, "compaction-sleep-interval", "1ms")
 	sometimes(4, "bootstrap-defrag-threshold-megabytes", "1")
@@ -115,5 +124,5 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 	if len(gates) > 0 {
 		flags["feature-gates"] = strings.Join(gates, ",")
 	}
-	return tuning.Settings(small, flags)
+	return tuning.Settings(r, small, flags)
 }

@@ -66,6 +66,8 @@ type Run struct {
 	Elapsed time.Duration
 	// New lists the signatures that the ledger did not have.
 	New []string
+	// KnownBugs describes the known bugs that it is the first run of this search to find, tolerate or avoid.
+	KnownBugs []string
 	// Totals are those of the ledger after the run.
 	Totals ledger.Sample
 }
@@ -87,6 +89,8 @@ type state struct {
 	this   ledger.Search
 	result result
 	rand   *rand.Rand
+	// knownBugs has the descriptions of all known bugs that the runs have met.
+	knownBugs []string
 	// running and replaying are the time spent on runs and on replays of findings.
 	running, replaying time.Duration
 }
@@ -246,6 +250,11 @@ func (s *state) record(ctx context.Context, run *Run) (keep bool, replay func() 
 		case err == nil:
 			s.ledger.Record(h, *run.Summary)
 			s.this.AddCaveats(*run.Summary)
+			for _, bug := range run.Summary.KnownBugs {
+				if !slices.Contains(s.knownBugs, bug) {
+					s.knownBugs, run.KnownBugs = append(s.knownBugs, bug), append(run.KnownBugs, bug)
+				}
+			}
 		case run.Status != reports.Failed:
 			run.Status, run.Why = reports.Broken, fmt.Sprintf("read the history: %v", err)
 		}

@@ -146,7 +146,11 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	if s.Given["hold"] || s.Given["rest"] { // the default nemesis would ignore them
 		chosen["nemesis"] = "mix"
 	}
+	if chosen["nodes"] == "1" && s.needsPeers() {
+		chosen["nodes"] = "3"
+	}
 	maps.DeleteFunc(chosen, func(name, _ string) bool { return s.Given[name] || s.pins(name) })
+	s.auth = s.auth || chosen["auth"] == "true"
 	s.randomSpeed, s.randomTimeout = chosen["speed"] != "", chosen["op-timeout"] != ""
 	workloads := s.Workload
 	if list := chosen["workload"]; list != "" {
@@ -169,6 +173,12 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	return chosen, nil
 }
 
+// needsPeers reports whether a given setting may be meant for a cluster of several members.
+func (s *Spec) needsPeers() bool {
+	return slices.ContainsFunc(strings.Fields("nemesis hold rest latency threshold server-config restore"),
+		func(name string) bool { return s.Given[name] })
+}
+
 // pins reports whether the given settings require another setting to keep its default.
 func (s *Spec) pins(name string) bool {
 	switch name {
@@ -176,6 +186,8 @@ func (s *Spec) pins(name string) bool {
 		return s.Schedule != "" || s.Manual
 	case "nodes": // a schedule names nodes, so their number must not be random
 		return s.Schedule != "" && s.Profile != ProfileFailover
+	case "auth": // the user's file decides, and a threshold is meant for the settings that the user chose
+		return s.Given["server-config"] || s.Given["threshold"]
 	case "load":
 		return s.Given["rate"]
 	case "target-flag", "limits": // a short timeout or a small batch may not tolerate the latency, and is not the user's

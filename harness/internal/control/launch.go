@@ -123,17 +123,23 @@ func (c *Cluster) launcher(name string, logs func(node string) io.Writer) func(c
 	}
 }
 
-// tapLog copies a node's output to w. It notes when a member logs that it serves and, if it has no status, that it
-// leads.
+// tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves and, if it has no status,
+// that it leads.
 func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	system := c.Target
 	a, announces := system.(target.ReadinessParser)
 	announces = announces && a.Announces()
 	claims := logsLeaderOnly(system)
-	if !announces && !claims {
+	aliases, aliased := system.(target.AliasParser)
+	if !announces && !claims && !aliased {
 		return w
 	}
 	return &nodelog.Tap{Writer: w, OnLine: func(line []byte) {
+		if now := s.state.get(); aliased && (now.alias == "" || now.replaced()) { // only a replacement changes it
+			if alias, ok := aliases.Alias(line); ok {
+				s.state.update(func(n *nodeState) { n.alias = alias })
+			}
+		}
 		if announces && a.Serves(line) {
 			s.state.update(func(n *nodeState) { n.announced = true })
 		}

@@ -33,6 +33,10 @@ type nodeState struct {
 	phase       memberPhase
 	incarnation int   // how often the node was replaced
 	rejoinErr   error // why the other members did not take the node back in time
+	// alias is the last one that the node has logged, and removedAliases are those of its earlier incarnations; see
+	// [target.AliasParser].
+	alias          string
+	removedAliases []string
 }
 
 // nodeProcess is one process of a node. Its exit may be noticed only after the node's next process has started.

@@ -87,7 +87,12 @@ func (r *reconfigurer) remove(ctx context.Context, target target.MembershipChang
 	if err != nil {
 		return err
 	}
-	s.state.update(func(n *nodeState) { n.phase, n.incarnation = phaseRemoved, n.incarnation+1 })
+	s.state.update(func(n *nodeState) {
+		n.phase, n.incarnation = phaseRemoved, n.incarnation+1
+		if n.alias != "" {
+			n.alias, n.removedAliases = "", append(slices.Clip(n.removedAliases), n.alias)
+		}
+	})
 	return r.nodes.members.update(func(members []string) []string { return lists.Without(members, s.name) })
 }
 
@@ -118,14 +123,7 @@ func (r *reconfigurer) rejoin(ctx context.Context, s *supervisor) error {
 
 // add adds a removed node to the cluster and starts it with an empty disk.
 func (r *reconfigurer) add(ctx context.Context, target target.MembershipChanger, s *supervisor) error {
-	disk, ok := s.node.(node.Wiper)
-	if !ok {
-		return fmt.Errorf("the disk of %s cannot be wiped: %w", s.name, capability.ErrUnsupported)
-	}
-	if err := s.node.Kill(ctx); err != nil { // in case it runs
-		return err
-	}
-	if _, err := disk.Wipe(ctx); err != nil {
+	if err := wipe(ctx, s); err != nil {
 		return err
 	}
 	self := r.member(s.name)
@@ -135,6 +133,19 @@ func (r *reconfigurer) add(ctx context.Context, target target.MembershipChanger,
 	}
 	s.state.update(func(n *nodeState) { n.phase = phaseJoining })
 	return r.ensureJoining(ctx, s)
+}
+
+// wipe empties the disk of a node, after killing it in case it runs.
+func wipe(ctx context.Context, s *supervisor) error {
+	disk, ok := s.node.(node.Wiper)
+	if !ok {
+		return fmt.Errorf("the disk of %s cannot be wiped: %w", s.name, capability.ErrUnsupported)
+	}
+	if err := s.node.Kill(ctx); err != nil {
+		return err
+	}
+	_, err := disk.Wipe(ctx)
+	return err
 }
 
 // promote makes an added node a voter.
@@ -165,6 +176,13 @@ func (r *reconfigurer) promote(ctx context.Context, target target.MembershipChan
 func (r *reconfigurer) ensureJoining(ctx context.Context, s *supervisor) error {
 	if s.running() {
 		return nil
+	}
+	// A member that has not heard of the removal either can give it the ID of its predecessor, which it stores. It has
+	// then never taken part under its own, so it may start over.
+	if now := s.state.get(); slices.Contains(now.removedAliases, now.alias) {
+		if err := wipe(ctx, s); err != nil {
+			return err
+		}
 	}
 	relauncher, ok := s.node.(node.Relauncher)
 	if !ok {

@@ -4,20 +4,45 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // Replace implements fault.Injection.Replace.
 func (in *Injection) Replace(ctx context.Context, name string) error {
+	return in.replace(ctx, name, false)
+}
+
+// ReplaceRunning implements fault.Injection.ReplaceRunning.
+func (in *Injection) ReplaceRunning(ctx context.Context, name string) error {
+	return in.replace(ctx, name, true)
+}
+
+const (
+	// healthyTimeout limits the removal of a running member. etcd refuses it until the others have been connected for 5 s.
+	healthyTimeout = 6 * time.Second
+	// afterRemoval is how long a removed member may go on running. Its clients still reach it, and it may not know yet.
+	afterRemoval = 500 * time.Millisecond
+)
+
+func (in *Injection) replace(ctx context.Context, name string, running bool) error {
 	c := in.cluster
 	target, ok := c.Target.(target.MembershipChanger)
 	if !ok {
 		return fmt.Errorf("the target's members cannot be replaced: %w", capability.ErrUnsupported)
 	}
-	if err := in.killForReplacement(ctx, name); err != nil {
+	end := KillNode
+	if running {
+		end = func(ctx context.Context, n node.Node) error {
+			in.removeRunning(ctx, target, n)
+			return KillNode(context.WithoutCancel(ctx), n) // it may have been removed, and must not stay
+		}
+	}
+	if err := in.endForReplacement(ctx, name, end); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
@@ -31,7 +56,27 @@ func (in *Injection) Replace(ctx context.Context, name string) error {
 	return err
 }
 
-func (in *Injection) killForReplacement(ctx context.Context, name string) error {
+// removeRunning asks for the removal of a member that runs. The request is repeated once it has been killed, because it
+// may fail, and some clusters take a live server back by themselves.
+func (in *Injection) removeRunning(ctx context.Context, target target.MembershipChanger, member node.Node) {
+	asking, cancel := context.WithTimeout(ctx, healthyTimeout)
+	defer cancel()
+	r := &in.cluster.reconfig
+	self := r.member(member.Name())
+	err := r.askOthers(asking, self.Name, func(ctx context.Context, n node.Node) error {
+		if target.RemoveMember(ctx, n, self) == nil {
+			return nil
+		}
+		return target.RemoveMember(ctx, member, self) // it may be leader, and only the leader may agree
+	})
+	if err != nil {
+		in.CameTo("the member was killed before its removal was agreed to")
+		return
+	}
+	wait.Sleep(ctx, afterRemoval)
+}
+
+func (in *Injection) endForReplacement(ctx context.Context, name string, end nodeAction) error {
 	c := in.cluster
 	c.reconfig.mu.Lock()
 	defer c.reconfig.mu.Unlock()
@@ -39,7 +84,7 @@ func (in *Injection) killForReplacement(ctx context.Context, name string) error 
 		in.DidNot("refused", err.Error())
 		return err
 	}
-	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: KillNode, Leave: StartNode}, name); err != nil {
+	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: end, Leave: StartNode}, name); err != nil {
 		return err
 	}
 	c.byName[name].state.update(func(n *nodeState) { n.phase = phaseLeaving })

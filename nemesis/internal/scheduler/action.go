@@ -37,6 +37,7 @@ const (
 	compact                   // make them compact the store
 	defragment                // make them defragment their database
 	replace                   // remove one from the cluster, and add it again
+	remove                    // likewise, but while it runs
 	alarm                     // raise the quota alarm through one
 	shutDown                  // stop them gracefully
 	idle                      // pause all clients
@@ -92,10 +93,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		return plainFault("move-leader", selector.Up(v, nodes))
 	case largeEntry:
 		return plainFault("large-entry", selector.Up(v, nodes))
-	case compact, defragment, replace, alarm, shutDown, idle:
+	case compact, defragment, replace, remove, alarm, shutDown, idle:
 		family := map[action]string{
 			compact: "compact", defragment: "defragment", replace: "replace", alarm: "quota", shutDown: "restart",
-			idle: "idle",
+			remove: "remove", idle: "idle",
 		}[a]
 		if !c.supports(v, family) {
 			return nil

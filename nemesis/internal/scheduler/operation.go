@@ -31,6 +31,8 @@ type operation struct {
 	leads bool
 	// writes says that the operation needs the load, and ends that it ends the subject's process.
 	writes, ends bool
+	// peers says that it needs other members.
+	peers bool
 	// quick says that one request causes it.
 	quick bool
 	// An operation that is onlyFirst cannot be caused while a goroutine is held. One that is onlySecond runs no code.
@@ -55,22 +57,23 @@ var operations = []operation{
 	{name: "defragment", family: "defragment", cause: requested(defragment, subject), quick: true},
 	{name: "save-snapshot", family: "snapshot", cause: requested(checkpoint, subject), quick: true},
 	{
-		name: "receive-snapshot", family: "partition", needs: trimsLog, writes: true,
+		name: "receive-snapshot", family: "partition", needs: trimsLog, writes: true, peers: true,
 		prepare: fallBehind(subject), cause: catchUp(subject),
 	},
 	{
-		name: "send-snapshot", family: "partition", needs: trimsLog, writes: true, leads: true,
+		name: "send-snapshot", family: "partition", needs: trimsLog, writes: true, leads: true, peers: true,
 		prepare: fixed(begin(cutAway, peer), awaitTrimmed), cause: catchUp(peer),
 	},
-	{name: "transfer-leadership", family: "move-leader", cause: requested(handOver, leader), quick: true},
+	{name: "transfer-leadership", family: "move-leader", cause: requested(handOver, leader), quick: true, peers: true},
 	{
-		name: "election", family: "partition", delay: func(v fault.View) time.Duration { return 2 * electionTimeout(v) },
+		name: "election", family: "partition", peers: true,
+		delay: func(v fault.View) time.Duration { return 2 * electionTimeout(v) },
 		cause: fixed(begin(cutAway, leader), awaitSuccessor, heal(cutAway, leader)),
 	},
-	{name: "change-members", family: "replace", cause: fixed(
+	{name: "change-members", family: "replace", peers: true, cause: fixed(
 		launch(replace, peer), awaitLaunched(replace, peer), release(replace, peer), awaitLaunched(replace, peer),
 	)},
-	{name: "alarm", family: "quota", cause: fixed(
+	{name: "alarm", family: "quota", peers: true, cause: fixed(
 		launch(alarm, peer), awaitLaunched(alarm, peer), release(alarm, peer), awaitLaunched(alarm, peer),
 	)},
 	{
@@ -81,6 +84,7 @@ var operations = []operation{
 			return []step{launch(idle, subject), outlastLease(r), release(idle, subject)}
 		},
 	},
+	{name: "leave", family: "remove", peers: true, cause: requested(remove, subject), ends: true},
 	{name: "shut-down", family: "restart", cause: requested(shutDown, subject), ends: true},
 	{
 		name: "start", family: "kill", onlyFirst: true,

@@ -19,8 +19,8 @@ type overlaps struct {
 	firsts, seconds []operation
 	tried           map[[2]string]int // by the names of two operations
 	points          map[string]int    // by operation: the number of failpoints at which it was held
-	// mustCrash says that a held goroutine must not resume.
-	mustCrash bool
+	// careful says that a goroutine must not resume if it was held in the Raft library.
+	careful bool
 }
 
 // newOverlaps returns nil for a cluster without failpoints.
@@ -29,13 +29,10 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 		return nil
 	}
 	o := &overlaps{
-		tried: map[[2]string]int{}, points: map[string]int{}, mustCrash: slices.Contains(v.Avoid, target.StalledGoroutines),
+		tried: map[[2]string]int{}, points: map[string]int{}, careful: slices.Contains(v.Avoid, target.StalledGoroutines),
 	}
 	for _, op := range operations {
-		if !c.supports(v, op.family) || op.needs != nil && !op.needs(v) {
-			continue
-		}
-		if o.mustCrash && op.ends && op.name != crashName { // a shutdown would let the goroutine resume
+		if !c.supports(v, op.family) || op.needs != nil && !op.needs(v) || op.peers && alone(v) {
 			continue
 		}
 		if !op.onlySecond {
@@ -97,7 +94,9 @@ func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
 func (o *overlaps) scenario(r *rand.Rand) []step {
 	first, second := o.next(r)
 	then := append(o.fillers(r, first, second), second)
-	if o.mustCrash && second.name != crashName {
+	// A careful overlap either ends with a crash, or holds a goroutine outside the library. A shutdown lets it resume.
+	mustCrash := o.careful && !first.ends && (second.name == crashName || !second.ends && r.IntN(2) == 0)
+	if mustCrash && second.name != crashName {
 		then = append(then, operations[slices.IndexFunc(operations, func(op operation) bool { return op.name == crashName })])
 	}
 	steps := []step{chooseSubject(first.leads), recast}
@@ -108,7 +107,7 @@ func (o *overlaps) scenario(r *rand.Rand) []step {
 		r.IntN(3) == 0 {
 		steps = append(steps, launch(idle, all), awaitLaunched(idle, all))
 	}
-	steps = append(steps, o.hold(r, first, then), awaitArmed)
+	steps = append(steps, o.hold(r, first, then, mustCrash), awaitArmed)
 	for _, s := range first.cause(r) {
 		steps = append(steps, untilCaught(s))
 	}
@@ -138,24 +137,31 @@ func (o *overlaps) scenario(r *rand.Rand) []step {
 
 // chooseSubject chooses the leader or, unless it must lead, more often a follower.
 func chooseSubject(leads bool) step {
-	return func(p *play, r *rand.Rand, _ fault.View) (fault.Move, bool) {
+	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		p.roles[subject] = p.roles[follower]
-		if leads || r.IntN(3) == 0 {
+		if leads || alone(v) || r.IntN(3) == 0 {
 			p.roles[subject] = p.roles[leader]
 		}
 		return fault.Move{}, true
 	}
 }
 
+// raftPackage is the package of a server's Raft library, as the names of failpoints have it.
+const raftPackage = "raft"
+
 // hold sets the trap. Its fault stays in the background, and takes effect when it has caught a goroutine.
-func (o *overlaps) hold(r *rand.Rand, first operation, then []operation) step {
+func (o *overlaps) hold(r *rand.Rand, first operation, then []operation, mustCrash bool) step {
 	settings := struct {
 		Goroutines int            `json:"goroutines"`
 		Draw       uint32         `json:"draw"`
 		During     string         `json:"during"`
 		Then       []string       `json:"then"`
 		Delay      fault.Duration `json:"delay,omitempty"`
+		Outside    string         `json:"outside,omitempty"`
 	}{Goroutines: 1, Draw: r.Uint32(), During: first.name}
+	if o.careful && !mustCrash {
+		settings.Outside = raftPackage
+	}
 	for _, op := range then {
 		settings.Then = append(settings.Then, op.name)
 	}
@@ -163,7 +169,7 @@ func (o *overlaps) hold(r *rand.Rand, first operation, then []operation) step {
 		if first.delay != nil {
 			settings.Delay = fault.Duration(min(first.delay(v), LongestDelay))
 		}
-		if o.mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
+		if mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
 			return fault.Move{}, true
 		}
 		with, _ := json.Marshal(settings) // plain data always marshals

@@ -28,9 +28,15 @@ const (
 // roles maps each role to its nodes.
 type roles map[string][]string
 
-// assignRoles assigns the roles in a cluster that has a leader and at least three nodes.
+// alone reports whether the cluster has a single member.
+func alone(v fault.View) bool { return len(v.Nodes) == 1 }
+
+// assignRoles assigns the roles in a cluster that has a leader, and one node or at least three.
 func assignRoles(r *rand.Rand, v fault.View) roles {
 	lead := v.Leaders[:1]
+	if alone(v) {
+		return roles{all: lead, leader: lead, oldLeader: lead}
+	}
 	others := random.Shuffled(r, selector.Without(v.Nodes, lead))
 	quorum := len(v.Nodes)/2 + 1
 	spare := len(v.Nodes) - quorum

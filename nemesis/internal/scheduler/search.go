@@ -20,7 +20,7 @@ type search struct {
 
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.ordinary == nil && s.overlaps == nil {
-		if r.IntN(2) == 0 && slices.Contains(v.Can, capability.Leader) && len(v.Nodes) >= minNodes && !v.Adapt {
+		if r.IntN(2) == 0 && slices.Contains(v.Can, capability.Leader) && (len(v.Nodes) >= minNodes || alone(v)) && !v.Adapt {
 			s.overlaps = newOverlaps(s.withExplicit(), v)
 		}
 		if s.overlaps == nil {

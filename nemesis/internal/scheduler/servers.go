@@ -57,6 +57,13 @@ func awaitLongCalm(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	return fault.Move{Wait: left}, left <= 0
 }
 
+// removedLeader lets a leader commit its own removal. Its clients still reach it, and it may hear late of its
+// successor (Ongaro's thesis 4.2.2).
+func removedLeader(r *rand.Rand) []step {
+	return append(maybe(r, begin(slowIn, oldLeader), awaitEffect),
+		begin(remove, oldLeader), awaitEffect, awaitElection, awaitWrite)
+}
+
 // frozenLeader replaces a leader while some of its goroutines are held. They resume after the others have heard from
 // the successor, and act on what they knew before (Raft §5.1).
 func frozenLeader(r *rand.Rand) (steps []step) {

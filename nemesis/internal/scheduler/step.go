@@ -239,7 +239,7 @@ func awaitUp(role string) step {
 
 // awaitLeader waits until there is a leader, and assigns the roles.
 func awaitLeader(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-	if len(v.Leaders) == 0 || len(v.Nodes) < minNodes {
+	if len(v.Leaders) == 0 || len(v.Nodes) < minNodes && !alone(v) {
 		return p.awaitRoles(v)
 	}
 	p.roles = assignRoles(r, v)

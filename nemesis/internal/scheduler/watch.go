@@ -13,7 +13,7 @@ import (
 // the swarm reaches unforeseen ones.
 type watch struct {
 	swarm      *swarm
-	search     bool // the scenarios include one that pays only over many runs
+	search     bool // the scenarios include those that pay only over many runs
 	candidates []candidate
 	candidate  *candidate // the scenario chosen last
 	playing    *play      // nil during an episode
@@ -31,7 +31,11 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	for w.playing != nil || w.scenarioIsDue(v) {
 		if w.playing == nil {
 			w.candidate, w.since = w.nextScenario(r, v), v.Elapsed
-			w.playing = newPlay(w.swarm.Catalogue, r, w.candidate.scenario)
+			c := w.swarm.Catalogue
+			if w.search {
+				c = c.withExplicit()
+			}
+			w.playing = newPlay(c, r, w.candidate.scenario)
 		}
 		if m, over := w.playing.next(r, v); !over {
 			return m
@@ -61,6 +65,9 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
 		if w.search && tapped(v) {
 			w.candidates = append(w.candidates, candidate{scenario: longCalm, weight: 3})
+		}
+		if w.search && w.swarm.withExplicit().supports(v, "remove") {
+			w.candidates = append(w.candidates, candidate{scenario: removedLeader, weight: 3})
 		}
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))

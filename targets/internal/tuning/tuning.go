@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/programs"
@@ -43,9 +44,17 @@ func Choose(r *rand.Rand, limits []Limit) map[string]int64 {
 // OneOf returns one of the values at random.
 func OneOf[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values))] }
 
-// Settings returns limits and server flags as the settings of a run, for target.Entry.Search.
-func Settings(limits map[string]int64, flags map[string]string) map[string]string {
+// Settings returns limits and server flags as the settings of a run, for target.Entry.Search. It sometimes adds
+// authentication, or a cluster of one member, which has no peer to repair what it loses.
+func Settings(r *rand.Rand, limits map[string]int64, flags map[string]string) map[string]string {
+	const authOneIn, aloneOneIn = 5, 8
 	settings := map[string]string{}
+	if r.IntN(authOneIn) == 0 {
+		settings["auth"] = "true"
+	}
+	if r.IntN(aloneOneIn) == 0 {
+		settings["nodes"] = "1"
+	}
 	if len(limits) > 0 {
 		settings["limits"] = join(limits)
 	}
@@ -98,6 +107,20 @@ func (l *Limits) Check(recipe func(version string) programs.Recipe, c target.Con
 		}
 	}
 	return nil
+}
+
+// Value returns the value of a limit, or 0 if it is not set. l may be nil.
+func (l *Limits) Value(name string) int64 {
+	if l == nil {
+		return 0
+	}
+	for _, pair := range *l {
+		if text, ok := strings.CutPrefix(pair, name+"="); ok {
+			n, _ := strconv.ParseInt(text, 10, 64) // Check reports a bad value
+			return n
+		}
+	}
+	return 0
 }
 
 // Env returns the environment that sets the limits. l may be nil.
