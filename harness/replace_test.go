@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -186,4 +187,81 @@ func TestReplaceUnsupported(t *testing.T) {
 		c := cluster.New(harnesstest.Leaderless{Fake: fake}, fake, node.Names(3), func(string) {})
 		require.ErrorIs(t, c.NewInjection().Replace(t.Context(), "n1"), capability.ErrUnsupported)
 	})
+}
+
+// removing is a target that notes for each request to remove a member whether that member still runs.
+type removing struct {
+	*harnesstest.Fake
+	agrees  bool // to the removal of a running member
+	running []bool
+}
+
+func (r *removing) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
+	err := r.Fake.RemoveMember(ctx, asked, m)
+	running := err != nil && strings.HasSuffix(err.Error(), "serves")
+	if r.running = append(r.running, running); running && r.agrees {
+		return nil
+	}
+	return err
+}
+
+// A running member is killed after its removal, or if that is refused. In both cases it is then replaced.
+func TestReplaceRunning(t *testing.T) {
+	for _, agrees := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			target := &removing{Fake: harnesstest.New(harnesstest.Mistakes{}), agrees: agrees}
+			c := cluster.New(target, target.Fake, node.Names(3), func(n string) { t.Errorf("%s ended unexpectedly", n) })
+			defer c.Close()
+			require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+			in := c.NewInjection()
+			require.NoError(t, in.ReplaceRunning(t.Context(), "n1"))
+			require.True(t, target.running[0])
+			require.False(t, target.running[len(target.running)-1])
+			require.Equal(t, agrees, len(target.running) == 2, "a refused request is repeated")
+			require.Equal(t, []string{"n2", "n3"}, c.Members())
+			require.NoError(t, in.Heal(t.Context()))
+			require.Equal(t, node.Names(3), c.Members())
+		})
+	}
+}
+
+// numbered is a target whose members log their IDs. A joining member logs joinsAs.
+type numbered struct {
+	*harnesstest.Fake
+	joinsAs string
+	// wiped says for each start of a joining member whether its disk was empty.
+	wiped []bool
+	disk  node.Wiper
+}
+
+func (*numbered) Alias(line []byte) (string, bool) {
+	return strings.CutPrefix(string(line), "my ID is ")
+}
+
+func (n *numbered) Spec(p node.Placement) node.Spec {
+	if p.Joins {
+		bytes, err := n.disk.Wipe(context.Background())
+		n.wiped = append(n.wiped, bytes == 0 && err == nil)
+		n.Print(p.Node, "my ID is "+n.joinsAs)
+	}
+	return n.Fake.Spec(p)
+}
+
+// A joining member that exits keeps its disk, unless it has taken the ID of its predecessor.
+func TestANewMemberWithTheOldID(t *testing.T) {
+	for _, id := range []string{"old", "new"} {
+		synctest.Test(t, func(t *testing.T) {
+			target := &numbered{Fake: harnesstest.New(harnesstest.Mistakes{TurnedAway: 1}), joinsAs: id}
+			c := cluster.New(target, target.Fake, node.Names(3), func(string) {})
+			defer c.Close()
+			require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+			target.disk = c.Node("n2").(node.Wiper)
+			target.Print("n2", "my ID is old")
+			in := c.NewInjection()
+			require.NoError(t, in.Replace(t.Context(), "n2"))
+			require.NoError(t, in.Heal(t.Context()))
+			require.Equal(t, []bool{true, id == "old"}, target.wiped)
+			require.Equal(t, node.Names(3), c.Members())
+		})
+	}
 }

@@ -66,3 +66,14 @@ func TestPrefer(t *testing.T) {
 	prefer(after, "b")
 	require.Equal(t, map[string]time.Duration{"a": preferFor, "b": 0, "c": time.Second}, after)
 }
+
+func TestHoldsOutsideAPackage(t *testing.T) {
+	points := []failpoint.Point{{Name: "raft.Raft.run.1"}, {Name: "raftwal.Store.1"}, {Name: "agent.consul.apply.1"}}
+	c, armed := &pointChooser{tried: Tried{"start": {"raft.Raft.run.1": {}}}}, map[string]bool{}
+	for seed := range uint64(100) {
+		for _, name := range c.choose(rand.New(rand.NewPCG(seed, 0)), points, freezeSettings{During: "start", Outside: "raft"}) {
+			armed[name] = true
+		}
+	}
+	require.Equal(t, map[string]bool{"raftwal.Store.1": true, "agent.consul.apply.1": true}, armed)
+}

@@ -250,3 +250,49 @@ func TestKVKeepsLeasesInUse(t *testing.T) {
 		require.Greater(t, found[true], 2*found[false], "seed %d", seed)
 	}
 }
+
+// generated returns the operations that a client chooses in many tries of one turn.
+func generated(t *testing.T, w workload.Workload, turn workload.Turn) (ops []mvcc.Op) {
+	r := rand.New(rand.NewPCG(3, 4))
+	turn.Seen = func(string) (json.RawMessage, bool) { return nil, false }
+	for range 3000 {
+		var op mvcc.Op
+		require.NoError(t, json.Unmarshal(w.Next(r, turn).Value, &op))
+		ops = append(ops, op)
+	}
+	return ops
+}
+
+func TestKVSparesPeriodsFromCompaction(t *testing.T) {
+	for seed := range uint64(4) {
+		w, err := NewKV(6, seed)
+		require.NoError(t, err)
+		var spared []int
+		for i := range 6 {
+			ops := generated(t, w, workload.Turn{Elapsed: time.Duration(i) * periodLength})
+			if !slices.ContainsFunc(ops, func(op mvcc.Op) bool { return op.Compact != 0 }) {
+				spared = append(spared, i)
+			}
+		}
+		require.Contains(t, [][]int{{2, 3}, {4, 5}}, spared)
+	}
+}
+
+func TestKVAsksForTheOldestRevisionAfterAnOutage(t *testing.T) {
+	w, err := NewKV(6, 1)
+	require.NoError(t, err)
+	store := &memory{mvcc.Store{Revision: 90_000}}
+	for _, call := range []workload.Call{readAll(), callOf(mvcc.Op{Compact: 5000}), callOf(mvcc.Op{Compact: 95_000})} {
+		_, err := w.Invoke(t.Context(), store, call)
+		require.NoError(t, err)
+	}
+	asks := func(last workload.Outcome) bool {
+		last.Call = readAll()
+		return slices.ContainsFunc(generated(t, w, workload.Turn{Last: &last}), func(op mvcc.Op) bool {
+			return op.Watch != nil && op.Watch.From == 5000
+		})
+	}
+	require.True(t, asks(workload.Outcome{Kind: history.Info, Err: context.DeadlineExceeded}))
+	require.False(t, asks(workload.Outcome{Kind: history.Fail, Err: target.Refusal{Reason: history.NoKey}}))
+	require.False(t, asks(workload.Outcome{Kind: history.OK}))
+}

@@ -30,7 +30,7 @@ var fleetFeatures = []struct {
 	{faults: []string{"partition", "flaky", "kill", "restart", "pause", "amnesia", "bitrot"}},
 	{faults: []string{"delay", "rate"}},
 	{faults: []string{"loss", "reorder", "corrupt", "duplicate", "hold", "hold-connection", "unplug", "clients"}},
-	{faults: []string{"replace"}},
+	{faults: []string{"replace", "remove"}},
 	{
 		about: ", `--restore`", faults: []string{"version", "upgrade"},
 		needs: []capability.Name{capability.NodeProgram, capability.NodeRot},

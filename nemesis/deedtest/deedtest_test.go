@@ -42,6 +42,7 @@ var (
 		"defragment":    {Kind: "defragment", Nodes: []string{"n1", "n2"}},
 		"quota-alarm":   {Kind: "quota-alarm", Nodes: []string{"n2"}},
 		"replace":       {Kind: "replace", Nodes: []string{"n2"}},
+		"remove":        {Kind: "remove", Nodes: []string{"n2"}},
 		"run-version":   {Kind: "run-version", Nodes: []string{"n2", "n3"}, With: json.RawMessage(`{"version":"v2"}`)},
 		"lose-names":    {Kind: "lose-names", Nodes: []string{"n3", "n4"}},
 		"lose-power":    {Kind: "lose-power", Nodes: []string{"n3", "n4"}, With: json.RawMessage(`{"torn":7}`)},

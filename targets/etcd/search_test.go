@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/targets/internal/tuning"
 )
 
 // A search chooses only flags and limits that the version has.
@@ -38,6 +40,11 @@ func TestLogKeptFollowsTheFlags(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 30, target.LogKept(), version)
 	}
+	old, err := New("v3.5.4", false, []string{"--snapshot-count=25"})
+	require.NoError(t, err)
+	require.EqualValues(t, 5025, old.LogKept())
+	old.limits = &tuning.Limits{catchUpLimit + "=5"}
+	require.EqualValues(t, 30, old.LogKept())
 }
 
 func TestSlowReader(t *testing.T) {

@@ -80,13 +80,16 @@ const (
 )
 
 // replay looks for a small command that reproduces a finding, and measures it. It does nothing if an earlier search has
-// such a command, or if too little time is left.
+// such a command, if too little time is left, or if a later release has a fix, so that there is nothing to report.
 func (s *state) replay(ctx context.Context, signature string, run Run, h *history.History) error {
 	began, f := time.Now(), s.ledger.Findings[signature]
 	allowed := min(replayRuns*s.usualRun(), time.Duration(replayShare*float64(s.Budget))-s.replaying, s.Budget-s.elapsed())
 	test, ok := h.Test()
 	server := strings.TrimSpace(test.Target + " " + test.Bug)
-	if s.FailFast || works(f.Replay, server) || !ok || allowed < finalTries*s.usualRun() {
+	fixed := slices.ContainsFunc(test.KnownBugs, func(b history.KnownBug) bool {
+		return b.FixedIn != "" && b.Causes(signature)
+	})
+	if s.FailFast || fixed || works(f.Replay, server) || !ok || allowed < finalTries*s.usualRun() {
 		return nil
 	}
 	defer func() { s.replaying += time.Since(began) }()

@@ -35,7 +35,7 @@ error) echo no engine >&2; exit 255;;
 *) v=invalid; code=1; more=",\"signatures\":[$what]";;
 esac
 mkdir $dir
-echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"checkers":["log"],"options":{"nodes":"5"}}}' >$dir/history.jsonl
+echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"checkers":["log"],"known_bugs":[{"signatures":["log/old"],"fixed_in":"v2"}],"options":{"nodes":"5"}}}' >$dir/history.jsonl
 echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"started\":\"$(date -u +%FT%T.%NZ)\",\"known_bugs\":[\"tolerated x\"],\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
 touch $dir/report.html; echo $dir/report.html; exit $code`
 
@@ -117,6 +117,20 @@ func TestANewFindingIsReplayedOnce(t *testing.T) {
 	require.Equal(t, 3, runs[0].Totals.Runs)
 	require.NotEqual(t, strings.Fields(calls(t, first)[0])[4], strings.Fields(calls(t, second)[0])[4], "the seed is new")
 	require.FileExists(t, strings.TrimPrefix(runs[0].Args[len(runs[0].Args)-1], "--ledger="), "the run can be repeated")
+}
+
+func TestAFixedBugIsNotReplayed(t *testing.T) {
+	s := scripted(t, t.TempDir(), `"log/old"`)
+	require.Equal(t, []string{"runs passed", "log/old failed"}, statuses(finish(t, s)))
+	require.Len(t, calls(t, s), 1)
+}
+
+func TestAKnownBugIsNamedOnce(t *testing.T) {
+	s := scripted(t, t.TempDir(), "valid", "valid")
+	var named [][]string
+	s.Ended = func(r Run) { named = append(named, r.KnownBugs) }
+	finish(t, s)
+	require.Equal(t, [][]string{{"tolerated x"}, nil}, named)
 }
 
 func TestTheLeastTriedSettingsComeFirst(t *testing.T) {

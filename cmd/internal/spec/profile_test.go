@@ -64,13 +64,13 @@ func TestSearchExtendsSwarm(t *testing.T) {
 		if more["nodes"] == "3" {
 			three++
 		}
-		for _, name := range []string{"nodes", "limits", "nemesis", "target-flag"} {
+		for _, name := range []string{"nodes", "auth", "limits", "nemesis", "target-flag"} {
 			delete(base, name)
 			delete(more, name)
 		}
 		require.Equal(t, base, more)
 	}
-	require.InDelta(t, 85, three, 10)
+	require.InDelta(t, 75, three, 10)
 }
 
 // The servers get the randomized limits, and the recorded flags give them the same settings again.
@@ -82,12 +82,19 @@ func TestSearchIsRecorded(t *testing.T) {
 			require.Equal(t, p.Randomized["limits"], limitsOf(p))
 			require.Contains(t, p.Test.About.Command, limitsOf(p))
 			args := []string{"--target", name, "--profile", ProfileFixed, "--limits", p.Test.About.Options["limits"]}
-			if flags := p.Test.About.Options["target-flag"]; flags != "" {
-				args = append(args, "--target-flag", flags)
+			for _, flag := range []string{"target-flag", "auth"} {
+				if value := p.Test.About.Options[flag]; value != "" {
+					args = append(args, "--"+flag+"="+value)
+				}
 			}
 			_, again, err := plan(t, args...)
 			require.NoError(t, err)
-			require.Equal(t, p.Test.Target.Spec(node.Placement{Node: "n1"}), again.Test.Target.Spec(node.Placement{Node: "n1"}))
+			want, got := p.Test.Target.Spec(node.Placement{Node: "n1"}), again.Test.Target.Spec(node.Placement{Node: "n1"})
+			if p.Randomized["auth"] != "" { // each run has a secret of its own
+				require.Len(t, got.Files, len(want.Files))
+				got.Files = want.Files
+			}
+			require.Equal(t, want, got)
 		}
 	}
 }
@@ -111,6 +118,29 @@ func TestGivenSettingsWinOverSearch(t *testing.T) {
 		require.Equal(t, c.limits, p.Randomized["limits"] != "", c.args)
 		require.Equal(t, c.flags, strings.Count(p.Randomized["target-flag"], ",") > 2, c.args)
 	}
+}
+
+func TestSearchVariesTheDeployment(t *testing.T) {
+	count := func(args ...string) (alone, auth int) {
+		for seed := range 40 {
+			_, p, err := plan(t, append(args, "--seed", fmt.Sprint(seed))...)
+			require.NoError(t, err)
+			if p.Randomized["nodes"] == "1" {
+				alone++
+			}
+			if p.Randomized["auth"] == "true" {
+				auth++
+				require.Contains(t, p.Randomized["workload"], accessWorkload)
+				require.Contains(t, p.Test.Target.Can(), capability.AccessControl)
+			}
+		}
+		return alone, auth
+	}
+	alone, auth := count()
+	require.Positive(t, alone)
+	require.Positive(t, auth)
+	alone, auth = count("--nemesis", "partition", "--auth=false")
+	require.Zero(t, alone+auth)
 }
 
 func TestSettingsThatNeedABuild(t *testing.T) {

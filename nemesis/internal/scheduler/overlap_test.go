@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -28,8 +29,9 @@ func ableView(n int) fault.View {
 
 // An enactment is what happened in the play of an overlap.
 type enactment struct {
-	During string   `json:"during"`
-	Then   []string `json:"then"`
+	During  string   `json:"during"`
+	Then    []string `json:"then"`
+	Outside string   `json:"outside"`
 	// held has the actions that began while a goroutine was held, and resumed says that its process outlived the hold.
 	held    []fault.Action
 	subject string
@@ -49,7 +51,7 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 		}
 		require.Less(t, v.Elapsed, 100*max(time.Second, electionTimeout(v)), "it ends")
 		for _, f := range v.Standing {
-			if isTrap(f) && !f.Changing && slices.Contains(v.Up, e.subject) {
+			if isTrap(f) && !f.Changing && slices.Contains(v.Up, e.subject) && e.Outside == "" {
 				require.Less(t, v.Elapsed, f.Since+LongestHold)
 			}
 			if slices.Contains(m.Heal, f.ID) {
@@ -96,17 +98,17 @@ func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
 	kinds := map[string]string{
 		"compact": "compact", "defragment": "defragment", "save-snapshot": "snapshot", "transfer-leadership": "move-leader",
 		"change-members": "replace", "alarm": "quota-alarm", "expire-leases": "pause-clients",
-		"shut-down": "stop-gracefully", "crash": "kill",
+		"shut-down": "stop-gracefully", "leave": "remove", "crash": "kill",
 	}
 	s, met := overlapsOf(t, builtIn(), ableView(3)), map[[2]string]bool{}
-	for seed := uint64(0); len(met) < len(firsts)*len(seconds)-4; seed++ { // four cannot follow a shutdown
+	for seed := uint64(0); len(met) < len(firsts)*len(seconds)-10; seed++ { // five cannot follow a shutdown or a removal
 		e := enact(t, s, seed, ableView(3+int(seed%3)), true)
 		second := e.Then[len(e.Then)-1]
 		require.False(t, met[[2]string{e.During, second}], "%s and %s", e.During, second)
 		for _, then := range e.Then {
 			met[[2]string{e.During, then}] = true
 		}
-		if kind := kinds[second]; kind != "" && e.During != "shut-down" { // the simulated subject is down at once
+		if kind := kinds[second]; kind != "" && e.During != "shut-down" && e.During != "leave" { // the simulated subject is down at once
 			require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
 				return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
 			}), "%s and %v: %v", e.During, e.Then, e.held)
@@ -141,17 +143,39 @@ func TestNothingIsCausedIfNothingIsHeld(t *testing.T) {
 	}
 }
 
-func TestAHeldGoroutineNeverResumesIfThatIsAvoided(t *testing.T) {
+func TestAGoroutineOfTheLibraryNeverResumesIfThatIsAvoided(t *testing.T) {
 	v := ableView(3)
 	v.Avoid = []string{target.StalledGoroutines}
-	s := overlapsOf(t, builtIn(), v)
+	s, resumed := overlapsOf(t, builtIn(), v), 0
 	for seed := range uint64(300) {
 		v.Timing = &history.Timing{Election: []time.Duration{100 * time.Millisecond, 5 * time.Second}[seed%2]}
 		e := enact(t, s, seed, v, true)
-		require.False(t, e.resumed, "%s and %v", e.During, e.Then)
+		if e.resumed {
+			resumed++
+			require.Equal(t, raftPackage, e.Outside, "%s and %v", e.During, e.Then)
+		}
 	}
+	require.InDelta(t, 100, resumed, 50)
 	v.Left = time.Second
-	require.Empty(t, enact(t, s, 1, v, true).subject, "the end of the run would release it")
+	for seed := range uint64(20) {
+		e := enact(t, s, seed, v, true)
+		require.True(t, e.subject == "" || e.Outside == raftPackage, "the end of the run would release it")
+	}
+}
+
+func TestOverlapsOfASingleMember(t *testing.T) {
+	v := ableView(1)
+	s, met := overlapsOf(t, builtIn(), v), map[string]bool{}
+	for seed := range uint64(60) {
+		e := enact(t, s, seed, v, true)
+		require.Equal(t, "n1", e.subject)
+		for _, name := range append(e.Then, e.During) {
+			met[name] = true
+		}
+	}
+	require.ElementsMatch(t,
+		[]string{Load, "compact", "defragment", "save-snapshot", "expire-leases", "shut-down", "start", crashName},
+		slices.Collect(maps.Keys(met)))
 }
 
 func TestOverlapsNeedFailpoints(t *testing.T) {

@@ -21,9 +21,16 @@ func TestChoose(t *testing.T) {
 }
 
 func TestSettings(t *testing.T) {
-	require.Empty(t, Settings(nil, nil))
-	require.Equal(t, map[string]string{"limits": "a=1,b=2", "target-flag": `"gates=A=true,B=true","hcl=x=""y"""`},
-		Settings(map[string]int64{"b": 2, "a": 1}, map[string]string{"hcl": `x="y"`, "gates": "A=true,B=true"}))
+	r, counts := rand.New(rand.NewPCG(1, 0)), map[string]int{}
+	for range 400 {
+		for name, value := range Settings(r, nil, nil) {
+			counts[name+"="+value]++
+		}
+	}
+	require.InDeltaMapValues(t, map[string]int{"auth=true": 80, "nodes=1": 50}, counts, 20)
+	require.Subset(t,
+		Settings(r, map[string]int64{"b": 2, "a": 1}, map[string]string{"hcl": `x="y"`, "gates": "A=true,B=true"}),
+		map[string]string{"limits": "a=1,b=2", "target-flag": `"gates=A=true,B=true","hcl=x=""y"""`})
 }
 
 func TestLimitsFlag(t *testing.T) {
@@ -32,6 +39,7 @@ func TestLimitsFlag(t *testing.T) {
 	require.NoError(t, l.Set("a=1,b=2"))
 	require.NoError(t, l.Set("c=3"))
 	require.Equal(t, []string{programs.LimitsEnv + "=a=1,b=2,c=3"}, l.Env())
+	require.Equal(t, []int64{2, 0}, []int64{l.Value("b"), l.Value("d")})
 	require.NoError(t, l.Set(""))
 	require.Empty(t, l.Env())
 }
