@@ -70,7 +70,7 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 				continue
 			}
 			if find.early && find.attribute(l, excuses) {
-				find = cmp.Or(l.readAfterEnd(), find) // a known bug must not hide that
+				find = cmp.Or(l.readAfterEnd(), l.renewedAfterEnd(), find) // a known bug must not hide those
 			}
 			broken[l.key] = true
 			found = checkutil.Group(found, checking.Violation{Result: checkutil.WithCaveat(h, l.invalid(find)), Continued: true})
@@ -307,9 +307,11 @@ func (l *grantedLease) broken() *leaseViolation {
 			}
 		}
 	}
-	if f := l.readAfterEnd(); f != nil {
-		return f
-	}
+	return cmp.Or(l.readAfterEnd(), l.renewedAfterEnd())
+}
+
+// renewedAfterEnd looks for a keep-alive that began after the lease was gone, and succeeded.
+func (l *grantedLease) renewedAfterEnd() *leaseViolation {
 	for _, e := range l.extends {
 		if len(l.gone) > 0 && e.Call.At > l.gone[0].Return.At {
 			return &leaseViolation{variant: "renewed-after-end", why: fmt.Sprintf(

@@ -438,3 +438,30 @@ func TestAFastRenewalOfALeasedKey(t *testing.T) {
 		require.Equal(t, excused, checktest.Check(t, "lease", h).Verdict != checking.Invalid, "after a read at %s", reader)
 	}
 }
+
+// The known bug that ends a lease during its renewal explains nothing else about that lease.
+func TestAnExpiryDuringARenewal(t *testing.T) {
+	extend := func(f string, from, to int) checktest.Call {
+		return checktest.Call{
+			F: f, Key: "k", Node: "n1", Input: "7", Output: `{"lease":7,"ttl_ms":2000}`, Start: from, End: to, Kind: history.OK,
+		}
+	}
+	gone := func(at int) checktest.Call { return checktest.AtNode("n1", checktest.Read("k", "null", at, at+5)) }
+	for want, calls := range map[string][]checktest.Call{
+		"early-expiry-during-renewal": {extend("keepalive", 1995, 2015), gone(2100)},
+		"early-expiry":                {extend("keepalive", 600, 2100), gone(700)},
+		"renewed-after-end":           {extend("keepalive", 1995, 2015), gone(2100), extend("keepalive", 3500, 3505)},
+	} {
+		var events []history.Event
+		for process, c := range append(calls, extend("grant", 0, 10)) {
+			events = append(events, checktest.CallEvents(process, c)...)
+		}
+		slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.At, b.At) })
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1"}})
+		for _, e := range events {
+			require.NoError(t, h.Append(e))
+		}
+		require.Equal(t, want, checktest.Check(t, "lease", h).Findings[0].Variant)
+	}
+}

@@ -27,6 +27,9 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 	if len(l.extends) == 0 {
 		return false
 	}
+	if f.ops[0].Call.F == "keepalive" {
+		e.Renewed = e.TTL
+	}
 	if l.once && l.last.Call.At < e.Gone {
 		e.Alive = max(e.Alive, l.last.Call.At)
 	}

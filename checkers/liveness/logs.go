@@ -94,6 +94,7 @@ var (
 // preconditions has the variants of alarms that are a known bug only after certain events.
 var preconditions = map[string]*excuse.Rule{
 	"database-ahead-of-snapshot": excuse.RestartedLeader, "received-snapshot-is-gone": excuse.SecondSnapshot,
+	"own-id-is-unknown": excuse.RemovedMember,
 }
 
 // variantOf returns the variant that the target gave an alarm, or else the gist of its line.

@@ -104,6 +104,11 @@ func TestPanicsWithoutTheirPrecondition(t *testing.T) {
 				checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
 			}
 		},
+		"own ID is unknown": func(h *history.History) {
+			checktest.AddFault(t, h, "remove", history.Impact{Erased: []string{"n1"}}, 1, 8, func() {
+				checktest.AddNote(t, h, 7, history.Controller, history.FMembers, "", history.Members{Nodes: []string{"n2"}})
+			})
+		},
 		"database ahead of snapshot": func(h *history.History) {
 			checktest.AddFault(t, h, "kill", history.Impact{Down: []string{"n1"}}, 1, 5, func() {})
 			checktest.AddNote(t, h, 6, history.Observer, history.FClaim, "n1", history.Claim{Term: 2, Source: "log"})

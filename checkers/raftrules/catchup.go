@@ -25,7 +25,7 @@ func (r *raftRules) checkCatchUp(wait wireNote) {
 		return
 	}
 	r.report(checking.NeglectedFollower, "", fmt.Sprintf(
-		"%s lacked committed entries up to %d and answered %d heartbeats in a row from %s to %s, but %s, the leader of "+
-			"term %d, sent it neither entries nor a snapshot", prose.Quote(wait.Node), w.Commit, history.WaitAnswers,
-		prose.Seconds(w.Asked), prose.Seconds(w.Sent), prose.Quote(w.To), w.Term), wait, leaders[0])
+		"%s lacked committed entries up to %d and answered %d or more heartbeats in a row from %s to %s, but %s, the "+
+			"leader of term %d, sent it neither entries nor a snapshot", prose.Quote(wait.Node), w.Commit,
+		history.WaitAnswers, prose.Seconds(w.Asked), prose.Seconds(w.Sent), prose.Quote(w.To), w.Term), wait, leaders[0])
 }

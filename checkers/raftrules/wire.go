@@ -135,7 +135,7 @@ func describeMessage(m history.Message) string {
 	case m.Type == history.MessageLack:
 		return fmt.Sprintf("told %s in term %d that it lacked entry %d", to, m.Term, m.Index)
 	case m.Type == history.MessageWait:
-		return fmt.Sprintf("answered %d heartbeats of %s in term %d, while it lacked entries up to %d",
+		return fmt.Sprintf("answered %d or more heartbeats of %s in term %d, while it lacked entries up to %d",
 			history.WaitAnswers, to, m.Term, m.Commit)
 	case m.Entry != nil:
 		return fmt.Sprintf("sent %s entry %d of term %d with checksum %08x", to, m.Entry.Index, m.Entry.Term, m.Entry.Sum)

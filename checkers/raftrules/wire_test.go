@@ -161,6 +161,12 @@ func TestWireRules(t *testing.T) {
 		{"the only voter", someVote, func(w *tapHistory) { w.beat("n3", "n1", 3) }, ""},
 		{"a cluster of a wiped node", fullTap, func(w *tapHistory) { w.wipe("n3"); w.beat("n3", "n1", 3) }, ""},
 		{"a commit by a quorum", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1", "n3") }, ""},
+		{"a commit alone, by a leader that is being removed", fullTap, func(w *tapHistory) {
+			impact := history.Impact{Down: []string{"n1"}, Erased: []string{"n1"}}
+			w.add(history.Nemesis, history.Invoke, "remove", "", history.FaultEvent{ID: 99, Fault: []byte(`{}`), Takes: &impact})
+			w.commit("n1", 2, 4, "n1")
+			w.add(history.Controller, history.Note, history.FMembers, "", history.Members{Nodes: []string{"n2", "n3"}})
+		}, "missing-quorum/commit"},
 		{"a commit alone", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1") }, "missing-quorum/commit"},
 
 		{"the same vote twice", fullTap, func(w *tapHistory) { w.restart("n2"); w.vote("n2", "n1", 2) }, ""},

@@ -142,7 +142,7 @@ func (r *raftRules) keptState(a, b wireNote) bool {
 // The result is a majority of all members but one. That is exact for an odd number of members, and one too low for an
 // even number. A low bound can hide a violation, but cannot invent one.
 func (r *raftRules) quorum(m wireNote) int {
-	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.ErasedVoter) }
+	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.OwnCluster) }
 	if r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.UnknownVoters) || !r.tapComplete(m) ||
 		slices.ContainsFunc(r.notes.Test.Nodes, erased) {
 		return 0

@@ -204,3 +204,36 @@ func TestAReusedLeaseID(t *testing.T) {
 		require.Equal(t, c.want == earlyAfterReuse, r.Findings[0].Passed)
 	}
 }
+
+func TestAnExpiryDuringARenewal(t *testing.T) {
+	const s, ms = time.Second, time.Millisecond
+	lease := &mvcc.Lease{ID: 1, TTL: 5}
+	short := accepted(mvcc.Op{Grant: &mvcc.Lease{ID: 1, TTL: 2}}, 1, 0)
+	short.Result.TTL = 2
+	reused := []Call{short, accepted(mvcc.Op{Revoke: lease}, 1, s)}
+	keep := func(at time.Duration) Call {
+		c := accepted(mvcc.Op{KeepAlive: lease}, 0, at-10*ms)
+		c.End = at + 20*ms
+		return c
+	}
+	gone := func(at time.Duration) Call { return read("a", "", 0, 3, at) }
+	for name, c := range map[string]struct {
+		before, after []Call
+		want          string
+	}{
+		"it is due":                {nil, []Call{keep(25 * s), gone(25500 * ms)}, earlyDuringRenewal},
+		"the keys outlast it":      {nil, []Call{keep(25 * s), read("b", "", 0, 2, 25100*ms), gone(25500 * ms)}, earlyDuringRenewal},
+		"its ID had a shorter TTL": {reused, []Call{keep(25 * s), gone(25500 * ms)}, earlyDuringRenewal},
+		"it is not due":            {nil, []Call{keep(22 * s), gone(25500 * ms)}, earlyExpiry},
+		"only that TTL is over":    {reused, []Call{keep(22 * s), gone(25500 * ms)}, earlyExpiry},
+		"it was gone before":       {nil, []Call{gone(25100 * ms), keep(25500 * ms)}, wrongLeaseState},
+	} {
+		attach := mvcc.Op{Put: &mvcc.Put{Key: "a", Value: "1", Lease: 1}}
+		calls := slices.Concat(c.before, []Call{accepted(mvcc.Op{Grant: lease}, 1, 20*s), accepted(attach, 2, 21*s)}, c.after)
+		for i := range calls {
+			calls[i].Index = i
+		}
+		r := replay(t.Context(), calls, conditionsOf(&history.Notes{Test: &history.Test{Target: "etcd@v3.6.16"}}))
+		require.Equal(t, c.want, r.Found.Variant, "%s: %s", name, r.Found.Why)
+	}
+}

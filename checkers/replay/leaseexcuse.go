@@ -7,17 +7,42 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 )
 
-// attribute gives an early expiry the variant of a known bug, if the history has that bug's precondition. The call
-// promise set the TTL, and the lease had ended by the time gone.
-func (s *past) attribute(f *Finding, l *leaseLog, promise *Call, alive, gone time.Duration) {
+// explain returns the rule of the known bug that can have ended a lease between two times, although a call had promised
+// more, or nil.
+func (s *past) explain(l *leaseLog, promise *Call, alive, gone time.Duration) *excuse.Rule {
 	renewal := func(c *Call) excuse.Renewal { return excuse.Renewal{Node: c.Node, Sent: c.Begin, Answered: c.End} }
 	e := excuse.Expiry{Promise: renewal(promise), TTL: s.ttl(s.minTTL[l.id]), Alive: alive, Gone: gone}
+	if promise.Op.KeepAlive != nil {
+		e.Renewed = s.ttl(promise.Result.TTL)
+	}
 	for _, step := range slices.Concat(l.steps, l.grants) {
 		if step.kind == stepGranted || step.kind == stepRenewed {
 			e.Renewals = append(e.Renewals, renewal(step.call))
 		}
 	}
-	switch rule := s.excuses.Explain(e); {
+	return s.excuses.Explain(e)
+}
+
+// attribute gives the finding of a dead end the variant of a known bug, if the history has that bug's precondition. It
+// then returns the call whose promise was broken.
+func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *Call) {
+	var rule *excuse.Rule
+	step, gone := stuck.step, stuck.step.last.at
+	switch {
+	case f.Variant == earlyExpiry:
+		promise = stuck.state.cause
+		rule = s.explain(l, promise, stuck.state.at, gone)
+	case step.kind == stepRenewed && !stuck.state.exists && step.expiry > step.call.Begin:
+		// The longest order may have the expiry first. If the keep-alive cannot precede it, waiving does not help, and the
+		// next search is stuck here again.
+		promise = step.call
+		if rule = s.explain(l, promise, promise.Begin, promise.End); rule != excuse.ExpiryDuringRenewal {
+			return nil
+		}
+	default:
+		return nil
+	}
+	switch {
 	case rule == excuse.ExpiryDuringRenewal:
 		f.Variant = earlyDuringRenewal
 		f.Why += "; the lease fell due while the keep-alive was in flight"
@@ -27,7 +52,10 @@ func (s *past) attribute(f *Finding, l *leaseLog, promise *Call, alive, gone tim
 	case s.endedByPredecessor(l, promise, gone):
 		f.Variant = earlyAfterReuse
 		f.Why += "; an earlier lease with this ID was due to expire then"
+	default:
+		return nil
 	}
+	return promise
 }
 
 // endedByPredecessor reports whether the lease of a grant or keep-alive, found missing at some time, replaced one with

@@ -72,7 +72,7 @@ func (all leaseLogs) add(id int64, step leaseStep) {
 }
 
 // checkLeases returns the answers that no sequence of grants, renewals, revokes and expiries explains. It stops at the
-// first such answer for each lease, unless that is an early expiry during a handover or after the reuse of an ID.
+// first such answer for each lease, unless a known bug explains it.
 func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided error) {
 	all := leaseLogs{}
 	ended := s.logChanges(all)
@@ -90,11 +90,8 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 				continue
 			}
 			f := s.leaseFinding(id, stuck)
-			if f.Variant == earlyExpiry {
-				s.attribute(f, all[id], stuck.state.cause, stuck.state.at, stuck.step.last.at)
-			}
-			known := slices.Contains([]string{earlyInHandover, earlyAfterReuse, earlyDuringRenewal}, f.Variant)
-			f.Passed = known && all[id].waive(stuck.state.cause)
+			promise := s.attribute(f, all[id], stuck)
+			f.Passed = promise != nil && all[id].waive(promise)
 			found, again = append(found, f), f.Passed
 		}
 	}

@@ -51,13 +51,13 @@ const (
 	// MessageLack is an answer to the leader which shows that its sender lacks the leader's entry at Index: a rejection,
 	// or any answer that says where the sender's log ends.
 	MessageLack MessageType = "lack"
-	// MessageWait is the last of [WaitAnswers] answers to heartbeats, the first of which was sent at Asked. Meanwhile
-	// the sender had acknowledged only up to Index, the leader had committed more, and it sent the sender no append and
-	// no snapshot. Commit is the leader's commit index.
+	// MessageWait is the last of at least [WaitAnswers] answers to heartbeats, the first of which was sent at Asked.
+	// Meanwhile the sender had acknowledged only up to Index, the leader had committed more, and it sent the sender no
+	// append and no snapshot. Commit is the leader's commit index.
 	MessageWait MessageType = "wait"
 )
 
-// WaitAnswers is the number of answers that a [MessageWait] stands for. A correct leader reacts to the first.
+// WaitAnswers is the least number of answers that a [MessageWait] stands for. A correct leader reacts to the first.
 const WaitAnswers = 50
 
 // fromOthers are the types of the messages of candidates and followers.

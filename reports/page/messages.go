@@ -93,7 +93,8 @@ func messageLabel(m history.Message) string {
 	case m.Type == history.MessageLack:
 		return fmt.Sprintf("answer, term %d: lacks entry %d", m.Term, m.Index)
 	case m.Type == history.MessageWait:
-		return fmt.Sprintf("%d answers to heartbeats, term %d: lacks entries up to %d", history.WaitAnswers, m.Term, m.Commit)
+		return fmt.Sprintf("%d+ answers to heartbeats, term %d: lacks entries up to %d",
+			history.WaitAnswers, m.Term, m.Commit)
 	case m.Index > 0:
 		return text + fmt.Sprintf(": up to entry %d", m.Index)
 	}

@@ -252,6 +252,7 @@ func TestAlarms(t *testing.T) {
 		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                                                  "panic",
 		`{"level":"panic","panic":"consistent_index isn't equal to snapshot index. details: map[consistent_index:12 snapshot_index:9]."}`: "failed assertion (database ahead of snapshot)",
 		`{"level":"panic","msg":"failed to open snapshot backend","error":"failed to find database snapshot file"}`:                       "panic (received snapshot is gone)",
+		"panic: failed to find local ID in cluster members":                                                                               "panic (own ID is unknown)",
 		`{"level":"panic","msg":"execute job failed","panic":"failed to open snapshot backend"}`:                                          "panic (received snapshot is gone)",
 		`{"level":"panic","msg":"failed to open snapshot backend","error":"failed to rename database snapshot file"}`:                     "panic",
 		`panic: consistent_index(12) isn't equal to snapshot index (9)`:                                                                   "failed assertion (database ahead of snapshot)",

@@ -83,6 +83,9 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	if snapshotGone(line) {
 		return "panic (received snapshot is gone)", true
 	}
+	if bytes.Contains(line, []byte("failed to find local ID in cluster members")) {
+		return "panic (own ID is unknown)", true
+	}
 	grave := bytes.Contains(line, []byte(`"level":"panic"`)) || bytes.Contains(line, []byte(`"level":"fatal"`))
 	if !grave && !corruptions.Match(line) {
 		return "", false

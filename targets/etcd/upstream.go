@@ -30,6 +30,11 @@ var upstreamBugs = []target.UpstreamBug{
 		Fixed: []string{"v3.4.21", "v3.5.5"}, Signatures: []string{"linear/lost-write"},
 	},
 	{
+		Ref: "etcd#14110", About: "a member panics if a read-only transaction is cancelled", Since: "v3.5.0",
+		Fixed:      []string{"v3.5.5"},
+		Signatures: []string{"log/panic/unexpected-error-during-txn", "log/panic/panic-unexpected-error-during-txn"},
+	},
+	{
 		Ref: "etcd#15220", About: "progress notifications overtake events", Fixed: []string{"v3.4.25", "v3.5.8"},
 		Signatures: []string{"watch/broken-watch/progress-ahead-of-events"},
 	},
@@ -93,6 +98,10 @@ var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "etcd#18055", About: "a member panics if it receives a second snapshot before it has applied the first",
 		Narrow: true, Signatures: []string{"log/panic/received-snapshot-is-gone"},
+	},
+	{
+		Ref: "etcd#21966", About: "a removed member can panic instead of shutting down",
+		Narrow: true, Signatures: []string{"log/panic/own-id-is-unknown"},
 	},
 	{
 		Ref: "etcd#22442", About: "a restarted member has overwritten entries again, if a snapshot covers their replacements",

@@ -112,11 +112,18 @@ func explains(inside, outside *Rule) boundary {
 
 // expiry is a lease that ended at some time, after renewals that took no time.
 func expiry(ttl, gone time.Duration, renewals ...time.Duration) Expiry {
-	e := Expiry{TTL: ttl, Alive: gone, Gone: gone}
+	e := Expiry{TTL: ttl, Renewed: ttl, Alive: gone, Gone: gone}
 	for _, at := range renewals {
 		e.Promise = Renewal{"n1", at, at}
 		e.Renewals = append(e.Renewals, e.Promise)
 	}
+	return e
+}
+
+// slowRenewal is the end of a lease that is due at 2 s, and whose keep-alive is in flight from 0.5 s to 2.1 s.
+func slowRenewal(gone time.Duration) Expiry {
+	e := expiry(2*s, gone, 0)
+	e.Promise = Renewal{"n1", s / 2, 2*s + s/10}
 	return e
 }
 
@@ -159,12 +166,14 @@ func TestBoundaries(t *testing.T) {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
 			ends(10*s, exited(10*s)), ends(10*s, version), begins(12*s, version),
 		},
-		Rejoin:       {ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read"))},
-		ErasedDisk:   {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
-		ErasedVoter:  {begins(10*s, erase), needs(erase, power)},
-		PowerFailure: {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
-		FailedDisk:   {begins(10*s, diskError), ends(12*s, diskError), onlyItsNode(diskError), needs(diskError, slowDisk)},
-		NoSync:       {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
+		Rejoin:        {ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read"))},
+		ErasedDisk:    {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
+		OwnCluster:    {begins(10*s, erase), needs(erase, power), needs(nothing, replace, erase)},
+		RemovedMember: {begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase)},
+		ErasedVoter:   {begins(10*s, erase), needs(erase, power)},
+		PowerFailure:  {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
+		FailedDisk:    {begins(10*s, diskError), ends(12*s, diskError), onlyItsNode(diskError), needs(diskError, slowDisk)},
+		NoSync:        {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
 		UnknownVoters: {
 			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
 			needs(trait(history.ChangesVoters), nothing, tap(history.Tap{Off: "no tap"})),
@@ -250,6 +259,8 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul, again).Explain(expiry(2*s, 24*s, 23*s))),
 		},
 		ExpiryDuringRenewal: {
+			explains(run().Explain(slowRenewal(2*s)), run().Explain(slowRenewal(2*s-1))),
+			explains(run(won("n1", 1, 2*s)).Explain(slowRenewal(2*s)), run(won("n1", 1, 2*s-1)).Explain(slowRenewal(2*s))),
 			explains(run(won("n1", 1, margin)).Explain(expiry(2*s, 2*s, 0, 2*s)), run(won("n1", 1, margin+1)).Explain(expiry(2*s, 2*s, 0, 2*s))),
 			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, 2*s-1))),
 			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s+1, 0, 2*s+1))),

@@ -165,6 +165,33 @@ func erasedVoters(l *Ledger) []Window {
 	return forGood(l.during(erased), "erased a disk")
 }
 
+// removed returns the time within a window at which its node was recorded as no member.
+func (l *Ledger) removed(w Window) (at time.Duration, ok bool) {
+	for _, m := range l.notes.Memberships {
+		if w.overlaps(m.At, m.At) && !slices.Contains(m.What.Nodes, w.Node) {
+			return m.At, true
+		}
+	}
+	return 0, false
+}
+
+func erasedMembers(l *Ledger) []Window {
+	return forGood(slices.DeleteFunc(l.during(erased), func(w Window) bool {
+		_, replaced := l.removed(w)
+		return replaced
+	}), "erased a disk")
+}
+
+func removals(l *Ledger) (all []Window) {
+	for _, w := range l.during(erased) {
+		if at, ok := l.removed(w); ok {
+			w.To = after(at, margin) // a log is read with some delay
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
 func damagedData(l *Ledger) []Window {
 	hit := func(t history.Impact) []string { return slices.Concat(t.Erased, failedDisk(t)) }
 	return forGood(l.during(hit), "may have damaged its data")

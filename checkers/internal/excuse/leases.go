@@ -33,8 +33,9 @@ type Expiry struct {
 	// Renewals are the lease's grants and its successful keep-alives. Promise is the one that was broken.
 	Renewals []Renewal
 	Promise  Renewal
-	// TTL is the shortest that the lease had, in real time.
-	TTL time.Duration
+	// TTL is the shortest that a lease with this ID had, in real time. Renewed is the TTL that Promise renewed, or 0 if
+	// that is a grant.
+	TTL, Renewed time.Duration
 	// The lease ended after Alive and before Gone.
 	Alive, Gone time.Duration
 }
@@ -73,15 +74,15 @@ func (l *Ledger) fellDueDuringRenewal(e Expiry) bool {
 			earliest, latest = max(earliest, r.Sent), max(latest, r.Answered)
 		}
 	}
-	if earliest < 0 {
+	if earliest < 0 || e.Renewed == 0 {
 		return false
 	}
 	for _, r := range l.leaders() { // a new leader starts all timers again
-		if r.won <= e.Promise.Sent {
+		if r.won <= e.Promise.Sent || r.won < earliest+e.Renewed {
 			earliest = max(earliest, r.won-margin)
 		}
 	}
-	return earliest+e.TTL <= e.Promise.Answered && e.Promise.Sent <= latest+e.TTL &&
+	return earliest+e.Renewed <= min(e.Promise.Answered, e.Gone) && e.Promise.Sent <= latest+e.Renewed &&
 		e.Alive <= l.drained(AnyNode, after(e.Promise.Answered, margin))
 }
 

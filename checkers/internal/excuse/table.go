@@ -39,12 +39,21 @@ var (
 	})
 	ErasedVoter = rule(Rule{
 		Name: "erased-voter", windows: erasedVoters,
-		Checkers: []string{"wire", "stored"},
+		Checkers: []string{"stored"},
 		Event:    "a fault erases synced data",
-		Anomaly:  "an election or a commit lacks a quorum, or a disk cannot be read",
-		Node:     "that node on disk; any on the wire",
+		Anomaly:  "an election lacks a quorum, or a disk cannot be read",
+		Node:     "that node",
 		Period:   "the rest of the run",
-		Why:      "The node's votes are gone, and it may have formed a cluster of its own.",
+		Why:      "The node's votes are gone.",
+	})
+	OwnCluster = rule(Rule{
+		Name: "own-cluster", windows: erasedMembers,
+		Checkers: []string{"wire"},
+		Event:    "a fault erases synced data, and does not replace the member",
+		Anomaly:  "an election or a commit lacks a quorum",
+		Node:     "any",
+		Period:   "the rest of the run",
+		Why:      "The node may have formed a cluster of its own.",
 	})
 	PowerFailure = rule(Rule{
 		Name: "power-failure", windows: powerFailures,
@@ -453,6 +462,15 @@ var (
 		Node:     "that node",
 		Period:   "until the process ends",
 		Why:      "etcd deletes the first snapshot, which it may not have applied.",
+	})
+	RemovedMember = rule(Rule{
+		Name: "removed-member", Effect: Attributed, windows: removals,
+		Checkers: []string{"log"},
+		Event:    "a fault removes a member",
+		Anomaly:  "a panic (variant own-id-is-unknown)",
+		Node:     "that node",
+		Period:   "until its removal is recorded",
+		Why:      "The member has applied its own removal, and was about to exit.",
 	})
 	RacingHeartbeat = rule(Rule{
 		Name: "racing-heartbeat", Effect: Attributed,

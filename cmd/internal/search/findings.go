@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -42,6 +43,20 @@ func signatures(s reports.Summary) []string {
 	return all
 }
 
+// descriptions returns, by signature, what the checkers say of the findings in a run's directory. The summary describes
+// only one of them, and must do if the results cannot be read.
+func descriptions(dir string) map[string]string {
+	text, _ := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
+	stored, _ := checking.Decode[struct{ Results []checking.Result }](text)
+	all := map[string]string{}
+	for _, r := range stored.Results {
+		for _, f := range r.Findings {
+			all[f.Signature] = cmp.Or(all[f.Signature], f.Anomaly.Why)
+		}
+	}
+	return all
+}
+
 // inputOfRun matches the flag with which the search has given a run its ledger.
 var inputOfRun = regexp.MustCompile(`--ledger (?:'.*?|\S*)ledger-\d+-\d+\.json'?`)
 
@@ -52,13 +67,17 @@ func (s *state) recordFindings(run *Run) (first string, keep bool) {
 		s.this.Found = map[string]int{}
 	}
 	now, all := time.Now(), signatures(*run.Summary)
+	described := descriptions(filepath.Join(s.Out, run.Dir))
 	for _, signature := range all {
 		f, known := s.ledger.Findings[signature]
+		why := foreign.Clip(cmp.Or(described[signature], run.Summary.Why), maxWhy)
 		if !known {
-			run.New = append(run.New, signature)
+			if run.New = append(run.New, signature); len(run.New) == 1 {
+				run.Why = why
+			}
 		}
 		if s.this.Found[signature]++; s.this.Found[signature] == 1 || !known {
-			f = ledger.Finding{First: now, Why: foreign.Clip(run.Why, maxWhy), Command: run.Summary.Command, Dir: run.Dir}
+			f = ledger.Finding{First: now, Why: why, Command: run.Summary.Command, Dir: run.Dir}
 			f.Command = inputOfRun.ReplaceAllLiteralString(f.Command,
 				"--ledger "+child.Quote(filepath.Join(s.Out, run.Dir, ledger.InputFile)))
 			if f.With = first; first == "" {
@@ -86,10 +105,8 @@ func (s *state) replay(ctx context.Context, signature string, run Run, h *histor
 	allowed := min(replayRuns*s.usualRun(), time.Duration(replayShare*float64(s.Budget))-s.replaying, s.Budget-s.elapsed())
 	test, ok := h.Test()
 	server := strings.TrimSpace(test.Target + " " + test.Bug)
-	fixed := slices.ContainsFunc(test.KnownBugs, func(b history.KnownBug) bool {
-		return b.FixedIn != "" && b.Causes(signature)
-	})
-	if s.FailFast || fixed || works(f.Replay, server) || !ok || allowed < finalTries*s.usualRun() {
+	if s.FailFast || !ok || hasFix(signature, run.Summary.Signatures, test.KnownBugs) || works(f.Replay, server) ||
+		allowed < finalTries*s.usualRun() {
 		return nil
 	}
 	defer func() { s.replaying += time.Since(began) }()
@@ -136,6 +153,16 @@ func (s *state) replay(ctx context.Context, signature string, run Run, h *histor
 	return removeRuns(shrinker.Out, keep)
 }
 
+// hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a bug
+// has more symptoms than its entry lists.
+func hasFix(signature string, ofRun []string, bugs []history.KnownBug) bool {
+	checker, _, _ := strings.Cut(signature, "/")
+	return slices.ContainsFunc(ofRun, func(other string) bool {
+		return strings.HasPrefix(other, checker+"/") &&
+			slices.ContainsFunc(bugs, func(b history.KnownBug) bool { return b.FixedIn != "" && b.Causes(other) })
+	})
+}
+
 // works reports whether a replay, which may be nil, has reproduced its finding and can still be run for a server.
 func works(r *ledger.Replay, server string) bool {
 	return r != nil && r.Reproduced > 0 && r.Server == server && !slices.ContainsFunc(r.Files, func(path string) bool {
@@ -160,7 +187,7 @@ func (s *state) recordReplay(end child.Ended, dir string, original history.Test)
 		return false
 	}
 	end.Summary, end.Dir = &summary, filepath.Join(dir, end.Dir)
-	s.recordFindings(&Run{Ended: end, Why: summary.Why})
+	s.recordFindings(&Run{Ended: end})
 	s.say("a replay also found %s", strings.Join(summary.Signatures, ", "))
 	return true
 }
@@ -210,7 +237,7 @@ func (s *state) carryOver() {
 		summary, err := reports.ReadSummary(filepath.Join(s.Out, e.Name()))
 		listed := slices.ContainsFunc(last.Outcomes, func(o reports.Outcome) bool { return o.Dir == e.Name() })
 		if err == nil && e.IsDir() && !listed && summary.Verdict == checking.Invalid && summary.Started.After(last.Started) {
-			s.recordFindings(&Run{Ended: child.Ended{Dir: e.Name(), Summary: &summary}, Why: summary.Why})
+			s.recordFindings(&Run{Ended: child.Ended{Dir: e.Name(), Summary: &summary}})
 		}
 	}
 }

@@ -36,7 +36,7 @@ error) echo no engine >&2; exit 255;;
 esac
 mkdir $dir
 echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"checkers":["log"],"known_bugs":[{"signatures":["log/old"],"fixed_in":"v2"}],"options":{"nodes":"5"}}}' >$dir/history.jsonl
-echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"started\":\"$(date -u +%FT%T.%NZ)\",\"known_bugs\":[\"tolerated x\"],\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
+echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[{\"findings\":[{\"signature\":\"log/c\",\"anomaly\":{\"why\":\"c happened\"}}]}],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"started\":\"$(date -u +%FT%T.%NZ)\",\"known_bugs\":[\"tolerated x\"],\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
 touch $dir/report.html; echo $dir/report.html; exit $code`
 
 // scripted returns a search whose runs have these results, and whose budget ends with the last of them.
@@ -119,9 +119,14 @@ func TestANewFindingIsReplayedOnce(t *testing.T) {
 	require.FileExists(t, strings.TrimPrefix(runs[0].Args[len(runs[0].Args)-1], "--ledger="), "the run can be repeated")
 }
 
+func TestAFindingHasItsOwnDescription(t *testing.T) {
+	result := finish(t, scripted(t, t.TempDir(), `"log/old"`, `"log/old","log/c"`))
+	require.Equal(t, "In 1 run: c happened", result.Outcomes[1].Why)
+}
+
 func TestAFixedBugIsNotReplayed(t *testing.T) {
-	s := scripted(t, t.TempDir(), `"log/old"`)
-	require.Equal(t, []string{"runs passed", "log/old failed"}, statuses(finish(t, s)))
+	s := scripted(t, t.TempDir(), `"log/a","log/old"`)
+	require.Equal(t, []string{"runs passed", "log/a failed", "log/old failed"}, statuses(finish(t, s)))
 	require.Len(t, calls(t, s), 1)
 }
 

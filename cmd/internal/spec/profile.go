@@ -186,8 +186,8 @@ func (s *Spec) pins(name string) bool {
 		return s.Schedule != "" || s.Manual
 	case "nodes": // a schedule names nodes, so their number must not be random
 		return s.Schedule != "" && s.Profile != ProfileFailover
-	case "auth": // the user's file decides, and a threshold is meant for the settings that the user chose
-		return s.Given["server-config"] || s.Given["threshold"]
+	case "auth": // these settings may need or exclude it, and a threshold is meant for the settings that the user chose
+		return s.Given["server-config"] || s.Given["workload"] || s.Given["target-flag"] || s.Given["threshold"]
 	case "load":
 		return s.Given["rate"]
 	case "target-flag", "limits": // a short timeout or a small batch may not tolerate the latency, and is not the user's

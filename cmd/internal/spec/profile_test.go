@@ -141,6 +141,8 @@ func TestSearchVariesTheDeployment(t *testing.T) {
 	require.Positive(t, auth)
 	alone, auth = count("--nemesis", "partition", "--auth=false")
 	require.Zero(t, alone+auth)
+	_, auth = count("--workload", "register")
+	require.Zero(t, auth)
 }
 
 func TestSettingsThatNeedABuild(t *testing.T) {

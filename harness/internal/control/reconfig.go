@@ -180,6 +180,7 @@ func (r *reconfigurer) ensureJoining(ctx context.Context, s *supervisor) error {
 	// A member that has not heard of the removal either can give it the ID of its predecessor, which it stores. It has
 	// then never taken part under its own, so it may start over.
 	if now := s.state.get(); slices.Contains(now.removedAliases, now.alias) {
+		fmt.Fprintf(s.output, "sunder: %s took the ID of its predecessor, so its disk is wiped again\n", s.name)
 		if err := wipe(ctx, s); err != nil {
 			return err
 		}

@@ -69,11 +69,14 @@ func (in *Injection) removeRunning(ctx context.Context, target target.Membership
 		}
 		return target.RemoveMember(ctx, member, self) // it may be leader, and only the leader may agree
 	})
-	if err != nil {
+	switch {
+	case err == nil:
+		wait.Sleep(ctx, afterRemoval)
+	case in.cluster.byName[self.Name].running():
 		in.CameTo("the member was killed before its removal was agreed to")
-		return
+	default: // that is no violation, because a request that failed may have been committed
+		in.CameTo("the member exited by itself before its removal was agreed to")
 	}
-	wait.Sleep(ctx, afterRemoval)
 }
 
 func (in *Injection) endForReplacement(ctx context.Context, name string, end nodeAction) error {

@@ -51,7 +51,7 @@ type Output interface {
 //   - for each follower and term, the first acknowledgement after a sync, the first without a sync, and the first after
 //     the follower had reached a higher term
 //   - for each follower and term, the first later answer that lacks an acknowledged entry, with the acknowledgement
-//   - a note for every [history.WaitAnswers] heartbeats in a row that a lagging follower answers without being served
+//   - a note a second about the heartbeats in a row that a lagging follower answers without being served
 //
 // It draws no conclusions: whether the messages break a rule is for the checker to say.
 type Digest struct {

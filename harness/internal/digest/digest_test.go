@@ -314,6 +314,7 @@ func TestOldTermsAreForgotten(t *testing.T) {
 func TestAFollowerThatLagsAndIsNotServed(t *testing.T) {
 	beats := func(c *cluster, n int) {
 		for range n {
+			c.now = c.now.Add(shortestWait / history.WaitAnswers)
 			c.send(n1, n3, Message{Type: history.MessageHeartbeat, Term: 2})
 			c.ack(n3, 0)
 		}
@@ -342,4 +343,26 @@ func TestAFollowerThatLagsAndIsNotServed(t *testing.T) {
 			require.GreaterOrEqual(t, w.Sent-w.Asked, 2*(history.WaitAnswers-1)*time.Millisecond)
 		}
 	}
+}
+
+func TestAWaitNeedsTimeAndALeaderThatCouldReact(t *testing.T) {
+	heartbeat := func(c *cluster) { c.send(n1, n3, Message{Type: history.MessageHeartbeat, Term: 2}) }
+	answer := func(c *cluster) { c.ack(n3, 0) }
+	repeat := func(c *cluster, n int, steps ...func(*cluster)) {
+		for range n {
+			for _, step := range steps {
+				step(c)
+			}
+		}
+	}
+	c := elected()
+	c.append(n2, 5, 5)
+	repeat(c, 2000, heartbeat)
+	repeat(c, 2000, answer)
+	require.Empty(t, c.only(history.MessageWait), "the follower had stalled")
+
+	c = elected()
+	c.append(n2, 5, 5)
+	repeat(c, 30_100, heartbeat, answer) // a message takes a millisecond
+	require.Len(t, c.only(history.MessageWait), 60)
 }
