@@ -428,3 +428,31 @@ func TestDelayedFinalCalls(t *testing.T) {
 		require.Positive(t, last)
 	})
 }
+
+// expiring is a workload whose state has expired at the given read.
+type expiring struct {
+	settling
+	reads *int
+}
+
+func (e expiring) Expired(workload.Outcome) bool {
+	*e.reads--
+	return *e.reads <= 0
+}
+
+func TestFinalCallsWaitOnlyUntilAllHasExpired(t *testing.T) {
+	for reads, want := range map[int]time.Duration{11: time.Second, 1000: 7 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+			test.Workload = expiring{settling{test.Workload}, &reads}
+			h, _, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			final, _ := h.Notes().Phase(history.PhaseFinal)
+			var last time.Duration
+			for op := range h.Ops() {
+				last = op.Call.At
+			}
+			require.InDelta(t, want, last-final.From, float64(time.Second/2))
+		})
+	}
+}

@@ -134,6 +134,11 @@ func (w *leases) Final(int) (reads []workload.Call) {
 // Settle implements [workload.Settler]. It waits slightly longer than the checker allows a lease to last.
 func (w *leases) Settle() time.Duration { return history.LeaseOver(w.ttl) + 500*time.Millisecond }
 
+// Expired reports whether a final read found no key. The run stops waiting once they all have.
+func (*leases) Expired(o workload.Outcome) bool {
+	return o.Kind == history.OK && string(o.Answer.Value) == "null"
+}
+
 // granted is the result of a grant or a keep-alive.
 type granted struct {
 	Lease uint64 `json:"lease"` // the value that the key is set to

@@ -232,8 +232,11 @@ func vetoFinalReads(h *history.History, notes *history.Notes) string {
 			order = append(order, one)
 		}
 		n := done[one]
-		if c.Kind() == history.OK {
+		switch {
+		case c.Kind() == history.OK:
 			n++
+		case c.Key() != "" && !anyMember: // an earlier success was part of the wait for the key to expire
+			n = 0
 		}
 		done[one] = n
 	}

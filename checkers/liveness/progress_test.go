@@ -258,6 +258,9 @@ func TestLastReadsThatFail(t *testing.T) {
 	end := history.Event{At: h.End(), Process: history.Controller, Kind: history.Note, F: history.FPhase, Value: json.RawMessage(`"end"`)}
 	require.Equal(t, "the run was cut short: let it finish", checktest.Check(t, "progress", h).Why)
 	fail(history.OK)
+	fail(history.Fail)
+	require.Contains(t, vetoFinalReads(h, h.Notes()), "never succeeded at n3", "the success may have preceded a wait")
+	fail(history.OK)
 	end.At = h.End()
 	require.NoError(t, h.Append(end))
 	require.Equal(t, checking.Valid, checktest.Check(t, "progress", h).Verdict)

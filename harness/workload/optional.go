@@ -33,6 +33,9 @@ type Finalizer interface {
 
 // Settler is a [Finalizer] that waits before its final calls. Settle returns how long to wait after the load has
 // ended and the cluster serves, so that all leases have expired.
+//
+// If it also has the method Expired(Outcome) bool, its final calls must be reads. They are repeated at one member
+// meanwhile, and the wait ends once each has had an outcome for which Expired is true.
 type Settler interface{ Settle() time.Duration }
 
 // CanaryReader is a workload that has reads for canaries; see harness.Test.Canaries.

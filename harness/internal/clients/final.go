@@ -54,10 +54,11 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 	if !ok {
 		return
 	}
-	if s, ok := g.Workload.(workload.Settler); ok && (several && f.Hurried || !wait.Sleep(ctx, s.Settle())) {
+	calls, first := finalizer.Final(int(g.calls.Load())), newWorker(f.Pool, g, g.clients, 0)
+	defer first.disconnect()
+	if s, ok := g.Workload.(workload.Settler); ok && (several && f.Hurried || !settle(ctx, s, first, calls)) {
 		return
 	}
-	calls := finalizer.Final(int(g.calls.Load()))
 	for _, c := range calls {
 		plan.Calls = append(plan.Calls, history.LastCall{F: c.F, Key: c.Key})
 	}
@@ -71,7 +72,7 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 	retrying, cancel := context.WithTimeout(ctx, f.Patience)
 	defer cancel()
 	if plan.AnyMember {
-		first := newWorker(f.Pool, g, g.clients, 0)
+		first.disconnect()
 		callAtAny(ctx, retrying, first, calls)
 		if f.Recovered && !f.Hurried && len(calls) > 0 && calls[0].ReadOnly {
 			f.probeMembers(ctx, first, calls[0])
@@ -81,11 +82,40 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 	var wg sync.WaitGroup
 	for i, node := range nodes {
 		if plan.By != nil || slices.Contains(cluster.Members(), node) {
-			w := newWorker(f.Pool, g, g.clients+i, i)
+			w := first
+			if i > 0 {
+				w = newWorker(f.Pool, g, g.clients+i, i)
+			}
 			f.Pool.Guard.Spawn(&wg, "a final call", func() { callAll(ctx, retrying, w, calls) })
 		}
 	}
 	wg.Wait()
+}
+
+// An expirer is a [workload.Settler] whose final reads show when there is nothing left to wait for.
+type expirer interface {
+	Expired(workload.Outcome) bool
+}
+
+// settle waits for as long as a workload asks, or until all that it waits for has expired. It reports whether the run
+// goes on.
+func settle(ctx context.Context, s workload.Settler, w *worker, reads []workload.Call) bool {
+	waiting, cancel := context.WithTimeout(ctx, s.Settle())
+	defer cancel()
+	if e, ok := s.(expirer); ok {
+		for len(reads) > 0 && w.call(ctx, reads[0]) { // if the member fails, only time can tell
+			if e.Expired(*w.last) {
+				reads = reads[1:]
+			} else if !wait.Sleep(waiting, 2*finalRetry) {
+				break
+			}
+		}
+		if len(reads) == 0 {
+			return true
+		}
+	}
+	<-waiting.Done()
+	return ctx.Err() == nil
 }
 
 // probeMembers repeats a read at every member until it answers or refuses. Where only the leader serves, nothing else

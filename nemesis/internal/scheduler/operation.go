@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -58,11 +59,11 @@ var operations = []operation{
 	{name: "save-snapshot", family: "snapshot", cause: requested(checkpoint, subject), quick: true},
 	{
 		name: "receive-snapshot", family: "partition", needs: trimsLog, writes: true, peers: true,
-		prepare: fallBehind(subject), cause: catchUp(subject),
+		prepare: fallBehind(subject), cause: catchUp(subject), delay: reconnection,
 	},
 	{
 		name: "send-snapshot", family: "partition", needs: trimsLog, writes: true, leads: true, peers: true,
-		prepare: fixed(begin(cutAway, peer), awaitTrimmed), cause: catchUp(peer),
+		prepare: fixed(begin(cutAway, peer), awaitTrimmed), cause: catchUp(peer), delay: reconnection,
 	},
 	{name: "transfer-leadership", family: "move-leader", cause: requested(handOver, leader), quick: true, peers: true},
 	{
@@ -122,9 +123,18 @@ func fallBehind(role string) scenario {
 	}
 }
 
-// catchUp ends the cut of a role, and leaves its nodes time to get a snapshot.
+// connectionTimeouts is the number of election timeouts in which servers give up a silent connection, or replace it.
+const connectionTimeouts = 6
+
+// reconnection returns how long that takes.
+func reconnection(v fault.View) time.Duration { return connectionTimeouts * electionTimeout(v) }
+
+// catchUp ends the cut of a role, and waits until a node has received a snapshot.
 func catchUp(role string) scenario {
-	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), sleep(r, 2, 4)} }
+	received := func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, connectionTimeouts)
+	}
+	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), received, sleep(r, 0.5, 1)} }
 }
 
 // awaitTrimmed waits until the cluster has applied more entries than it keeps in its log, but no longer than
@@ -136,7 +146,11 @@ func awaitTrimmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		}
 		return applied
 	}
-	trimmed := highest(v) > highest(*p.began)+v.LogKept+inFlight
+	behind := v.LogKept
+	if p.left(v, connectionTimeouts) > 0 { // after that, the entries in flight are lost with their connection
+		behind += inFlight
+	}
+	trimmed := highest(v) > highest(*p.began)+behind
 	return fault.Move{Wait: pollInterval / 3}, trimmed || v.Elapsed >= p.began.Elapsed+LongestDelay
 }
 

@@ -53,6 +53,10 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 	return o
 }
 
+// crashWeight is how many times as often as another operation a crash follows. It shows what each step has left on the
+// disk, so its outcome differs at more failpoints, and it takes little time.
+const crashWeight = 4
+
 // next returns the pair that was tried least, relative to the number of places at which its first can be held.
 func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 	const mostPoints = 20 // or the load, which passes hundreds, would take all the time
@@ -62,6 +66,9 @@ func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 			// The random term breaks ties, also between searches that continue from the same counts.
 			tried := (float64(o.tried[[2]string{a.name, b.name}]) + r.Float64()) / float64(mostPoints/2+
 				min(o.points[a.name], mostPoints))
+			if b.name == crashName {
+				tried /= crashWeight
+			}
 			// A process that is shutting down cannot end again, and does not stay to catch up.
 			impossible := a.ends && (b.ends || b.writes)
 			if tried < least && !impossible {
@@ -73,16 +80,15 @@ func (o *overlaps) next(r *rand.Rand) (first, second operation) {
 	return first, second
 }
 
-// fillers returns up to two quick operations to cause before the second, those that have met the first least often.
-// Reaching the hold takes longer than they do.
+// fillers returns quick operations to cause before the second, because reaching the hold takes longer than they do.
+// Each is sometimes left out, since one may repair or prevent the harm of another.
 func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
+	if second.name == crashName && r.IntN(2) == 0 { // they flush and sync, and give timers time to do so
+		return nil
+	}
 	quick := slices.DeleteFunc(random.Shuffled(r, o.seconds), func(op operation) bool {
-		return !op.quick || op.name == second.name
+		return !op.quick || op.name == second.name || r.IntN(3) == 0
 	})
-	slices.SortStableFunc(quick, func(a, b operation) int {
-		return o.tried[[2]string{first.name, a.name}] - o.tried[[2]string{first.name, b.name}]
-	})
-	quick = quick[:min(len(quick), r.IntN(3))]
 	for _, op := range quick {
 		o.tried[[2]string{first.name, op.name}]++
 	}
@@ -94,6 +100,9 @@ func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
 func (o *overlaps) scenario(r *rand.Rand) []step {
 	first, second := o.next(r)
 	then := append(o.fillers(r, first, second), second)
+	if !second.ends && r.IntN(2) == 0 { // the hold may keep it from finishing, and it then meets itself
+		then = append(then, second)
+	}
 	// A careful overlap either ends with a crash, or holds a goroutine outside the library. A shutdown lets it resume.
 	mustCrash := o.careful && !first.ends && (second.name == crashName || !second.ends && r.IntN(2) == 0)
 	if mustCrash && second.name != crashName {
@@ -129,8 +138,8 @@ func (o *overlaps) scenario(r *rand.Rand) []step {
 	}
 	steps = append(steps, ifCaught(meanwhile), release(holdInside, subject), heal(crash, subject), surface(idle),
 		awaitEffect, healAll, awaitUp(all))
-	if !first.ends && !then[len(then)-1].ends {
-		steps = append(steps, maybe(r, wait(r, 0.5, 2), begin(crash, subject), heal(crash, subject), awaitUp(subject))...)
+	if !first.ends && !then[len(then)-1].ends && r.IntN(4) > 0 {
+		steps = append(steps, wait(r, 0.5, 2), begin(crash, subject), heal(crash, subject), awaitUp(subject))
 	}
 	return append(steps, surface())
 }
@@ -165,6 +174,7 @@ func (o *overlaps) hold(r *rand.Rand, first operation, then []operation, mustCra
 	for _, op := range then {
 		settings.Then = append(settings.Then, op.name)
 	}
+	settings.Then = slices.Compact(settings.Then)
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		if first.delay != nil {
 			settings.Delay = fault.Duration(min(first.delay(v), LongestDelay))

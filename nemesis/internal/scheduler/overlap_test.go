@@ -93,7 +93,7 @@ func overlapsOf(t *testing.T, c Catalogue, v fault.View) scenario {
 	return o.scenario
 }
 
-func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
+func TestEveryPairOfOperationsMeetsBeforeAnyButACrashRepeats(t *testing.T) {
 	firsts, seconds := Operations()
 	kinds := map[string]string{
 		"compact": "compact", "defragment": "defragment", "save-snapshot": "snapshot", "transfer-leadership": "move-leader",
@@ -104,7 +104,7 @@ func TestEveryPairOfOperationsMeetsBeforeAnyRepeats(t *testing.T) {
 	for seed := uint64(0); len(met) < len(firsts)*len(seconds)-10; seed++ { // five cannot follow a shutdown or a removal
 		e := enact(t, s, seed, ableView(3+int(seed%3)), true)
 		second := e.Then[len(e.Then)-1]
-		require.False(t, met[[2]string{e.During, second}], "%s and %s", e.During, second)
+		require.False(t, met[[2]string{e.During, second}] && second != crashName, "%s and %s", e.During, second)
 		for _, then := range e.Then {
 			met[[2]string{e.During, then}] = true
 		}
@@ -124,6 +124,7 @@ func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
 		for _, second := range seconds {
 			tried[first]["point"][second] = 5
 		}
+		tried[first]["point"][crashName] = 5 * crashWeight
 	}
 	tried["defragment"]["point"]["election"] = 3
 	freeze := c.Families["freeze"]
