@@ -175,7 +175,8 @@ func tunedBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-stale-buffer-entry", Layer: "store", Source: "etcd-io/etcd#17247",
-			About: "an old write returns to the read buffer, so that a watch receives it twice", Property: "watch or kv or state",
+			About:    "an old write returns to the read buffer, so that a watch receives it twice",
+			Property: "watch or kv or state",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/backend/tx_buffer.go",
 				Old: "			txr.buckets[k] = wb\n",

@@ -82,6 +82,12 @@ var upstreamBugs = []target.UpstreamBug{
 		Fixed: []string{"v3.5.6"}, Signatures: []string{"linear/stale-read"},
 	},
 	{
+		// The member that answers checks the permissions of ranges, the others drop ranges first, and none checks a nested
+		// transaction.
+		Ref: "CVE-2026-33343", About: "with authentication, only one member refuses a nested transaction",
+		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"kv/wrong-answer/refused-write-applied"},
+	},
+	{
 		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
 		Trigger: "key-modified-twice", Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
