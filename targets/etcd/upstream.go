@@ -74,6 +74,13 @@ var upstreamBugs = []target.UpstreamBug{
 		Signatures: []string{"kv/wrong-answer/wrong-lease-state", "lease/broken-lease/renewed-after-end"},
 	},
 	{
+		Ref: "etcd#20271", About: "a defragmentation can replace the database of a snapshot that is being installed",
+		Fixed: []string{"v3.4.38", "v3.5.23", "v3.6.5"},
+		Signatures: []string{
+			"log/panic/failed-to-recover-backend-from-snapshot", "log/panic/panic-failed-to-recover-backend-from-snapshot",
+		},
+	},
+	{
 		Ref: "etcd#20418", About: "reads can be stale after a pause, or during a change of leader",
 		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"linear/stale-read", "kv/stale-read"},
 	},

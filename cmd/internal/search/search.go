@@ -93,6 +93,8 @@ type state struct {
 	knownBugs []string
 	// running and replaying are the time spent on runs and on replays of findings.
 	running, replaying time.Duration
+	// pending has the findings that wait for their replay, the oldest first.
+	pending []pendingReplay
 }
 
 // ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
@@ -114,6 +116,9 @@ func (s Search) Run(ctx context.Context) (_ reports.Suite, err error) {
 			return st.suite(), err
 		}
 		run, err := st.step(ctx)
+		if err == nil {
+			err = st.replayPending(ctx, false)
+		}
 		if err != nil {
 			return st.suite(), errors.Join(err, st.save())
 		}
@@ -124,8 +129,9 @@ func (s Search) Run(ctx context.Context) (_ reports.Suite, err error) {
 			break
 		}
 	}
-	st.result.finished = ctx.Err() == nil
-	return st.suite(), st.save()
+	err = st.replayPending(ctx, true)
+	st.result.finished = ctx.Err() == nil && err == nil
+	return st.suite(), errors.Join(err, st.save())
 }
 
 func (s *state) elapsed() time.Duration { return time.Since(s.this.Started) }
@@ -143,7 +149,7 @@ func (s *state) hasTimeToRun() bool {
 	return runs == 0 || runs != s.maxRuns && s.elapsed()+s.usualRun() <= s.Budget
 }
 
-// step makes one run, records it, and replays what is new in it.
+// step makes one run and records it.
 func (s *state) step(ctx context.Context) (Run, error) {
 	seed, err := s.nextSeed()
 	if err != nil {
@@ -161,9 +167,9 @@ func (s *state) step(ctx context.Context) (Run, error) {
 		args = append(args, s.RaceArgs...)
 	}
 	run := s.execute(ctx, args)
-	keep, replay := false, func() error { return nil }
+	keep := false
 	if run.Status != reports.NotRun {
-		keep, replay = s.record(ctx, &run)
+		keep = s.record(&run)
 		if s.Ended != nil {
 			s.Ended(run)
 		}
@@ -172,7 +178,7 @@ func (s *state) step(ctx context.Context) (Run, error) {
 		err = copyFile(filepath.Join(s.Out, run.Dir, ledger.InputFile), input)
 	}
 	if keep {
-		return run, errors.Join(err, s.save(), replay())
+		return run, errors.Join(err, s.save())
 	}
 	if run.Dir != "" {
 		err = os.RemoveAll(filepath.Join(s.Out, run.Dir))
@@ -239,10 +245,8 @@ func (s *state) execute(ctx context.Context, args []string) Run {
 	return run
 }
 
-// record enters a run into the ledger and the result. It reports whether the run's files are worth keeping, and returns
-// the function that replays its finding, if that is due.
-func (s *state) record(ctx context.Context, run *Run) (keep bool, replay func() error) {
-	replay = func() error { return nil }
+// record enters a run into the ledger and the result. It reports whether the run's files are worth keeping.
+func (s *state) record(run *Run) (keep bool) {
 	var h *history.History
 	if run.Summary != nil {
 		var err error
@@ -266,7 +270,7 @@ func (s *state) record(ctx context.Context, run *Run) (keep bool, replay func() 
 		s.this.Invalid++
 		var first string
 		if first, keep = s.recordFindings(run); first != "" && h != nil {
-			replay = func() error { return s.replay(ctx, first, *run, h) }
+			s.queueReplay(first, *run, h)
 		}
 	case reports.Unknown:
 		s.this.Unknown++
@@ -279,7 +283,7 @@ func (s *state) record(ctx context.Context, run *Run) (keep bool, replay func() 
 	s.this.Took = s.elapsed()
 	s.ledger.PutSearch(s.this)
 	run.Number, run.Elapsed, run.Totals = s.this.Runs(), s.elapsed(), s.ledger.Totals()
-	return keep, replay
+	return keep
 }
 
 func (s *state) say(format string, args ...any) {

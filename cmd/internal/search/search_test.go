@@ -105,6 +105,7 @@ func TestANewFindingIsReplayedOnce(t *testing.T) {
 	require.Equal(t, "In 2 runs: <b>why</b> The command reproduced it in 5 of 5 tries.", result.Outcomes[1].Why)
 	require.Equal(t, "In 1 run, first together with log/a.", result.Outcomes[2].Why)
 	require.Len(t, calls(t, first), 2+2+finalTries)
+	require.NotContains(t, calls(t, first)[1], "--profile=fixed", "the first runs come before any replay")
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
 
 	second := scripted(t, out, `"log/a"`)
