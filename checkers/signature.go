@@ -50,7 +50,7 @@ var vocabularies = map[string]vocabulary{
 		checking.DivergedLog, checking.DoubleLeader, checking.DoubleVote, checking.ForgottenEntry, checking.ForgottenTerm,
 		checking.MissingQuorum, checking.NeglectedFollower, checking.OldTermCommit, checking.StaleVote,
 		checking.UnsyncedAck,
-	}, variants: []string{"election", "commit", "entry", "vote", "skipped-term", "follower"}},
+	}, variants: []string{"election", "commit", "entry", "vote", "skipped-term", "new-candidate", "follower"}},
 	"log":      {anomalies: []string{checking.Panic}, open: true},
 	"recovery": {anomalies: []string{checking.NoRecovery, checking.NoRestart}, open: true},
 	"upgrade":  {anomalies: []string{checking.StuckUpgrade}},

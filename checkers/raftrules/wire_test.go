@@ -220,6 +220,11 @@ func TestWireRules(t *testing.T) {
 			w.ask("n2", "n3", 4, 3, 1)
 			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() + time.Microsecond})
 		}, "forgotten-term/skipped-term"},
+		{"a new candidate follows its old leader", fullTap, func(w *tapHistory) {
+			w.elect("n1", "n2", 3, 3, 1)
+			w.ask("n2", "n3", 4, 3, 1)
+			w.send("n2", "n1", history.MessageAck, 3, history.Message{Asked: w.now() - time.Second + time.Millisecond})
+		}, "forgotten-term/new-candidate"},
 
 		{"entries of different terms", fullTap, func(w *tapHistory) {
 			w.entry("n1", 2, history.Entry{Index: 4, Term: 2, Sum: 1})

@@ -258,9 +258,12 @@ func (r *raftRules) checkTerm(m wireNote) {
 			m.What.Started == high.What.Started && m.What.Asked > high.What.Sent && r.tapComplete(m)
 		if later && m.What.Term < high.What.Term && r.keptState(high, m) {
 			variant := ""
-			if led := r.leaderOf[m.What.Term]; len(led) > 0 &&
-				excuse.HeartbeatRaced(high.What, m.What, r.entered[key], led[0].What.Sent) {
+			switch led := r.leaderOf[m.What.Term]; {
+			case len(led) == 0:
+			case excuse.HeartbeatRaced(high.What, m.What, r.entered[key], led[0].What.Sent):
 				variant = "skipped-term" // it adopted two new terms in the wrong order
+			case excuse.CandidacyRaced(high.What, m.What, led[0].What.Sent):
+				variant = "new-candidate"
 			}
 			why := fmt.Sprintf("%s was in term %d at %s, but acted in term %d at %s%s", prose.Quote(m.Node), high.What.Term,
 				prose.Seconds(high.What.Sent), m.What.Term, prose.Seconds(m.What.Sent), restartClause(high, m))

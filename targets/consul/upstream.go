@@ -15,8 +15,8 @@ var upstreamBugs = []target.UpstreamBug{
 		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
 	},
 	{
-		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that learns of two terms at once",
-		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term"},
+		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
+		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
 	},
 	{
 		Ref: "consul/parent-tombstone", About: "the index of a listing goes back when a shorter prefix is deleted",

@@ -150,7 +150,11 @@ func TestBoundaries(t *testing.T) {
 		learned   = 14*s + margin
 		alarm     = history.Said[history.Alarm]{Node: "n1"}
 		high, low = history.Message{Sent: 5 * s}, history.Message{Sent: 6 * s}
-		upstream  = &history.KnownBug{Ref: "db#1", Tolerated: true}
+		request   = history.Message{Type: history.MessageRequestVote, Term: 3, Sent: 5 * s}
+		answer    = func(term uint64, asked time.Duration) history.Message {
+			return history.Message{Term: term, Asked: asked}
+		}
+		upstream = &history.KnownBug{Ref: "db#1", Tolerated: true}
 	)
 	exit := func(node string, at time.Duration) history.Said[history.Exit] {
 		return history.Said[history.Exit]{Node: node, At: at}
@@ -283,6 +287,12 @@ func TestBoundaries(t *testing.T) {
 			needs(exited(s), nothing, won("n1", 2, 5*s)),
 		},
 		SecondSnapshot: {begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s))},
+		RacingCandidacy: {
+			decides(CandidacyRaced(request, answer(2, 5*s+s/10), s), CandidacyRaced(request, answer(2, 5*s+s/10+1), s)),
+			decides(CandidacyRaced(request, answer(2, 5*s), 5*s), CandidacyRaced(request, answer(2, 5*s), 5*s+1)),
+			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(request, answer(1, 5*s), s)),
+			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
+		},
 		RacingHeartbeat: {
 			decides(HeartbeatRaced(high, low, 5*s+1, s), HeartbeatRaced(high, low, 5*s, s)),
 			decides(HeartbeatRaced(high, low, 6*s, 6*s), HeartbeatRaced(high, low, 6*s, 6*s+1)),

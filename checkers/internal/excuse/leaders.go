@@ -200,3 +200,11 @@ func secondSnapshots(l *Ledger) (all []Window) {
 func HeartbeatRaced(high, low history.Message, entered, led time.Duration) bool {
 	return low.Started == high.Started && entered > cmp.Or(high.Asked, high.Sent) && led <= low.Sent
 }
+
+// CandidacyRaced decides [RacingCandidacy], with the arguments of [HeartbeatRaced]. The heartbeat was accepted before
+// the new term was stored, so the node is back in the old one at once.
+func CandidacyRaced(high, low history.Message, led time.Duration) bool {
+	const soon = 100 * time.Millisecond
+	return high.Type == history.MessageRequestVote && low.Started == high.Started && low.Term+1 == high.Term &&
+		led <= high.Sent && low.Asked <= high.Sent+soon
+}

@@ -481,4 +481,13 @@ var (
 		Period:   "until the process ends",
 		Why:      "hashicorp/raft handles heartbeats outside its main goroutine.",
 	})
+	RacingCandidacy = rule(Rule{
+		Name: "racing-candidacy", Effect: Attributed,
+		Checkers: []string{"wire"},
+		Event:    "a process asks for votes, and the term before has a leader",
+		Anomaly:  "it accepts a message of that term (variant new-candidate)",
+		Node:     "that node",
+		Period:   "0.1 s",
+		Why:      "hashicorp/raft stores a heartbeat's term if the node is a candidate, without comparing it again.",
+	})
 )
