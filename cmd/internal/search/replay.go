@@ -117,8 +117,8 @@ func (s *state) replay(ctx context.Context, signature string, run Run, allowed t
 	return removeRuns(shrinker.Out, keep)
 }
 
-// hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a bug
-// has more symptoms than its entry lists.
+// hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
+// bug has more symptoms than its entry lists.
 func hasFix(signature string, ofRun []string, bugs []history.KnownBug) bool {
 	checker, _, _ := strings.Cut(signature, "/")
 	return slices.ContainsFunc(ofRun, func(other string) bool {
