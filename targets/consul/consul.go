@@ -98,7 +98,8 @@ func Entry() target.Entry {
 	}
 }
 
-// Recipe returns the instructions for building a version of the server.
+// Recipe returns the instructions for building a version of the server. The module proxy cannot serve 2.x, whose module
+// path lacks /v2.
 func Recipe(version string) programs.Recipe {
 	r := programs.Recipe{
 		Name: "consul", Version: version, Module: consulModule, Package: consulModule, Path: program, Clock: true,
@@ -127,7 +128,8 @@ type Consistency string
 
 // The consistency modes.
 const (
-	// Consistent reads are linearizable: the leader makes sure that it still leads.
+	// Consistent reads are linearizable: the leader makes sure that it still leads. In theory one can be stale after a
+	// pause, because VerifyLeader in hashicorp/raft v1.7.0 can count a reply to an older request. No run has shown that.
 	Consistent Consistency = "consistent"
 	// Default reads trust the leader's lease. They may be stale while leadership changes.
 	Default Consistency = "default"
@@ -297,8 +299,9 @@ func (t *Target) SetSpeed(times int) { t.speed = speed.Factor(times) }
 func (t *Target) Ports() []string { return []string{portRPC, portGossip, portHTTP} }
 
 // settings make a cluster survive several servers being down at once, take snapshots during a short run, and verify its
-// logs. Autopilot's cleanup of dead servers is off, because rolling kills could
-// otherwise lose the quorum permanently (consul issue 8118).
+// logs. Autopilot's cleanup of dead servers is off, because rolling kills could otherwise lose the quorum permanently
+// (consul issue 8118). The limits on connections are high because all clients share one address, and sessions may be
+// short so that they expire during a run.
 const settings = `
 autopilot {
   cleanup_dead_servers = false

@@ -15,11 +15,11 @@ import (
 // serverLimits are the internal limits of Consul and its Raft library. The upper bounds are the released values, except
 // that hashicorp/raft allowed 130 requests in flight before 1.5.
 var serverLimits = []tuning.Limit{
-	limit(consulModule, "agent/consul", "raftLogCacheSize", 512, 1, 16),
-	limit(consulModule, "agent/consul", "snapshotsRetained", 2, 1),
-	limit(consulModule, "agent/consul", "MaxPool", 3, 1),
-	limit(raftModule, ".", "MaxAppendEntries", 64, 4, 16),
-	limit(raftModule, ".", "DefaultMaxRPCsInFlight", 130, 1, 8), // 1 turns pipelining off
+	limit(consulModule, "agent/consul", "raftLogCacheSize", 512, 1, 16), // log entries in memory
+	limit(consulModule, "agent/consul", "snapshotsRetained", 2, 1),      // snapshots on disk
+	limit(consulModule, "agent/consul", "MaxPool", 3, 1),                // idle connections to a peer
+	limit(raftModule, ".", "MaxAppendEntries", 64, 4, 16),               // entries in an append or a batch
+	limit(raftModule, ".", "DefaultMaxRPCsInFlight", 130, 1, 8),         // 1 turns pipelining off
 }
 
 func limit(module, dir, name string, most int64, small ...int64) tuning.Limit {

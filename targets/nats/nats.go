@@ -3,6 +3,9 @@
 // As in JetStream's key-value buckets, a stream has one subject per key, whose last message is the value. NATS
 // documents that servers sync only every two minutes by default, so a power failure can lose acknowledged writes. Use
 // --sync always for a control run.
+//
+// In 2.15.3, a leader that was isolated may take over a minute to catch up, and meanwhile logs "Expected first catchup
+// entry to be a snapshot and peerstate". The checker state is then unknown, unless the run has --recover-timeout 3m.
 package nats
 
 import (

@@ -1,4 +1,5 @@
 # 'make suite-image' prepares the context of this file: a static sunder, and a home directory with the cached servers.
+# Build it on Linux, on the cluster's architecture. Targets that need Redis, Java or Python need a BASE that has them.
 ARG BASE=scratch
 FROM $BASE
 COPY sunder /usr/local/bin/sunder

@@ -1,5 +1,6 @@
 # Merges all attempts of the Job "score". Apply it when that Job has ended; its exit code is the verdict.
-# The flags that choose the runs must be those of score.yaml.
+# The flags that choose the runs must be those of score.yaml; give --baseline only here. The first result of a run
+# counts, unless a later attempt has a false alarm. A run that no attempt finished is an error.
 apiVersion: batch/v1
 kind: Job
 metadata:

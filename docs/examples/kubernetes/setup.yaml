@@ -1,5 +1,7 @@
 # The namespace, the shared volume and the suite. Every execution needs a new volume, because a merge counts all
-# attempts that it finds there.
+# attempts that it finds there. Nodes keep their data on it, so a slow volume slows their writes.
+# The volume follows the Jobs' fsGroup only if its CSI driver has fsGroupPolicy: File. Otherwise, as with plain NFS, make
+# user 65532 the owner of its root.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,4 +1,6 @@
 # Runs a suite in four shards. Each attempt of a shard writes to its own directory.
+# For a search, replace the first two arguments by search, --target=etcd and --time-budget=5h. To continue it on the next
+# night, keep the merged ledger.json outside /results/suite, and name it with --ledger.
 apiVersion: batch/v1
 kind: Job
 metadata:

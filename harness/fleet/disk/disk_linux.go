@@ -4,7 +4,8 @@
 // whether a server syncs its data. The package is not meant for users.
 //
 // A sync is not passed on to the machine's real disk, because only simulated power failures matter here. Changes of
-// directories are undone only on request; see [Disk.KeepNames].
+// directories are undone only on request; see [Disk.KeepNames]. FUSE does not receive sync(2) or syncfs(2), so they
+// make nothing durable.
 package disk
 
 import (
