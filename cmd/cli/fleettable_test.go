@@ -1,10 +1,6 @@
-//go:build linux
-
 package cli
 
 import (
-	"os"
-	"regexp"
 	"slices"
 	"testing"
 
@@ -13,9 +9,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 )
 
-const inOwnImages = ", in [sunder's images](#images)"
+const inOwnImages = ", in [sunder's images](runs.md#containers)"
 
-// fleetFeatures are the rows of the table in docs/fleets.md. Each stands for faults and further capabilities.
+// fleetFeatures are the rows of [fleetTable]. Each stands for faults and further capabilities.
 var fleetFeatures = []struct {
 	about  string
 	faults []string
@@ -41,13 +37,13 @@ var fleetFeatures = []struct {
 	{about: "`--speed`", needs: []capability.Name{capability.NodeClock}, oneMachine: true, inContainers: inOwnImages},
 	{
 		faults:       []string{"power", "lost-names", "disk-error", "slow-disk", "failpoint-power"},
-		inContainers: ", [on request](#privileges)",
+		inContainers: ", [on request](runs.md#containers)",
 	},
 }
 
-// The table follows from the capabilities, and has every fault that needs one of a fleet.
-func TestGeneratedTablesOfFleets(t *testing.T) {
-	c, fleets := Default(), []string{"local", "netns", "docker", "ssh"}
+// fleetTable writes which fleet has which features. It must have every fault that needs a capability of a fleet.
+func fleetTable(t *testing.T, m *markdown, c Catalogue) {
+	fleets := []string{"local", "netns", "docker", "ssh"}
 	var ofFleets []capability.Name
 	header := []string{"feature"}
 	for _, name := range fleets {
@@ -84,15 +80,5 @@ func TestGeneratedTablesOfFleets(t *testing.T) {
 	for _, fault := range c.Nemeses.Names() {
 		require.Equal(t, len(needsOf(fault)) > 0, slices.Contains(listed, fault), fault)
 	}
-
-	var table markdown
-	table.table(header, rows)
-	const path = root + "/docs/fleets.md"
-	page := storedBytes(t, path)
-	want := regexp.MustCompile(`(?m)^\| feature \|.*\n(\|.*\n)*\n`).ReplaceAllLiteral(page, []byte(table.String()))
-	require.Contains(t, string(want), table.String())
-	if *updateDocs {
-		require.NoError(t, os.WriteFile(path, want, 0o644))
-	}
-	require.Equal(t, string(want), string(storedBytes(t, path)), "run: "+updateCommand)
+	m.table(header, rows)
 }

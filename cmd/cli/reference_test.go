@@ -3,8 +3,12 @@ package cli
 import (
 	"flag"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -146,6 +151,13 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 		default:
 			m.flags(cmd.Flags(), func(*pflag.Flag) bool { return true })
 		}
+		if cmd.Name() == "demo" {
+			var rows [][]string
+			for _, d := range demos() {
+				rows = append(rows, []string{code(d.Name), d.About})
+			}
+			m.table([]string{"demo", "shows"}, rows)
+		}
 		for _, sub := range cmd.Commands() {
 			describe(sub)
 		}
@@ -160,7 +172,7 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 	}
 }
 
-func faultsPage(_ *testing.T, m *markdown, a app) {
+func faultsPage(t *testing.T, m *markdown, a app) {
 	m.text("# Faults")
 	m.text("The nemesis is the part of sunder that injects faults. `--nemesis` names a fault as `family[:variant][@selector]`,\n" +
 		"such as `partition:halves@leader`. The selector says which nodes are hit. A variant or selector that you leave out\n" +
@@ -185,6 +197,40 @@ func faultsPage(_ *testing.T, m *markdown, a app) {
 		[]string{code("a=HOLD/REST"), "a stream with its own mean fault duration and pause, such as `kill=100ms/1s`"},
 		[]string{code("a=HOLD/REST/TRIGGER"), "the same, but each fault waits for an event, such as `leader-elected`"},
 	))
+	m.text("## Scenarios")
+	m.text("[The default nemesis](runs.md#the-default-run) and that of a search choose among the scenarios that suit the run.")
+	scenarioTable(t, m)
+}
+
+// declarationsOf returns the declarations of a file of the repository, with their comments.
+func declarationsOf(t *testing.T, path string) []ast.Decl {
+	file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, path), nil, parser.ParseComments)
+	require.NoError(t, err)
+	return file.Decls
+}
+
+// scenarioTable describes each scenario with the comment of its function.
+func scenarioTable(t *testing.T, m *markdown) {
+	const dir = "nemesis/internal/scheduler/"
+	var source []byte
+	comments := map[string]string{}
+	for _, file := range []string{"scenario.go", "servers.go", "watch.go"} {
+		source = append(source, storedBytes(t, root, dir+file)...)
+		for _, d := range declarationsOf(t, dir+file) {
+			if f, ok := d.(*ast.FuncDecl); ok {
+				comments[f.Name.Name] = strings.TrimSpace(strings.TrimPrefix(f.Doc.Text(), f.Name.Name))
+			}
+		}
+	}
+	var rows [][]string
+	capital := regexp.MustCompile(`[A-Z]`)
+	for _, candidate := range regexp.MustCompile(`\{scenario: (\w+)`).FindAllStringSubmatch(string(source), -1) {
+		name := candidate[1]
+		require.NotEmpty(t, comments[name], name)
+		rows = append(rows, []string{strings.ToLower(capital.ReplaceAllString(name, " $0")), "It " + comments[name]})
+	}
+	require.NotEmpty(t, rows)
+	m.table([]string{"scenario", "what the nemesis does"}, rows)
 }
 
 func workloadsPage(t *testing.T, m *markdown, a app) {
@@ -203,7 +249,7 @@ func workloadsPage(t *testing.T, m *markdown, a app) {
 	})
 }
 
-func checkersPage(_ *testing.T, m *markdown, a app) {
+func checkersPage(t *testing.T, m *markdown, a app) {
 	m.text("# Checkers")
 	m.text("A checker tests one property of a recorded history, and says `valid`, `invalid` or `unknown`. The workload and\n"+
 		"the target choose the checkers of a run; %s check every run.\n"+
@@ -218,9 +264,74 @@ func checkersPage(_ *testing.T, m *markdown, a app) {
 		rows = append(rows, []string{code(name), e.About, live})
 	})
 	m.table([]string{"checker", "property", "live"}, rows)
+	m.text("## Anomalies")
+	m.text("An anomaly is a kind of violation. Those of transactions have [Adya's and Elle's names](checking.md) instead.")
+	rows = nil
+	for _, d := range declarationsOf(t, "checkers/checking/anomaly.go") {
+		group, ok := d.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		for _, s := range group.Specs {
+			constant := s.(*ast.ValueSpec)
+			about := constant.Comment.Text()
+			if about == "" {
+				_, about, _ = strings.Cut(group.Doc.Text(), " is the anomaly of ")
+			}
+			require.NotEmpty(t, about, "%s needs a comment", constant.Names[0])
+			name := strings.Trim(constant.Values[0].(*ast.BasicLit).Value, `"`)
+			rows = append(rows, []string{code(name), strings.TrimRight(about, ".\n")})
+		}
+	}
+	m.table([]string{"anomaly", "meaning"}, rows)
 }
 
-func targetsPage(_ *testing.T, m *markdown, a app) {
+// serverTables writes the settings and the known bugs of a real server.
+func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
+	server, err := e.New(flag.NewFlagSet("", flag.ContinueOnError))(target.Config{Version: e.Version})
+	require.NoError(t, err)
+	member := node.Member{Name: "n1", Addr: map[string]string{}}
+	for _, port := range server.Ports() {
+		member.Addr[port] = "HOST:PORT"
+	}
+	launch := server.Spec(node.Placement{Node: "n1", Program: name, DataDir: "DATA", Members: []node.Member{member}})
+	m.text("#### Settings of %s", name)
+	m.text("With `--profile fixed --nodes 1`, sunder starts the default version like this:")
+	m.text("```text\n%s\n```", strings.Join(slices.Concat(launch.Env, launch.Command), "\n"))
+
+	var rows [][]string
+	for _, h := range e.Hazards {
+		rows = append(rows, []string{code(h.Setting + "=" + h.Value), h.Reason})
+	}
+	m.table([]string{"dangerous setting", "why a run warns of it"}, rows)
+
+	rows = nil
+	for _, l := range e.Recipe(e.Version).Limits {
+		values := fmt.Sprintf("%d to %d", l.Least, l.Most)
+		if l.Type == "time.Duration" {
+			values += " ms"
+		}
+		rows = append(rows, []string{code(l.Name), values, code(filepath.Join(l.Module, l.Dir))})
+	}
+	m.table([]string{"name in `--limits`", "range", "package that defines it"}, rows)
+
+	m.text("#### Known bugs of %s", name)
+	rows = nil
+	bugs, _ := server.(target.UpstreamBugLister).UpstreamBugs()
+	for _, b := range bugs {
+		treatment := "invalid"
+		switch {
+		case b.Trigger != "":
+			treatment = "avoided"
+		case b.Narrow:
+			treatment = "tolerated"
+		}
+		rows = append(rows, []string{b.Ref, b.About, b.Since, strings.Join(b.Fixed, ", "), treatment, code(b.Signatures...)})
+	}
+	m.table([]string{"bug", "symptom", "since", "fixed in", "in a series without a fix", "signatures"}, rows)
+}
+
+func targetsPage(t *testing.T, m *markdown, a app) {
 	m.text("# Targets and fleets")
 	m.text("A target is a system under test (`--target`). A fleet is where its nodes run (`--fleet`). The options below are\n" +
 		"flags of `sunder run` and `sunder up`.")
@@ -236,9 +347,13 @@ func targetsPage(_ *testing.T, m *markdown, a app) {
 				code(slices.Compact(slices.Sorted(slices.Values(e.Workloads)))...))
 		}
 		m.options(func(set *flag.FlagSet) { e.New(set) })
+		if name == "etcd" || name == "consul" {
+			serverTables(t, m, name, e)
+		}
 	})
 	m.text("## Fleets")
-	m.text("`--fleet auto`, the default, takes the first fleet below that supports the run and works on this machine.")
+	m.text("[Runs](runs.md#fleets) explains how a fleet is chosen. The target must support a feature too.")
+	fleetTable(t, m, a.Catalogue)
 	for _, name := range spec.ByWeight(a.Fleets) {
 		e := a.Fleets[name]
 		m.text("### %s", name)
