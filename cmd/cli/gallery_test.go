@@ -2,75 +2,49 @@ package cli
 
 import (
 	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
 
-var takePictures = flag.Bool("gallery", false, "run what docs/gallery.md shows, and take its pictures anew")
+var takePictures = flag.Bool("gallery", false, "run the suite gallery, and retake the pictures in docs/gallery")
 
-// galleryEntry matches an entry of docs/gallery.md: the violation's class, the command and the picture.
-var galleryEntry = regexp.MustCompile("(?s)\n## ([^\n]+)\n.*?```sh\nsunder ([^\n]+)\n```.*?\\]\\((gallery/[^)]+)\\)")
+// galleryEntry matches an entry of the gallery in docs/start/reports.md: the violation's class and its picture.
+var galleryEntry = regexp.MustCompile(`(?m)^- \[([^]]+)\]\(\.\./(gallery/[^)]+)\)`)
 
-// Every entry of the gallery has a picture. With -gallery, the pictures are retaken from new runs, which must show a
-// violation of that class.
+// The gallery has a picture for each run of its suite, in the same order. With -gallery, the pictures are retaken from
+// new runs, which must show a violation of that class.
 func TestGallery(t *testing.T) {
-	docs := filepath.Join(root, "docs")
-	text, err := os.ReadFile(filepath.Join(docs, "gallery.md"))
+	entries := galleryEntry.FindAllStringSubmatch(string(storedBytes(t, root, "docs", "start", "reports.md")), -1)
+	gallery, err := app{Catalogue: Default()}.readSuite("gallery")
 	require.NoError(t, err)
-	entries := galleryEntry.FindAllStringSubmatch(string(text), -1)
-	require.Len(t, entries, strings.Count(string(text), "\n```sh\n"))
-	var shown []map[string]string
-	for _, e := range entries {
-		shown = append(shown, settingsOf(t, strings.Fields(e[2])[1:]))
-	}
-	suite, err := app{Catalogue: Default()}.readSuite("gallery")
-	require.NoError(t, err)
-	var published []map[string]string
-	for _, c := range suite.Cells {
-		published = append(published, settingsOf(t, c.Args()))
-	}
-	require.Equal(t, published, shown, "the suite runs what the page shows")
-	for _, e := range entries {
-		class, args, picture := strings.ToLower(e[1]), strings.Fields(e[2]), filepath.Join(docs, e[3])
+	require.Len(t, entries, len(gallery.Cells))
+	for i, e := range entries {
+		class, picture := strings.ToLower(e[1]), filepath.Join(root, "docs", e[2])
 		if *takePictures {
-			t.Run(class, func(t *testing.T) { takePicture(t, class, args, picture) })
+			t.Run(class, func(t *testing.T) { takePicture(t, class, gallery.Cells[i], picture) })
 			continue
 		}
 		require.FileExists(t, picture)
 	}
 }
 
-// settingsOf returns the value of each flag of a run.
-func settingsOf(t *testing.T, args []string) map[string]string {
-	flags := newRunCommand(app{Catalogue: Default()}).Flags()
-	require.NoError(t, flags.Parse(args))
-	all := make(map[string]string)
-	flags.VisitAll(func(f *pflag.Flag) { all[f.Name] = f.Value.String() })
-	if !strings.HasPrefix(all["target"], "etcd") || all["bug"] != "[]" {
-		delete(all, "known-bugs") // it has no effect
-	}
-	return all
-}
-
 // takePicture tries the given seed and the next two, because a run may find a worse violation than the wanted one.
-func takePicture(t *testing.T, class string, args []string, picture string) {
+func takePicture(t *testing.T, class string, c suite.Cell, picture string) {
 	report, found := "", []string(nil)
 	for more := 0; !slices.Contains(found, class); more++ {
 		require.Less(t, more, 3, "found in place of it: %q", found)
-		seed, err := strconv.Atoi(args[len(args)-1])
-		require.NoError(t, err, "the seed comes last")
-		_, stdout, stderr := typed(t, append(slices.Clone(args), "--seed", strconv.Itoa(seed+more), "-o", t.TempDir())...)
+		_, stdout, stderr := typed(t, append([]string{"run", "-o", t.TempDir()}, c.Args()...)...)
+		c.Seed++
+		var err error
 		report, err = filepath.Abs(lastLine(stdout))
 		require.NoError(t, err)
 		summary, err := reports.ReadSummary(filepath.Dir(report))

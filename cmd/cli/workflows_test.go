@@ -332,7 +332,7 @@ func requireSafeStep(t *testing.T, s step) {
 // The action for other repositories runs the suite that docs/nightly.md shows.
 func TestSuiteAction(t *testing.T) {
 	action := readWorkflow(t, "actions/suite/action.yml")
-	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs", "nightly.md"))
+	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs/etcd-consul/nightly.md"))
 	require.NotNil(t, suite)
 	r := newHostedRunner(t)
 	require.NoError(t, os.Rename(r.path("bin/sunder"), r.path("bin/real")))

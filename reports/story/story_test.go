@@ -327,7 +327,7 @@ func TestStoryIsOfTheWorstViolation(t *testing.T) {
 func TestTheGuideShowsAStory(t *testing.T) {
 	gallery, err := os.ReadFile(filepath.Join("testdata", "gallery.txt"))
 	require.NoError(t, err)
-	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "reading-a-report.md"))
+	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "start", "reports.md"))
 	require.NoError(t, err)
 	_, after, ok := strings.Cut(string(guide), "```\nStale read: ")
 	require.True(t, ok)

@@ -1,3 +1,4 @@
+# The runs are in the order of the pictures in docs/start/reports.md#gallery.
 about: one example of each kind of violation
 flags: {profile: fixed, time-limit: 15s}
 runs:
