@@ -198,7 +198,7 @@ func faultsPage(t *testing.T, m *markdown, a app) {
 		[]string{code("a=HOLD/REST/TRIGGER"), "the same, but each fault waits for an event, such as `leader-elected`"},
 	))
 	m.text("## Scenarios")
-	m.text("[The default nemesis](runs.md#the-default-run) and that of a search choose among the scenarios that suit the run.")
+	m.text("[The default nemesis](runs.md#the-default-run) and a search choose the scenarios that suit the run.")
 	scenarioTable(t, m)
 }
 

@@ -329,7 +329,7 @@ func requireSafeStep(t *testing.T, s step) {
 	require.NotContains(t, s.Run, "${{ inputs.", "an input must not become part of a script")
 }
 
-// The action for other repositories runs the suite that docs/nightly.md shows.
+// The action for other repositories runs the suite that docs/etcd-consul/nightly.md shows.
 func TestSuiteAction(t *testing.T) {
 	action := readWorkflow(t, "actions/suite/action.yml")
 	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs/etcd-consul/nightly.md"))

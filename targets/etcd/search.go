@@ -30,7 +30,7 @@ func serverLimits(v version) []tuning.Limit {
 		limit(mvcc, "chanBufLen", "int", 1, 128, 1, 4),                                // responses queued for a watch stream
 		limit(mvcc, "maxWatchersPerSync", "int", 1, 512, 2, 4),                        // lagging watches served in a round
 		limit(mvcc, "watchBatchMaxRevs", "int", 1, 1000, 5, 50),                       // revisions that each gets in a round
-		limit(mvcc, "restoreChunkKeys", "int", 1, 10_000, 3, 50),                      // keys per step of rebuilding the index
+		limit(mvcc, "restoreChunkKeys", "int", 1, 10_000, 3, 50),                      // keys per step of an index rebuild
 		limit(backend, "defragLimit", "int", 1, 10_000, 50, 500),                      // keys per commit of a defragmentation
 		limit(wal, "SegmentSizeBytes", "int64", 4096, 64_000_000, 64<<10, 512<<10),    // a file of the write-ahead log
 		limit(server, "maxSizePerMsg", "uint64", 1, 1<<20, 512, 4096),                 // bytes sent or applied at a time
@@ -39,7 +39,7 @@ func serverLimits(v version) []tuning.Limit {
 		limit(server, "releaseDelayAfterSnapshot", duration, 100, 30_000, 1000, 5000), // a sender keeps its log this long
 		limit(peers, "streamBufSize", "int", 16, 4096, 64, 256),                       // messages queued to a peer
 		limit(peers, "recvBufSize", "int", 16, 4096, 64, 256),                         // messages queued from a peer
-		limit("etcdserver/api/v3rpc", "ctrlStreamBufLen", "int", 1, 16, 1),            // a watch stream's queued confirmations
+		limit("etcdserver/api/v3rpc", "ctrlStreamBufLen", "int", 1, 16, 1),            // queued confirmations of watches
 		limit("lease", "defaultLeaseCheckpointInterval", duration, 500, 300_000),
 	}
 	if catchUpFlag(v) == "" {

@@ -21,7 +21,7 @@ func TestTheManualHasTheTable(t *testing.T) {
 	for effect, heading := range []string{
 		Allowed:    "Allowed\n\nThe item is counted as excused, and the run may be valid.",
 		Undecided:  "Undecided\n\nThe verdict is `unknown` instead of `invalid`.",
-		Attributed: "Preconditions of known bugs\n\nThe violation gets the signature of a [known bug](../known-bugs.md). Without the precondition it gets another one, and counts.",
+		Attributed: "Preconditions of known bugs\n\nThe violation gets the signature of a [known bug](../etcd-consul/nightly.md#known-bugs). Without the precondition it gets another one, and counts.",
 	} {
 		fmt.Fprintf(&page, "\n## %s\n\n| excuse | checkers | event | anomaly | node | how long | why |\n%s|\n", heading, strings.Repeat("| --- ", 7))
 		for _, r := range Table {

@@ -1,5 +1,5 @@
-# Searches each pull request for bugs that its base does not have (docs/your-code.md). Copy it to .github/workflows, in a
-# repository that has sunder's source in tools/sunder.
+# Searches each pull request for bugs that its base does not have (docs/etcd-consul/search.md#test-your-change).
+# Copy it to .github/workflows, in a repository that has sunder's source in tools/sunder.
 name: sunder
 on: pull_request
 permissions:
