@@ -13,9 +13,9 @@ type APICoverage []APIGroup
 // APIGroup is a group of related features, split into reached and missed ones. A group covers either one kind of
 // request at one position in a transaction, or one kind of answer.
 type APIGroup struct {
-	Name    string   `json:"name"`
-	Reached []string `json:"reached,omitempty"`
-	Missed  []string `json:"missed,omitempty"`
+	Name    string   `json:"name"`              // a kind of request or answer
+	Reached []string `json:"reached,omitempty"` // its features that the run exercised
+	Missed  []string `json:"missed,omitempty"`  // its other features
 }
 
 // APICoverageOf returns the API coverage of a recorded run; nil if it did not run the workload kv.

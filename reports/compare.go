@@ -10,11 +10,12 @@ import (
 	"time"
 )
 
-// Figure is one measurement of two runs, with its variation between runs of the same test case.
+// Figure is one measurement of two runs. The JSON output of "sunder compare" lists these in "figures", and has each
+// run's [Summary] in "a" and "b".
 type Figure struct {
-	Name string  `json:"name"`
-	A    float64 `json:"a"`
-	B    float64 `json:"b"`
+	Name string  `json:"name"` // the quantity that was measured
+	A    float64 `json:"a"`    // its value in the first run
+	B    float64 `json:"b"`    // its value in the second run
 	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
 	// Noise is the standard deviation of the figure across similar runs: all runs of the same test cases in the same

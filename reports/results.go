@@ -29,13 +29,13 @@ type Run struct {
 	Trouble string
 }
 
-// results is the content of results.json.
+// results are the verdict of a run and its reasons.
 type results struct {
-	Schema  int               `json:"schema"`
-	Verdict checking.Verdict  `json:"verdict"`
-	Trouble string            `json:"trouble,omitempty"`
-	Summary Summary           `json:"summary"`
-	Results []checking.Result `json:"results"`
+	Schema  int               `json:"schema"`            // the version of the format, 1
+	Verdict checking.Verdict  `json:"verdict"`           // "valid", "invalid" or "unknown"
+	Trouble string            `json:"trouble,omitempty"` // the error that ended the run early, if any
+	Summary Summary           `json:"summary"`           // the run's main settings and figures
+	Results []checking.Result `json:"results"`           // one entry for each checker and workload
 }
 
 // Place returns the absolute path of the run's directory, with symbolic links such as runs/latest resolved.

@@ -35,30 +35,31 @@ func Statuses() []Status { return []Status{Failed, Broken, Unknown, NotRun, Pass
 
 // Outcome is the result of one run of a suite.
 type Outcome struct {
-	Name    string        `json:"name"`
+	Name    string        `json:"name"`            // unique in the suite
 	Suite   string        `json:"suite,omitempty"` // the name of its suite
-	Class   string        `json:"class"`           // shared by runs that differ only in their seed
-	Status  Status        `json:"status"`
-	Expect  string        `json:"expect"`
-	Why     string        `json:"why"`
-	Command string        `json:"command"`
-	Dir     string        `json:"dir,omitempty"` // relative to the suite's file
-	Took    time.Duration `json:"took_ns"`
+	Class   string        `json:"class"`           // the name without the seed
+	Status  Status        `json:"status"`          // "passed", "failed", "unknown", "error" or "not run"
+	Expect  string        `json:"expect"`          // the expected result
+	Why     string        `json:"why"`             // the reason for the status
+	Command string        `json:"command"`         // the command that repeats the run
+	Dir     string        `json:"dir,omitempty"`   // the run directory, relative to this file
+	Took    time.Duration `json:"took_ns"`         // the duration of the run
 	// Part is set if the outcome stands for a missing shard of the suite, not for a run.
 	Part bool `json:"part,omitempty"`
 }
 
-// Suite is the result of a suite, or of one shard of it.
+// Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
+// suite.
 type Suite struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // the name of the suite
 	// Part is the number of the shard, from 1, and Parts the number of shards. Both are 0 for a whole suite.
 	Part    int       `json:"part,omitempty"`
 	Parts   int       `json:"parts,omitempty"`
-	Started time.Time `json:"started"`
+	Started time.Time `json:"started"` // when it began
 	// Done is set once the suite has finished. Otherwise it is still running, or was killed.
 	Done     bool          `json:"done"`
-	Took     time.Duration `json:"took_ns"`
-	Outcomes []Outcome     `json:"outcomes"`
+	Took     time.Duration `json:"took_ns"`  // its duration
+	Outcomes []Outcome     `json:"outcomes"` // one entry for each run
 }
 
 // Count returns how many runs ended with a status.

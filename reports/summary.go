@@ -15,6 +15,7 @@ import (
 
 // Summary is the short description of a run and its result. Unknown durations are 0.
 type Summary struct {
+	// Target, Fleet, Nodes, Workload and Nemesis are the run's main settings.
 	Target   string `json:"target"`
 	Fleet    string `json:"fleet"`
 	Nodes    int    `json:"nodes"`
@@ -32,12 +33,12 @@ type Summary struct {
 	Variant string `json:"variant,omitempty"`
 	// AnySize is set if the number of nodes was chosen at random.
 	AnySize  bool             `json:"any_size,omitempty"`
-	Seed     uint64           `json:"seed"`
-	Started  time.Time        `json:"started"`
-	Duration time.Duration    `json:"duration_ns"`
-	Command  string           `json:"command"`
-	Verdict  checking.Verdict `json:"verdict"`
-	Why      string           `json:"why"`
+	Seed     uint64           `json:"seed"`        // the seed of the run's random choices
+	Started  time.Time        `json:"started"`     // when the run began
+	Duration time.Duration    `json:"duration_ns"` // the length of its history
+	Command  string           `json:"command"`     // the command that repeats it
+	Verdict  checking.Verdict `json:"verdict"`     // "valid", "invalid" or "unknown"
+	Why      string           `json:"why"`         // the reason for the verdict
 	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
 	Violated []string    `json:"violated,omitempty"`
 	Expect   Expectation `json:"expect,omitempty"`
@@ -52,20 +53,25 @@ type Summary struct {
 	Story *story.Story `json:"story,omitempty"`
 	// Coverage counts how often each coverage goal was reached; nil if the run had no faults.
 	Coverage Coverage `json:"coverage,omitempty"`
-	// APICoverage is what the workload kv has exercised; nil if it did not run.
+	// APICoverage is what the workload "kv" has exercised; nil if it did not run.
 	APICoverage APICoverage `json:"api_coverage,omitempty"`
-	OK          int         `json:"ok"`
-	Fail        int         `json:"fail"`
-	Info        int         `json:"info"`
-	Faults      int         `json:"faults"`
+	// OK, Fail and Info count the calls by their outcome. Fail includes compare-and-sets that found another value.
+	OK   int `json:"ok"`
+	Fail int `json:"fail"`
+	Info int `json:"info"`
+	// Faults is the number of faults.
+	Faults int `json:"faults"`
 	// Rate is the number of successful operations per second of load.
-	Rate float64       `json:"rate"`
-	P99  time.Duration `json:"p99_ns"`
-	// NewLeader is the median time from a fault to the first claim of a new term, for faults during which a new
-	// leader was elected. Use [Summary.Failover] for the failover time.
+	Rate float64 `json:"rate"`
+	// P99 is the 99th percentile of the latency of successful calls.
+	P99 time.Duration `json:"p99_ns"`
+	// NewLeader is the median time from a fault to the first claim of a new term, for faults during which a new leader
+	// was elected. The failover time is in Failovers. In Go, see [Summary.Failover].
 	NewLeader time.Duration `json:"new_leader_ns"`
-	Check     time.Duration `json:"check_ns"`
-	// Failovers has the failover time and the downtime of all faults together, and of each kind.
+	// Check is the time that the checkers took, added up.
+	Check time.Duration `json:"check_ns"`
+	// Failovers has the failover time and the downtime: first of all faults together, then of each family. It is nil if
+	// no fault was confirmed.
 	Failovers []liveness.Failover `json:"failovers,omitempty"`
 	// FailoverSamples has each loss of a leader. TimingCaveat says why the times are not those of a deployment, if so.
 	FailoverSamples []liveness.FailoverSample `json:"failover_samples,omitempty"`
@@ -88,7 +94,7 @@ func (s Summary) Failover() liveness.Distribution {
 
 // Finding is a violation, and the time at which its evidence was complete.
 type Finding struct {
-	Checker string `json:"checker"`
+	Checker string `json:"checker"` // the checker that found it
 	// After is the duration of the load until then. For a liveness violation, it is the whole run.
 	After time.Duration `json:"after_ns"`
 }

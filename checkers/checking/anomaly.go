@@ -5,8 +5,8 @@ import "github.com/sunder-dev/sunder/checkers/serial"
 // Anomaly classifies a violation. A checker names an anomaly only after it has verified the anomaly's definition on
 // the history.
 type Anomaly struct {
-	// Name is one of the constants below or, for transactions, a name such as "G1a" or "G-single-realtime". Names are
-	// stable: programs may compare them.
+	// Name is a name such as "stale read" or, for transactions, "G1a" or "G-single-realtime". Names are stable:
+	// programs may compare them. In Go, the constants below have those that are not about transactions.
 	Name string `json:"name"`
 	// Or names another anomaly that explains the evidence too, if the history cannot tell the two apart.
 	Or string `json:"or,omitempty"`

@@ -10,11 +10,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Finding is one violation as data. Reports are made from it, and never from the wording of [Result.Why].
+// Finding is one violation as data. In Go, reports are made from it, and never from the wording of [Result.Why].
 type Finding struct {
+	// Anomaly classifies the violation by what was observed, and not by its cause.
 	Anomaly Anomaly `json:"anomaly"`
 	// Signature identifies the kind of violation across runs and releases. It consists of the checker, the anomaly and
-	// an optional variant, as in "lease/broken-lease/early-expiry". checkers.Registry.Run sets it.
+	// an optional variant, as in "lease/broken-lease/early-expiry". In Go, checkers.Registry.Run sets it.
 	Signature string `json:"signature,omitempty"`
 	// Variant is the last part of the signature.
 	Variant string `json:"variant,omitempty"`
@@ -40,7 +41,7 @@ type Finding struct {
 type Evidence struct {
 	// Index identifies an event in the history: usually an invocation or a note.
 	Index int    `json:"index"`
-	Node  string `json:"node,omitempty"`
+	Node  string `json:"node,omitempty"` // the node that was called or observed
 	// At is the time of the event. For an operation it is the completion, or the invocation if the proof does not
 	// depend on the completion.
 	At time.Duration `json:"at_ns"`

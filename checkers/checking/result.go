@@ -73,25 +73,26 @@ func Worst(results []Result) Verdict {
 
 // Result is the outcome of one checker.
 type Result struct {
-	Checker string `json:"checker"`
+	Checker string `json:"checker"` // the checker's name
 	// Workload names the workload whose calls were judged, in a run that has several.
 	Workload string  `json:"workload,omitempty"`
-	Verdict  Verdict `json:"verdict"`
+	Verdict  Verdict `json:"verdict"` // "valid", "invalid" or "unknown"
 	// Why explains the verdict in one sentence.
 	Why string `json:"why"`
 	// Ops are the indices of the events that support the finding.
 	Ops []int `json:"ops,omitempty"`
-	// Findings are the violations as data, if the verdict is [Invalid]. Read them with [Result.Violations], which also
-	// handles results that have none.
+	// Findings are the violations, if the verdict is invalid. The result of a custom checker or of an old release may
+	// lack them. In Go, [Result.Violations] handles that case.
 	Findings []Finding     `json:"findings,omitempty"`
-	Attach   []Attachment  `json:"attach,omitempty"`
-	Took     time.Duration `json:"took_ns"`
+	Attach   []Attachment  `json:"attach,omitempty"` // evidence for the report to draw
+	Took     time.Duration `json:"took_ns"`          // the duration of the check
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
-	// Tally says how much was checked. checkers.Registry.Run turns a valid result into an unknown one if its tally has
-	// an undecided item, or no checked one. A checker that stops early, at a violation or an error, may leave it nil.
+	// Tally says how much was checked. A result cannot be valid if its tally has an undecided item, or no checked one.
+	// It may be nil if the checker stopped early, at a violation or an error. In Go, checkers.Registry.Run turns such a
+	// valid result into an unknown one.
 	Tally *Tally `json:"tally,omitempty"`
-	// Unchecked says that the check does not apply to the run. Verdict is then Valid, but does not count as a pass.
+	// Unchecked says that the check does not apply to the run. Verdict is then "valid", but does not count as a pass.
 	Unchecked bool `json:"unchecked,omitempty"`
 
 	// A checker that continues after its first violation sets parts to the distinct violations, and rest to the result
@@ -113,8 +114,8 @@ func (r Result) Name() string {
 
 // Attachment is evidence for the report. Its Kind selects the renderer.
 type Attachment struct {
-	Kind string          `json:"kind"`
-	Data json.RawMessage `json:"data"`
+	Kind string          `json:"kind"` // the kind of evidence
+	Data json.RawMessage `json:"data"` // its content, which depends on the kind
 }
 
 // KindText attaches a string.

@@ -16,9 +16,9 @@ type Failover struct {
 	// Fault is a family of faults, such as "kill", or empty for all faults together. Faults counts the confirmed ones.
 	Fault  string `json:"fault,omitempty"`
 	Faults int    `json:"faults"`
-	// NewLeader is the failover time: the distribution of the [FailoverSamples] other than handovers.
+	// NewLeader is the failover time. It covers each [FailoverSample] that is not a handover.
 	NewLeader Distribution `json:"new_leader"`
-	// Unfinished counts those of them that are lower bounds. If the leader returned, a sample counts only if it exceeds
+	// Unfinished counts the samples that are lower bounds. If the leader returned, a sample counts only if it exceeds
 	// the median of the elections: a short fault says nothing, but leaving out a long one would hide a slow failover.
 	Unfinished int `json:"unfinished,omitempty"`
 	// Handovers counts the leaders that named a successor as they shut down.

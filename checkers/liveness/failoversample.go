@@ -14,15 +14,18 @@ import (
 type FailoverSample struct {
 	// Fault is the family of the fault that removed the leader.
 	Fault string `json:"fault"`
+	// Leader is the node that was removed.
+	Leader string `json:"leader"`
 	// Successor is the next node that won an election, which may be Leader again. It is empty if there was none.
-	Leader    string `json:"leader"`
 	Successor string `json:"successor,omitempty"`
 	// From is when the leader was removed. Took is the time until the outcome, without NoQuorum, the time in which other
 	// faults allowed no election.
 	From     time.Duration `json:"from_ns"`
 	Took     time.Duration `json:"took_ns"`
 	NoQuorum time.Duration `json:"no_quorum_ns,omitempty"`
-	Outcome  FailoverEnd   `json:"outcome"`
+	// Outcome is "elected", "handover" (the leader named a successor as it shut down), "returned" (it came back and led
+	// on) or "leaderless" (the run ended first). With the last two, Took is a lower bound.
+	Outcome FailoverEnd `json:"outcome"`
 }
 
 // FailoverEnd says how a [FailoverSample] ended.

@@ -37,7 +37,7 @@ type Availability struct {
 	From    time.Duration `json:"longest_from_ns"`
 	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
 	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
-	// node claims a new term. It counts only claims before the heal; use [Failovers] for the failover time.
+	// node claims a new term. It counts only claims before the heal; see [Failover] for the failover time.
 	AfterFault Distribution `json:"after_fault"`
 	AfterHeal  Distribution `json:"after_heal"`
 	NewLeader  Distribution `json:"new_leader"`
@@ -45,9 +45,9 @@ type Availability struct {
 
 // Distribution is the count, median and maximum of some durations.
 type Distribution struct {
-	N      int           `json:"n"`
-	Median time.Duration `json:"median_ns"`
-	Most   time.Duration `json:"most_ns"`
+	N      int           `json:"n"`         // the number of durations
+	Median time.Duration `json:"median_ns"` // their median
+	Most   time.Duration `json:"most_ns"`   // their maximum
 	// MostFrom is when the longest of the periods began.
 	MostFrom time.Duration `json:"most_from_ns,omitempty"`
 	// P90 and P99 are percentiles. Only a [Failover] has them.

@@ -87,25 +87,38 @@ func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 	return nil
 }
 
-// file is the YAML form of a suite.
+// file is a list of runs for "sunder suite", at most 10,000. Paths in it are relative to the working directory.
 type file struct {
+	// About is a description of the suite.
 	About string `yaml:"about"`
-	// If Defaults is "run", entries without a workload or nemesis use the defaults of `sunder run` instead of register
-	// and mix.
-	Defaults string            `yaml:"defaults"`
-	Flags    map[string]string `yaml:"flags"`
-	Runs     []entry           `yaml:"runs"`
+	// Defaults can only be "run". Entries without a workload or nemesis then get those of "sunder run", instead of
+	// "register" and "mix".
+	Defaults string `yaml:"defaults"`
+	// Flags are flags of "sunder run" for all entries, without their dashes. They cannot be "out", "format", or a field
+	// of an entry.
+	Flags map[string]string `yaml:"flags"`
+	// Runs lists the entries. At least one is required.
+	Runs []entry `yaml:"runs"`
 }
 
-// entry stands for all combinations of its values.
+// entry is a group of runs, one for each combination of its values.
 type entry struct {
-	Target   many                `yaml:"target"`
-	Fleet    many                `yaml:"fleet"`
-	Workload many                `yaml:"workload"`
-	Nemesis  many                `yaml:"nemesis"`
-	Seed     many                `yaml:"seed"`
-	Flags    map[string]string   `yaml:"flags"`
-	Expect   reports.Expectation `yaml:"expect"`
+	// Target is the system to test, as for --target. The default is "raft".
+	Target many `yaml:"target"`
+	// Fleet is where the nodes run. The default is "auto", or the fleet that the flag "hosts" or "attach" implies.
+	Fleet many `yaml:"fleet"`
+	// Workload and Nemesis are as for --workload and --nemesis. The suite's field "defaults" decides their defaults.
+	Workload many `yaml:"workload"`
+	Nemesis  many `yaml:"nemesis"`
+	// Seed is the seed of the run. The default is 1.
+	Seed many `yaml:"seed"`
+	// Flags are further flags for this entry. They override those of the suite.
+	Flags map[string]string `yaml:"flags"`
+	// Expect is the result with which a run passes. The default is "valid". "invalid" requires any violation.
+	// "invalid:CHECKER,..." requires violations from exactly these checkers, and ignores "wire" and "stored" unless
+	// they are named. "finds:SIGNATURE,..." requires a finding with one of these signatures, and "lacks:SIGNATURE,..."
+	// forbids them all. With any value but "valid", the flag "known-bugs" defaults to "fail", unless a bug is planted.
+	Expect reports.Expectation `yaml:"expect"`
 }
 
 // Rules validate the parts of a suite: each flag, each test case, and each expectation.

@@ -18,6 +18,7 @@ type Fault struct {
 	Aim    string `json:"aim,omitempty"`
 	// Nodes are the selected nodes, such as the killed ones, or the smaller side of a partition.
 	Nodes []string `json:"nodes,omitempty"`
+	// Deeds are the fault's actions.
 	Deeds []Action `json:"deeds"`
 }
 
@@ -31,10 +32,13 @@ func (f Fault) Name() string {
 
 // Action is a fault action: one step of a fault, applied to nodes or links.
 type Action struct {
-	Kind  string      `json:"deed"` // a key of [ActionKinds], such as "kill" or "cut"
+	// Kind is the kind of action, such as "kill", "pause", "cut" or "delay". In Go, it is a key of [ActionKinds].
+	Kind string `json:"deed"`
+	// Nodes and Links are the nodes or the links that it applies to, depending on its kind.
 	Nodes []string    `json:"nodes,omitempty"`
 	Links []node.Link `json:"links,omitempty"`
-	// With is an object with the settings of the action, such as {"share":0.5}.
+	// With is an object with the settings of the action, such as `{"by": "50ms"}` for a delay. A recorded schedule
+	// shows the settings of its actions.
 	With json.RawMessage `json:"with,omitempty"`
 }
 

@@ -18,28 +18,36 @@ import (
 // ScheduleVersion is the version of the schedule format.
 const ScheduleVersion = 1
 
-// Schedule is a list of faults with their times. It lets a run repeat the faults of another.
+// Schedule is a list of faults with their times, for --schedule. It is written by hand or recorded by a run.
 type Schedule struct {
-	Version int      `json:"version"`
-	Nodes   []string `json:"nodes,omitempty"`
-	// Every, if it is not 0, repeats the faults with this period for as long as a whole round fits into the load.
-	Every  Duration    `json:"every,omitempty"`
+	// Version is the version of the format, 1. A file may leave it out.
+	Version int `json:"version"`
+	// Nodes names the members. If it is given, the cluster must have exactly these.
+	Nodes []string `json:"nodes,omitempty"`
+	// Every repeats the faults with this period, for as long as a whole round fits into the load. By default they
+	// happen once.
+	Every Duration `json:"every,omitempty"`
+	// Faults lists the faults. In a file, each may also be a sentence, such as "at 5s isolate leader for 3s". See
+	// docs/reference/runs.md#schedules.
 	Faults []Scheduled `json:"faults"`
 }
 
 // Scheduled is one fault of a schedule.
 type Scheduled struct {
+	// Lane names the fault stream, which is the sequence of faults that this one belongs to. It is optional.
 	Lane string `json:"lane,omitempty"`
 	// At is when the fault is injected, counted from the start of the load. If When is set, At is when the wait for
 	// that event starts.
-	At   Duration `json:"at"`
+	At Duration `json:"at"`
+	// When is an optional trigger to wait for, such as "leader-elected" or, with a delay, "write-acknowledged/300ms".
 	When *Trigger `json:"when,omitempty"`
 	// For is how long the fault is held.
 	For Duration `json:"for"`
-	// Leader, if set, is the node that Fault assumes to lead. If another node leads when the fault is due, the two swap
-	// their names in this fault and in all later ones that have a Leader.
+	// Leader is the node that Fault assumes to lead, if any. If another node leads when the fault is due, the two swap
+	// their names in this fault and in all later ones that have a Leader. They do not swap while an active fault treats
+	// them differently.
 	Leader string `json:"leader,omitempty"`
-	// Fault is the fault to inject. If it is nil, the nemesis of Pick chooses one when it is due.
+	// Fault is the fault to inject. In Go, it may be nil; the nemesis of Pick then chooses one when it is due.
 	Fault *Fault  `json:"fault,omitempty"`
 	Pick  *Stream `json:"-"`
 }

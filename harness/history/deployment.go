@@ -7,9 +7,10 @@ import (
 
 // Setting is one setting of the servers' configuration.
 type Setting struct {
-	Name string `json:"name"`
-	// Value is empty if it is secret, differs between members, or was removed.
-	Value  string `json:"value,omitempty"`
+	Name string `json:"name"` // the name of the setting
+	// Value is its value. It is empty if it is secret, differs between members, or was removed.
+	Value string `json:"value,omitempty"`
+	// Source is "file" for the user's file, "sunder" if sunder added or replaced the setting, or "removed".
 	Source string `json:"source"`
 }
 
@@ -20,23 +21,23 @@ const (
 	Removed    = "removed" // the user's file has it, but the servers do not get it
 )
 
-// Notes of the controller that appear at most once, at the end of a run.
+// Notes that appear at most once, at the end of a run.
 const (
-	FUpgrade      = "upgrade"      // an [Upgrade]
-	FRestore      = "restore"      // a [Restore]
-	FInterference = "interference" // an [Interference]
-	FFailpoints   = "failpoints"   // a [Failpoints]
+	FUpgrade      = "upgrade"      // Controller: the state of an [Upgrade]
+	FRestore      = "restore"      // Controller: the result of a [Restore]
+	FInterference = "interference" // Controller: an [Interference]
+	FFailpoints   = "failpoints"   // Controller: the [Failpoints] that the run passed
 )
 
 // Failpoints says which of the servers' failpoints a run has passed on any member. The names are sorted.
 type Failpoints struct {
-	Passed []string `json:"passed"`
-	Missed []string `json:"missed"`
+	Passed []string `json:"passed"` // those that some member passed
+	Missed []string `json:"missed"` // the others
 }
 
 // Upgrade is the state of a rolling upgrade or downgrade after the last heal.
 type Upgrade struct {
-	To string `json:"to"`
+	To string `json:"to"` // the new version
 	// Left are the members that were never restarted with that version.
 	Left []string `json:"left,omitempty"`
 	// Why says why the cluster does not run that version, although no member is left.
@@ -57,5 +58,5 @@ type Restore struct {
 
 // Interference says that the run lost control of its nodes. What they did from then on is no fault of the target.
 type Interference struct {
-	Why string `json:"why"`
+	Why string `json:"why"` // how it lost control
 }

@@ -59,23 +59,27 @@ func kindOf(name []byte) (Kind, bool) {
 	return 0, false
 }
 
-// Event is one line of a history.
+// Event is one line of a history. The fields "at", "process", "kind" and "f" are required. See
+// docs/reference/files.md#histories.
 type Event struct {
 	// Index is the event's position in the history, from 0 and without gaps.
 	Index int
 	// At is the time since the start of the run on the controller's monotonic clock. It never
 	// decreases from one event to the next.
 	At time.Duration
-	// Process is the client that acts, or one of [Nemesis], [Observer] and [Controller].
+	// Process is the client that acts, from 0. The nemesis is -1, the observer of the nodes -2, and the controller of
+	// the run -3. In Go, these are [Nemesis], [Observer] and [Controller].
 	Process int
-	Kind    Kind
+	// Kind is "invoke", "ok", "fail", "info" or "note".
+	Kind Kind
 	// F names the operation, fault or note: "read", "cas", "kill", "claim".
 	F string
 	// Node is the node that is called or observed, if any.
 	Node string
 	// Key is the key that the call accesses, if it is a single one.
 	Key string
-	// Value is the argument of an invocation, or the result of a completion. It is valid JSON or empty.
+	// Value is the argument of an invocation, the result of a completion, or the content of a note. In Go, it is valid
+	// JSON or empty.
 	Value json.RawMessage
 	// Err says why a call failed or is indeterminate.
 	Err string

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// FHang is a note of the Observer at the end of a run in which some member did not recover: a [Hang] of each node.
+// FHang is the Observer's note on each node, at the end of a run in which some member did not recover: a [Hang].
 const FHang = "hang"
 
 // Hang says what a node was doing while the cluster, or a part of it, did not serve. It does not affect the verdict.
 type Hang struct {
-	// Unresponsive says that the last call to this node timed out, or that it failed a turn of [Leadership].
+	// Unresponsive says that the last call to this node timed out, or that it failed its [Leadership].
 	Unresponsive bool `json:"unresponsive,omitempty"`
 	// Lines are the node's most frequent log lines after Since, when the cluster last acknowledged a write.
 	Since time.Duration  `json:"since_ns"`
@@ -25,24 +25,24 @@ type Hang struct {
 
 // RepeatedLine is the first of Count log lines that differ only in words with digits.
 type RepeatedLine struct {
-	Count int    `json:"count"`
-	Line  string `json:"line"`
+	Count int    `json:"count"` // how many lines differ only in words with digits
+	Line  string `json:"line"`  // the first of them
 }
 
 // Stack stands for Count goroutines or threads that have the same state and frames.
 type Stack struct {
-	Count int    `json:"count"`
-	State string `json:"state"`
+	Count int    `json:"count"` // how many goroutines or threads have this stack
+	State string `json:"state"` // their state
 	// Blocked says that they wait for a lock or to send on a channel, which idle ones seldom do.
 	Blocked bool `json:"blocked,omitempty"`
-	// Frames begin with the innermost call outside the language's runtime and its locks. There is at least one.
+	// Frames are the calls, from the innermost one outside the language's runtime and its locks. There is at least one.
 	Frames []Frame `json:"frames"`
 }
 
 // Frame is a function, and the file and line at which it stands.
 type Frame struct {
-	Func string `json:"func"`
-	At   string `json:"at"`
+	Func string `json:"func"` // the function
+	At   string `json:"at"`   // the file and line
 }
 
 // DumpFile returns the path of a node's whole stack dump within the run directory.

@@ -9,6 +9,7 @@ import (
 // Lost records that the holder of a lock learned, from the cluster or from its own clock, that the lock may have
 // expired.
 type Lost struct {
+	// Process held Lock with the fencing token Token.
 	Process int    `json:"process"`
 	Lock    string `json:"lock"`
 	Token   uint64 `json:"token"`
@@ -56,12 +57,12 @@ const Stale = "stale token"
 type Guarded struct {
 	// Seq numbers the writes to the resource, from 1.
 	Seq     uint64 `json:"seq"`
-	Process int    `json:"process"`
-	Lock    string `json:"lock"`
+	Process int    `json:"process"` // the client that wrote
+	Lock    string `json:"lock"`    // the lock that guards the resource
 	// Token is the write's fencing token. Highest is the highest token of the earlier writes, or 0.
 	Token   uint64 `json:"token"`
 	Highest uint64 `json:"highest"`
-	Value   uint64 `json:"value"`
+	Value   uint64 `json:"value"` // the value that it wrote
 	// Accepted says that the write was applied, and not refused because of its token.
 	Accepted bool `json:"accepted"`
 }

@@ -4,8 +4,8 @@ import "slices"
 
 // Link is the network path from one node to another, in one direction.
 type Link struct {
-	From string `json:"from"`
-	To   string `json:"to"`
+	From string `json:"from"` // the sending node
+	To   string `json:"to"`   // the receiving node
 }
 
 // String returns "n1>n2".
@@ -17,14 +17,14 @@ func (l Link) Both() []Link { return []Link{l, {From: l.To, To: l.From}} }
 // Clients stands for all clients, including the harness's own, as one end of a [Link].
 const Clients = "clients"
 
-// Impact is the impact of a fault while it is in effect: which nodes and links are down or impaired. Code that asks
-// whether a quorum is left needs only this, and not the kind of the fault.
+// Impact says which nodes and links are down or impaired while a fault is in effect. That is enough to tell whether a
+// quorum is left, whatever the kind of the fault.
 type Impact struct {
 	// Down are the nodes that do not run, or have no network.
 	Down []string `json:"down,omitempty"`
 	// Killed, Paused and Unplugged say how nodes are down: their processes ended, their processes are stopped, or they
-	// have no network. Unsynced are killed nodes that lose the data which they had not synced. By default, all four
-	// follow from the capabilities that an action needs: node.kill, node.pause, node.unplug and node.disk.
+	// have no network. Unsynced are killed nodes that lose the data which they had not synced. In Go, all four follow
+	// by default from the capabilities that an action needs: node.kill, node.pause, node.unplug and node.disk.
 	Killed    []string `json:"killed,omitempty"`
 	Paused    []string `json:"paused,omitempty"`
 	Unplugged []string `json:"unplugged,omitempty"`
@@ -37,21 +37,21 @@ type Impact struct {
 	Slow  []Link `json:"slow,omitempty"`
 	// Stalled are lossy links that may keep back one kind of message for good, while they deliver others.
 	Stalled []Link `json:"stalled,omitempty"`
-	// Garbled links reorder or duplicate packets.
+	// Garbled are links that reorder or duplicate packets.
 	Garbled []Link `json:"garbled,omitempty"`
 	// Stranded are nodes that clients cannot talk to, although they run and reach each other.
 	Stranded []string `json:"stranded,omitempty"`
 	// Disk and Clock are the nodes with a disk fault or a clock fault.
 	Disk  []string `json:"disk,omitempty"`
 	Clock []string `json:"clock,omitempty"`
-	// Erased are nodes that lose data which they had synced. By default, these are the nodes that are down under an
+	// Erased are nodes that lose data which they had synced. In Go, the default is the nodes that are down under an
 	// action that needs the capability node.wipe or node.rot.
 	Erased []string `json:"erased,omitempty"`
 	// Frozen are nodes in which some threads are held, while the others run.
 	Frozen []string `json:"frozen,omitempty"`
 	// Version are nodes that run another version of the server.
 	Version []string `json:"version,omitempty"`
-	// Upgraded are those of them that keep it after the heal.
+	// Upgraded are the nodes of Version that keep it after the heal.
 	Upgraded []string `json:"upgraded,omitempty"`
 	// Past says that the store may have compacted all but the newest version of each key.
 	Past bool `json:"past,omitempty"`

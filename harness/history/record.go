@@ -7,12 +7,12 @@ import (
 
 // The values of F in events that are not client calls. Each comment names the process and the type of the value.
 const (
-	FTest     = "test"     // Controller, once and first: a [Test]
+	FTest     = "test"     // Controller, once and first: the run's [Test]
 	FPhase    = "phase"    // Controller: the run enters a [Phase]
 	FCapacity = "capacity" // Controller, at most once, early in the load: a [Capacity]
-	FMachine  = "machine"  // Controller, once, after the load: a [Machine]
-	FRecovery = "recovery" // Controller, once, at the end of [PhaseRecover]: a [Recovery]
-	FLast     = "last"     // Controller, once for each workload, in [PhaseFinal]: the [Last] calls
+	FMachine  = "machine"  // Controller, once, after the load: the [Machine]
+	FRecovery = "recovery" // Controller, once, at the end of the phase "recover": a [Recovery]
+	FLast     = "last"     // Controller, once for each workload, in the phase "final": the [Last]
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
 	FStatus   = "status"   // Observer: a [Status] of the event's node
 	FHash     = "hash"     // Observer: a [Hash] of the event's node
@@ -28,16 +28,17 @@ const (
 	FHeal     = "heal"     // Nemesis: a fault is healed
 )
 
-// Test describes a run, with everything that is needed to check its history again.
+// Test is the settings of a run, with everything that is needed to check its history again.
 type Test struct {
-	Version  int       `json:"version"` // of the format: 1
-	Started  time.Time `json:"started"` // wall clock at time 0
-	Target   string    `json:"target"`
-	Fleet    string    `json:"fleet"`
-	Workload string    `json:"workload"`
-	Nemesis  string    `json:"nemesis"`
-	Seed     uint64    `json:"seed"`
-	Nodes    []string  `json:"nodes"`
+	Version int       `json:"version"` // the version of the format, 1
+	Started time.Time `json:"started"` // the wall clock at time 0
+	// Target, Fleet, Workload, Nemesis and Seed are the run's main settings.
+	Target   string   `json:"target"`
+	Fleet    string   `json:"fleet"`
+	Workload string   `json:"workload"`
+	Nemesis  string   `json:"nemesis"`
+	Seed     uint64   `json:"seed"`
+	Nodes    []string `json:"nodes"` // the names of the members
 	// Companions are the nodes that are not members: client processes, the resource that a lock guards, and the
 	// nodes of the target's other roles.
 	Companions []string `json:"companions,omitempty"`
@@ -45,9 +46,9 @@ type Test struct {
 	Sites      [][]string    `json:"sites,omitempty"`
 	SitesApart time.Duration `json:"sites_apart_ns,omitempty"`
 
-	Clients  int      `json:"clients"`
-	Checkers []string `json:"checkers"`
-	Command  string   `json:"command"` // the command line that runs it again
+	Clients  int      `json:"clients"`  // the number of clients
+	Checkers []string `json:"checkers"` // the checkers that judge the run
+	Command  string   `json:"command"`  // the command line that runs it again
 	// Workloads is set if the run has several workloads. Workload then has their names, joined by commas, and Checkers,
 	// Operations, Reads and Lasting cover all of them.
 	Workloads []Workload `json:"workloads,omitempty"`
@@ -56,13 +57,13 @@ type Test struct {
 	Promise string `json:"promise,omitempty"`
 	// ConsistencyModel is the model that transactions must satisfy; empty is strict serializability.
 	ConsistencyModel string `json:"consistency_model,omitempty"`
-	// Canaries are the processes that keep reading while other calls hang; see [Notes.ByCanary].
+	// Canaries are the processes that keep reading while other calls hang. In Go, see [Notes.ByCanary].
 	Canaries []int `json:"canaries,omitempty"`
 	// Operations lists the operations of the workload. One that never succeeded counts as untested.
 	Operations []string `json:"operations,omitempty"`
-	// Reads lists the read-only operations; see [Notes.ReadOnly].
+	// Reads lists the read-only operations. In Go, see [Notes.ReadOnly].
 	Reads []string `json:"reads,omitempty"`
-	// Lasting lists the operations that continue until their client ends them; see [Notes.Lasts].
+	// Lasting lists the operations that continue until their client ends them. In Go, see [Notes.Lasts].
 	Lasting []string `json:"lasting,omitempty"`
 	// DirectCalls says that a call succeeds only if the node of its events answers it.
 	DirectCalls bool `json:"direct_calls,omitempty"`
@@ -89,13 +90,14 @@ type Test struct {
 	Tells []string `json:"tells,omitempty"`
 	// Speed is how many times as fast as real time the members' clocks ran; 0 means 1. The history is in real time.
 	Speed int `json:"speed,omitempty"`
-	// Timing is nil if the target does not report it.
+	// Timing has the target's timeouts in real time. It is nil if the target does not report them.
 	Timing *Timing `json:"timing,omitempty"`
 	// Settings are the servers' effective settings, if the user gave a configuration file.
 	Settings []Setting `json:"settings,omitempty"`
-	// Traits says which traits the servers have; read it with [Test.Has].
+	// Traits says which behaviours the servers have that checkers must allow for, such as "changes-voters". In Go, read
+	// it with [Test.Has].
 	Traits map[Trait]bool `json:"traits,omitempty"`
-	// Warnings say what the target's vendor does not support about this run.
+	// Warnings lists what the target's vendor does not support about this run.
 	Warnings []string `json:"warnings,omitempty"`
 	// Hazards are the dangerous settings that the servers have.
 	Hazards []Hazard `json:"hazards,omitempty"`
@@ -108,10 +110,10 @@ type Test struct {
 	Thresholds []string `json:"thresholds,omitempty"`
 	// Caveat says which guarantee the target, by its documentation, does not give. It may be empty.
 	Caveat  string            `json:"caveat,omitempty"`
-	Options map[string]string `json:"options,omitempty"`
+	Options map[string]string `json:"options,omitempty"` // the run's flags, by name
 	// Drawn names the options that were chosen at random from the seed.
 	Drawn []string          `json:"drawn,omitempty"`
-	Build map[string]string `json:"build,omitempty"` // versions of sunder, Go, the kernel
+	Build map[string]string `json:"build,omitempty"` // the versions of sunder, Go and the kernel
 }
 
 // Real converts a duration on the members' clocks to real time. The test may be nil.
@@ -125,18 +127,17 @@ func (t *Test) Real(d time.Duration) time.Duration {
 // Capacity is the result of measuring a cluster before the first fault, in calls per second.
 type Capacity struct {
 	Throughput float64 `json:"throughput"` // the highest rate of answers
-	Limit      float64 `json:"limit"`      // of the load from then on
+	Limit      float64 `json:"limit"`      // the limit of the load that follows from it
 }
 
-// Timing says how the members of a target detect that their leader is gone. The leader sends them a message every
-// Heartbeat. A member stands for election if it has not heard from the leader for some time, which is at least
-// Election.
+// Timing says how the members of a target detect that their leader is gone.
 type Timing struct {
-	Heartbeat time.Duration `json:"heartbeat_ns"`
-	Election  time.Duration `json:"election_ns"`
+	Heartbeat time.Duration `json:"heartbeat_ns"` // the time between two heartbeats of the leader
+	Election  time.Duration `json:"election_ns"`  // the least time without one before a member stands for election
 }
 
-// Phase is a part of a run. Each lasts until the next one is noted.
+// Phase is a part of a run: "launch", "load", "heal", "recover", "final" or "end", in this order. Each lasts until the
+// next one is noted.
 type Phase string
 
 // The phases, in their order.
@@ -151,45 +152,46 @@ const (
 
 // Claim says that a node leads a term.
 type Claim struct {
-	Term uint64 `json:"term"`
+	Term uint64 `json:"term"` // the term, from 1
 	// Source is "log" if the node logged it, or "status" if it answered a poll.
 	Source string `json:"source"`
 }
 
 // Status is a node's report about itself.
 type Status struct {
-	Role   string `json:"role"` // leader, follower, candidate, ...
-	Term   uint64 `json:"term"`
-	Leader string `json:"leader,omitempty"`
+	Role   string `json:"role"`             // such as "leader", "follower" or "candidate"
+	Term   uint64 `json:"term"`             // the node's term
+	Leader string `json:"leader,omitempty"` // the leader that it knows, if any
 	// Vague says that Role and Term may be from different moments, so that they are not a [Claim].
 	Vague   bool   `json:"vague,omitempty"`
-	Commit  uint64 `json:"commit,omitempty"`
-	Applied uint64 `json:"applied,omitempty"`
-	// Hash of the applied state, if the target has one. Two nodes that applied the same
-	// index must have the same hash.
+	Commit  uint64 `json:"commit,omitempty"`  // its commit index
+	Applied uint64 `json:"applied,omitempty"` // the index of the last entry that it applied
+	// Hash is the hash of the applied state, if the target has one. Two nodes that applied the same index must have the
+	// same hash.
 	Hash string `json:"hash,omitempty"`
 }
 
 // Hash is the hash of a node's state at a revision of the store. All nodes must have the same hash at the same
 // revision.
 type Hash struct {
-	Revision uint64 `json:"revision"`
+	Revision uint64 `json:"revision"` // the revision that was hashed
 	// Since is the compaction revision, if the hash covers past revisions. Hashes are compared only if it is equal.
 	Since int64  `json:"since,omitempty"`
-	Sum   string `json:"sum"`
+	Sum   string `json:"sum"` // the hash
 	// Part names what is hashed, if not the keys: "sessions". Revision is then an index of the log.
 	Part string `json:"part,omitempty"`
 }
 
-// FaultEvent is the value of an event of the nemesis. All events of one fault have the same ID.
+// FaultEvent is the value of an event of the nemesis, process -1. An "invoke" starts the injection. An "ok" follows if
+// its effect was observed, and otherwise an "info". A call of "heal" ends the fault.
 type FaultEvent struct {
-	ID int `json:"id"`
-	// Lane names the fault stream, Fault describes the fault, and Takes is its impact. Only the event that starts the
-	// injection has these three fields.
+	ID int `json:"id"` // the same in all events of one fault
+	// Lane names the fault stream, Fault describes the fault as in a schedule, and Takes is its impact. Only the event
+	// that starts the injection has these three fields.
 	Lane     string          `json:"lane,omitempty"`
 	Fault    json.RawMessage `json:"fault,omitempty"`
 	Takes    *Impact         `json:"takes,omitempty"`
-	Evidence json.RawMessage `json:"evidence,omitempty"` // in the outcome of the injection
+	Evidence json.RawMessage `json:"evidence,omitempty"` // the observed effect, in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`
 	// Nothing says that an unconfirmed fault certainly had no effect, so that it need not be counted.
@@ -209,7 +211,7 @@ type Exit struct {
 
 // Recovery says whether the healed cluster served again: every member answered, and all agreed on the leader.
 type Recovery struct {
-	Served bool `json:"served"`
+	Served bool `json:"served"` // true if it did
 	// Why says what was still wrong at the end, if it did not serve.
 	Why string `json:"why,omitempty"`
 	// CPUWait is the fraction of the time since the last heal that a node's threads spent waiting for a processor. It
@@ -219,7 +221,7 @@ type Recovery struct {
 
 // Last is the plan of the final calls, which are made at every member.
 type Last struct {
-	Calls []LastCall `json:"calls"`
+	Calls []LastCall `json:"calls"` // the planned calls
 	// By lists the client companions that make the calls instead, if there are any.
 	By []string `json:"by,omitempty"`
 	// AnyMember says that one member's answer to each call is enough, because only the leader serves.
@@ -232,21 +234,23 @@ type Last struct {
 
 // LastCall is a planned final call.
 type LastCall struct {
-	F   string `json:"f"`
-	Key string `json:"key"`
+	F   string `json:"f"`   // the operation
+	Key string `json:"key"` // its key
 }
 
 // Told is a protocol step that a node logged. Coverage goals and explanations use it, but no verdict depends on it.
 type Told struct {
+	// What is "candidate", "vote", "follower", "sends-snapshot" or "installed-snapshot". It is "bug-triggered" if a
+	// planted bug has changed a decision of the node.
 	What string `json:"what"`
-	Term uint64 `json:"term,omitempty"`
+	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote is for; empty if the log line does not say.
 	For string `json:"for,omitempty"`
 	// LastIndex and LastTerm identify the last entry of the node's log when it voted or became a candidate. They are 0
 	// if the log line does not say.
 	LastIndex uint64 `json:"last_index,omitempty"`
 	LastTerm  uint64 `json:"last_term,omitempty"`
-	// Bug names the planted bug of a [ToldBugTriggered].
+	// Bug names the planted bug of "bug-triggered".
 	Bug string `json:"bug,omitempty"`
 }
 
@@ -270,27 +274,28 @@ func AllTold() []string {
 
 // Alias is the name under which a node appears in logs, such as its Raft ID.
 type Alias struct {
-	Alias string `json:"alias"`
+	Alias string `json:"alias"` // that name
 }
 
 // Alarm is a log line in which a node reports a serious error.
 type Alarm struct {
 	// What is the kind of error: "panic", "data race", "corruption".
 	What string `json:"what"`
-	Line string `json:"line"`
+	Line string `json:"line"` // the log line
 }
 
-// Finding is a violation that was found while the run was under way.
+// Finding is a violation that was found while the run was under way. The final check decides the verdict.
 type Finding struct {
-	Checker string `json:"checker"`
-	Why     string `json:"why"`
-	// At is when its evidence was complete; [Never] if it rests on no event.
+	Checker string `json:"checker"` // the checker that found it
+	Why     string `json:"why"`     // its explanation
+	// At is when its evidence was complete, or the largest 64-bit integer if it rests on no event. In Go, that is
+	// [Never].
 	At time.Duration `json:"at_ns"`
 }
 
 // Members lists the members of the cluster from this event on.
 type Members struct {
-	Nodes []string `json:"nodes"`
+	Nodes []string `json:"nodes"` // their names
 }
 
 // Machine describes the load on the machine while clients called.

@@ -14,17 +14,17 @@ const FReload = "reload"
 type Reload struct {
 	// Read is when the files were read.
 	Read   time.Duration `json:"read_ns"`
-	Stored LogState      `json:"stored"`
-	Loaded LogState      `json:"loaded"`
+	Stored LogState      `json:"stored"` // the state in the files
+	Loaded LogState      `json:"loaded"` // the state that the process logged
 }
 
 // LogState is a node's term, and the end of its log.
 type LogState struct {
-	Term uint64 `json:"term"`
+	Term uint64 `json:"term"` // the node's term
 	// LastIndex and LastTerm name the entry that was written last. A snapshot may stand for it in a loaded log.
 	LastIndex uint64 `json:"last_index"`
 	LastTerm  uint64 `json:"last_term"`
-	// Snapshot is, in a loaded state, the index up to which the node has a snapshot in place of entries.
+	// Snapshot is the index up to which the node has a snapshot in place of entries. Only a loaded state has it.
 	Snapshot uint64 `json:"snapshot,omitempty"`
 }
 

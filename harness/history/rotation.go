@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// FLeadership is a note of the Observer, in [PhaseFinal]: the outcome of making the event's node the leader, a
+// FLeadership is a note of the Observer, in the phase "final": the outcome of making the event's node the leader, a
 // [Leadership].
 const FLeadership = "leadership"
 

@@ -12,10 +12,10 @@ import (
 const FStored = "stored"
 
 // Stored is the persistent Raft state that was read from the files of a stopped node. One reading may take several
-// notes. Only its first has States or Err, and it omits the entries that earlier readings of the node had.
+// notes. Only its first has "states" or "err", and it omits the entries that earlier readings of the node had.
 type Stored struct {
-	// States are in the order in which the node wrote them. From the term of the first one on, they include every vote
-	// that the node has stored.
+	// States are the node's terms and votes, in the order in which it wrote them. From the term of the first one on,
+	// they include every vote that the node has stored.
 	States []HardState `json:"states,omitempty"`
 	// Entries are the log entries, including those that were overwritten later.
 	Entries []EntrySums `json:"entries,omitempty"`
@@ -25,17 +25,17 @@ type Stored struct {
 
 // HardState is a node's term, and its vote in that term.
 type HardState struct {
-	Term  uint64 `json:"term"`
-	Voted bool   `json:"voted,omitempty"`
+	Term  uint64 `json:"term"`            // the node's term
+	Voted bool   `json:"voted,omitempty"` // whether it has voted in that term
 	// For is the name or the [Alias] of the candidate. It is empty if that is unknown.
 	For string `json:"for,omitempty"`
 }
 
 // EntrySums has the checksums of consecutive log entries of one term.
 type EntrySums struct {
-	Term  uint64 `json:"term"`
+	Term  uint64 `json:"term"`  // the term of some consecutive entries
 	First uint64 `json:"first"` // the index of the first entry
-	Sums  []byte `json:"sums"`  // four bytes for each entry
+	Sums  []byte `json:"sums"`  // a CRC-32 of four bytes for each entry
 }
 
 // sumBytes is the size of an entry's checksum.

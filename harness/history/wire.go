@@ -69,11 +69,13 @@ func (t MessageType) FromLeader() bool {
 }
 
 // Message is a Raft message, seen as it left its sender. It may never have arrived. A history has only the messages
-// that say something new about a rule of Raft; docs/raft-rules.md lists them.
+// that say something new about a rule of Raft, such as votes and the first message of each leader.
 type Message struct {
+	// Type is "request-vote", "vote" (a granted one), "append", "heartbeat", "snapshot", "ack", "lack" (an answer that
+	// shows a missing entry) or "wait" (the last of many answers to heartbeats from a follower that lags).
 	Type MessageType `json:"type"`
-	To   string      `json:"to"`
-	Term uint64      `json:"term"`
+	To   string      `json:"to"`   // the receiver
+	Term uint64      `json:"term"` // the term in the message
 	// Sent is when the message was seen. Its note is recorded later.
 	Sent time.Duration `json:"sent_ns"`
 	// Started is when the sending process was started. The kernel may send a message after its process has ended.
@@ -88,9 +90,9 @@ type Message struct {
 	Holders []string `json:"holders,omitempty"`
 	// Entry is one of the entries of an append.
 	Entry *Entry `json:"entry,omitempty"`
-	// Asked is, for an acknowledgement or a vote, the earliest time at which the entry or a request for a vote in this
-	// term can have been sent to its sender. For a lack, it is when the request that it answers was sent. It is 0 if
-	// that is unknown.
+	// Asked is the earliest time at which the sender of an "ack" or "vote" can have been sent the entry, or a request
+	// for a vote in this term. For a "lack", it is when the request that it answers was sent. It is 0 if that is
+	// unknown.
 	Asked time.Duration `json:"asked_ns,omitempty"`
 	// Synced is when the sender began the latest of the syncs that it had finished, or 0 if it had finished none. It is
 	// nil if an earlier process of the node may have stored the entry or the vote, or if syncs were not seen.
@@ -99,8 +101,8 @@ type Message struct {
 
 // Entry is an entry of a Raft log.
 type Entry struct {
-	Index uint64 `json:"index"`
-	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"` // its position in the log
+	Term  uint64 `json:"term"`  // the term in which it was created
 	// PrevTerm is the term of the entry before it, or 0 if that is unknown.
 	PrevTerm uint64 `json:"prev_term,omitempty"`
 	// Sum is a checksum of its type and data.

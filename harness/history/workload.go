@@ -9,13 +9,13 @@ import (
 
 // Workload describes one of several workloads that run concurrently.
 type Workload struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // the workload's name
 	// Slots is how many processes the workload has at a time. The workloads take their slots in order, from 0. Process
 	// p is in slot p modulo the number of all slots.
 	Slots int `json:"slots"`
-	// Checkers judge the calls of this workload alone.
+	// Checkers are the checkers that judge the calls of this workload alone.
 	Checkers []string `json:"checkers,omitempty"`
-	// Operations are those that its clients call.
+	// Operations are the operations that its clients call.
 	Operations []string `json:"operations,omitempty"`
 }
 

@@ -24,9 +24,9 @@ type Waypoint struct {
 
 // Reach says how often a run reached a goal, and when it first did.
 type Reach struct {
-	Name  string        `json:"name"`
-	Times int           `json:"times"`
-	First time.Duration `json:"first_ns"`
+	Name  string        `json:"name"`     // the coverage goal
+	Times int           `json:"times"`    // how often the run reached it
+	First time.Duration `json:"first_ns"` // when it first did
 	// Unseen says that the goal cannot be detected with this target.
 	Unseen bool `json:"unseen,omitempty"`
 }

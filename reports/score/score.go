@@ -25,16 +25,16 @@ const (
 	HTMLFile = "score.html"
 )
 
-// Score is the content of score.json: the runs made so far.
+// Score is the runs that "sunder score" has made so far.
 type Score struct {
-	Schema  int               `json:"schema"` // [Schema]
-	Started time.Time         `json:"started"`
-	Build   map[string]string `json:"build,omitempty"`
+	Schema  int               `json:"schema"`          // the version of the format, 1
+	Started time.Time         `json:"started"`         // when the score began
+	Build   map[string]string `json:"build,omitempty"` // the versions of sunder, Go and the kernel
 	// Limit is the time limit of each run.
 	Limit    time.Duration `json:"limit_ns"`
-	Target   string        `json:"target,omitempty"`
-	Profiles []string      `json:"profiles"`
-	Runs     []Run         `json:"runs"`
+	Target   string        `json:"target,omitempty"` // the system under test
+	Profiles []string      `json:"profiles"`         // the values of --profile that are compared
+	Runs     []Run         `json:"runs"`             // one entry for each run
 	// Former summarizes earlier scores, oldest first, for trends.
 	Former []Former `json:"former,omitempty"`
 }
@@ -59,18 +59,22 @@ const (
 
 // Run is one run of a score.
 type Run struct {
-	Profile string `json:"profile"`
+	Profile string `json:"profile"` // the run's --profile
 	// Bug is the planted bug; empty for a control run.
-	Bug     string `json:"bug,omitempty"`
-	HeldOut bool   `json:"held_out,omitempty"`
-	Seed    uint64 `json:"seed"`
-	Status  Status `json:"status"`
+	Bug string `json:"bug,omitempty"`
+	// HeldOut says that the bug was not examined while the defaults were tuned.
+	HeldOut bool `json:"held_out,omitempty"`
+	// Seed is the seed of the run.
+	Seed uint64 `json:"seed"`
+	// Status is "found" or "missed" for a planted bug, "passed" for a valid control run, "alarm" for a violation that
+	// no planted bug can cause, "unknown" for that verdict, or "broken" for a run without a verdict.
+	Status Status `json:"status"`
 	// After is the duration of the load until the violation, or its whole duration if there was none.
 	After   time.Duration `json:"after_ns"`
-	Checker string        `json:"checker,omitempty"` // the first to detect it
-	Why     string        `json:"why"`
-	CPU     time.Duration `json:"cpu_ns"` // of controller and nodes
-	Rate    float64       `json:"rate"`   // successful operations per second
+	Checker string        `json:"checker,omitempty"` // the first checker that found a violation
+	Why     string        `json:"why"`               // the reason for the status
+	CPU     time.Duration `json:"cpu_ns"`            // the processor time of sunder and the nodes
+	Rate    float64       `json:"rate"`              // successful operations per second
 	// Triggered says whether the planted bug changed a decision of some node. It is nil if that was not recorded.
 	Triggered *bool `json:"triggered,omitempty"`
 	// RuleBroken says that a checker of the nodes' internals found the bug, and ClientHarmed that a checker of the
@@ -79,8 +83,8 @@ type Run struct {
 	ClientHarmed bool `json:"client_harmed,omitempty"`
 	// Reached are the coverage goals that the run reached.
 	Reached []string `json:"reached,omitempty"`
-	Command string   `json:"command"`
-	Dir     string   `json:"dir,omitempty"` // if it was kept
+	Command string   `json:"command"`       // the command that repeats the run
+	Dir     string   `json:"dir,omitempty"` // the run directory, if it was kept
 }
 
 // key identifies a run within a score.
@@ -311,12 +315,16 @@ func (s Score) Whole() bool {
 
 // Former is the summary of an earlier score.
 type Former struct {
-	Started        time.Time     `json:"started"`
-	Revision       string        `json:"revision,omitempty"`
-	Profile        string        `json:"profile"`
-	Recall         float64       `json:"recall"`
-	RecallHeldOut  float64       `json:"recall_held_out"`
-	Median         time.Duration `json:"median_ns"`
+	Started  time.Time `json:"started"`            // when that score began
+	Revision string    `json:"revision,omitempty"` // the commit of sunder
+	Profile  string    `json:"profile"`            // the --profile of its runs
+	// Recall is the share of runs that found their bug, averaged over the bugs that are not held out. RecallHeldOut is
+	// the same for the held-out bugs.
+	Recall        float64 `json:"recall"`
+	RecallHeldOut float64 `json:"recall_held_out"`
+	// Median is the median time to find a bug that is not held out.
+	Median time.Duration `json:"median_ns"`
+	// Alarms counts the false alarms in control runs, and Rights the control runs.
 	Alarms, Rights int
 }
 

@@ -20,7 +20,7 @@ import (
 
 // Story is the explanation of a violation.
 type Story struct {
-	// Class is the kind of violation, such as [StaleRead].
+	// Class is the kind of violation, such as "stale read".
 	Class Class `json:"class"`
 	// Checker is the checker that found it.
 	Checker string `json:"checker"`
@@ -31,7 +31,7 @@ type Story struct {
 	// Calm is set if no fault was active from a second before From until At, and no earlier one can have had a
 	// lasting effect.
 	Calm bool `json:"calm,omitempty"`
-	// Anomaly is the name of the finding's [checking.Anomaly]. It is more specific than Class.
+	// Anomaly is the name of the finding's anomaly. It is more specific than Class.
 	Anomaly string `json:"anomaly,omitempty"`
 	// From and At bound the period in which the violation happened. If a protocol error preceded the violation, the
 	// period ends with that error.
@@ -68,9 +68,9 @@ func (s *Story) Chain() string {
 
 // Fact is an observation from the history.
 type Fact struct {
-	At    time.Duration `json:"at_ns"`
+	At    time.Duration `json:"at_ns"` // when it happened
 	Text  string        `json:"text"`  // a sentence, with its time
-	Index int           `json:"index"` // of the event
+	Index int           `json:"index"` // the index of its event in the history
 	// Label is a few words for a picture; empty for a fault.
 	Label string `json:"label,omitempty"`
 	// Culprit marks the fact that the proof blames.

@@ -15,15 +15,19 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// A Build describes a program in Go, which sunder builds with an adjustable clock and with failpoints.
+// A Build is a Go program that sunder builds with an adjustable clock and with failpoints, which are places in the code
+// at which a fault can stop it. On the "docker" fleet a container has only this program, and none for "prepare" or
+// "roles".
 type Build struct {
-	// Package is the directory of the main package, relative to the file.
+	// Package is the directory of the main package, relative to the file. It is required.
 	Package string `yaml:"package"`
-	// Failpoints lists modules that get failpoints, besides the program's own and its Raft library.
+	// Failpoints lists further modules that get failpoints, such as "go.etcd.io/bbolt". The program's own module always
+	// does, and so does each with a word in its path that begins with "raft", "paxos" or "dragonboat".
 	Failpoints []string `yaml:"failpoints"`
-	// Clocks is false for a system that does not promise to survive clock faults.
+	// Clocks is false to turn off clock faults, for a system that is safe only if clocks agree, such as one that reads
+	// under a leader's lease. The default is true.
 	Clocks *bool `yaml:"clocks"`
-	// Race adds Go's race detector.
+	// Race adds Go's race detector, which needs a C compiler.
 	Race bool `yaml:"race"`
 	// Tags are build tags.
 	Tags []string `yaml:"tags"`

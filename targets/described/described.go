@@ -22,94 +22,117 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
-// A Description is the content of a target's YAML file.
+// A Description is the content of a target file. It needs "program" or "build", and one way to call the members: the
+// requests "read" and "write", a "driver", or "maelstrom".
 type Description struct {
-	// Name is the target's name in runs. It defaults to the file's name.
+	// Name is the target's name in reports. The default is the file's name without its extension.
 	Name string `yaml:"name"`
-	// Program is a path, relative to the file if it has a slash, or the name of a program on PATH.
+	// Program is the program of a member: a name on PATH, or a path with a slash, relative to the file. It must stay in
+	// the foreground. Kills and pauses also reach its descendants, and on Linux even daemons that keep the environment
+	// variable "SUNDER_NODE_MARK".
 	Program string `yaml:"program"`
-	// Build is an alternative to Program for a program in Go.
+	// Build is a Go program that sunder builds. It replaces Program and Image.
 	Build *Build `yaml:"build"`
-	// Image is the container image that has the programs of all nodes. The target then runs on the docker fleet.
+	// Image is a container image that has the programs of all nodes and of Prepare. The nodes then run on the "docker"
+	// fleet, and Program replaces the image's entry point. Inside, only "{{.DataDir}}" and "/tmp" are writable, and
+	// "{{.Dir}}" is not visible. Drivers and Setup run outside.
 	Image string `yaml:"image"`
-	// Arguments are templates over [Member].
-	Arguments   []string          `yaml:"arguments"`
+	// Arguments are the program's arguments, as templates that can use [Member].
+	Arguments []string `yaml:"arguments"`
+	// Environment has further environment variables. Their values are templates, like Arguments.
 	Environment map[string]string `yaml:"environment"`
-	// Files maps paths in the member's data directory to templates. They are written before each start.
+	// Files maps paths in the member's data directory to templates. sunder writes these files before each start.
 	Files map[string]string `yaml:"files"`
 	// Workdir is a template for the working directory, relative to the file. By default it is sunder's, or the image's.
 	Workdir string `yaml:"workdir"`
-	// Root is false for a program that refuses to run as root.
+	// Root is false for a program that refuses to run as root; the default is true. A node that would see itself as
+	// root then sees the user ID 65534. Outside a container it keeps its access to files, so this is no sandbox.
 	Root *bool `yaml:"root"`
-	// Nodes, LaunchTimeout and RecoverTimeout are the defaults of runs; see [target.Defaults].
-	Nodes          int            `yaml:"nodes"`
-	LaunchTimeout  fault.Duration `yaml:"launch_timeout"`
+	// Nodes is the default of --nodes.
+	Nodes int `yaml:"nodes"`
+	// LaunchTimeout is the default of --launch-timeout, which must cover Roles, Prepare and Setup too.
+	LaunchTimeout fault.Duration `yaml:"launch_timeout"`
+	// RecoverTimeout is the default of --recover-timeout.
 	RecoverTimeout fault.Duration `yaml:"recover_timeout"`
-	// Dump says how a member that hangs shows its stacks. Go programs do not need it.
+	// Dump says how a member that does not recover shows its stacks. By default, Go programs get SIGQUIT.
 	Dump *Dump `yaml:"dump"`
-	// Start is "together", the default, or "in-order": each member then starts once those before it serve.
+	// Start is "together", the default, or "in-order": a member then starts once those before it are ready and, with a
+	// status or a Claim, have a leader. Restarts have no order.
 	Start string `yaml:"start"`
 	// Prepare lists the commands that run at a member before it starts.
 	Prepare []Preparation `yaml:"prepare"`
-	// Setup lists the steps that run once, when all members are ready.
+	// Setup lists the steps that run once, when all members are ready. Readiness must not depend on them.
 	Setup []Step `yaml:"setup"`
-	// Roles describes the nodes that are not members, by the name of their kind.
+	// Roles describes the nodes that are not members, by the name of their role. They need the "netns" or "docker"
+	// fleet, and raise the defaults of --launch-timeout and --recover-timeout to one minute.
 	Roles map[string]Role `yaml:"roles"`
-	// Flags has the defaults of the target flags that templates read. Such flags are not passed on to members.
+	// Flags declares target flags with their defaults. "--target-flag NAME=VALUE" sets one, and any template can read
+	// it with `{{flag "NAME"}}`. A target flag that is not declared becomes the argument "--NAME=VALUE" of each member.
 	Flags map[string]string `yaml:"flags"`
-	// Ports names the ports that a member listens on. Members use the first among themselves, and clients use "client".
-	// The default is "peer" and "client".
+	// Ports names the ports that a member listens on; the default is `[peer, client]`. Members use the first among
+	// themselves, and clients call "client". Write `[client]` if one port serves both. The "local" fleet connects
+	// members only on the first port, so a template that uses a peer's other ports needs "netns" or "docker".
 	Ports []string `yaml:"ports"`
-	// SameAddresses requires every member to have one address for all its peers, as systems do that exchange addresses.
-	// Such a system runs in network namespaces, not behind proxies.
+	// SameAddresses must be true if members tell each other their addresses. It rules out the "local" fleet, on which
+	// each member sees its peers at different addresses.
 	SameAddresses bool `yaml:"same_addresses"`
-	// Ready is the HTTP path that returns status 200 once a member serves. If it is empty, a member is ready once it
-	// accepts connections.
+	// Ready is an HTTP path on the port "client" that returns status 200 once a member is ready. By default, a member
+	// is ready once that port accepts connections.
 	Ready string `yaml:"ready"`
 	// ReadyLog is a regular expression for the line that a member logs once it serves, after every start.
 	ReadyLog string `yaml:"ready_log"`
-	// Volatile marks members that keep nothing on disk and therefore must not be killed.
+	// Volatile is true if members keep nothing on disk. Faults then do not kill them.
 	Volatile bool `yaml:"volatile"`
 	// Serves is "all", the default, "leader" if followers refuse calls or redirect them, or "by-key" if each member
 	// serves only some keys.
 	Serves string `yaml:"serves"`
-	// Headers are sent with every HTTP request. They are templates without data.
+	// Headers are headers for every HTTP request, including those of Ready and Status. Their values can read Flags.
 	Headers map[string]string `yaml:"headers"`
 	// Driver is a program that calls members. It is an alternative to Read, Write and CAS, unless it only
 	// reports the status.
 	Driver *Driver `yaml:"driver"`
-	// Maelstrom is the workload of a program written for Maelstrom: lin-kv, txn-list-append or txn-rw-register.
-	Maelstrom string  `yaml:"maelstrom"`
-	Read      Request `yaml:"read"`
-	Write     Request `yaml:"write"`
-	// CAS is the compare-and-set request, or nil if the system has none.
-	CAS    *Request `yaml:"cas"`
-	Status *Status  `yaml:"status"`
-	// Claim is a regular expression for the line that a member logs when it becomes leader. Its one group captures the
-	// term.
+	// Maelstrom is "lin-kv", "txn-list-append" or "txn-rw-register", for a program written for that workload. It
+	// implies Volatile. See docs/your-system/target-files.md#maelstrom-programs.
+	Maelstrom string `yaml:"maelstrom"`
+	// Read is the request that returns the value of a key.
+	Read Request `yaml:"read"`
+	// Write is the request that sets a key.
+	Write Request `yaml:"write"`
+	// CAS is the compare-and-set request, which sets a key only if it has an expected value. It is optional.
+	CAS *Request `yaml:"cas"`
+	// Status says how to ask a member for the leader, so that faults can hit the leader.
+	Status *Status `yaml:"status"`
+	// Claim is a regular expression for the line that a member logs when it becomes leader, with one group for the
+	// term. sunder then checks that no term has two leaders. Unlike a status, which is polled, the log misses no
+	// election.
 	Claim string `yaml:"claim"`
-	// SingleLeader marks a system that does not fence deposed leaders, so two leaders at once are an error even in
-	// different terms.
+	// SingleLeader is true if two leaders at the same time are a violation, as in a system without terms. It needs a
+	// status.
 	SingleLeader bool `yaml:"single_leader"`
-	// Raft names the wire format of the members' Raft library, or is nil.
+	// Raft names the wire format of the members' consensus library, so that sunder can check their messages.
 	Raft *Raft `yaml:"raft"`
-	// Promise is the consistency model that the system promises. The default is linearizable.
+	// Promise is the consistency model to check: "linearizable" (the default), "sequential", "eventual", or an
+	// isolation level. See docs/your-system/target-files.md#promises.
 	Promise string `yaml:"promise"`
 
 	dir             string // the file's directory
 	claim, readyLog *regexp.Regexp
 }
 
-// Status describes a member's JSON status endpoint. Role, Term and Leader are paths in the response.
+// Status is an HTTP endpoint at which a member reports the leader in JSON. It needs "path", and "leader" or "role".
+// Positions in the response are written like the "value" of a [Request].
 type Status struct {
+	// Path is the path of a GET request to the port "client".
 	Path string `yaml:"path"`
-	// Role locates a string that is "leader", in any letter case, on the leader. If Role is empty, a member leads if it
-	// names itself as the leader.
+	// Role is the position of a string that is "leader", in any letter case, on the leader. Without it, a member leads
+	// if it names itself as the leader.
 	Role string `yaml:"role"`
-	Term string `yaml:"term"` // a number
-	// Leader locates the leader's node name or one of its addresses, or null. It may be empty if Role is not.
+	// Term is the position of the member's term, a number.
+	Term string `yaml:"term"`
+	// Leader is the position of the leader: null, a node name such as "n1", a member's "host:port" or URL, or a host
+	// that only one member has.
 	Leader string `yaml:"leader"`
-	// Exact promises that role and term are read atomically, so that a leader's status proves that it led that term.
+	// Exact is true if the member reads Role and Term atomically. sunder then checks that no term has two leaders.
 	Exact bool `yaml:"exact"`
 }
 

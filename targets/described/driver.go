@@ -13,15 +13,15 @@ import (
 )
 
 // A Driver is a program that calls members in their own protocol. Each driver process acts as one client of one member.
-// It prints {"type": "ready"} once it accepts calls. It then reads one JSON call per line from its standard input,
+// It prints `{"type": "ready"}` once it accepts calls. It then reads one JSON call per line from its standard input,
 // prints one JSON reply per line, and exits when its input ends. Its standard error is shown if it fails.
 type Driver struct {
-	// Program is a path, relative to the file if it has a slash, or the name of a program on PATH.
+	// Program is a name on PATH, or a path with a slash, relative to the file.
 	Program string `yaml:"program"`
-	// Arguments are templates over [Door].
+	// Arguments are templates that can use [Door].
 	Arguments []string `yaml:"arguments"`
-	// Operations lists the supported operations: read, write, cas, txn, set, bank, counter and status. The default is
-	// read and write.
+	// Operations lists which of "read", "write", "cas", "txn", "set", "bank", "counter" and "status" the driver
+	// supports. The default is the first two. A driver that has only "status" works beside the HTTP requests.
 	Operations []string `yaml:"operations"`
 }
 
@@ -94,8 +94,8 @@ func (d *Driver) calls() bool {
 
 // Door is the data for the templates of a driver's arguments. It identifies the member to call.
 type Door struct {
-	Node string // n1, n2 and so on
-	Dir  string // the directory of the description
+	Node string // the member's name, such as "n1"
+	Dir  string // the directory of the target file
 
 	addr func(port string) string
 }
@@ -117,39 +117,54 @@ func (d Door) Port(name string) (string, error) { return portOf(d.Addr(name)) }
 // understands reports whether the driver supports an operation.
 func (d *Driver) understands(op string) bool { return d != nil && slices.Contains(d.Operations, op) }
 
-// A driverCall is one line of a driver's input.
+// A driverCall is one line of a driver's input. The driver must perform it as one transaction.
 type driverCall struct {
-	ID    int     `json:"id"` // counts from 1 in each process
-	Op    string  `json:"op"`
-	Key   string  `json:"key,omitempty"`
-	Value *string `json:"value,omitempty"` // write, cas, add
-	Old   *string `json:"old,omitempty"`   // cas
-	// Txn is a transaction in Jepsen's notation, and Data says whether its keys are "lists" or "registers".
-	Data     string          `json:"data,omitempty"`
-	Txn      json.RawMessage `json:"txn,omitempty"`
-	Accounts int             `json:"accounts,omitempty"` // open
-	From     *int            `json:"from,omitempty"`     // transfer
-	To       *int            `json:"to,omitempty"`       // transfer
-	Amount   *int64          `json:"amount,omitempty"`   // open, transfer, increment
-	// TimeoutMS is the time that the driver has to reply. After that it is killed.
+	// ID is the number of the call, from 1 in each process.
+	ID int `json:"id"`
+	// Op is "read", "write", "cas", "txn" or "status"; for a set, "add" or "elements"; for a bank, "open", "transfer"
+	// or "balances"; for a counter, "increment" or "count".
+	Op string `json:"op"`
+	// Key names the register, set, bank or counter.
+	Key string `json:"key,omitempty"`
+	// Value is the new value of a "write" or "cas", or the element of an "add".
+	Value *string `json:"value,omitempty"`
+	// Old is the value that a "cas" expects.
+	Old *string `json:"old,omitempty"`
+	// Data says whether the keys of Txn are "lists" or "registers". The two must be stored apart.
+	Data string `json:"data,omitempty"`
+	// Txn is a transaction in Jepsen's notation, such as `[["append", 1, 7], ["r", 1, null]]`. A write of 7 to register
+	// 1 is `["w", 1, 7]`.
+	Txn json.RawMessage `json:"txn,omitempty"`
+	// Accounts is the number of accounts to "open". Those that exist already must not change.
+	Accounts int `json:"accounts,omitempty"`
+	// From and To are the accounts of a "transfer", numbered from 0.
+	From *int `json:"from,omitempty"`
+	To   *int `json:"to,omitempty"`
+	// Amount is the amount of a "transfer" or "increment", or the first balance of each account for "open".
+	Amount *int64 `json:"amount,omitempty"`
+	// TimeoutMS is the time that the driver has to reply, in milliseconds. A driver that takes longer is restarted.
 	TimeoutMS int64 `json:"timeout_ms,omitempty"`
 }
 
 // A driverReply is one line of a driver's output.
 type driverReply struct {
-	ID int `json:"id"` // the ID of the call
-	// Type is "ok", "fail" (the call certainly had no effect), "info" (the outcome is unknown), "mismatch" (a CAS
-	// found another value, or a transfer too little money), or "conflict" (the system rolled the call back because of a
-	// concurrent one). The first line has the type "ready".
+	ID int `json:"id"` // the number of the call
+	// Type is "ok", "fail" (the call certainly had no effect), "info" (the outcome is unknown), "mismatch" (a "cas"
+	// found another value, or a "transfer" too little money or no account), or "conflict" (the system rolled the call
+	// back because of a concurrent one). The first line has the type "ready".
 	Type  string `json:"type"`
-	Error string `json:"error"` // the reason for fail or info
-	// Redirect, with fail or info, is the node name or address of the member that serves the key.
+	Error string `json:"error"` // the reason for "fail" or "info"
+	// Redirect is the name or address of the member that serves the key. It is optional, with "fail" or "info".
 	Redirect string `json:"redirect"`
-	// Value is the result of a call. For a read, it is a string, a number, or null for an absent key.
-	Value  json.RawMessage `json:"value"`
-	Leader string          `json:"leader"` // status: the leader's node name or address, or empty if it is unknown
-	Role   string          `json:"role"`
-	Term   uint64          `json:"term"`
+	// Value is the result. For "read", it is a string, a number, or null for an absent key. For "txn", it is the
+	// transaction with the results of its reads. For "elements", it is a list in any order. For "balances", it is an
+	// object such as `{"0": 20, "1": 30}`. For "count", it is a number, which is 0 for a new counter.
+	Value json.RawMessage `json:"value"`
+	// Leader, Role and Term answer "status"; see [Status]. Role and Term are optional. With "serves: leader", Role
+	// alone is enough.
+	Leader string `json:"leader"`
+	Role   string `json:"role"`
+	Term   uint64 `json:"term"`
 }
 
 // check converts a reply to an error, or nil on success.

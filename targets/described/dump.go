@@ -7,12 +7,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// Dump says how a member shows its stacks: after a signal, or through a command.
+// Dump is the way to make a member show its stacks: either a signal or a command.
 type Dump struct {
-	// Signal is a name such as "SIGQUIT", or "none" to leave a Go program alone.
+	// Signal is a name such as "SIGUSR1", or "none" to leave a Go program alone.
 	Signal string `yaml:"signal"`
-	// Program and Arguments are as in [Description]. The templates also have .Pid, the ID of the member's process.
-	Program   string   `yaml:"program"`
+	// Program is a program that prints the stacks, such as "jstack".
+	Program string `yaml:"program"`
+	// Arguments are templates that can use [Member], and "{{.Pid}}" for the ID of the member's process.
 	Arguments []string `yaml:"arguments"`
 }
 

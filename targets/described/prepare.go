@@ -9,10 +9,18 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// A Preparation is a command that runs at a node before it starts, such as one that creates or repairs its data.
+// A Preparation is a command that runs at a node before it starts, such as one that creates or repairs its data. It
+// runs after "files" are written, with the node's network, environment, working directory and user. Its output goes to
+// the node's log.
+//
+// Commands that run once must be listed first. If one fails, the launch fails. They rule out the faults that wipe or
+// corrupt a disk, because the node could not create its data again.
+//
+// The other commands need "/bin/sh", and are a part of the node: faults hit them, and a failure is an exit of the node.
 type Preparation struct {
-	// Program and Arguments are as in [Description].
-	Program   string   `yaml:"program"`
+	// Program is a name on PATH, or a path with a slash, relative to the file.
+	Program string `yaml:"program"`
+	// Arguments are templates that can use [Member].
 	Arguments []string `yaml:"arguments"`
 	// Only is "first" or "others" for a command that runs only at the first node, or only at the others.
 	Only string `yaml:"only"`

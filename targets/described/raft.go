@@ -6,15 +6,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Raft describes the Raft messages on the members' first port, for the checker wire.
+// Raft is the format of the Raft messages on the members' first port. See docs/reference/checking.md#rafts-rules.
 type Raft struct {
-	// Protocol is hashicorp/raft or etcd/rafthttp.
+	// Protocol is "hashicorp/raft" for that library's "NetworkTransport", or "etcd/rafthttp".
 	Protocol string `yaml:"protocol"`
-	// Prefix is what a Raft connection begins with, if the port is shared with other protocols.
+	// Prefix is the bytes that a Raft connection begins with, if the port is shared with other protocols.
 	Prefix string `yaml:"prefix"`
-	// NoSync marks members that do not sync their logs, or keep them outside their data directories.
+	// NoSync is true if members do not sync their logs, or keep them outside their data directories.
 	NoSync bool `yaml:"no_sync"`
-	// AllVote promises that all nodes are voters from the start, so that quorums can be checked.
+	// AllVote is true if all nodes are voters from the start. Only then are quorums checked.
 	AllVote bool `yaml:"all_vote"`
 }
 

@@ -13,24 +13,39 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Request describes the HTTP request for one operation. All its texts but Method are templates over [Call].
+// Request is a plain HTTP request to a member's port "client", and the meaning of its responses. The path, headers,
+// body, JSONPath query and conditions are templates that can use [Call].
+//
+// A response has one of four outcomes: "failed", "absent", "mismatch" or "ok". Any other response and a timeout leave a
+// write indeterminate. sunder does not send a request again after a redirect.
 type Request struct {
-	Method  string            `yaml:"method"`
-	Path    string            `yaml:"path"`
+	// Method is the HTTP method, which is required. A write or compare-and-set cannot use GET, which may be sent twice.
+	Method string `yaml:"method"`
+	// Path is the path and query. It begins with a slash.
+	Path string `yaml:"path"`
+	// Headers are further headers. They override those of the whole file.
 	Headers map[string]string `yaml:"headers"`
-	Body    string            `yaml:"body"`
-	// Value is the path of the value in a JSON response: names joined by dots, such as "node.value", or a JSONPath
-	// query (RFC 9535), such as "$.rows[0]". If it is empty, the whole body is the value.
+	// Body is the request's body. If it begins with "{" or "[", the default content type is "application/json".
+	Body string `yaml:"body"`
+	// Value is the position of a read's value in a JSON response: names joined by dots, such as "node.value", or a
+	// JSONPath query (RFC 9535) for one value, such as `$.rows[0]` or `$["{{.Key}}"]`. The default is the whole body.
+	// The read fails if the position does not exist. An empty value and null mean that the key is absent, and `"7"` and
+	// `7.0` are read as 7.
 	Value string `yaml:"value"`
-	// These lists classify status codes. OK means success, and defaults to 200. Absent means that a read found no key.
-	// Mismatch means that a CAS found another value. Failed means that the request did not and never will take effect.
-	// Any other status leaves the outcome unknown.
-	OK       []int `yaml:"ok"`
-	Absent   []int `yaml:"absent"`
+	// OK lists the statuses of success. The default is 200.
+	OK []int `yaml:"ok"`
+	// Absent lists the statuses of a read that finds no key.
+	Absent []int `yaml:"absent"`
+	// Mismatch lists the statuses of a compare-and-set that finds another value or no key. That request needs this
+	// field or MismatchIf.
 	Mismatch []int `yaml:"mismatch"`
-	Failed   []int `yaml:"failed"`
-	// These are conditions on the body, as JSONPath filter expressions. An outcome with a condition applies only if it
-	// holds, and by default to the statuses in OK.
+	// Failed lists the statuses which prove that the request had no effect and never will. A wrong entry causes false
+	// alarms.
+	Failed []int `yaml:"failed"`
+	// OKIf, AbsentIf, MismatchIf and FailedIf are conditions on the body, such as `$.changed == 1` or
+	// `search($.error, "regexp")`. Each is a JSONPath filter expression in which "$" is the body, or its text if it is
+	// not JSON. The outcome then needs both the condition and one of its statuses, which default to those of OK.
+	// Outcomes with conditions are tried first, in the order Failed, Absent, Mismatch, OK.
 	OKIf       string `yaml:"ok_if"`
 	AbsentIf   string `yaml:"absent_if"`
 	MismatchIf string `yaml:"mismatch_if"`

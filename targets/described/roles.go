@@ -18,25 +18,31 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// A Role is a kind of node that the members depend on, such as a coordination service. Clients do not call it.
+// A Role is a kind of node that the members depend on, such as a coordination service. Clients do not call it, and
+// sunder does not check its data. The nodes of a role "etcd" are named "etcd-1", "etcd-2" and so on.
+//
+// A fault on a member's links includes its links to these nodes. In a partition, they stay with the members that the
+// fault did not select.
 type Role struct {
-	// Nodes is the number of nodes. The default is 1.
+	// Nodes is the number of nodes, which --nodes does not count. The default is 1. All roles together can have 30.
 	Nodes int `yaml:"nodes"`
-	// Target names a built-in target, with an optional version: "etcd@v3.6.16". It launches the nodes. Program then
-	// replaces the one that sunder would build, and Flags are its target flags.
-	Target string            `yaml:"target"`
-	Flags  map[string]string `yaml:"flags"`
+	// Target names a built-in target that launches the nodes, such as "etcd" or "etcd@v3.6.16". It can be combined only
+	// with Nodes, Flags and Program. In Go, it must be one of the [Builtins].
+	Target string `yaml:"target"`
+	// Flags are the target flags of Target.
+	Flags map[string]string `yaml:"flags"`
 
-	// The other fields are as in [Description]. In their templates, Members are the nodes of this role.
-	Program     string            `yaml:"program"`
+	// Program is the program of the nodes. With Target, it replaces the server that sunder would build.
+	Program string `yaml:"program"`
+	// Arguments are as for members. In all templates of a role, ".Members" are the nodes of that role.
 	Arguments   []string          `yaml:"arguments"`
-	Environment map[string]string `yaml:"environment"`
-	Files       map[string]string `yaml:"files"`
-	Workdir     string            `yaml:"workdir"`
-	Root        *bool             `yaml:"root"`
-	Prepare     []Preparation     `yaml:"prepare"`
-	Ports       []string          `yaml:"ports"`
-	Ready       string            `yaml:"ready"`
+	Environment map[string]string `yaml:"environment"` // as for members
+	Files       map[string]string `yaml:"files"`       // as for members
+	Workdir     string            `yaml:"workdir"`     // as for members
+	Root        *bool             `yaml:"root"`        // as for members
+	Prepare     []Preparation     `yaml:"prepare"`     // as for members
+	Ports       []string          `yaml:"ports"`       // as for members
+	Ready       string            `yaml:"ready"`       // as for members
 }
 
 // Builtins are the targets that a role can name, by name.

@@ -14,9 +14,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
-// A Step is a part of the setup of a cluster: an HTTP request or a command, with templates over [Member]. It is tried
-// at one member after the other until it succeeds, so it must be safe to repeat.
+// A Step is an HTTP request or a command that sets up the running cluster. sunder tries it at one member after the
+// other, for up to 10 s each, until it succeeds. It must therefore be safe to repeat. Its templates can use [Member],
+// which describe that member.
 type Step struct {
+	// Request is a request that must have the outcome "ok".
 	Request *Request `yaml:"request"`
 	// Program and Arguments are a command that runs where the clients do. It has succeeded if its exit status is 0.
 	Program   string   `yaml:"program"`

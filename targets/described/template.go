@@ -13,19 +13,21 @@ import (
 	"text/template"
 )
 
-// Member is the data for the templates of a member's arguments, environment and files.
+// Member is the data for the templates that start a node. Besides the functions of Go's text/template, there are three
+// more: `{{json .DataDir}}` writes a JSON string, `{{next}}` begins a new argument, and `{{flag "NAME"}}` reads a
+// target flag.
 type Member struct {
-	Node    string // n1, n2 and so on
-	Number  int    // 1, 2 and so on
-	Index   int    // 0, 1 and so on
-	DataDir string // survives restarts
-	Dir     string // the directory of the description
-	Members []Peer // all members, at the addresses that this one uses for them; it listens on its own
-	Others  []Peer // all but this one
-	Self    Peer   // its own entry
-	Seed    uint64
-	First   bool // it is the first member
-	// FirstMember is the entry of the first member, which others may join.
+	Node    string // the node's name: "n1", "n2" and so on
+	Number  int    // its position, from 1
+	Index   int    // its position, from 0
+	DataDir string // its data directory, which survives restarts
+	Dir     string // the directory of the target file
+	Members []Peer // all members including this one, at the addresses that this one must use for them
+	Others  []Peer // all members but this one
+	Self    Peer   // this member, with the addresses on which it must listen
+	Seed    uint64 // a seed for the node's random numbers
+	First   bool   // true for the first member, at every start
+	// FirstMember is the first member, which others may join.
 	FirstMember Peer
 	// FirstStart is false once the member is restarted.
 	FirstStart bool
@@ -36,7 +38,7 @@ type Member struct {
 // Peers are the nodes of one role.
 type Peers []Peer
 
-// Role returns the nodes of a role. The role "members" is that of the members.
+// Role returns the nodes of a role, as in `{{(.Role "etcd").Addrs "client"}}`. The members have the role "members".
 func (m Member) Role(name string) (Peers, error) {
 	nodes, ok := m.roles[name]
 	if !ok {
@@ -49,9 +51,9 @@ func listKeys[V any](m map[string]V) string { return strings.Join(slices.Sorted(
 
 // A Peer is a member with the addresses at which another member reaches it.
 type Peer struct {
-	Node   string
-	Number int
-	Index  int
+	Node   string // its name
+	Number int    // its position, from 1
+	Index  int    // its position, from 0
 	Host   string // its address without a port
 	addr   map[string]string
 }
@@ -100,9 +102,11 @@ func hostOf(addr string) string {
 
 // Call is the data for the templates of requests. In a path, its fields are URL-escaped.
 type Call struct {
-	Key, Value, Old string
-	// Client identifies a connection, and Sequence numbers its requests from 1. A client that gets an error continues
-	// under another number.
+	Key   string // the key to read or write
+	Value string // the value to write: an integer that is not sent twice for a key
+	Old   string // the value that a compare-and-set expects
+	// Client and Sequence are for systems that detect duplicates. Client identifies a connection, and Sequence numbers
+	// its requests from 1.
 	Client, Sequence int
 }
 

@@ -26,47 +26,74 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
-// A File describes a running cluster.
+// A File is the file of --attach, which describes a running cluster. Paths in it are relative to the file. See
+// docs/etcd-consul/machines.md#attach.
 type File struct {
-	// Cluster is the ID that all members must report.
-	Cluster string            `yaml:"cluster"`
-	Nodes   map[string]member `yaml:"nodes"`
-	TLS     *struct {
-		CA         string `yaml:"ca"`
-		Cert       string `yaml:"cert"`
-		Key        string `yaml:"key"`
+	// Cluster is the ID that all members must report. It is required. For etcd it is the cluster ID in hexadecimal.
+	// For Consul it is the datacenter and a hash of the voters' IDs, which changes when a server is replaced. A run
+	// with a wrong ID stops before any write, and shows the actual one.
+	Cluster string `yaml:"cluster"`
+	// Nodes has all voting members, named "n1", "n2" and so on. It is required.
+	Nodes map[string]member `yaml:"nodes"`
+	// TLS is required with https, and not allowed with http. All its fields are optional, so it may be "{}".
+	TLS *struct {
+		// CA is a PEM file with the authorities to trust. The default is those of this machine.
+		CA string `yaml:"ca"`
+		// Cert and Key are PEM files with the client's certificate and its key.
+		Cert string `yaml:"cert"`
+		Key  string `yaml:"key"`
+		// ServerName is the name to expect in the members' certificates, instead of their hosts.
 		ServerName string `yaml:"server_name"`
 	} `yaml:"tls"`
-	// SecretEnv and SecretFile hold the password of User, or a token.
-	User       string `yaml:"user"`
+	// User is the etcd user.
+	User string `yaml:"user"`
+	// SecretEnv and SecretFile name the environment variable or the file that has the password of User, or Consul's
+	// token. Only one of them can be set.
 	SecretEnv  string `yaml:"secret_env"`
 	SecretFile string `yaml:"secret_file"`
-	// Prefix begins every key that sunder uses.
+	// Prefix is the beginning of every key that sunder uses. It ends with a slash. The default is "sunder/".
 	Prefix string `yaml:"prefix"`
-	// MaxBytes limits the keys and values that one run writes.
+	// MaxBytes is how many bytes of keys and values a run may write, without a unit. Further writes are not sent, and
+	// the run then cannot be valid. The default is 16 MiB.
 	MaxBytes int64 `yaml:"max_bytes"`
-	// Exclusive says that the cluster has no other users, and allows operations that affect all keys.
-	Exclusive     bool                     `yaml:"exclusive"`
-	AllowMajority bool                     `yaml:"allow_majority"`
-	Faults        map[string]faultCommands `yaml:"faults"`
-	Logs          []string                 `yaml:"logs"`
+	// Exclusive is true if the cluster has no other users. It allows the faults "compact", "defragment" and "snapshot".
+	Exclusive bool `yaml:"exclusive"`
+	// AllowMajority lets faults hit a majority of the members, and adds the selectors "majority" and "all".
+	AllowMajority bool `yaml:"allow_majority"`
+	// Faults has the commands of each fault, by its name in --nemesis. A name has lower-case letters, digits and
+	// dashes.
+	Faults map[string]faultCommands `yaml:"faults"`
+	// Logs is a command that follows a member's log from now on, written like the commands of a fault. It is restarted
+	// if it ends. sunder reads elections and panics from its output, in etcd's JSON format or in either of Consul's.
+	Logs []string `yaml:"logs"`
 
 	path string // absolute
 }
 
 type member struct {
-	Client string `yaml:"client"` // a URL
-	Host   string `yaml:"host"`   // for commands; by default that of Client
+	// Client is "http://HOST:PORT" or "https://HOST:PORT". It must lead to this one member, and not to a balancer or to
+	// a client agent of Consul.
+	Client string `yaml:"client"`
+	// Host is the value of "{{.Host}}" in commands. The default is the host of Client.
+	Host string `yaml:"host"`
 
 	addr string
 }
 
-// A faultCommands is three commands on one node. Check succeeds while the fault is in effect.
+// faultCommands are three required commands that act on one member. Each is a list of a program and its arguments,
+// which can use "{{.Node}}" and "{{.Host}}". It runs without a shell, in the file's directory. For two literal braces,
+// write `{{"{{"}}`.
 type faultCommands struct {
-	Do     []string `yaml:"do"`
-	Undo   []string `yaml:"undo"`
-	Check  []string `yaml:"check"`
-	Impact string   `yaml:"impact"`
+	// Do injects the fault.
+	Do []string `yaml:"do"`
+	// Undo ends the fault, and exits with 0. It may run twice, or after a Do that failed.
+	Undo []string `yaml:"undo"`
+	// Check exits with 0 while the fault is active, and with 1 while it is not. Any other status is an error.
+	Check []string `yaml:"check"`
+	// Impact is "down" if the member answers no call, "isolated" if it has no link to the other members, or "degraded"
+	// if its links are slow or lossy. Faults named "kill", "pause" or "partition" must leave it out, and all others
+	// need it. A "partition" must cut the member off from all others.
+	Impact string `yaml:"impact"`
 }
 
 // The faults whose impact is known, and the impacts that others can have.

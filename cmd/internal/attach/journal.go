@@ -11,15 +11,16 @@ import (
 	"syscall"
 )
 
-// A journal lists what a run has yet to undo. There is one for each cluster, in the user's configuration directory, so
-// that the next run finds it wherever it starts. It exists from before the run's first change until after its last.
+// A journal is the list of what a run with --attach has yet to undo; "sunder heal" finishes it. Each cluster has one,
+// under "sunder/journals" in the user's configuration directory, so that the next run finds it wherever it starts. It
+// exists from before the run's first change until after its last.
 type journal struct {
-	Target string  `json:"target"`
-	Prefix string  `json:"prefix"` // of the run's keys
-	Owner  string  `json:"owner"`  // of the cluster's reservation
-	Dir    string  `json:"dir"`    // in which commands run
-	Open   []entry `json:"open"`
-	// Members has the member ID of each node. Older journals lack it.
+	Target string  `json:"target"` // the name of the target
+	Prefix string  `json:"prefix"` // the prefix of the run's keys
+	Owner  string  `json:"owner"`  // the name under which the run has locked the cluster
+	Dir    string  `json:"dir"`    // the directory in which commands run
+	Open   []entry `json:"open"`   // the faults that may be active
+	// Members has the member ID of each node. It may be missing.
 	Members map[string]string `json:"members,omitempty"`
 
 	path string
@@ -28,11 +29,11 @@ type journal struct {
 
 // An entry is a fault that may be active.
 type entry struct {
-	Fault string   `json:"fault"`
-	Node  string   `json:"node"`
-	Undo  []string `json:"undo"`
-	Check []string `json:"check"`
-	// MayBeGone says that the undo has a reason to fail: do failed, or the paused process was killed.
+	Fault string   `json:"fault"` // the fault's name
+	Node  string   `json:"node"`  // the member that it hits
+	Undo  []string `json:"undo"`  // the command that ends it
+	Check []string `json:"check"` // the command that says whether it is active
+	// MayBeGone says that the undo has a reason to fail: "do" failed, or the paused process was killed.
 	MayBeGone bool `json:"may_be_gone,omitempty"`
 }
 

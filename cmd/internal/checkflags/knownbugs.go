@@ -27,6 +27,18 @@ func (k *knownBugsFlag) Set(text string) error {
 	return fmt.Errorf("use %s or %s", tolerateKnownBugs, failOnKnownBugs)
 }
 
+// acceptFile is the file of --accept. See docs/etcd-consul/nightly.md#known-bugs.
+type acceptFile struct {
+	// Findings lists the findings to tolerate.
+	Findings []struct {
+		// Signature is the exact signature that a run prints, such as "lease/broken-lease/early-expiry". It is
+		// required.
+		Signature string `yaml:"signature"`
+		// Reason says why the finding is acceptable, and is shown with it. It is required.
+		Reason string `yaml:"reason"`
+	} `yaml:"findings"`
+}
+
 // Accept is a file of accepted findings; it implements [pflag.Value].
 type Accept struct {
 	path     string
@@ -41,12 +53,7 @@ func (a *Accept) Set(path string) error {
 	if path == "" { // the default, which a run records like any other value
 		return nil
 	}
-	var file struct {
-		Findings []struct {
-			Signature string `yaml:"signature"`
-			Reason    string `yaml:"reason"`
-		} `yaml:"findings"`
-	}
+	var file acceptFile
 	doc, err := yamlfile.Load(path, &file)
 	if err != nil {
 		return err

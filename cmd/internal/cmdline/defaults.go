@@ -15,13 +15,18 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
-// DefaultsFile, in the working directory, sets the defaults of flags for each command, so that a team can share them:
+// DefaultsFile has the [defaultFlags] of the working directory, so that a team can share them.
+const DefaultsFile = "sunder.yaml"
+
+// defaultFlags are default flags for the commands that you run in the file's directory. Each command has a section,
+// which maps flags without their dashes to a value or a list of values. The command line takes precedence, and the runs
+// of a suite, score, search or shrink ignore the file.
 //
 //	run:
 //	  target: ./mydb.yaml
 //	  nodes: 3
 //	  mix: read=50,write=50
-const DefaultsFile = "sunder.yaml"
+type defaultFlags map[string]map[string]defaultValues
 
 // ApplyDefaults sets the flags that the file has and the command line does not. Nodes, and runs that a suite, score or
 // shrink starts, ignore the file.
@@ -30,7 +35,7 @@ func ApplyDefaults(cmd *cobra.Command, _ []string) error {
 	if isNode || os.Getenv(child.OwnFlagsEnv) != "" {
 		return nil
 	}
-	var sections map[string]map[string]defaultValues
+	var sections defaultFlags
 	doc, err := yamlfile.Load(DefaultsFile, &sections)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -9,18 +9,31 @@ import (
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
+// file is the file of --hosts. See docs/etcd-consul/machines.md#ssh.
+type file struct {
+	// SSH is the command that connects to a host, with its options, such as `[ssh, -F, ssh_config]`. It runs in the
+	// file's directory. The default is "ssh".
+	SSH []string `yaml:"ssh"`
+	// Hosts lists one host for each node. With --nodes, a run uses the first few.
+	Hosts []struct {
+		// Host is a destination for ssh, such as "user@a.example" or a name from the SSH configuration. It is required.
+		Host string `yaml:"host"`
+		// Address is the IPv4 address for clients and peers. The default is the one at which the host sees ssh arrive.
+		Address netip.Addr `yaml:"address"`
+	} `yaml:"hosts"`
+	// Dir is the directory for programs and data on each host, absolute or relative to the home directory. The default
+	// is ".cache/sunder/remote".
+	Dir string `yaml:"dir"`
+	// Port is the first of the eight ports that a run uses, from 1024 to 32759. The default is 7001.
+	Port uint16 `yaml:"port"`
+	// Agent is the path of a Linux build of the same sunder for the hosts, relative to the file. The default is the
+	// running program.
+	Agent string `yaml:"agent"`
+}
+
 // Read reads and validates a file. It contacts nothing.
 func Read(path string) (c ssh.Config, err error) {
-	var f struct {
-		SSH   []string `yaml:"ssh"`
-		Hosts []struct {
-			Host    string     `yaml:"host"`
-			Address netip.Addr `yaml:"address"`
-		} `yaml:"hosts"`
-		Dir   string `yaml:"dir"`
-		Port  uint16 `yaml:"port"`
-		Agent string `yaml:"agent"`
-	}
+	var f file
 	doc, err := yamlfile.Load(path, &f)
 	if err != nil {
 		return c, err

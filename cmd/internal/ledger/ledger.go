@@ -36,30 +36,33 @@ const (
 	maxBytes              = 64 << 20 // of a file that is read
 )
 
-// A Ledger belongs to one target, whatever its version.
+// A Ledger is the record of what "sunder search" has tried and found on one target, whatever its version. A search
+// rewrites it after every run.
 type Ledger struct {
-	Version int    `json:"version"`
-	Target  string `json:"target"`
-	// Overlaps counts the pairs of operations that were made to meet.
+	Version int    `json:"version"` // the version of the format, 1
+	Target  string `json:"target"`  // the target's name, without a version
+	// Overlaps counts the pairs of operations that were made to meet: by the operation that was held, then by the
+	// failpoint, and then by the second operation. The empty failpoint counts attempts that caught nothing. Merging
+	// takes the larger of two counts.
 	Overlaps nemesis.Tried `json:"overlaps"`
 	// Preferred names the failpoints that faults should prefer. Only the input of a run has it, and merging drops it.
 	Preferred []string `json:"preferred,omitempty"`
-	// Settings has the pairs of randomized settings that some run had together.
+	// Settings has up to 20,000 pairs of randomized settings that some run had together.
 	Settings map[string]bool `json:"settings"`
 	// Failpoints says for each failpoint of the server whether a run has passed it.
 	Failpoints map[string]bool `json:"failpoints"`
 	// Features says the same for coverage goals and parts of the API, by group and then by name.
 	Features map[string]map[string]bool `json:"features"`
-	// Findings are the violations, by signature.
+	// Findings are the 300 violations that were seen last, by signature.
 	Findings map[string]Finding `json:"findings"`
-	// Searches are the latest searches, oldest first.
+	// Searches are the latest 300 searches, oldest first.
 	Searches []Search `json:"searches"`
 }
 
 // A Finding is all violations with one signature.
 type Finding struct {
-	First time.Time `json:"first"`
-	Last  time.Time `json:"last"`
+	First time.Time `json:"first"` // when it was first seen
+	Last  time.Time `json:"last"`  // when it was last seen
 	// Why, Command and Dir describe a run that had it. Dir is relative to the directory of that run's search.
 	Why     string `json:"why"`
 	Command string `json:"command"`
@@ -67,16 +70,17 @@ type Finding struct {
 	// With is the signature of the first violation of that run, if that is another one. They may have one cause, so only
 	// that one is replayed.
 	With string `json:"with,omitempty"`
-	// Replay is nil until the finding has been replayed. It may be from an earlier run than Command.
+	// Replay is the smallest command that showed the finding again, or nil until it has been replayed. It may be from
+	// an earlier run than Command.
 	Replay *Replay `json:"replay,omitempty"`
 }
 
 // A Replay is the smallest command that showed a finding again, and how often fresh tries of it did.
 type Replay struct {
-	At         time.Time `json:"at"`
-	Command    string    `json:"command"`
-	Tries      int       `json:"tries"`
-	Reproduced int       `json:"reproduced"`
+	At         time.Time `json:"at"`         // when it was replayed
+	Command    string    `json:"command"`    // the command line
+	Tries      int       `json:"tries"`      // how often it was tried
+	Reproduced int       `json:"reproduced"` // how many tries showed the finding
 	// Server names the version and the planted bugs that Command tests, and Files are those that it reads.
 	Server string   `json:"server"`
 	Files  []string `json:"files,omitempty"`
@@ -84,11 +88,11 @@ type Replay struct {
 
 // A Search is one invocation of the command.
 type Search struct {
-	Started time.Time     `json:"started"`
-	Took    time.Duration `json:"took_ns"`
-	Seed    uint64        `json:"seed"`
-	Shard   int           `json:"shard,omitempty"`
-	// These count its runs by their result.
+	Started time.Time     `json:"started"`         // when the search began
+	Took    time.Duration `json:"took_ns"`         // its duration
+	Seed    uint64        `json:"seed"`            // its seed
+	Shard   int           `json:"shard,omitempty"` // its shard, if any
+	// Valid, Invalid, Unknown and Errors count its runs by their result.
 	Valid   int `json:"valid"`
 	Invalid int `json:"invalid"`
 	Unknown int `json:"unknown"`
@@ -97,7 +101,8 @@ type Search struct {
 	Found map[string]int `json:"found,omitempty"`
 	// Caveats counts its runs by the known bugs that they tolerated or avoided, and by what they did not check.
 	Caveats map[string]int `json:"caveats,omitempty"`
-	Samples []Sample       `json:"samples"`
+	// Samples are snapshots of the ledger's growth during the search.
+	Samples []Sample `json:"samples"`
 }
 
 // Runs returns the number of runs.
@@ -105,7 +110,9 @@ func (s Search) Runs() int { return s.Valid + s.Invalid + s.Unknown + s.Errors }
 
 // A Sample has the totals of the ledger after some runs of a search.
 type Sample struct {
-	Runs       int `json:"runs"`
+	// Runs is the number of runs so far.
+	Runs int `json:"runs"`
+	// Failpoints, Overlaps and Findings are the totals of the ledger at that point.
 	Failpoints int `json:"failpoints"`
 	Overlaps   int `json:"overlaps"`
 	Findings   int `json:"findings"`
