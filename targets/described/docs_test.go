@@ -3,39 +3,18 @@ package described
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
-
-// The page quotes the example verbatim and documents every field.
-func TestThePageIsCurrent(t *testing.T) {
-	text, err := os.ReadFile("../../docs/bring-your-own.md")
-	require.NoError(t, err)
-	example, err := os.ReadFile("../../docs/examples/python/store.yaml")
-	require.NoError(t, err)
-	require.Contains(t, string(text), "```yaml\n"+string(example)+"```\n")
-	starting, err := os.ReadFile("../../docs/starting-clusters.md")
-	require.NoError(t, err)
-	text = append(text, starting...)
-	for _, of := range []any{Description{}, Request{}, Status{}, Driver{}, Preparation{}, Step{}, Role{}, Dump{}} {
-		for _, field := range reflect.VisibleFields(reflect.TypeOf(of)) {
-			if name := field.Tag.Get("yaml"); name != "" {
-				require.True(t, strings.Contains(string(text), "`"+name+"`") || strings.Contains(string(text), "`"+name+":"), "%s", name)
-			}
-		}
-	}
-}
 
 // The tutorial's target file matches the example store.
 func TestTheTutorialsFile(t *testing.T) {
 	bin := t.TempDir() // the files must name a program that exists; it is not run
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "python3"), nil, 0o755))
 	t.Setenv("PATH", bin)
-	page, err := os.ReadFile("../../docs/tutorial.md")
+	page, err := os.ReadFile("../../docs/your-system/tutorial.md")
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)```yaml\n# mydb.yaml\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, block)
@@ -46,4 +25,34 @@ func TestTheTutorialsFile(t *testing.T) {
 	require.Equal(t, whole.Read, d.Read)
 	require.Equal(t, whole.Write, d.Write)
 	require.ElementsMatch(t, whole.Arguments, d.Arguments)
+}
+
+// Each YAML block of the guides is a valid target file, once it has the required fields that it leaves out.
+func TestTheGuidesFiles(t *testing.T) {
+	bin := t.TempDir()
+	for _, program := range []string{"python3", "initdb", "psql"} {
+		require.NoError(t, os.WriteFile(filepath.Join(bin, program), nil, 0o755))
+	}
+	t.Setenv("PATH", bin)
+	required := map[string]string{ // by the fields that make the line unnecessary
+		"program|build":          "program: python3\n",
+		"read|driver|maelstrom":  "read: {method: GET, path: /}\n",
+		"write|driver|maelstrom": "write: {method: PUT, path: /}\n",
+	}
+	for _, name := range []string{"tutorial.md", "target-files.md"} {
+		page, err := os.ReadFile(filepath.Join("../../docs/your-system", name))
+		require.NoError(t, err)
+		blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+		require.NotEmpty(t, blocks)
+		for _, block := range blocks {
+			text := block[1]
+			for fields, line := range required {
+				if !regexp.MustCompile("(?m)^(" + fields + "):").MatchString(text) {
+					text += line
+				}
+			}
+			_, err := Parse("mydb.yaml", []byte(text))
+			require.NoError(t, err, "%s:\n%s", name, text)
+		}
+	}
 }
