@@ -22,7 +22,7 @@ import (
 
 // linear checks that the operations on each key are linearizable (Herlihy and Wing 1990): they have a total order that
 // respects real time and is legal for a register. Linearizability is local, so each key is checked separately, by the
-// fastest engine that is exact for it (package register; docs/checking.md).
+// fastest engine that is exact for it (package register; docs/reference/checking.md).
 type linear struct {
 	checking.Options
 	// model is [modelRegister] to skip keys of other data types. Otherwise such keys are an error.

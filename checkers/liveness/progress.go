@@ -17,7 +17,7 @@ import (
 )
 
 // progress rejects runs that prove nothing: too few operations, unconfirmed faults, an early end, or no final reads.
-// Its verdict is then Unknown, and never Invalid. docs/checking.md lists the conditions.
+// Its verdict is then Unknown, and never Invalid. docs/reference/checking.md lists the conditions.
 type progress struct{ checking.Options }
 
 // DefaultMinRate is the default for the successful calls per second that are required while a quorum is reachable.

@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// wire checks the rules of Raft (Figures 2 and 3) on the messages that the tap recorded. docs/raft-rules.md has the
-// rules and their limits.
+// wire checks the rules of Raft (Figures 2 and 3) on the messages that the tap recorded. docs/reference/checking.md
+// has the rules and their limits.
 //
 // A message was seen as it left its sender, so the checker never assumes that it arrived. The order of two messages
 // proves only that the first is no answer to the second. All else is ordered by terms, and by the starts of processes.

@@ -1,8 +1,9 @@
 # A target file tells sunder how to start and call your system.
 # Try it with 'sunder doctor --target FILE', then test with 'sunder run --target FILE'.
-# docs/bring-your-own.md in sunder's repository describes all fields.
+# docs/reference/target-file.md in sunder's manual describes all fields.
 
 # How to start one member: a program on PATH, or a path relative to this file.
+# For a Go program, 'build: {package: .}' in its place adds failpoints and clock faults.
 program: ./server
 arguments:
   - --id={{.Node}}                    # n1, n2, ...; {{.Number}} is 1, 2, ...

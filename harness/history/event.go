@@ -2,8 +2,8 @@
 // observation of the cluster, in the order in which the controller saw them. It is meant for users who write checkers
 // or analyse runs.
 //
-// A history is one file of JSON lines (see docs/history.md), and is the only input of a checker. The package does not
-// depend on the harness, so histories of any age and origin can be checked without a cluster.
+// A history is one file of JSON lines (see docs/reference/files.md), and is the only input of a checker. The package
+// does not depend on the harness, so histories of any age and origin can be checked without a cluster.
 //
 // The terms are Jepsen's. A process is one logical client and never has two calls open at once. A call is an [Invoke]
 // event, followed by [OK] (it took effect), [Fail] (it certainly did not) or [Info] (it is indeterminate). A process

@@ -24,7 +24,7 @@ var (
 func Compressed(start []byte) bool { return bytes.HasPrefix(start, zstdMagic) }
 
 // Unpack returns the text of a history in any format: decompressed if it is gzip or zstd, and without a byte order
-// mark. Reading it fails once it exceeds the limits of size or expansion in docs/limits.md.
+// mark. Reading it fails once it exceeds the limits of size or expansion in docs/reference/files.md.
 func Unpack(r io.Reader) (io.Reader, error) {
 	if f, ok := r.(fs.File); ok {
 		if info, err := f.Stat(); err == nil && info.Size() > limits.HistoryBytes {

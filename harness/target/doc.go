@@ -1,5 +1,5 @@
 // Package target defines what a system under test implements. If a YAML file can describe your system, you need no Go;
-// see docs/bring-your-own.md.
+// see docs/your-system/target-files.md.
 //
 // # What is required
 //

@@ -17,7 +17,7 @@ func TestTheManualHasTheTable(t *testing.T) {
 	const path, command = "../../../docs/reference/excuses.md", "go test ./checkers/internal/excuse -update"
 	var page strings.Builder
 	page.WriteString("# Excuses\n\nA checker lets an anomaly pass only if the history shows one of these events. " +
-		"[How histories are checked](../checking.md#what-a-pass-covers)\nexplains how they are counted.\n")
+		"[How histories are checked](checking.md#what-a-pass-covers)\nexplains how they are counted.\n")
 	for effect, heading := range []string{
 		Allowed:    "Allowed\n\nThe item is counted as excused, and the run may be valid.",
 		Undecided:  "Undecided\n\nThe verdict is `unknown` instead of `invalid`.",

@@ -1,5 +1,5 @@
 // Package limits has the limits on sunder's input. They are well above real use, and keep a damaged or generated file
-// from exhausting the machine. docs/limits.md lists them for users.
+// from exhausting the machine. docs/reference/files.md lists them for users.
 package limits
 
 import "fmt"
