@@ -48,6 +48,7 @@ type fleet struct {
 	mu        sync.Mutex
 	journal   *journal // nil until the cluster may be changed, and after Close
 	unrenewed error    // why the last renewal of the reservation failed
+	blocked   []string // the member of each defragmentation that may be running
 	lastUndo  time.Time
 }
 

@@ -111,10 +111,18 @@ func (n *attachedNode) inject(ctx context.Context, name string) error {
 	return shell.await(ctx, e.Check, true)
 }
 
-// admit writes a fault to the journal, unless the voters have changed or a majority of them would then be faulty. That
-// includes members that do not answer for reasons of their own.
+// admit writes a fault to the journal, if [fleet.guard] allows it.
 func (f *fleet) admit(ctx context.Context, e entry) error {
-	faulty, active := []string{e.Node}, f.active()
+	return f.guard(ctx, e.Node, func() error {
+		f.journal.Open = append(f.journal.Open, e)
+		return f.journal.save()
+	})
+}
+
+// guard calls record, with f.mu held, unless the voters have changed or a fault at the member would leave a majority of
+// them faulty. That includes members that do not answer for reasons of their own.
+func (f *fleet) guard(ctx context.Context, member string, record func() error) error {
+	faulty, active := []string{member}, f.active()
 	others, err := f.spared(faulty, active)
 	if err != nil {
 		return err
@@ -142,11 +150,10 @@ func (f *fleet) admit(ctx context.Context, e entry) error {
 		return f.unrenewed
 	}
 	// A node that was healed meanwhile has not been asked, so it still counts as faulty.
-	if _, err := f.spared(faulty, append(active, f.journal.Open...)); err != nil {
+	if _, err := f.spared(append(faulty, f.blocked...), append(active, f.journal.Open...)); err != nil {
 		return err
 	}
-	f.journal.Open = append(f.journal.Open, e)
-	return f.journal.save()
+	return record()
 }
 
 // spared returns the nodes that are neither faulty nor hit by an active fault. It fails if they are too few.

@@ -109,6 +109,9 @@ func (t *tenant) Operate(ctx context.Context, n node.Node, what capability.Name)
 	if !slices.Contains(t.Can(), what) {
 		return fmt.Errorf("%s is not allowed: %w", what, target.ErrNotApplied) // nothing was sent
 	}
+	if what == capability.Defragment {
+		return t.redacted(n.(*attachedNode).defragment(ctx))
+	}
 	return t.redacted(t.system.Operate(ctx, n, what))
 }
 
