@@ -1,10 +1,12 @@
 package programs
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"debug/elf"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -61,7 +63,7 @@ func buildSelf(ctx context.Context, arch, dir string, progress io.Writer) (progr
 	if t, err := findToolchain(ctx, ".", ""); err == nil {
 		here, err := t.run(ctx, io.Discard, "list", "-f", "{{.Module.Path}}", command)
 		if err == nil && strings.HasPrefix(command, strings.TrimSpace(string(here))) {
-			return program, t.build(ctx, arch, program, progress, command)
+			return program, t.rebuildSelf(ctx, arch, program, progress)
 		}
 	}
 	if err := ctx.Err(); err != nil {
@@ -78,4 +80,43 @@ func buildSelf(ctx context.Context, arch, dir string, progress io.Writer) (progr
 			"build itself",
 		command,
 	)
+}
+
+// rebuildSelf builds sunder from the current source tree. It starts from a copy of the previous build, because the go
+// command skips the link, which takes seconds, if its output is up to date. Without a cache the build is only slower.
+func (t toolchain) rebuildSelf(ctx context.Context, arch, program string, progress io.Writer) error {
+	previous, err := cacheDir("self-" + arch)
+	if err != nil {
+		return t.build(ctx, arch, program, progress, command)
+	}
+	_ = replaceWithCopy(program, previous)
+	if err := t.build(ctx, arch, program, progress, command); err != nil {
+		return err
+	}
+	_ = replaceWithCopy(previous, program)
+	return nil
+}
+
+// replaceWithCopy atomically replaces a program with a copy of another, unless they are equal.
+func replaceWithCopy(to, from string) error {
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	if old, err := os.ReadFile(to); err == nil && bytes.Equal(old, content) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(to), "copy-*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	_, err = f.Write(content)
+	if err := errors.Join(err, f.Chmod(0o755), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), to)
 }
