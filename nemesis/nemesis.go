@@ -28,6 +28,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -140,7 +141,7 @@ func Lists() map[string]string {
 // Parse parses a value of --nemesis into fault streams:
 //
 //	spec    = "none" | stream { "+" stream }
-//	stream  = "swarm" | "watch" | "search" | "failover" [ ":" rounds ]
+//	stream  = "swarm" | "watch" | "random-faults" | "search" | "failover" [ ":" rounds ]
 //	        | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
@@ -153,6 +154,9 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream
 		name, rhythm, own := strings.Cut(text, "=")
 		if name == "" || name == noneWord {
 			continue
+		}
+		if _, taken := all[name]; !taken && name == history.NemesisTitle(watchSpec) {
+			name = watchSpec
 		}
 		if _, taken := all[failoverSpec]; !taken && strings.HasPrefix(name+":", failoverSpec+":") {
 			stream, err := all.failoverStream(text)
@@ -203,7 +207,7 @@ func Directors() map[string]string {
 	return map[string]string{
 		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
-		watchSpec:    "alternates between swarm and scenarios that time faults to elections and writes; the default",
+		watchSpec:    "the default, also called random-faults: swarm, and scenarios timed to elections and writes",
 		searchSpec:   "like watch, but half of the runs hold a server in one operation while they cause another",
 	}
 }
@@ -300,7 +304,8 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 	role, inRole, byRole := strings.Cut(sel, ".")
 	family, ok := all[name]
 	switch {
-	case name == swarmSpec || name == watchSpec || (name == failoverSpec || name == searchSpec) && !ok:
+	case name == swarmSpec || name == watchSpec,
+		!ok && (name == failoverSpec || name == searchSpec || name == history.NemesisTitle(watchSpec)):
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))

@@ -37,7 +37,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 		"etcd, quota":     {slowElections, "--target etcd --workload kv", "quota one, quota leader"},
 		"etcd, locks":     {slowElections, "--target etcd --workload lock --ttl 1s", "pause holder, kill leader"},
 		"etcd, internals": {slowElections, "--target etcd", "clock:fast leader, failpoint:crash:raftBeforeSave one, failpoint:stall:raftAfterSave one"},
-		// No partitions: an isolated etcd leader may expire leases that are kept alive (docs/track-record.md).
+		// No partitions: an isolated etcd leader may expire leases that are kept alive (docs/project/findings.md).
 		"etcd, leases":         {slowElections, "--target etcd --workload lease", "kill leader, kill leader"},
 		"etcd, own program":    {slowElections, "--target etcd --program " + cached(t, "etcd"), "isolate leader, kill one"},
 		"consul, locks":        {slowElections, "--target consul --workload lock", "pause holder, pause holder, pause holder"},
@@ -56,7 +56,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 func TestTheDefaultRunOfEtcd(t *testing.T) {
 	needNamespaces(t, "etcd")
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1")
-	require.Contains(t, stdout, "/watch seed 1")
+	require.Contains(t, stdout, "/random-faults seed 1")
 }
 
 // trySeeds runs a command line with up to leastSeeds seeds, until a run reports a finding that matches a regular expression.

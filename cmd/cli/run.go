@@ -154,7 +154,8 @@ func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
 	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
 		t.About.Target, prose.Count(t.Nodes, "node"), t.About.Fleet, spec.Duration(t), t.Seed)
 	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
-		strings.ReplaceAll(t.About.Workload, ",", ", "), prose.Count(t.Clients, "client"), t.About.Nemesis)
+		strings.ReplaceAll(t.About.Workload, ",", ", "), prose.Count(t.Clients, "client"),
+		history.NemesisTitle(t.About.Nemesis))
 	if t.About.Bug != "" {
 		parts += " Planted bug: " + t.About.Bug + "."
 	}

@@ -47,6 +47,19 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.FileExists(t, report)
 }
 
+// Headlines call the default nemesis random-faults and files call it watch, whichever name was typed.
+func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
+	t.Parallel()
+	_, stdout, stderr := typed(t, short(t, "--nemesis", "random-faults", "--time-limit", "1s")...) // any verdict will do
+	require.Contains(t, stderr, "Nemesis: random-faults.")
+	require.Contains(t, stdout, "raft/register/random-faults seed 1")
+	dir := filepath.Dir(lastLine(stdout))
+	require.Contains(t, string(storedBytes(t, dir, "report.html")), "register · random-faults")
+	require.Contains(t, string(storedBytes(t, dir, "..", reports.IndexFile)), ">random-faults<")
+	require.Regexp(t, `"nemesis": *"watch"`, string(storedBytes(t, dir, "test.json")))
+	require.Contains(t, requireExit(t, child.Usage, "run", "--nemesis", "random-faults,kill"), "is a scheduler")
+}
+
 // A violation in a live run is found and drawn in the report. Neither bug needs a race: an isolated node serves stale
 // reads, and most compare-and-sets should fail.
 func TestPlantedBugsAreFound(t *testing.T) {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 )
 
@@ -325,4 +326,16 @@ type Woken struct {
 	// have recorded.
 	Value   string `json:"value,omitempty"`
 	Version uint64 `json:"version,omitempty"`
+}
+
+// NemesisTitle returns a value of [Test.Nemesis] as headlines show it. The default nemesis is stored as "watch", which
+// a reader would take for a test of etcd's watches, so its title is "random-faults".
+func NemesisTitle(nemesis string) string {
+	streams := strings.Split(nemesis, "+")
+	for i, name := range streams {
+		if name == "watch" {
+			streams[i] = "random-faults"
+		}
+	}
+	return strings.Join(streams, "+")
 }

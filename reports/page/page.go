@@ -144,7 +144,8 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.aliases = strings.NewReplacer(names...)
 	p.Title = "history"
 	if p.Known {
-		p.Title = fmt.Sprintf("%s · %s · %s · seed %d", p.Test.Target, p.Test.Workload, p.Test.Nemesis, p.Test.Seed)
+		p.Title = fmt.Sprintf("%s · %s · %s · seed %d",
+			p.Test.Target, p.Test.Workload, history.NemesisTitle(p.Test.Nemesis), p.Test.Seed)
 	}
 	if s.Story != nil {
 		for _, f := range s.Story.Facts {

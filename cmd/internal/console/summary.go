@@ -106,7 +106,7 @@ func (p Printer) result(s Summary, r checking.Result, width, statusWidth int) {
 func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	word, about := strings.ToUpper(v.String()), ""
 	if t, ok := h.Test(); ok {
-		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, t.Nemesis, t.Seed)
+		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, history.NemesisTitle(t.Nemesis), t.Seed)
 	}
 	if starved := liveness.Starved(h); starved != "" {
 		about += "; " + starved

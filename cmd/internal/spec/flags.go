@@ -22,7 +22,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.StringVar(&s.Workload, "workload", "register",
 		"what clients do: "+workloads+"; join several with commas")
 	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"'a,b' alternates faults and 'a+b' overlaps them; 'watch' uses all safe faults; 'none' turns faults off")
+		"'a,b' alternates faults and 'a+b' overlaps them; 'random-faults', or 'watch', uses all safe faults; "+
+		"'none' turns faults off")
 	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
 	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
 	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")

@@ -170,9 +170,9 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Overlaps).Prefer(l.Preferred)
 	}
 	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
-	about.Workload, about.Nemesis, about.Bug = s.Workload, s.Nemesis, strings.Join(s.Bugs, ",")
+	about.Workload, about.Nemesis, about.Bug = s.Workload, s.storedNemesis(), strings.Join(s.Bugs, ",")
 	if s.Manual {
-		about.Nemesis = strings.TrimPrefix(s.Nemesis+"+"+ManualNemesis, "none+")
+		about.Nemesis = strings.TrimPrefix(about.Nemesis+"+"+ManualNemesis, "none+")
 	}
 	test := &harness.Test{
 		About: about, Target: target.Target, OtherVersions: target.Versions[1:], Workloads: chosen,
