@@ -1,9 +1,14 @@
-# docs/contributing.md describes the test tiers.
+# docs/project/contributing.md describes the test tiers.
 
 GO ?= go
 # The linters are tools, not dependencies: the installed Go builds them.
 LINT = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 ACTIONLINT = $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+# Most tests wait for timers, so more of them run at once than there are cores. lint runs go vet.
+TESTFLAGS = -count=1 -vet=off
+# With the default of 100, the compiler, the linker and the checkers' tests spend much of their time collecting garbage.
+test race test-integration lint: export GOGC ?= 400
 
 # The seed of property tests. 0 chooses a random seed, which is printed on failure.
 export RAPID_SEED ?= 1
@@ -21,7 +26,7 @@ BASE = scratch
 SERVERS = etcd
 
 .PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree mutations bugs soak \
-	fuzz lint api release bench bench-process bench-check gallery suite-image clean
+	fuzz lint api docs release bench bench-process bench-check bench-fleets benchmarks gallery suite-image clean
 
 build: ## the binary, in bin/; static, so that it runs in any container
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
@@ -33,7 +38,7 @@ servers: images ## also the builds of etcd that test-all needs
 	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs
 	$(GO) run ./cmd/sunder images build etcd@v3.6.16
 
-suite-image: ## the image for docs/kubernetes.md, on Linux; IMAGE, BASE and SERVERS change it
+suite-image: ## the image for suites on Kubernetes, on Linux; IMAGE, BASE and SERVERS change it
 	rm -rf bin/image
 	mkdir -p bin/image/tmp bin/image/home/.cache/sunder/programs
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/image/ ./cmd/sunder
@@ -44,18 +49,19 @@ suite-image: ## the image for docs/kubernetes.md, on Linux; IMAGE, BASE and SERV
 	docker build --build-arg 'BASE=$(BASE)' -t '$(IMAGE)' -f docs/examples/kubernetes/Dockerfile bin/image
 
 test: ## unit, simulation, recorded-history and local-fleet tests
-	$(GO) test -count=1 ./...
+	$(GO) test $(TESTFLAGS) -p 3 ./...
 
 race: ## the packages with concurrent code, under the race detector
-	$(GO) test -count=1 -race $(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
+	$(GO) test $(TESTFLAGS) -p 3 -race $(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
-	.ci/tier integration -count=1 -p 1 -parallel 2 -timeout 20m
+	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 3 -timeout 20m
 
-test-all: test test-integration nightly-tests examples race-all sim agree mutations bugs soak ## every test; needs servers
+test-all: ## every test, or only some PARTS; continues an earlier attempt; needs servers
+	.ci/nightly $(PARTS)
 
 nightly-tests: ## real servers under each kind of fault, and the demos
-	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 60m
+	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 90m
 
 examples: ## the tests of the example modules
 	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done
@@ -99,6 +105,10 @@ lint: ## format, go vet for every supported platform and for the examples, the l
 api: ## rewrites the listings of the compatibility gate; review the diff
 	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update
 
+docs: ## rewrites the generated pages and figures
+	$(GO) test ./cmd/cli -run GeneratedTables -update
+	$(GO) test ./checkers/internal/excuse ./cmd/internal/fieldref ./cmd/internal/figures -update
+
 release: ## archives and checksums, in dist/
 	.ci/release
 
@@ -114,7 +124,18 @@ bench-check: bench-process ## bench-process, the linearizability engines against
 	$(GO) test -run '^$$' -bench Leader ./checkers/coordination
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
-gallery: ## reruns the commands of docs/gallery.md and retakes its pictures
+bench-fleets: ## the docker and ssh fleets against netns; needs root and images
+	$(GO) test -tags nightly -run '^$$' -bench 'Containers|SSH' -benchtime 1x ./cmd/cli
+
+benchmarks: ## measures what the manual quotes, into docs/benchmarks.txt; needs an idle machine
+	mkdir -p runs
+	$(GO) test -run '^$$' -bench 'Check/tenth/^(many-keys|50-clients|list-append|revisions|trees)$$' -benchtime 1x \
+		-timeout 30m ./cmd/internal/checkbench -check.rounds 1 >runs/benchmarks.txt
+	$(GO) test -run '^$$' -bench 'Check//c=(5|10)$$/n=1e[34]' -benchtime 1x ./checkers/register >>runs/benchmarks.txt
+	$(MAKE) -s bench-fleets >>runs/benchmarks.txt
+	grep -E '^(cpu:|pkg:|Benchmark)' runs/benchmarks.txt >docs/benchmarks.txt
+
+gallery: ## reruns the suite gallery and retakes its pictures
 	$(GO) test ./cmd/cli -run TestGallery -gallery -v -timeout 30m
 
 clean: ## removes build output and runs

@@ -18,8 +18,12 @@ concurrency:
   group: nightly
 jobs:
   test-all:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [change, servers, race, oracles, bugs]
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -28,8 +32,10 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - name: All tiers of tests
-        run: sudo --preserve-env=PATH,HOME .ci/run all
+      - name: This part of the nightly tier
+        env:
+          PARTS: ${{ matrix.part }}
+        run: sudo --preserve-env=PATH,HOME,PARTS .ci/run all
   fuzz:
     strategy:
       fail-fast: false
@@ -215,7 +221,8 @@ jobs:
         run: |
           parts=(scores/*/score.json)
           if [ -e scores/score.json ]; then parts=(scores/score.json); fi # a single artifact gets no directory
-          bin/sunder score --list --baseline docs/score.json -o scored "${parts[@]}"
+          # The baseline has six runs of each bug. With fewer, no loss would be significant.
+          bin/sunder score --list --baseline .github/score-baseline.json -o scored "${parts[@]}"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:

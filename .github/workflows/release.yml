@@ -1,4 +1,4 @@
-# A tag publishes archives for Linux and macOS (docs/contributing.md).
+# A tag publishes archives for Linux and macOS (docs/project/contributing.md).
 name: release
 on:
   push:

@@ -37,6 +37,7 @@ func TestReleaseArchive(t *testing.T) {
 	for _, file := range []string{"sunder.bash", "_sunder", "sunder.fish"} {
 		require.Contains(t, string(storedBytes(t, dist, name, "completions", file)), "__complete")
 	}
+	require.FileExists(t, filepath.Join(dist, name, "docs", "start", "install.md"))
 
 	program := filepath.Join(dist, name, "sunder")
 	require.Regexp(t, `^sunder v0\.99\.0 [0-9a-f]{40} `, run(empty, program, "version"))

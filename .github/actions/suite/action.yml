@@ -1,5 +1,5 @@
 # Runs a suite or a search in any repository, and uploads its results. sunder is not published yet, so use the action from
-# a copy of its source in that repository (docs/nightly.md):
+# a copy of its source in that repository (docs/etcd-consul/nightly.md):
 #
 #   - uses: ./tools/sunder/.github/actions/suite
 #     with:
@@ -8,10 +8,10 @@ name: sunder suite
 description: Inject faults into a cluster and check its consistency guarantees
 inputs:
   suite:
-    description: a file with a list of runs (docs/suites.md), or the name of a built-in suite
+    description: a file with a list of runs (docs/etcd-consul/nightly.md), or the name of a built-in suite
     default: ""
   search:
-    description: instead of a suite, the target of `sunder search` (docs/search.md); its ledger is cached under the name
+    description: instead of a suite, the target of `sunder search` (docs/etcd-consul/search.md); its ledger is cached under the name
     default: ""
   flags:
     description: extra flags for `sunder suite` or `sunder search`, such as --time-budget 20m
