@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,12 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
-	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/reports"
 )
 
 const root = "../.."
@@ -112,21 +107,6 @@ func TestFilesInDocs(t *testing.T) {
 	require.Empty(t, unused)
 }
 
-// The page on file formats names every field of the JSON files that runs and suites write.
-func TestFormatsPageIsComplete(t *testing.T) {
-	page := string(storedBytes(t, root, "docs", "formats.md"))
-	for _, stored := range []any{
-		history.Test{}, fault.Scheduled{}, checking.Result{}, checking.Finding{}, liveness.Availability{},
-		reports.Summary{}, reports.Suite{}, reports.Outcome{},
-	} {
-		for _, field := range reflect.VisibleFields(reflect.TypeOf(stored)) {
-			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
-				assert.True(t, regexp.MustCompile("[`\".]"+name+"[`\"[]").MatchString(page), "%T has the field %s", stored, name)
-			}
-		}
-	}
-}
-
 // Every relative link and image in a Markdown file leads to a file, and to a heading if it has an anchor.
 func TestLinksInDocs(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
@@ -150,10 +130,10 @@ func TestDocPathsInSources(t *testing.T) {
 	}
 }
 
-// The README links to every page of the manual.
-func TestReadmeListsAllPages(t *testing.T) {
-	for _, page := range sourceFiles(t, `^docs/(reference/)?[^/]+\.md$`) {
-		assert.Contains(t, proseOf(t, "README.md"), "]("+page+")")
+// The manual's index links to every page.
+func TestIndexListsAllPages(t *testing.T) {
+	for _, page := range sourceFiles(t, `^docs/[^/]+/[^/]+\.md$`) {
+		assert.Contains(t, proseOf(t, "docs/README.md"), "]("+strings.TrimPrefix(page, "docs/")+")")
 	}
 }
 

@@ -377,9 +377,9 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 		"`sunder list bugs` prints a reproduction command for each.")
 	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
 		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
-		"wrote; [Measurements](../measurements.md#planted-bugs) has the commands.\n" +
+		"wrote; [Results](../project/results.md#the-score) has the commands.\n" +
 		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.\n" +
-		"The sealed part of [the benchmark](../scoring.md#the-benchmark) is not listed.")
+		"The sealed part of [the benchmark](../project/results.md#the-benchmark) is not listed.")
 	each(a.Targets, func(target string, _ target.Entry) {
 		var rows [][]string
 		for _, b := range a.targets().Bugs() {

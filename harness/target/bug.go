@@ -16,7 +16,7 @@ type Bug struct {
 	Source string
 	About  string
 	// Property names the checkers that detect the bug: "linear", "leader or linear". With Layer, it decides which
-	// violations count as finding the bug; docs/scoring.md has the rules.
+	// violations count as finding the bug; cmd/internal/targetset has the rules.
 	Property string
 	// Hunt is the reproduction command: the flags, in addition to --bug, of a run that should find the bug within about
 	// a minute. If it is empty, the default run is expected to find the bug.

@@ -6,7 +6,7 @@ import (
 )
 
 // unsealedBugs returns the part of the benchmark that may be run and studied. Each bug undoes the upstream fix that its
-// Source names. docs/scoring.md says how the fixes were chosen.
+// Source names. targetset.Bug.InBenchmark says how the fixes were chosen.
 func unsealedBugs() []target.Bug {
 	return []target.Bug{
 		{

@@ -8,7 +8,7 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 }
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
-// names its section in docs/consul-bugs.md.
+// names it in docs/project/findings.md.
 var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",

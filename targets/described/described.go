@@ -70,7 +70,7 @@ type Description struct {
 	// it with `{{flag "NAME"}}`. A target flag that is not declared becomes the argument "--NAME=VALUE" of each member.
 	Flags map[string]string `yaml:"flags"`
 	// Ports names the ports that a member listens on; the default is `[peer, client]`. Members use the first among
-	// themselves, and clients call "client". Write `[client]` if one port serves both. The "local" fleet connects
+	// themselves, and clients call "client". Use `[client]` if one port serves both. The "local" fleet connects
 	// members only on the first port, so a template that uses a peer's other ports needs "netns" or "docker".
 	Ports []string `yaml:"ports"`
 	// SameAddresses must be true if members tell each other their addresses. It rules out the "local" fleet, on which

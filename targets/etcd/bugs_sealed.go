@@ -5,7 +5,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// sealedBugs returns the bugs of the benchmark that no rule or scenario was designed from; see docs/scoring.md.
+// sealedBugs returns the bugs of the benchmark that no rule or scenario was designed from.
 func sealedBugs() []target.Bug {
 	return []target.Bug{
 		{

@@ -116,7 +116,7 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 		gates = append(gates, "CompactHashCheck=true")
 	}
 	// LeaseCheckpoint is left out: with it, leases end early in ways that a history cannot tell from other bugs
-	// (docs/track-record.md).
+	// (docs/project/findings.md).
 	if r.IntN(4) == 0 {
 		gates = append(gates, "TxnModeWriteWithSharedBuffer=false")
 	}

@@ -80,6 +80,7 @@ func TestSimulationCatchesCoreBugs(t *testing.T) {
 			for s := rarely[b.Name] + 1; s <= rarely[b.Name]+3000; s++ {
 				if v := sim.Run(s, sim.Options{Nodes: nodes, Bugs: core.Bugs{core.Bug(b.Name): true}}); v != nil {
 					require.Contains(t, b.Breaks, v.Property, "%v", v)
+					t.Logf("caught with seed %d", s)
 					return
 				}
 			}

@@ -66,7 +66,7 @@ runs:
     workload: lease
     nemesis: ["partition,kill@leader=5s/1s", "loss,kill@all"]
     seed: [1, 2]
-  # An isolated etcd leader may expire leases that are kept alive (docs/track-record.md).
+  # An isolated etcd leader may expire leases that are kept alive (docs/project/findings.md).
   - target: etcd
     fleet: netns
     workload: lease

@@ -100,7 +100,7 @@ runs:
     flags: {clients: 60, target-flag: snapshot-count=100}
     expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
 
-  # One request triggers each of these (docs/track-record.md). The seeds only tell the runs apart.
+  # One request triggers each of these. The seeds only tell the runs apart.
   - target: etcd@v3.6.16
     workload: kv
     nemesis: none
@@ -142,7 +142,7 @@ runs:
     flags: {known-bugs: fail, time-limit: 15s}
     expect: finds:kv/wrong-answer/limit-before-sort
 
-  # After a power failure, a member that has received a snapshot cannot start (docs/track-record.md).
+  # After a power failure, a member that has received a snapshot cannot start (docs/project/findings.md).
   - target: etcd@v3.7.5
     nemesis: lost-names@minority=1500ms/1500ms
     flags: {profile: fixed, rate: 500, target-flag: snapshot-count=100, fail-fast: true}

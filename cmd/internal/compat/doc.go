@@ -6,5 +6,5 @@
 // testdata/current has today's listings, which the tests rewrite with -compat.update. Each directory in
 // testdata/releases has the listings of one release and files that it wrote; no code writes there.
 //
-// docs/contributing.md describes the procedure.
+// docs/project/contributing.md describes the procedure.
 package compat

@@ -20,7 +20,7 @@ const (
 )
 
 // upgradePage lists the accepted incompatible changes, in one section for each release.
-const upgradePage = "docs/upgrading.md"
+const upgradePage = "CHANGELOG.md"
 
 // beforeGate is the release whose interfaces changed before this gate existed.
 const beforeGate = "61f98e7"

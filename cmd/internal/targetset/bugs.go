@@ -17,13 +17,6 @@ type Bug struct {
 	Target string
 }
 
-// InBenchmark reports whether the bug belongs to the benchmark of undone upstream fixes, which docs/scoring.md
-// describes.
-func (b Bug) InBenchmark() bool { return b.NotByDefault && len(b.Edits) > 0 }
-
-// Sealed reports whether the bug is in the part of the benchmark that nothing was tuned on.
-func (b Bug) Sealed() bool { return b.InBenchmark() && b.HeldOut }
-
 // Command returns the bug's reproduction command.
 func (b Bug) Command() string { return "sunder run " + strings.Join(b.Args(), " ") }
 
