@@ -51,9 +51,12 @@ func switches(t *testing.T, dirs ...string) (names []string) {
 	return names
 }
 
-// rarely maps each bug that shows once in thousands of seeds to a seed from which to search. Changing the simulation
-// requires finding a new one.
-var rarely = map[string]uint64{"change-not-rolled-back": 3200}
+// rarely maps each bug that shows once in hundreds of seeds, or less often, to a seed from which to search. After a
+// change of the simulation, the test's log has new ones.
+var rarely = map[string]uint64{
+	"change-not-rolled-back": 3208, "snapshot-over-newer": 993, "forget-vote": 585, "changes-overlap": 141,
+	"election-commits-all": 101, "heartbeat-resets-vote": 99,
+}
 
 // played lists the bugs that did not show in 20,000 seeds. Package core scripts them instead (TestTheMistakeOf2015).
 var played = []string{string(core.ChangeBeforeNoop)}
