@@ -55,7 +55,7 @@ race: ## the packages with concurrent code, under the race detector
 	$(GO) test $(TESTFLAGS) -p 3 -race $(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
-	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 3 -timeout 20m
+	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4 -timeout 20m
 
 test-all: ## every test, or only some PARTS; continues an earlier attempt; needs servers
 	.ci/nightly $(PARTS)

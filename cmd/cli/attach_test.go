@@ -118,6 +118,9 @@ faults:
 func TestAttach(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	needTools(t, "curl", "jq", "ps")
+	if os.Getenv(isolatedEnv) == "" {
+		t.Parallel()
+	}
 	for target, d := range deployments {
 		t.Run(target, func(t *testing.T) {
 			if os.Getenv(isolatedEnv) == "" {

@@ -41,6 +41,7 @@ func TestDescribedExamples(t *testing.T) {
 }
 
 func TestMisusedExamples(t *testing.T) {
+	t.Parallel()
 	needTools(t, "python3")
 	code, stdout, stderr := typed(t, short(t, "--target", theStore, "--mix", "read=50,write=50", "--target-flag", "reads=loacl")...)
 	require.Equal(t, child.Error, code, "%s%s", stdout, stderr)

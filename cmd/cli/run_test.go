@@ -50,7 +50,8 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 // Headlines call the default nemesis random-faults and files call it watch, whichever name was typed.
 func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
 	t.Parallel()
-	_, stdout, stderr := typed(t, short(t, "--nemesis", "random-faults", "--time-limit", "1s")...) // any verdict will do
+	_, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile=fixed", "--nodes=3", "--rate=100", "--seed=1",
+		"--nemesis=random-faults", "--time-limit=1s") // any verdict will do
 	require.Contains(t, stderr, "Nemesis: random-faults.")
 	require.Contains(t, stdout, "raft/register/random-faults seed 1")
 	dir := filepath.Dir(lastLine(stdout))
