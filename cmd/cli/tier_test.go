@@ -41,6 +41,8 @@ func TestNightlyTierResumes(t *testing.T) {
 		{".ci/nightly oracles", "", false},
 		{"SEED=77 .ci/nightly oracles", "sim agree mutations", false},
 		{"touch new.go; .ci/nightly oracles", "sim agree mutations", false},
+		{"mv new.go new_test.go; ln -s missing link; .ci/nightly oracles", "sim agree mutations", false},
+		{".ci/nightly oracles", "", false},
 		{"echo dist >>.gitignore; .ci/nightly oracles", "sim agree mutations", false},
 	} {
 		steps, err := run(c.script)

@@ -2,6 +2,7 @@ package programs
 
 import (
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"testing"
@@ -17,6 +18,7 @@ var racyTool = Recipe{
 
 func TestRaceBuild(t *testing.T) {
 	if err := canBuildRace(t.Context()); err != nil {
+		require.Empty(t, os.Getenv("CI"), "CI must be able to build with the race detector")
 		t.Skip(err)
 	}
 	aProxy(t)

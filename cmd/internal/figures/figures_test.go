@@ -49,7 +49,8 @@ func scoreFigures(t *testing.T) map[string]string {
 		require.NoError(t, err)
 		var found, runs int
 		for _, group := range []string{"tuned", "held out"} {
-			g := s.Totals(s.Profiles[0], group == "held out")
+			g := s.Totals("swarm", group == "held out") // the default profile
+			require.NotZero(t, g.Runs, file)
 			found, runs = found+g.Found, runs+g.Runs
 			rows = append(rows, fmt.Sprintf("%s | %d %s | %d of %d | %.0f to %.0f %%",
 				system, g.Bugs, group, g.Found, g.Runs, 100*g.Low, 100*g.High))
