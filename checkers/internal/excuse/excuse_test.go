@@ -334,3 +334,18 @@ func TestAnItemCountsOnce(t *testing.T) {
 	require.Equal(t, map[string]int{"restart": 1, "rejoin": 1}, l.Take())
 	require.Nil(t, l.Take())
 }
+
+// The node has acknowledged a grant at 20 s, so only a request that was still queued can end a lease after that.
+func TestQueuedRevocationsOfADeposedLeader(t *testing.T) {
+	const learned, timeout = 14*s + margin, 5*s + 2*10*s
+	slow := func(l *Ledger) { l.notes.Test.Timing = &history.Timing{Election: 10 * s} }
+	for gone, want := range map[time.Duration]*Rule{
+		10*s - margin + timeout - 1: nil, 10*s - margin + timeout: DeposedRevoke,
+		learned + timeout: DeposedRevoke, learned + timeout + 1: nil,
+	} {
+		e := expiry(5*s, gone, 8*s, gone-s)
+		require.Equal(t, want, run(deposed, slow, succeeded(t, "grant")).Explain(e), gone)
+		require.Nil(t, run(deposed, slow, exited(30*s)).Explain(e), "the queue ends with its process")
+		require.Nil(t, run(deposed, slow).Explain(expiry(9*s, gone, 8*s, gone-s)), "the lease was not due")
+	}
+}

@@ -52,7 +52,8 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 		case l.due(r, e) > min(handover.To, e.Gone):
 		case sessions && l.retried(r, e):
 			return RetriedExpiry
-		case !sessions && l.revocations(r).overlaps(e.Alive, e.Gone) && !l.isolated(r.node, l.due(r, e), e.Gone):
+		case !sessions && (l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)) &&
+			!l.isolated(r.node, l.due(r, e), e.Gone):
 			return DeposedRevoke
 		}
 	}
@@ -119,6 +120,18 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 func (l *Ledger) revocations(r reign) Window {
 	sent := r.handover().To
 	return Window{From: l.resumed(r), To: min(after(sent, revokeTimeout), l.drained(r.node, sent))}
+}
+
+// revokedFromQueue reports whether a lease ended just when the first requests of a deposed leader timed out. etcd has
+// at most 16 revocations in flight. If those are lost with the leadership, the others wait for that timeout.
+func (l *Ledger) revokedFromQueue(r reign, e Expiry) bool {
+	t := l.notes.Test
+	if t == nil || t.Timing == nil {
+		return false
+	}
+	timeout := t.Real(5*time.Second) + 2*t.Timing.Election // ServerConfig.ReqTimeout
+	sent := Window{From: after(l.resumed(r), timeout), To: after(r.handover().To, timeout)}
+	return sent.From < r.ended && sent.overlaps(e.Alive, e.Gone)
 }
 
 // isolated reports whether one fault kept a node from sending to any other member for the whole of a period.

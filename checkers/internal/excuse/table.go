@@ -406,8 +406,8 @@ var (
 		Anomaly: "a lease ends early (variant in-handover)",
 		Node:    "any",
 		Period: "from when the old leader runs and can reach a member until 0.5 s after its next grant or " +
-			"revocation, and at most 7 s after the handover",
-		Why: "etcd's old leader asks the new one to revoke the lease.",
+			"revocation, and at most 7 s after the handover; and the handover again, delayed by etcd's request timeout",
+		Why: "etcd's old leader asks the new one to revoke the lease. Further requests wait until lost ones time out.",
 	})
 	DeposedRenewal = rule(Rule{
 		Name: "deposed-renewal", Effect: Attributed,
