@@ -166,5 +166,8 @@ func briefSettings(t history.Test) string {
 	} else if t.Options["target-flag"] != "" {
 		text += "; changed by --target-flag"
 	}
+	if t.Timing != nil && !t.Attached && liveness.TimingCaveat(t) == "" {
+		text += fmt.Sprintf("; election timeout %s", t.Timing.Election)
+	}
 	return text
 }

@@ -100,10 +100,10 @@ func leaseCoverage(all []*grantedLease, excuses *excuse.Ledger, faultless bool) 
 	}
 	tally := checking.NewTally(len(all), "lease", excuses.Take())
 	if !faultless {
-		return tally.Passf("%s: %d expired and %d were renewed past their first TTL, with no violation besides the "+
+		return tally.Passf("%s: %d expired and %d renewed past their first TTL, with no violation besides the "+
 			"tolerated ones", prose.Count(len(all), "lease"), ended, kept)
 	}
-	return tally.Passf("%s: %d expired, none early; %d were renewed past their first TTL; no expired key reappeared",
+	return tally.Passf("%s: %d expired, none early; %d renewed past their first TTL; no expired key reappeared",
 		prose.Count(len(all), "lease"), ended, kept)
 }
 

@@ -285,7 +285,7 @@ func TestIneffectiveFaults(t *testing.T) {
 	r.faults = append(r.faults, faultSpec{f: "pause", what: `{"nodes":["n1"]}`, nothing: true, err: "unable to freeze"})
 	result := checktest.Check(t, "progress", r.history(t))
 	require.Equal(t, checking.Valid, result.Verdict, result.Why)
-	require.Contains(t, result.Why, "4 faults, of which 1 did nothing and are left out")
+	require.Contains(t, result.Why, "4 faults, of which 1 did nothing and did not count")
 	r.faults[3].nothing = false
 	require.Contains(t, checktest.Check(t, "progress", r.history(t)).Why, "1 of 4 faults had no confirmed effect")
 	r.faults[3].nothing, r.faults[2].nothing, r.faults[2].confirmed = true, true, false

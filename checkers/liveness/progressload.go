@@ -64,7 +64,7 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
 	}
 	faults := fmt.Sprintf("%s, all confirmed", prose.Count(len(notes.Faults), "fault"))
 	if acted < len(notes.Faults) {
-		faults = fmt.Sprintf("%s, of which %d did nothing and are left out",
+		faults = fmt.Sprintf("%s, of which %d did nothing and did not count",
 			prose.Count(len(notes.Faults), "fault"), len(notes.Faults)-acted)
 	}
 	return "", fmt.Sprintf(

@@ -141,8 +141,8 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 	case len(counts) == 0:
 		r.Verdict, r.Why = checking.Unknown, "there are no operations"
 	case len(never) > 0:
-		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf("%s never succeeded: %sif the requests are right, more clients, "+
-			"a longer run or another mix may help", firstFew(never), answer)
+		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf("%s never succeeded: %sa longer run or --op-timeout, "+
+			"more clients or another mix may help", firstFew(never), answer)
 	case len(calm) > 0:
 		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf(
 			"%s never succeeded while there were faults: more clients, shorter faults or a longer run may help",

@@ -14,7 +14,7 @@ import (
 func TestStats(t *testing.T) {
 	r := checktest.Check(t, "stats", checktest.HistoryOf(t, checktest.Write("k", 1, 0, 4), checktest.Read("k", "1", 5, 6), checktest.Failed(checktest.CAS("k", 1, 2, 7, 8)), checktest.Indeterminate(checktest.Write("k", 3, 9, 10))))
 	require.Equal(t, checking.Unknown, r.Verdict)
-	require.Equal(t, "cas never succeeded: most calls of cas failed with \"no\"; if the requests are right, more clients, a longer run or another mix may help", r.Why)
+	require.Equal(t, "cas never succeeded: most calls of cas failed with \"no\"; a longer run or --op-timeout, more clients or another mix may help", r.Why)
 	var counts map[string]Counts
 	require.NoError(t, json.Unmarshal(r.Attach[0].Data, &counts))
 	require.Equal(t, checktest.Millis(4), counts["write"].P50)

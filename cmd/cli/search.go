@@ -227,7 +227,7 @@ func printSearchRun(say func(format string, args ...any), r search.Run) {
 	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.Status]
 	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.Status)))
 	if t := r.Totals; t.Failpoints > 0 {
-		line += fmt.Sprintf("; %d failpoints passed and %d overlaps tried so far", t.Failpoints, t.Overlaps)
+		line += fmt.Sprintf("; %d failpoints reached and %d overlaps tried so far", t.Failpoints, t.Overlaps)
 	}
 	say("%s", line)
 	if len(r.New) > 0 {

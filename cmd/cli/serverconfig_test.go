@@ -151,3 +151,12 @@ func TestASuiteTakesItsFleetFromHosts(t *testing.T) {
 	file := writeFile(t, "suite.yaml", "runs: [{target: etcd, flags: {hosts: ../../docs/examples/deployment/hosts.yaml}}]")
 	require.Contains(t, requireExit(t, child.Valid, "suite", file, "--list"), "etcd/ssh/")
 }
+
+// The seed alone would choose a timeout of 260 ms, which is too short for a deployment's heartbeats.
+func TestRandomSettingsOfAConfiguredRun(t *testing.T) {
+	args := append([]string{"run", "--dry-run", "--seed=2145554191"}, configFlags("etcd default-etcd")...)
+	out := unwrapped(requireExit(t, child.Valid, args...))
+	require.Contains(t, out, "--op-timeout 1s")
+	require.Contains(t, out, "Give --nodes")
+	require.NotContains(t, unwrapped(requireExit(t, child.Valid, append(args, "--nodes=3")...)), "Give --nodes")
+}

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
@@ -221,7 +222,9 @@ func publish(cmd *cobra.Command, dir string, s reports.Suite, format cmdline.For
 		return errors.Join(console.WriteJSON(w, s), index.WriteSuite(dir, s), writeIndexes(dir))
 	}
 	for _, o := range s.Outcomes {
-		if o.Status != reports.Passed {
+		if o.Status == reports.Passed && page == search.PageFile { // one test stands for all runs of a search
+			fmt.Fprintf(w, "%-8s %s: %s\n", o.Status, o.Name, console.OneLine(o.Why))
+		} else if o.Status != reports.Passed {
 			fmt.Fprintf(w, "%-8s %s\n         %s\n         %s\n", o.Status, o.Name, console.OneLine(o.Why), o.Command)
 		}
 	}

@@ -86,10 +86,23 @@ const margin = time.Second
 // Add adds evidence to the page.
 func (p *Page) Add(e Evidence) { p.Evidence = append(p.Evidence, e) }
 
+// explainedFirst returns attachments with the proof of the headline in front.
+func (p *Page) explainedFirst(h *history.History, all []checking.Attachment) []checking.Attachment {
+	for i, a := range all {
+		if a.Kind != checking.KindTimeline {
+			continue
+		}
+		if t, err := checking.Decode[checking.Timeline](a.Data); err == nil && p.Summary.Story.Explains(h, t) {
+			return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+		}
+	}
+	return all
+}
+
 // show renders all attachments. An attachment without a working renderer is shown as raw text.
 func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []history.Fault) {
 	for _, result := range r.Results {
-		for _, a := range result.Attach {
+		for _, a := range p.explainedFirst(r.History, result.Attach) {
 			render, ok := renderers[a.Kind]
 			if !ok || render(p, result.Checker, a.Data) != nil {
 				p.Add(Evidence{Of: result.Checker, Heading: a.Kind, Text: view.Clip(string(a.Data), 10_000)})
@@ -111,7 +124,7 @@ func (p *Page) show(r reports.Run, renderers map[string]Renderer, faults []histo
 			continue
 		}
 		e.Window = view.Window(e.From-margin, e.To+margin)
-		if !e.Drawn {
+		if !e.Drawn && len(faults)+len(r.History.Notes().Claims)+len(r.History.Notes().Statuses) > 0 {
 			picture := moment(faults, p.leaders, e.From, e.To)
 			e.Moment = &picture
 		}

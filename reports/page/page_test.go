@@ -66,6 +66,17 @@ func TestTheViolationIsDrawn(t *testing.T) {
 	}
 }
 
+func TestTheProofOfTheHeadlineComesFirst(t *testing.T) {
+	b := reportstest.NewBuilder(t)
+	for _, key := range []string{"a", "b"} {
+		b.Op(0, "write", "n1", key, "1", "1", history.OK)
+		b.Op(0, "write", "n1", key, "2", "2", history.OK)
+	}
+	b.Op(1, "read", "n2", "b", "", "1", history.OK)
+	b.Op(1, "read", "n3", "a", "", "1", history.OK)
+	require.Regexp(t, `(?s)Stale read: n2 .*Key b: .*Key a: `, render(t, &b.History, ""))
+}
+
 // A target's output is escaped, and never changes the page's structure.
 func TestHostileTextStaysText(t *testing.T) {
 	for _, evil := range []string{

@@ -69,7 +69,10 @@ func (v observed) quorum() (answer, bool) {
 	if n == 0 || v.test.Bug != "" || v.test.Caveat != "" {
 		return answer{}, false // the system may not use majority quorums
 	}
-	a := answer{Question: "How large is a quorum?", Answer: fmt.Sprintf("%d of %d nodes; %d may fail.", n/2+1, n, (n-1)/2)}
+	a := answer{
+		Question: "How large is a quorum?",
+		Answer:   fmt.Sprintf("If it is a majority, %d of %d nodes; %d may fail.", n/2+1, n, (n-1)/2),
+	}
 	if n%2 == 0 {
 		a.Look = true
 		a.Answer += fmt.Sprintf(" The number is even: %d nodes would tolerate as many failures.", n-1)

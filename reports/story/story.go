@@ -66,6 +66,16 @@ func (s *Story) Chain() string {
 	return strings.Join(words, " ")
 }
 
+// Explains reports whether the story blames the same call of h as a timeline. A nil story explains none.
+func (s *Story) Explains(h *history.History, t checking.Timeline) bool {
+	return s != nil && slices.ContainsFunc(s.Facts, func(f Fact) bool {
+		return f.Culprit && f.Index < h.Len() && h.Event(f.Index).Process >= 0 &&
+			slices.ContainsFunc(t.Ops, func(o checking.TimelineOp) bool {
+				return o.Culprit && o.Index == h.Invocation(f.Index)
+			})
+	})
+}
+
 // Fact is an observation from the history.
 type Fact struct {
 	At    time.Duration `json:"at_ns"` // when it happened

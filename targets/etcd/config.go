@@ -89,7 +89,7 @@ func (c *config) add(s forms.Setting, versions []string) (err error) {
 		c.ignored = append(c.ignored, path)
 		return nil
 	case lacks >= 0:
-		return fmt.Errorf("etcd %s has no such setting", versions[lacks])
+		return fmt.Errorf("etcd %s has no such setting; check its spelling, and the version in --target", versions[lacks])
 	case err != nil:
 		return err
 	case !c.auth && slices.Contains(authSettings, path):

@@ -214,7 +214,7 @@ func (s Summary) missed(names []string) string {
 // timelines prints the evidence of violations as text pictures, which wrapping would destroy.
 func (p Printer) timelines(s Summary) {
 	all := attached[checking.Timeline](checking.KindTimeline, s.Results...)
-	if i := slices.IndexFunc(all, s.tellsAbout); i > 0 {
+	if i := slices.IndexFunc(all, func(t checking.Timeline) bool { return s.Story.Explains(s.History, t) }); i > 0 {
 		all[0], all[i] = all[i], all[0]
 	}
 	for i, t := range all {
@@ -224,16 +224,6 @@ func (p Printer) timelines(s Summary) {
 		}
 		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
 	}
-}
-
-// tellsAbout reports whether the story blames the same call as a timeline.
-func (s Summary) tellsAbout(t checking.Timeline) bool {
-	return s.Story != nil && slices.ContainsFunc(s.Story.Facts, func(f story.Fact) bool {
-		return f.Culprit && s.History.Event(f.Index).Process >= 0 &&
-			slices.ContainsFunc(t.Ops, func(o checking.TimelineOp) bool {
-				return o.Culprit && o.Index == s.History.Invocation(f.Index)
-			})
-	})
 }
 
 // findings lists the distinct findings by signature, and the known bugs that affect the verdict.

@@ -110,7 +110,7 @@ func charts(l *ledger.Ledger) (all []chart) {
 		title string
 		of    func(ledger.Sample) int
 	}{
-		{"failpoints passed", func(s ledger.Sample) int { return s.Failpoints }},
+		{"failpoints reached", func(s ledger.Sample) int { return s.Failpoints }},
 		{"different overlaps", func(s ledger.Sample) int { return s.Overlaps }},
 		{"findings", func(s ledger.Sample) int { return s.Findings }},
 	} {

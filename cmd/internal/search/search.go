@@ -193,6 +193,7 @@ func (s *state) step(ctx context.Context) (Run, error) {
 	}
 	if run.Dir != "" {
 		err = os.RemoveAll(filepath.Join(s.Out, run.Dir))
+		_ = os.Remove(filepath.Join(s.Out, "latest")) // the run's link, if it could make one
 	}
 	return run, errors.Join(err, os.Remove(input))
 }

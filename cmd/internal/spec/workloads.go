@@ -23,7 +23,8 @@ func (s *Spec) fallbacks(system Target) Settings {
 		}
 	}
 	maps.DeleteFunc(fallbacks, func(name, _ string) bool { return s.Given[name] || s.Parts.Owners[name] == nil })
-	if s.randomTimeout && s.OpTimeout < sunder.DefaultOpTimeout && target.Adapts(system.Target) {
+	mayBeSlow := target.Adapts(system.Target) || s.Given["server-config"]
+	if s.randomTimeout && s.OpTimeout < sunder.DefaultOpTimeout && mayBeSlow {
 		fallbacks["op-timeout"] = sunder.DefaultOpTimeout.String() // a slow system would never answer in time
 	}
 	if w, ok := system.Target.(target.RoleProvider); ok && len(w.Roles()) > 0 {
