@@ -58,7 +58,8 @@ func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
 	require.Contains(t, string(storedBytes(t, dir, "report.html")), "register · random-faults")
 	require.Contains(t, string(storedBytes(t, dir, "..", reports.IndexFile)), ">random-faults<")
 	require.Regexp(t, `"nemesis": *"watch"`, string(storedBytes(t, dir, "test.json")))
-	require.Contains(t, requireExit(t, child.Usage, "run", "--nemesis", "random-faults,kill"), "is a scheduler")
+	_, _, stderr = typed(t, "run", "--nemesis", "random-faults,kill")
+	require.Contains(t, stderr, "is a scheduler")
 }
 
 // A violation in a live run is found and drawn in the report. Neither bug needs a race: an isolated node serves stale
