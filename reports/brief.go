@@ -159,7 +159,7 @@ func briefSettings(t history.Test) string {
 	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.Options["target"])):
 		text = "those of the target file " + filepath.Base(t.Options["target"])
 	default:
-		text = "the target's test settings, not a configuration file of yours"
+		text = "the target's test settings, not yours"
 	}
 	if slices.Contains(t.Drawn, "target-flag") {
 		text += "; randomized flags"

@@ -42,10 +42,10 @@ func TestWritesSurviveOnlyIfThatWasChecked(t *testing.T) {
 
 func TestWhoseSettings(t *testing.T) {
 	for want, test := range map[string]history.Test{
-		"running cluster":                               {Attached: true},
-		"yours, from etcd.yml":                          {Options: map[string]string{"server-config": "etcd.yml"}},
-		"target file db.yaml":                           {Options: map[string]string{"target": "./db.yaml"}},
-		"not a configuration file of yours; randomized": {Drawn: []string{"target-flag"}},
+		"running cluster":                      {Attached: true},
+		"yours, from etcd.yml":                 {Options: map[string]string{"server-config": "etcd.yml"}},
+		"target file db.yaml":                  {Options: map[string]string{"target": "./db.yaml"}},
+		"test settings, not yours; randomized": {Drawn: []string{"target-flag"}},
 	} {
 		require.Contains(t, briefSettings(test), want)
 	}

@@ -207,7 +207,7 @@ func TestTheGuideCompiles(t *testing.T) {
 			dirs = append(dirs, dir)
 		}
 	}
-	require.Len(t, dirs, 5, "the command, a target, a workload, a checker and a fault")
+	require.ElementsMatch(t, []string{"./cmd/mysunder", "./nemesis"}, dirs) // the other parts are in docs/examples
 	require.Len(t, tests, 1)
 	b, err := json.Marshal(overlay)
 	require.NoError(t, err)

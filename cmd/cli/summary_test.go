@@ -57,7 +57,7 @@ func TestIntroduction(t *testing.T) {
 		return out.String()
 	}
 	require.Equal(t, "Testing raft on 3 nodes (fleet local) for 30s with seed 3.\n"+
-		"Workload: register (27 clients). Nemesis: watch.\n"+
+		"Workload: register (27 clients). Nemesis: random-faults.\n"+
 		"Other settings, server flags included, are randomized; --verbose lists them.\n\n", introduce(false, "--seed 3"))
 	require.Equal(t, "Testing raft on 1 node (fleet local) for 30s with seed 1.\n"+
 		"Workload: register (2 clients). Nemesis: kill. Planted bug: stale-read.\n\n",
