@@ -215,8 +215,10 @@ func tunedBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-watch-goes-back", Layer: "watch", Source: "etcd-io/etcd#20221",
-			About: "a watch on a future revision receives past events after its member installs a snapshot", Property: "watch",
-			Hunt: "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
+			About: "a watch on a future revision receives past events after its member installs a snapshot",
+			// etcd's own assertion can stop the member before it sends the events.
+			Property: "watch or log",
+			Hunt:     "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		w.minRev = max(curRev+1, w.minRev)\n",
