@@ -113,7 +113,7 @@ func replaceWithCopy(to, from string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name())
+	defer func() { _ = os.Remove(f.Name()) }() // already gone after the rename
 	_, err = f.Write(content)
 	if err := errors.Join(err, f.Chmod(0o755), f.Sync(), f.Close()); err != nil {
 		return err
