@@ -305,6 +305,17 @@ func TestStretchesAreSound(t *testing.T) {
 	require.Greater(t, found.Load(), int64(100))
 }
 
+// In this history, a compare-and-set from 1 to 1 overlaps a stale read of 1, and returns after the stretch has ended.
+func TestProofKeepsACompareAndSetThatOutlastsItsStretch(t *testing.T) {
+	r := rand.New(rand.NewPCG(142516, 2))
+	ops := farVersions(r, mediumLoad(r))
+	d := Decide(t.Context(), ops, Auto, Limits{})
+	require.NotNil(t, d.stretch)
+	p := Prove(t.Context(), ops, d, Limits{})
+	require.Equal(t, porcupine.Illegal, byPorcupine(weakened(p, ops, d)), textOf(p.Ops))
+	require.LessOrEqual(t, len(p.Ops), 4, textOf(p.Ops))
+}
+
 // The search of a crowded register visits a number of configurations in proportion to its operations.
 func TestFiftyClientsAreDecided(t *testing.T) {
 	for seed := range uint64(6) {

@@ -28,7 +28,11 @@ func Prove(ctx context.Context, ops []Op, d Decision, limits Limits) Proof {
 	var part []Op
 	if d.stretch != nil {
 		// A stretch proves something only while a write hides the earlier ones, so each step is tested against them.
-		part = judged(d.stretch, d)
+		part = d.stretch
+		if d.ByValue {
+			// Unlike judged, keep every operation: one that is indeterminate here may have returned after the stretch.
+			part = withoutVersions(part)
+		}
 		end := m.illegalFrom(part)
 		known := upTo(ops, end)
 		part = m.withOrigins(m.fewerOps(upTo(part, end), known), known)
