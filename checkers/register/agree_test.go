@@ -316,6 +316,16 @@ func TestProofKeepsACompareAndSetThatOutlastsItsStretch(t *testing.T) {
 	require.LessOrEqual(t, len(p.Ops), 4, textOf(p.Ops))
 }
 
+// The first search refutes this history, but is too short to order its values alone.
+func TestCauseIsFoundAfterTheFirstSearch(t *testing.T) {
+	r := rand.New(rand.NewPCG(149091, 2))
+	ops := farVersions(r, mediumLoad(r))
+	require.Equal(t, porcupine.Ok, byPorcupine(withoutVersions(ops)))
+	d := Decide(t.Context(), ops, Auto, Limits{})
+	require.Equal(t, porcupine.Illegal, d.Result)
+	require.True(t, d.ByVersion)
+}
+
 // The search of a crowded register visits a number of configurations in proportion to its operations.
 func TestFiftyClientsAreDecided(t *testing.T) {
 	for seed := range uint64(6) {

@@ -124,6 +124,9 @@ func (d decider) staged(ops []Op) Decision {
 		return d.auto(ops)
 	}
 	if out := brief.auto(ops); !out.Limited {
+		if out.Result == porcupine.Illegal && !out.ByValue && !out.ByVersion {
+			out.setCause(d.valuesAlone(ops, causeFactor*brief.limits.Configs))
+		}
 		return out
 	}
 	part := d.illegalStretch(ops)
@@ -132,6 +135,18 @@ func (d decider) staged(ops []Op) Decision {
 	}
 	values := brief.auto(renumber(withoutVersions(part))).Result
 	return Decision{Result: porcupine.Illegal, Engine: Compact, ByValue: values == porcupine.Illegal, stretch: part}
+}
+
+// causeFactor is how many times as long as the first search the search for a violation's cause may take. Without
+// versions there are more orders to try, but the cause must not use up the time that the proof needs.
+const causeFactor = 16
+
+// valuesAlone decides a history without its versions, in at most the given number of configurations.
+func (d decider) valuesAlone(ops []Op, configs int) porcupine.CheckResult {
+	if d.limits.Configs <= 0 || d.limits.Configs > configs {
+		d.limits.Configs = configs
+	}
+	return d.auto(withoutVersions(ops)).Result
 }
 
 // illegalFrom returns the earliest time at which an illegal stretch is known to be illegal.
