@@ -108,7 +108,7 @@ type Decision struct {
 	Engine Engine
 	Why    string
 	// ByVersion says that a history is illegal only because of its versions: the values alone are linearizable. ByValue
-	// says that the values alone are illegal. Both are false if there was no time to find out.
+	// says that the values alone are illegal. Both are false if the cause was not determined.
 	ByVersion, ByValue bool
 	// Order is a linearization of a legal history, as indices of its operations. It omits the indeterminate operations
 	// that it does not need.

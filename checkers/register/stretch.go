@@ -125,7 +125,8 @@ func (d decider) staged(ops []Op) Decision {
 	}
 	if out := brief.auto(ops); !out.Limited {
 		if out.Result == porcupine.Illegal && !out.ByValue && !out.ByVersion {
-			out.setCause(d.valuesAlone(ops, causeFactor*brief.limits.Configs))
+			// ByValue stays unset, or Prove would drop the versions and need as long a search for each of its steps.
+			out.ByVersion = d.valuesAlone(ops, causeFactor*brief.limits.Configs) == porcupine.Ok
 		}
 		return out
 	}
