@@ -37,6 +37,11 @@ func TestReportsLinkToOtherRuns(t *testing.T) {
 	require.Equal(t, []string{
 		"../index.html", "../20261101/report.html", "Previous: ? unknown", "../20261100/report.html", "Last pass: 2026-11-01 00:00", "../20261103/report.html", "Next: ✓ passed",
 	}, links("20261102"))
+
+	for _, name := range []string{"20261104", "20261105"} {
+		runIn(t, dir, name, day, checking.Invalid, map[string]string{"bug": "stale-read"})
+	}
+	require.Equal(t, []string{"../index.html", "../20261104/report.html", "Previous: ✓ invalid, as expected"}, links("20261105"))
 }
 
 // runIn writes a finished run and its report to a directory.
