@@ -47,7 +47,7 @@ func examine(ctx context.Context, e provider.Examination) []provider.Prerequisit
 		case err != nil:
 			found.Lack = err.Error()
 		case !there:
-			found.Lack = fmt.Sprintf("%s is not built yet", t.Version)
+			found.Lack = fmt.Sprintf("the program of %s is not built yet", t.Version)
 		default:
 			found.Has = path
 		}
