@@ -37,8 +37,8 @@ runs:
     flags: {bug: etcd-lease-without-key}
     expect: invalid
   - workload: append
-    nemesis: pause
-    flags: {bug: apply-twice, nodes: 3, latency: 20ms}
+    nemesis: pause@minority=500ms/500ms
+    flags: {bug: apply-twice, latency: 20ms, clients: 20, rate: 0}
     expect: invalid
   - nemesis: partition
     flags: {bug: stale-read}
