@@ -133,7 +133,7 @@ runs:
     workload: kv
     nemesis: none
     seed: 5
-    flags: {known-bugs: fail, time-limit: 15s}
+    flags: {known-bugs: fail, nodes: 1, rate: 0, time-limit: 45s} # one request in tens of thousands has this form
     expect: finds:kv/wrong-answer/accepted-put-before-nested-delete
   - target: etcd@v3.7.5
     workload: kv
