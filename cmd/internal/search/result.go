@@ -121,7 +121,8 @@ func (s *state) suite() reports.Suite {
 	more := s.result.broken
 	switch {
 	case !s.result.finished:
-		runs.Status, runs.Why = reports.NotRun, "the search has not finished; "+runs.Why
+		runs.Status = reports.NotRun
+		runs.Why = "the search has not finished; " + runs.Why + "; another search with the same --out continues it"
 	case t.Valid+t.Invalid == 0 || TooManyUnknown(t.Unknown, t.Runs()):
 		runs.Status, more = reports.Unknown, slices.Concat(more, s.result.unknown)
 	}
