@@ -141,13 +141,6 @@ func faultsIn(notes *history.Notes, p period, leaders []string) []history.Fault 
 			continue
 		}
 		score := 2 * max(severity(f.Took, p.nodes), severity(f.Took, leaders))
-		if p.seenLate && len(leaders) == 0 && len(f.Took.Killed) > 0 && f.Healed >= p.from {
-			// Without a known leader, any node may have held the lost data.
-			score = 2 * crashed
-			if len(f.Took.Unsynced) > 0 {
-				score = 2 * poweredOff
-			}
-		}
 		if len(p.nodes) > 0 && severity(f.Took, p.nodes[:1]) == stopped {
 			score++
 		}
@@ -174,9 +167,6 @@ const (
 	unaffected = 0
 	impaired   = 1 // its links, disk or clock work badly, or it is on the larger side of a partition
 	stopped    = 3 // it is down, or on the smaller side of a partition
-	// These two count only for a lost write.
-	crashed    = 4 // it lost its memory
-	poweredOff = 5 // it also lost its unsynced writes
 )
 
 // severity returns the worst effect of a fault on any of the nodes.

@@ -33,11 +33,12 @@ func (s *Story) addOrigin(h *history.History, f checking.Finding, p period) peri
 	return p
 }
 
-// firstCrash returns the first fault of a period that killed its first node. It prefers one that lost data.
+// firstCrash returns the first fault of a period that killed one of its nodes. It prefers one that lost data.
 func firstCrash(notes *history.Notes, p period) (crash history.Fault, ok bool) {
+	involved := func(node string) bool { return slices.Contains(p.nodes, node) }
 	for _, f := range notes.Faults {
 		switch {
-		case f.Since() > p.to || f.Healed < p.from || !slices.Contains(f.Took.Killed, p.nodes[0]):
+		case f.Since() > p.to || f.Healed < p.from || !slices.ContainsFunc(f.Took.Killed, involved):
 		case losesData(f):
 			return f, true
 		case !ok:
@@ -74,6 +75,12 @@ func (s *Story) addLoss(h *history.History, f checking.Finding, p period) period
 	crash, ok := firstCrash(notes, since)
 	if ok && (cut < 0 || losesData(crash) && crash.Since() <= write.End()+writtenBack) {
 		s.add(faultFact(crash))
+	}
+	if cut < 0 && len(notes.Claims) == 0 {
+		// The node may only have forwarded the write. Without a known leader, any member may have held it.
+		if crash, ok := firstCrash(notes, period{from: since.from, to: since.to, nodes: notes.MembersAt(write.End())}); ok {
+			s.add(faultFact(crash))
+		}
 	}
 	if cut < 0 {
 		// With asynchronous replication, it is enough that the node or its successor was slow or away at the time.

@@ -25,14 +25,30 @@ func TestTheFaultDuringALostWrite(t *testing.T) {
 		for _, at := range []int{60000, 70000} {
 			r.breaks("power", at, at+100, history.Impact{Down: both, Killed: both, Unsynced: both})
 		}
-		h := r.history([]string{"eventual"})
-		var proof []checking.Evidence
-		for call := range h.Calls() {
-			proof = append(proof, checking.Evidence{Index: call.Index(), Node: call.Node(), At: call.End(), Culprit: call.F() == "read"})
-		}
-		finding := checking.NewFinding(checking.Anomaly{Name: checking.LostWrite}, "k", proof...)
-		s := Of(h, []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{finding}}})
+		s := storyOfLoss(r)
 		require.Less(t, s.Facts[0].At, 200*time.Millisecond, name)
 		require.Equal(t, c.alone, len(s.Facts) == 3, s.Chain())
 	}
+}
+
+// Without a known leader, the node that answers need not be the one that stores the data.
+func TestALostWriteNamesTheCrashOfAnotherNode(t *testing.T) {
+	r, n1, n2 := &run{t: t}, []string{"n1"}, []string{"n2"}
+	r.write("n2", 200, 210, "1").read("n2", 9000, 9010, "null")
+	for _, at := range []int{1000, 2000} {
+		r.breaks("pause", at, at+100, history.Impact{Down: n2, Paused: n2})
+	}
+	r.breaks("power", 3000, 3100, history.Impact{Down: n1, Killed: n1, Unsynced: n1})
+	require.Contains(t, storyOfLoss(r).Chain(), "n1 lost power")
+}
+
+// storyOfLoss returns the story of a run whose read misses its write.
+func storyOfLoss(r *run) *Story {
+	h := r.history([]string{"eventual"})
+	var proof []checking.Evidence
+	for call := range h.Calls() {
+		proof = append(proof, checking.Evidence{Index: call.Index(), Node: call.Node(), At: call.End(), Culprit: call.F() == "read"})
+	}
+	finding := checking.NewFinding(checking.Anomaly{Name: checking.LostWrite}, "k", proof...)
+	return Of(h, []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{finding}}})
 }
