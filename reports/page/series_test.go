@@ -41,7 +41,7 @@ func TestReportsLinkToOtherRuns(t *testing.T) {
 	for _, name := range []string{"20261104", "20261105"} {
 		runIn(t, dir, name, day, checking.Invalid, map[string]string{"bug": "stale-read"})
 	}
-	require.Contains(t, links("20261105"), "Previous: ✓ passed, with a violation")
+	require.Subset(t, links("20261105"), []string{"Previous: ✓ passed, with a violation", "Last pass: 2026-11-01 00:00, with a violation"})
 }
 
 // runIn writes a finished run and its report to a directory.

@@ -78,8 +78,12 @@ func (s *Story) addLoss(h *history.History, f checking.Finding, p period) period
 	}
 	if cut < 0 && len(notes.Claims) == 0 {
 		// The node may only have forwarded the write. Without a known leader, any member may have held it.
-		if crash, ok := firstCrash(notes, period{from: since.from, to: since.to, nodes: notes.MembersAt(write.End())}); ok {
-			s.add(faultFact(crash))
+		// Prefer a crash from the time in which the write could be unsynced.
+		for _, to := range []time.Duration{min(p.to, write.End()+writtenBack), p.to} {
+			if crash, ok := firstCrash(notes, period{from: since.from, to: to, nodes: notes.MembersAt(write.End())}); ok {
+				s.add(faultFact(crash))
+				break
+			}
 		}
 	}
 	if cut < 0 {

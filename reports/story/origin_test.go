@@ -33,13 +33,18 @@ func TestTheFaultDuringALostWrite(t *testing.T) {
 
 // Without a known leader, the node that answers need not be the one that stores the data.
 func TestALostWriteNamesTheCrashOfAnotherNode(t *testing.T) {
-	r, n1, n2 := &run{t: t}, []string{"n1"}, []string{"n2"}
-	r.write("n2", 200, 210, "1").read("n2", 9000, 9010, "null")
-	for _, at := range []int{1000, 2000} {
-		r.breaks("pause", at, at+100, history.Impact{Down: n2, Paused: n2})
+	for powerAt, want := range map[int]time.Duration{4000: 4 * time.Second, 60000: 3 * time.Second} {
+		r, n1, n2 := &run{t: t}, []string{"n1"}, []string{"n2"}
+		r.write("n2", 200, 210, "1").read("n2", 90000, 90010, "null")
+		for _, at := range []int{1000, 2000} {
+			r.breaks("pause", at, at+100, history.Impact{Down: n2, Paused: n2})
+		}
+		r.breaks("kill", 3000, 3100, history.Impact{Down: n1, Killed: n1})
+		r.breaks("power", powerAt, powerAt+100, history.Impact{Down: n1, Killed: n1, Unsynced: n1})
+		s := storyOfLoss(r)
+		require.Len(t, s.Facts, 5, "two calls, two pauses and one crash: %s", s.Chain())
+		require.Equal(t, want, s.Facts[3].At.Truncate(time.Second), s.Chain())
 	}
-	r.breaks("power", 3000, 3100, history.Impact{Down: n1, Killed: n1, Unsynced: n1})
-	require.Contains(t, storyOfLoss(r).Chain(), "n1 lost power")
 }
 
 // storyOfLoss returns the story of a run whose read misses its write.
