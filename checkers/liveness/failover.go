@@ -29,8 +29,11 @@ type Failover struct {
 
 // Failovers returns the failover of all faults together, followed by that of each family. It is nil without faults.
 // External faults are not recorded, so their downtime is the longest of the whole load.
-func Failovers(h *history.History) (all []Failover) {
-	notes, writes := h.Notes(), writesOf(h)
+func Failovers(h *history.History) []Failover { return failoversOf(h, writesOf(h, isWrite)) }
+
+// failoversOf is [Failovers] with downtime measured between the given writes.
+func failoversOf(h *history.History, writes []time.Duration) (all []Failover) {
+	notes := h.Notes()
 	if notes.Test == nil {
 		return nil
 	}
@@ -143,9 +146,25 @@ func leadersOf(notes *history.Notes) (leaders []leaderChange) {
 	return append(reported, leaders...)
 }
 
+// isWrite reports whether a call asks for a change.
+func isWrite(notes *history.Notes, c history.Call) bool {
+	var value []byte
+	if asked := c.Asked(); asked.Literal() { // a number is no transaction, and its text would be allocated
+		value = asked.Text()
+	}
+	return !notes.Lasts(c.F()) && !notes.OnlyReads(c.F(), value)
+}
+
+// needsQuorum reports whether a call is a write that only a leader with a quorum can complete. A leader renews a lease
+// by itself, and the holder of a lock writes to a resource outside the cluster.
+func needsQuorum(notes *history.Notes, c history.Call) bool {
+	guarded := c.F() == "write" && notes.Test != nil && slices.Contains(notes.Test.Companions, c.Node())
+	return c.F() != "keepalive" && !guarded && isWrite(notes, c)
+}
+
 // writesOf returns the sorted times at which writes succeeded, between the start and the end of the load, or its limit
 // on writes. It returns nil if none did. While the clients are paused, every moment counts as such a time.
-func writesOf(h *history.History) (times []time.Duration) {
+func writesOf(h *history.History, counts func(*history.Notes, history.Call) bool) (times []time.Duration) {
 	notes := h.Notes()
 	load, _ := notes.Phase(history.PhaseLoad)
 	end := h.End()
@@ -154,7 +173,7 @@ func writesOf(h *history.History) (times []time.Duration) {
 	}
 	end = min(end, limitReached(h))
 	for c := range h.Calls() {
-		if c.Kind() == history.OK && c.End() <= end && !notes.ReadOnly(c.F()) && !notes.Lasts(c.F()) {
+		if c.Kind() == history.OK && c.End() <= end && counts(notes, c) {
 			times = append(times, c.End())
 		}
 	}

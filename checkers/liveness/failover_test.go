@@ -25,6 +25,11 @@ type outage struct {
 
 // outagesOf returns a run of three nodes, first led by n1, with an outage every ten seconds and a write every 100 ms.
 func outagesOf(t *testing.T, about history.Test, outages ...outage) *history.History {
+	return outagesWith(t, about, nil, outages...)
+}
+
+// outagesWith is like outagesOf. If meanwhile is not nil, that call succeeds every 100 ms while no write does.
+func outagesWith(t *testing.T, about history.Test, meanwhile *history.Event, outages ...outage) *history.History {
 	about.Version, about.Nodes, about.Checkers = 1, []string{"n1", "n2", "n3"}, []string{"linear"}
 	text, err := json.Marshal(about)
 	require.NoError(t, err)
@@ -53,6 +58,9 @@ func outagesOf(t *testing.T, about history.Test, outages ...outage) *history.His
 			if at <= began || at >= began+o.served {
 				add(at, 0, history.Invoke, "write", "n1", "%d", at)
 				add(at, 0, history.OK, "write", "n1", "%d", at)
+			} else if meanwhile != nil {
+				add(at, 0, history.Invoke, meanwhile.F, meanwhile.Node, "%s", meanwhile.Value)
+				add(at, 0, history.OK, meanwhile.F, meanwhile.Node, "%s", meanwhile.Value)
 			}
 		}
 	}
@@ -145,6 +153,33 @@ func TestThresholds(t *testing.T) {
 	}
 	for _, bad := range []string{"", "failover<3s", "failover.max>3s", "failover.p42<1s", "latency.max<1s", "failover.max<3", "downtime.max<0s"} {
 		require.Error(t, CheckThreshold(bad), bad)
+	}
+}
+
+func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
+	for name, c := range map[string]struct {
+		f, node, value string
+		want           checking.Verdict
+	}{
+		"a lease renewal":          {"keepalive", "n3", `1`, checking.Unknown},
+		"a write under a lock":     {"write", "c1", `1`, checking.Unknown},
+		"the acquiring of a lock":  {"acquire", "c1", `1`, checking.Valid},
+		"a transaction that reads": {"txn", "n3", `[["r",1,null]]`, checking.Invalid},
+		"one that also appends":    {"txn", "n3", `[["r",1,null],["append",1,2]]`, checking.Valid},
+		"one of ranges":            {"txn", "n3", `{"txn":{"then":[{"range":{"key":"\"put\":"}}]}}`, checking.Invalid},
+		"one with a put":           {"txn", "n3", `{"txn":{"then":[{"put":{"key":"a"}}]}}`, checking.Valid},
+		"one with a nested delete": {"txn", "n3", `{"txn":{"else":[{"txn":{"then":[{"delete":{"key":"a"}}]}}]}}`, checking.Valid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			call := &history.Event{F: c.f, Node: c.node, Value: []byte(c.value)}
+			h := outagesWith(t, history.Test{Companions: []string{"c1"}}, call, killN1, pauseN2)
+			for limit, want := range map[string]checking.Verdict{
+				"downtime.max<2s": c.want, "downtime{kill}.max<2s": checking.Valid, "downtime.max<50ms": checking.Invalid,
+			} {
+				got := Thresholds(h, []string{limit}).Check(t.Context(), h)
+				require.Equal(t, want, got.Verdict, got.Why)
+			}
+		})
 	}
 }
 

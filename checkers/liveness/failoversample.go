@@ -98,10 +98,8 @@ func absencesOf(notes *history.Notes) (all []absence) {
 // commitsOf returns the intervals of the successful calls that needed a leader with a quorum, by their start.
 func commitsOf(h *history.History) (commits []interval) {
 	notes := h.Notes()
-	t, _ := h.Test()
 	for c := range h.Calls() {
-		guarded := c.F() == "write" && slices.Contains(t.Companions, c.Node()) // it goes to the resource of a lock
-		if c.Kind() == history.OK && !notes.ReadOnly(c.F()) && !notes.Lasts(c.F()) && c.F() != "keepalive" && !guarded {
+		if c.Kind() == history.OK && needsQuorum(notes, c) {
 			commits = append(commits, interval{c.Begin(), c.End()})
 		}
 	}

@@ -188,7 +188,7 @@ const minWrites = 30
 func tooFewWrites(h *history.History) string {
 	notes, writes, needed := h.Notes(), 0, minWrites
 	for c := range h.Calls() {
-		if c.Kind() == history.OK && !notes.ReadOnly(c.F()) {
+		if c.Kind() == history.OK && isWrite(notes, c) {
 			writes++
 		}
 	}

@@ -200,8 +200,7 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 func changesSince(h *history.History, from time.Duration) (tried int, done bool) {
 	notes := h.Notes()
 	for c := range h.Calls() {
-		if c.Begin() < from || notes.OnlyReads(c.F(), c.Asked().Text()) || notes.Lasts(c.F()) ||
-			c.Err() == history.OverLimit {
+		if c.Begin() < from || !isWrite(notes, c) || c.Err() == history.OverLimit {
 			continue
 		}
 		tried++

@@ -87,10 +87,7 @@ func (texts thresholds) Check(_ context.Context, h *history.History) checking.Re
 }
 
 func (t threshold) check(h *history.History, failovers []Failover) checking.Result {
-	var f Failover
-	if i := slices.IndexFunc(failovers, func(f Failover) bool { return f.Fault == t.family }); i >= 0 {
-		f = failovers[i]
-	}
+	f := t.selectFrom(failovers)
 	spread, measured := f.Downtime, f.Downtime.N > 0
 	if t.metric == "failover" {
 		spread, measured = f.NewLeader, f.NewLeader.N > f.Unfinished
@@ -126,8 +123,26 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	case t.exceeds(worst):
 		return checking.Unknownf("%s may be exceeded: at least %s; use faults that last longer than %s",
 			t.text, said, t.limit)
+	case t.metric == "downtime" && !t.holdsForCommits(h):
+		return checking.Unknownf("%s may be exceeded: at least %s, counting lease renewals and writes under a lock, "+
+			"which need no quorum; add the workload register", t.text, said)
 	}
 	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, said)
+}
+
+// selectFrom returns the failover of the threshold's family, which is zero if there was no such fault.
+func (t threshold) selectFrom(failovers []Failover) Failover {
+	if i := slices.IndexFunc(failovers, func(f Failover) bool { return f.Fault == t.family }); i >= 0 {
+		return failovers[i]
+	}
+	return Failover{}
+}
+
+// holdsForCommits reports whether a limit on downtime holds if only the writes that need a quorum count. The others can
+// hide an outage. A long gap between commits proves none, though: clients that hold a lock or a lease may not try any.
+func (t threshold) holdsForCommits(h *history.History) bool {
+	downtime := t.selectFrom(failoversOf(h, writesOf(h, needsQuorum))).Downtime
+	return downtime.N > 0 && !t.exceeds(t.of(downtime))
 }
 
 func (t threshold) of(s Distribution) time.Duration {

@@ -124,11 +124,19 @@ func (n *Notes) ReadOnly(f string) bool {
 	return slices.Contains(n.Test.Reads, f) || len(n.Test.Reads) == 0 && f == "read"
 }
 
-// OnlyReads is like [Notes.ReadOnly], for one call with its value. It also holds for a transaction in Jepsen's notation
-// that neither appends nor writes.
+// OnlyReads is like [Notes.ReadOnly], for one call with its value. It also holds for a transaction that has no
+// operation but reads, in Jepsen's notation or in that of package mvcc.
 func (n *Notes) OnlyReads(f string, value []byte) bool {
-	return n.ReadOnly(f) || f == "txn" && bytes.HasPrefix(value, []byte(`[["r",`)) &&
-		!bytes.Contains(value, []byte(`["append",`)) && !bytes.Contains(value, []byte(`["w",`))
+	has := func(text string) bool { return bytes.Contains(value, []byte(text)) } // never in a string: it escapes quotes
+	switch {
+	case n.ReadOnly(f):
+		return true
+	case f != "txn":
+		return false
+	case bytes.HasPrefix(value, []byte(`{"txn":{`)):
+		return !has(`"put":`) && !has(`"delete":`)
+	}
+	return bytes.HasPrefix(value, []byte(`[["r",`)) && !has(`["append",`) && !has(`["w",`)
 }
 
 // Lasts reports whether an operation continues until its client ends it, like a watch. Its success and duration say
