@@ -32,13 +32,13 @@ type Failover struct {
 func Failovers(h *history.History) []Failover { return failoversOf(h, writesOf(h, isWrite)) }
 
 // failoversOf is [Failovers] with downtime measured between the given writes.
-func failoversOf(h *history.History, writes []time.Duration) (all []Failover) {
+func failoversOf(h *history.History, writes writeTimes) (all []Failover) {
 	notes := h.Notes()
 	if notes.Test == nil {
 		return nil
 	}
-	if notes.Test.ExternalFaults && len(notes.Faults) == 0 && writes != nil {
-		return []Failover{{Downtime: withPercentiles([]interval{longestGap(writes, interval{0, history.Never})})}}
+	if notes.Test.ExternalFaults && len(notes.Faults) == 0 && writes.done != nil {
+		return []Failover{{Downtime: withPercentiles([]interval{longestGap(writes.done, interval{0, history.Never})})}}
 	}
 	faults, downtimes := map[string]int{}, map[string][]interval{}
 	for i, f := range notes.Faults {
@@ -48,8 +48,8 @@ func failoversOf(h *history.History, writes []time.Duration) (all []Failover) {
 		family, _, _ := strings.Cut(f.F, ":")
 		for _, name := range []string{"", family} {
 			faults[name]++
-			if writes != nil {
-				downtimes[name] = append(downtimes[name], downtimeOf(f, notes.Faults[i+1:], writes))
+			if writes.done != nil {
+				downtimes[name] = append(downtimes[name], writes.downtime(f, notes.Faults[i+1:]))
 			}
 		}
 	}
@@ -62,18 +62,6 @@ func failoversOf(h *history.History, writes []time.Duration) (all []Failover) {
 		})
 	}
 	return all
-}
-
-// downtimeOf returns the longest time without a write that overlaps a fault, or that lies between its heal and the next
-// fault: a node that returns can depose the leader.
-func downtimeOf(f history.Fault, later []history.Fault, writes []time.Duration) interval {
-	until := max(f.Healed, writes[len(writes)-2]-1) // after the last write, the load is only winding down
-	if len(later) > 0 {
-		// The gap that contains the start of the next fault belongs to that.
-		next, _ := slices.BinarySearch(writes, later[0].Began)
-		until = max(f.Healed, writes[max(0, next-1)]-1)
-	}
-	return longestGap(writes, interval{f.Began, until})
 }
 
 // countedSamples returns the failover times of one family or of all, and the lower bounds that count.
@@ -144,59 +132,4 @@ func leadersOf(notes *history.Notes) (leaders []leaderChange) {
 		led[s.Node] = leads
 	}
 	return append(reported, leaders...)
-}
-
-// isWrite reports whether a call asks for a change.
-func isWrite(notes *history.Notes, c history.Call) bool {
-	var value []byte
-	if asked := c.Asked(); asked.Literal() { // a number is no transaction, and its text would be allocated
-		value = asked.Text()
-	}
-	return !notes.Lasts(c.F()) && !notes.OnlyReads(c.F(), value)
-}
-
-// needsQuorum reports whether a call is a write that only a leader with a quorum can complete. A leader renews a lease
-// by itself, and the holder of a lock writes to a resource outside the cluster.
-func needsQuorum(notes *history.Notes, c history.Call) bool {
-	guarded := c.F() == "write" && notes.Test != nil && slices.Contains(notes.Test.Companions, c.Node())
-	return c.F() != "keepalive" && !guarded && isWrite(notes, c)
-}
-
-// writesOf returns the sorted times at which writes succeeded, between the start and the end of the load, or its limit
-// on writes. It returns nil if none did. While the clients are paused, every moment counts as such a time.
-func writesOf(h *history.History, counts func(*history.Notes, history.Call) bool) (times []time.Duration) {
-	notes := h.Notes()
-	load, _ := notes.Phase(history.PhaseLoad)
-	end := h.End()
-	if p, ok := notes.Phase(history.PhaseRecover); ok {
-		end = p.From
-	}
-	end = min(end, limitReached(h))
-	for c := range h.Calls() {
-		if c.Kind() == history.OK && c.End() <= end && counts(notes, c) {
-			times = append(times, c.End())
-		}
-	}
-	if times != nil {
-		times = append(times, load.From, end)
-		for _, f := range notes.Faults {
-			const step = 10 * time.Millisecond
-			for at := f.Began; f.Took.Idle && at <= min(f.Healed, end); at += step { // no write is due meanwhile
-				times = append(times, at)
-			}
-		}
-		slices.Sort(times)
-	}
-	return times
-}
-
-// longestGap returns the longest interval between two successive times that overlaps a period.
-func longestGap(times []time.Duration, during interval) (longest interval) {
-	first, _ := slices.BinarySearch(times, during.from)
-	for i := max(first, 1); i < len(times) && times[i-1] <= during.to; i++ {
-		if times[i]-times[i-1] > longest.to-longest.from {
-			longest = interval{times[i-1], times[i]}
-		}
-	}
-	return longest
 }

@@ -25,11 +25,13 @@ type outage struct {
 
 // outagesOf returns a run of three nodes, first led by n1, with an outage every ten seconds and a write every 100 ms.
 func outagesOf(t *testing.T, about history.Test, outages ...outage) *history.History {
-	return outagesWith(t, about, nil, outages...)
+	return outagesWith(t, about, []history.Event{refusedWrite}, outages...)
 }
 
-// outagesWith is like outagesOf. If meanwhile is not nil, that call succeeds every 100 ms while no write does.
-func outagesWith(t *testing.T, about history.Test, meanwhile *history.Event, outages ...outage) *history.History {
+var refusedWrite = history.Event{Kind: history.Fail, F: "write", Node: "n1", Value: []byte("1")}
+
+// outagesWith is like outagesOf, with the calls that are made every 100 ms of an outage.
+func outagesWith(t *testing.T, about history.Test, meanwhile []history.Event, outages ...outage) *history.History {
 	about.Version, about.Nodes, about.Checkers = 1, []string{"n1", "n2", "n3"}, []string{"linear"}
 	text, err := json.Marshal(about)
 	require.NoError(t, err)
@@ -58,9 +60,11 @@ func outagesWith(t *testing.T, about history.Test, meanwhile *history.Event, out
 			if at <= began || at >= began+o.served {
 				add(at, 0, history.Invoke, "write", "n1", "%d", at)
 				add(at, 0, history.OK, "write", "n1", "%d", at)
-			} else if meanwhile != nil {
-				add(at, 0, history.Invoke, meanwhile.F, meanwhile.Node, "%s", meanwhile.Value)
-				add(at, 0, history.OK, meanwhile.F, meanwhile.Node, "%s", meanwhile.Value)
+				continue
+			}
+			for _, e := range meanwhile {
+				add(at, 0, history.Invoke, e.F, e.Node, "%s", e.Value)
+				add(at, 0, e.Kind, e.F, e.Node, "%s", e.Value)
 			}
 		}
 	}
@@ -171,14 +175,47 @@ func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 		"one with a nested delete": {"txn", "n3", `{"txn":{"else":[{"txn":{"then":[{"delete":{"key":"a"}}]}}]}}`, checking.Valid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			call := &history.Event{F: c.f, Node: c.node, Value: []byte(c.value)}
-			h := outagesWith(t, history.Test{Companions: []string{"c1"}}, call, killN1, pauseN2)
+			calls := []history.Event{refusedWrite, {Kind: history.OK, F: c.f, Node: c.node, Value: []byte(c.value)}}
+			h := outagesWith(t, history.Test{Companions: []string{"c1"}}, calls, killN1, pauseN2)
 			for limit, want := range map[string]checking.Verdict{
 				"downtime.max<2s": c.want, "downtime{kill}.max<2s": checking.Valid, "downtime.max<50ms": checking.Invalid,
 			} {
 				got := Thresholds(h, []string{limit}).Check(t.Context(), h)
 				require.Equal(t, want, got.Verdict, got.Why)
 			}
+		})
+	}
+}
+
+func TestIdleClientsExceedNoThreshold(t *testing.T) {
+	h := outagesWith(t, history.Test{}, nil, killN1, pauseN2)
+	got := Thresholds(h, []string{"downtime.max<2s"}).Check(t.Context(), h)
+	require.Equal(t, checking.Unknown, got.Verdict)
+	require.Contains(t, got.Why, "the clients tried no write")
+}
+
+func TestIdleGaps(t *testing.T) {
+	for name, c := range map[string]struct {
+		begin, end time.Duration
+		kind       history.Kind
+		err        string
+		idle       bool
+	}{
+		"a prompt write":     {195, 200, history.OK, "", true},
+		"a slow write":       {110, 200, history.OK, "", false},
+		"a mismatch":         {150, 151, history.Fail, history.Mismatch, true},
+		"a refusal":          {150, 151, history.Fail, "no leader", false},
+		"a timeout":          {90, 140, history.Info, "timeout", false},
+		"an earlier timeout": {10, 60, history.Info, "timeout", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			about, err := json.Marshal(history.Test{Version: 1, Nodes: []string{"n1"}, OpTimeout: 50})
+			require.NoError(t, err)
+			h := &history.History{}
+			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: about}))
+			require.NoError(t, h.Append(history.Event{At: c.begin, Kind: history.Invoke, F: "cas"}))
+			require.NoError(t, h.Append(history.Event{At: c.end, Kind: c.kind, F: "cas", Err: c.err}))
+			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h) != nil)
 		})
 	}
 }
@@ -250,7 +287,9 @@ func TestTimingCaveat(t *testing.T) {
 }
 
 func TestDowntimeAfterAHeal(t *testing.T) {
-	fault, writes := history.Fault{Began: 10, Healed: 20}, []time.Duration{0, 9, 12, 16, 21, 30, 31, 90, 91, 200}
-	require.Equal(t, interval{21, 30}, downtimeOf(fault, []history.Fault{{Began: 32}}, writes))
-	require.Equal(t, interval{31, 90}, downtimeOf(fault, nil, writes))
+	fault, writes := history.Fault{Began: 10, Healed: 20}, writeTimes{done: []time.Duration{0, 9, 12, 16, 21, 30, 31, 90, 91, 200}}
+	require.Equal(t, interval{21, 30}, writes.downtime(fault, []history.Fault{{Began: 32}}))
+	require.Equal(t, interval{31, 90}, writes.downtime(fault, nil))
+	writes.lastTry = 180
+	require.Equal(t, interval{91, 180}, writes.downtime(fault, nil))
 }

@@ -24,6 +24,7 @@ type runSpec struct {
 	last                  *history.Last
 	machine               history.Machine
 	silent                time.Duration // no call succeeds for this long after the last heal
+	renews                bool          // while stuck, a client keeps a lease that another wants
 	conflicts             bool          // while stuck, transactions succeed only if they do not write
 	stuck                 int           // no write succeeds for this many seconds
 	limited               bool          // these writes are over the run's limit
@@ -143,6 +144,13 @@ func (r runSpec) history(t *testing.T) *history.History {
 			outcome.Kind, outcome.Err = history.Fail, history.OverLimit
 		}
 		add(outcome)
+		if r.renews {
+			process++
+			add(history.Event{Process: process, Kind: history.Invoke, F: "keepalive", Node: "n1"})
+			add(history.Event{Process: process, Kind: history.OK, F: "keepalive", Node: "n1"})
+			add(history.Event{Process: process, Kind: history.Invoke, F: "grant", Node: "n1"})
+			add(history.Event{Process: process, Kind: history.Fail, F: "grant", Node: "n1", Err: history.Taken})
+		}
 		if r.conflicts {
 			process++
 			reads, writes := json.RawMessage(`[["r",1,null]]`), json.RawMessage(`[["r",1,null],["append",1,2]]`)

@@ -194,16 +194,19 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	return tally.Passf("after the last heal the first call succeeded within %s", prose.Seconds(first-whole))
 }
 
-// changesSince counts the mutating calls that began at or after from. It also reports whether any of them succeeded, or
-// was refused because of a mismatch. A conflict proves nothing: a database that cannot commit may report one for every
-// transaction, and a true one has a winner.
+// changesSince counts the writes that need a quorum and began at or after from. It also reports whether any of them
+// succeeded, or was refused because of a mismatch. A conflict proves nothing: a database that cannot commit may report
+// one for every transaction, and a true one has a winner. Calls that may have failed because another client holds a
+// lease or a lock are not counted.
 func changesSince(h *history.History, from time.Duration) (tried int, done bool) {
 	notes := h.Notes()
 	for c := range h.Calls() {
-		if c.Begin() < from || !isWrite(notes, c) || c.Err() == history.OverLimit {
+		if c.Begin() < from || !needsQuorum(notes, c) || c.Err() == history.OverLimit {
 			continue
 		}
-		tried++
+		if c.Err() != history.Taken && !byHolder(notes, c) {
+			tried++
+		}
 		done = done || c.Kind() == history.OK || c.Err() == history.Mismatch
 	}
 	return tried, done

@@ -105,6 +105,9 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	switch exceeded := t.exceeds(value); {
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
+	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
+		return checking.Unknownf("%s is exceeded (%s), but only while the clients tried no write; use --load steady "+
+			"or raise --rate", t.text, said)
 	case exceeded:
 		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
@@ -141,7 +144,17 @@ func (t threshold) selectFrom(failovers []Failover) Failover {
 // holdsForCommits reports whether a limit on downtime holds if only the writes that need a quorum count. The others can
 // hide an outage. A long gap between commits proves none, though: clients that hold a lock or a lease may not try any.
 func (t threshold) holdsForCommits(h *history.History) bool {
-	downtime := t.selectFrom(failoversOf(h, writesOf(h, needsQuorum))).Downtime
+	return t.holdsFor(h, writesOf(h, needsQuorum))
+}
+
+// holdsUnderLoad reports whether a limit on downtime holds apart from the times at which no write was tried.
+func (t threshold) holdsUnderLoad(h *history.History) bool {
+	writes := writesOf(h, isWrite)
+	return t.holdsFor(h, writes.filled(writes.idleGaps(h)))
+}
+
+func (t threshold) holdsFor(h *history.History, writes writeTimes) bool {
+	downtime := t.selectFrom(failoversOf(h, writes)).Downtime
 	return downtime.N > 0 && !t.exceeds(t.of(downtime))
 }
 

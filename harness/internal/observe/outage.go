@@ -17,6 +17,7 @@ type outage struct {
 	mu            sync.Mutex
 	test          history.Test
 	invoked       map[int]time.Duration // by process
+	writing       map[int]bool          // by process: whether its last call must be committed
 	unresponsive  map[string]bool       // see [history.Hang]
 	notServing    bool
 	healed, wrote time.Duration               // the start of the heal phase, and the last acknowledged write
@@ -26,7 +27,8 @@ type outage struct {
 
 func newOutage() *outage {
 	return &outage{
-		invoked: map[int]time.Duration{}, unresponsive: map[string]bool{}, repeats: map[string]*nodelog.Repeats{},
+		invoked: map[int]time.Duration{}, writing: map[int]bool{}, unresponsive: map[string]bool{},
+		repeats: map[string]*nodelog.Repeats{},
 	}
 }
 
@@ -39,12 +41,14 @@ func (o *outage) see(e history.Event) {
 		o.seeNote(e)
 	case e.Process < 0 || slices.Contains(o.test.Lasting, e.F):
 	case e.Kind == history.Invoke:
-		o.invoked[e.Process] = e.At
+		notes := history.Notes{Test: &o.test}
+		o.invoked[e.Process], o.writing[e.Process] = e.At, e.F != "keepalive" && !notes.OnlyReads(e.F, e.Value)
 	default:
 		o.unresponsive[e.Node] = e.Kind != history.OK &&
 			(e.At-o.invoked[e.Process] >= o.test.OpTimeout/2 || o.unresponsive[e.Node] && o.byCanary(e))
 		delete(o.invoked, e.Process)
-		if notes := (history.Notes{Test: &o.test}); notes.OnlyReads(e.F, e.Value) {
+		defer delete(o.writing, e.Process)
+		if !o.writing[e.Process] {
 			return
 		}
 		o.writeFailed = e.Kind != history.OK

@@ -20,6 +20,8 @@ func TestWhichRunsEndInAHang(t *testing.T) {
 		return []history.Event{{At: heal, Kind: history.Invoke, F: f, Node: node}, {At: heal + took, Kind: kind, F: f, Node: node}}
 	}
 	wrote, timedOut := call("write", "n1", history.OK, 1), call("read", "n2", history.Fail, timeout)
+	ranges := call("txn", "n2", history.OK, 1)
+	ranges[0].Value = []byte(`{"txn":{"then":[{"range":{"key":"a"}}]}}`)
 	both := []history.RepeatedLine{{Count: 2, Line: "retry 1"}}
 	for name, c := range map[string]struct {
 		events []history.Event
@@ -31,6 +33,7 @@ func TestWhichRunsEndInAHang(t *testing.T) {
 		"a removed node hangs": {call("read", "n3", history.Fail, timeout), nil},
 		"a member hangs":       {slices.Concat(wrote, timedOut), &history.Hang{Unresponsive: true, Since: heal + 1, Lines: []history.RepeatedLine{{Count: 1, Line: "retry 2"}}}},
 		"only reads succeed":   {slices.Concat(call("write", "n2", history.Info, 1), call("read", "n2", history.OK, 1)), &history.Hang{Lines: both}},
+		"nothing is committed": {slices.Concat(call("write", "n2", history.Info, 1), ranges, call("keepalive", "n2", history.OK, 1)), &history.Hang{Lines: both}},
 		"no leader":            {note(history.FRecovery, "", history.Recovery{}), &history.Hang{Lines: both}},
 		"a member is behind":   {note(history.FLeadership, "n1", history.Leadership{Wrote: true, Behind: []string{"n2"}}), &history.Hang{Unresponsive: true, Lines: both}},
 	} {
