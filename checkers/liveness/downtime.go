@@ -25,7 +25,9 @@ func needsQuorum(notes *history.Notes, c history.Call) bool {
 
 // byHolder reports whether a call was made by a process that competes for locks.
 func byHolder(notes *history.Notes, c history.Call) bool {
-	return notes.Test != nil && slices.Contains(notes.Test.Companions, c.Node())
+	t := notes.Test
+	return t != nil && slices.Contains(t.Companions, c.Node()) &&
+		(slices.Contains(t.Operations, "acquire") || slices.Contains(t.Operations, "campaign"))
 }
 
 // writeTimes says when a cluster accepted writes. Downtime is a gap between two of these times.
@@ -81,29 +83,29 @@ func (w writeTimes) filled(periods []interval) writeTimes {
 	return w
 }
 
-// idleGaps returns the gaps that are due to a light load: no write failed in them, or was pending for half of their
-// length.
+// idleGaps returns the part of each gap before a client tried to write. A write that the cluster refused because of the
+// state of a key or lease was served, so it does not count as a try.
 func (w writeTimes) idleGaps(h *history.History) (idle []interval) {
 	notes := h.Notes()
 	test, _ := h.Test()
-	stalled := make([]bool, len(w.done)) // by the index of a gap's end
+	refusals := []string{history.Mismatch, history.Taken, history.Gone}
+	tried := slices.Clone(w.done) // by the index of a gap's end
 	for c := range h.Calls() {
-		if !isWrite(notes, c) {
+		if !isWrite(notes, c) || slices.Contains(refusals, c.Err()) {
 			continue
 		}
-		failed, end := c.Kind() != history.OK && c.Err() != history.Mismatch, c.End()
+		end := c.End()
 		if c.Kind() == history.Info {
 			end = c.Begin() + test.OpTimeout
 		}
 		first, _ := slices.BinarySearch(w.done, c.Begin())
 		for i := max(first, 1); i < len(w.done) && w.done[i-1] < end; i++ {
-			from, to := w.done[i-1], w.done[i]
-			stalled[i] = stalled[i] || failed || min(end, to)-max(c.Begin(), from) >= (to-from)/2
+			tried[i] = min(tried[i], c.Begin())
 		}
 	}
 	for i := 1; i < len(w.done); i++ {
-		if !stalled[i] {
-			idle = append(idle, interval{w.done[i-1], w.done[i]})
+		if tried[i] > w.done[i-1] {
+			idle = append(idle, interval{w.done[i-1], tried[i]})
 		}
 	}
 	return idle

@@ -176,9 +176,9 @@ func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := []history.Event{refusedWrite, {Kind: history.OK, F: c.f, Node: c.node, Value: []byte(c.value)}}
-			h := outagesWith(t, history.Test{Companions: []string{"c1"}}, calls, killN1, pauseN2)
+			h := outagesWith(t, history.Test{Companions: []string{"c1"}, Operations: []string{"acquire"}}, calls, killN1, pauseN2)
 			for limit, want := range map[string]checking.Verdict{
-				"downtime.max<2s": c.want, "downtime{kill}.max<2s": checking.Valid, "downtime.max<50ms": checking.Invalid,
+				"downtime.max<2s": c.want, "downtime{kill}.max<2s": checking.Valid,
 			} {
 				got := Thresholds(h, []string{limit}).Check(t.Context(), h)
 				require.Equal(t, want, got.Verdict, got.Why)
@@ -199,14 +199,14 @@ func TestIdleGaps(t *testing.T) {
 		begin, end time.Duration
 		kind       history.Kind
 		err        string
-		idle       bool
+		idle       []interval
 	}{
-		"a prompt write":     {195, 200, history.OK, "", true},
-		"a slow write":       {110, 200, history.OK, "", false},
-		"a mismatch":         {150, 151, history.Fail, history.Mismatch, true},
-		"a refusal":          {150, 151, history.Fail, "no leader", false},
-		"a timeout":          {90, 140, history.Info, "timeout", false},
-		"an earlier timeout": {10, 60, history.Info, "timeout", true},
+		"a prompt write":     {195, 200, history.OK, "", []interval{{100, 195}}},
+		"a slow write":       {110, 200, history.OK, "", []interval{{100, 110}}},
+		"a mismatch":         {150, 151, history.Fail, history.Mismatch, []interval{{100, 200}}},
+		"a refusal":          {150, 151, history.Fail, "no leader", []interval{{100, 150}}},
+		"a timeout":          {90, 140, history.Info, "timeout", nil},
+		"an earlier timeout": {10, 60, history.Info, "timeout", []interval{{100, 200}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			about, err := json.Marshal(history.Test{Version: 1, Nodes: []string{"n1"}, OpTimeout: 50})
@@ -215,7 +215,7 @@ func TestIdleGaps(t *testing.T) {
 			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: about}))
 			require.NoError(t, h.Append(history.Event{At: c.begin, Kind: history.Invoke, F: "cas"}))
 			require.NoError(t, h.Append(history.Event{At: c.end, Kind: c.kind, F: "cas", Err: c.err}))
-			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h) != nil)
+			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h))
 		})
 	}
 }

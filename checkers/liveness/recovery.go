@@ -200,11 +200,16 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 // lease or a lock are not counted.
 func changesSince(h *history.History, from time.Duration) (tried int, done bool) {
 	notes := h.Notes()
+	renewed := from
 	for c := range h.Calls() {
+		if renewed == from && c.Begin() >= from && c.F() == "keepalive" && c.Kind() == history.OK {
+			// Earlier writes may have failed for want of a leader, and clients that renew a lease may try no more.
+			renewed, tried = c.End(), 0
+		}
 		if c.Begin() < from || !needsQuorum(notes, c) || c.Err() == history.OverLimit {
 			continue
 		}
-		if c.Err() != history.Taken && !byHolder(notes, c) {
+		if c.Begin() >= renewed && c.Err() != history.Taken && !byHolder(notes, c) {
 			tried++
 		}
 		done = done || c.Kind() == history.OK || c.Err() == history.Mismatch

@@ -45,7 +45,7 @@ func TestRecovery(t *testing.T) {
 		"slow to recover: its members agreed on a leader 51.000 s after the last heal": {func(r *runSpec) { r.slow = 50 * time.Second }, checking.Invalid},
 		"the cluster accepts no writes: for 40.000 s after the last heal (6.000 s), with no partition and all members up, reads succeeded but none of 40 writes did (--recover-timeout is 30s)": {
 			func(r *runSpec) { r.stuck = 40 }, checking.Invalid},
-		"none of 40 writes did": {
+		"none of 39 writes did": { // since the first renewal
 			func(r *runSpec) { r.stuck, r.renews = 40, true }, checking.Invalid},
 		"none of 80 writes did": {
 			func(r *runSpec) { r.stuck, r.conflicts = 40, true }, checking.Invalid},

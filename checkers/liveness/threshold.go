@@ -106,8 +106,8 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
-		return checking.Unknownf("%s is exceeded (%s), but only while the clients tried no write; use --load steady "+
-			"or raise --rate", t.text, said)
+		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
+			"--load steady or raise --rate", t.text, said)
 	case exceeded:
 		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
