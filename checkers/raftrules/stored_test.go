@@ -66,6 +66,17 @@ func (d *diskHistory) reloads(term, index, logTerm, snapshot uint64) *diskHistor
 	}).all()
 }
 
+func (d *diskHistory) tap(tap history.Tap) *diskHistory {
+	tap.AllVote = true
+	checktest.AddNote(d.t, d.h, d.at, history.Controller, history.FTap, "", tap)
+	return d
+}
+
+// movedOn records disks on which only n1 voted for itself in term 2, and n2 went on to term 3.
+func (d *diskHistory) movedOn() {
+	d.states("n1", voted(2, "n1")).states("n2", inTerm(2), inTerm(3)).states("n3", voted(2, "n3"), inTerm(3))
+}
+
 func inTerm(term uint64) history.HardState { return history.HardState{Term: term} }
 
 func voted(term uint64, candidate string) history.HardState {
@@ -97,6 +108,26 @@ func TestStored(t *testing.T) {
 		{"a later vote has replaced it", func(d *diskHistory) {
 			d.won("n1", 2).states("n1", voted(2, "")).states("n2", voted(3, "")).states("n3", inTerm(2))
 		}, checking.Valid, "", "in 0 elections"},
+		{"a later term was synced in its place", func(d *diskHistory) { d.won("n1", 2).movedOn() }, checking.Valid, "", "in 0 elections"},
+		{"the voter followed the winner first", func(d *diskHistory) {
+			d.won("n1", 2).note(history.FStatus, "n2", history.Status{Role: "follower", Term: 2, Leader: "n1"}).movedOn()
+		}, checking.Invalid, "stored/unsaved-vote", ""},
+		{"the voter acknowledged an entry first", func(d *diskHistory) {
+			d.tap(history.Tap{})
+			d.won("n1", 2).note(history.FMessage, "n2", history.Message{Type: history.MessageAck, To: "n1", Term: 2, Index: 5}).movedOn()
+		}, checking.Invalid, "stored/unsaved-vote", ""},
+		{"the voter reached the later term too late", func(d *diskHistory) {
+			d.won("n1", 2).at += 1000
+			d.note(history.FStatus, "n2", history.Status{Role: "follower", Term: 2}).movedOn()
+		}, checking.Invalid, "stored/unsaved-vote", ""},
+		{"the tap saw the superseded vote", func(d *diskHistory) {
+			d.tap(history.Tap{}).note(history.FMessage, "n2", history.Message{Type: history.MessageVote, To: "n1", Term: 2})
+			d.won("n1", 2).tap(history.Tap{Messages: 9}).movedOn()
+		}, checking.Valid, "", ""},
+		{"the tap saw no such vote", func(d *diskHistory) { d.won("n1", 2).tap(history.Tap{Messages: 9}).movedOn() },
+			checking.Invalid, "stored/unsaved-vote", ""},
+		{"the tap may have missed it", func(d *diskHistory) { d.won("n1", 2).tap(history.Tap{Messages: 9, Lost: "a gap"}).movedOn() },
+			checking.Valid, "", ""},
 		{"readings before the election say nothing", func(d *diskHistory) {
 			d.states("n1", inTerm(1)).states("n2", inTerm(1)).states("n3", inTerm(1)).won("n1", 2)
 		}, checking.Valid, "", ""},

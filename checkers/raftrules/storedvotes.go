@@ -125,10 +125,10 @@ func (v *storedVotes) describe(s history.HardState) string {
 //  1. The winner had the votes of a quorum before it claimed the term, and each voter stored its vote before it
 //     answered. All these votes were therefore on disk before the claim.
 //  2. A vote never changes within a term. A voter's first reading after the claim has the vote, unless it reaches back
-//     only to a later term, or a fault erased the vote.
-//  3. A node whose reading lacks the vote for neither reason did not store it. Every other node may have, including one
-//     that was not read. If those are fewer than the smallest possible quorum, the winner counted a vote that was not
-//     stored.
+//     only to a later term, a fault erased the vote, or the voter stored a later term in its place.
+//  3. A node whose reading lacks the vote for none of these reasons did not store it. Every other node may have,
+//     including one that was not read. If those are fewer than the smallest possible quorum, the winner counted a vote
+//     that was not stored.
 func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim]) *checking.Finding {
 	nodes, term := v.notes.MembersAt(-1), claim.What.Term
 	quorum := v.leastQuorum(claim.At)
@@ -137,6 +137,7 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	}
 	won := checkutil.Observation(claim.Index, claim.Node, claim.At, fmt.Sprintf("won term %d", term))
 	proof, lacking, found, erased := []checking.Evidence{won}, []string(nil), 0, 0
+	var abstained []reading // of the lacking nodes that voted for nobody else
 	for _, node := range nodes {
 		b.Step(1 + len(v.byNode[node]))
 		i := slices.IndexFunc(v.byNode[node], func(r reading) bool { return r.Index > claim.Index })
@@ -153,6 +154,9 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 		case v.mayHaveLostVote(node, claim, r):
 			erased++
 		default:
+			if !voted {
+				abstained = append(abstained, r)
+			}
 			lacking = append(lacking, prose.Quote(node))
 			proof = append(proof, checkutil.Observation(r.Index, node, r.At,
 				fmt.Sprintf("had no vote for %s in term %d on its disk", prose.Quote(claim.Node), term)))
@@ -167,6 +171,9 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	case possible >= quorum:
 		v.excuses.Count(excuse.ErasedVoter, claim.Index)
 		return nil
+	case possible+v.superseded(b, abstained, claim) >= quorum:
+		v.excuses.Count(excuse.SupersededVote, claim.Index)
+		return nil
 	case v.excuses.Excuses(claim.Index, claim.Node, claim.At, claim.At, excuse.UnknownVoters):
 		return nil
 	}
@@ -175,6 +182,22 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	f := checking.NewFinding(checking.Anomaly{Name: checking.UnsavedVote, Why: why}, "", proof...)
 	f.Term, f.From, f.At = term, claim.At, claim.At // the readings come much later
 	return &f
+}
+
+// superseded counts the readings that may have a later term in place of a vote for the winner. That term was stored
+// before the vote was sent, and so before the claim.
+func (v *storedVotes) superseded(b *budget.Budget, readings []reading, claim history.Said[history.Claim]) (n int) {
+	for _, r := range readings {
+		b.Step(len(v.notes.Statuses) + len(v.notes.Messages))
+		stayed := slices.ContainsFunc(v.notes.Statuses, func(s history.Said[history.Status]) bool {
+			return s.Node == r.Node && !s.What.Vague && s.What.Term <= claim.What.Term &&
+				s.At > claim.At+checkutil.MaxStatusDelay
+		})
+		if !stayed && v.excuses.VoteSuperseded(r.Node, r.What.States[len(r.What.States)-1].Term, claim) {
+			n++
+		}
+	}
+	return n
 }
 
 // mayHaveLostVote reports whether a fault explains why a reading lacks a vote. The disk of a member that was replaced

@@ -133,6 +133,7 @@ type Status struct {
 	// that only one member has.
 	Leader string `yaml:"leader"`
 	// Exact is true if the member reads Role and Term atomically. sunder then checks that no term has two leaders.
+	// Add the checker monotonic only if the member also syncs a term before it reports it.
 	Exact bool `yaml:"exact"`
 }
 

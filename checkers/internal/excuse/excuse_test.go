@@ -165,6 +165,7 @@ func TestBoundaries(t *testing.T) {
 	}
 	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
 	again := won("n1", 3, 18*s)
+	claim := history.Said[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
 	cases := map[*Rule][]boundary{
 		Restart: {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
@@ -213,6 +214,10 @@ func TestBoundaries(t *testing.T) {
 		IdleFault: {
 			decides(FewIdleFaults(3, 1, 1), FewIdleFaults(2, 1, 1)), decides(FewIdleFaults(10, 5, 0), FewIdleFaults(9, 5, 0)),
 			decides(FewIdleFaults(18, 2, 2), FewIdleFaults(17, 2, 2)),
+		},
+		SupersededVote: {
+			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n2", 2, claim)),
+			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n1", 3, claim)),
 		},
 		UnreadWrite:   {decides(FewUnread(5, 10), FewUnread(6, 10))},
 		RareOperation: {decides(IsRare(1, 101, true), IsRare(1, 100, true)), decides(IsRare(1, 2, false), IsRare(1, 2, true))},

@@ -46,6 +46,16 @@ var (
 		Period:   "the rest of the run",
 		Why:      "The node's votes are gone.",
 	})
+	SupersededVote = rule(Rule{
+		Name:     "superseded-vote",
+		Checkers: []string{"stored"},
+		Event:    "a node stores a later term, and was not seen to follow the winner of an election",
+		Anomaly:  "its disk has no vote in that election",
+		Node:     "that node",
+		Period:   "that term",
+		Why: "A node may vote and learn of a later term before it syncs. It then stores only the later term, which " +
+			"also keeps it from voting again. A tap that missed nothing must have seen the vote.",
+	})
 	OwnCluster = rule(Rule{
 		Name: "own-cluster", windows: erasedMembers,
 		Checkers: []string{"wire"},
