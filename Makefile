@@ -10,6 +10,9 @@ TESTFLAGS = -count=1 -vet=off
 # With the default of 100, the compiler, the linker and the checkers' tests spend much of their time collecting garbage.
 test race test-integration lint: export GOGC ?= 400
 
+# By default, each process that is built with the race detector sleeps for a second before it exits.
+race: export GORACE ?= atexit_sleep_ms=0
+
 # The seed of property tests. 0 chooses a random seed, which is printed on failure.
 export RAPID_SEED ?= 1
 
@@ -17,6 +20,9 @@ export RAPID_SEED ?= 1
 # clusters, and the others spend their time in simulations and oracles. race-all includes them.
 SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial checkers/internal/planting \
 	targets/raft targets/raft/sim targets/paxos/core
+# Likewise for long tests of sequential code in the other packages, which test runs too.
+SEQUENTIAL_TESTS = Test(.*AgainstAnOracle|CrowdedTreesAreDecided|Connections|PagesAreBounded|ReadIsBounded|$\
+	InputBeyondTheLimitsIsRefused|ReadAcceptsEveryPrefix|KVKeepsLeasesInUse|KVMixesAll|ConfigBlocksAreMerged|RaceBuild)
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 
@@ -52,7 +58,8 @@ test: ## unit, simulation, recorded-history and local-fleet tests
 	$(GO) test $(TESTFLAGS) -p 3 ./...
 
 race: ## the packages with concurrent code, under the race detector
-	$(GO) test $(TESTFLAGS) -p 3 -race $(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
+	$(GO) test $(TESTFLAGS) -p 3 -race -skip '^$(SEQUENTIAL_TESTS)$$' \
+		$(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
 	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4 -timeout 20m

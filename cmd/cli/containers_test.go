@@ -99,6 +99,7 @@ func TestTargetsInContainers(t *testing.T) {
 	options := c.parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	for name, entry := range c.Targets {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			target, err := options.NewTarget[name](target.Config{Version: entry.Version})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, targetset.Close(target)) }()
