@@ -1,11 +1,12 @@
 about: real bugs in releases of etcd and Consul, with controls on releases that fix them; needs twelve releases, and a rare bug may be missed
 # Runs of kv avoid etcd#18667, which all releases before v3.7.0 have, and which would hide the other bugs.
+# A run that looks for a rare race has five minutes, and stops when it finds it. Its control is shorter.
 flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
 runs:
   # etcd#13766: a crash loses entries that were recorded as applied.
   - target: etcd@v3.5.2
     nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 60s, fail-fast: true}
+    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
     expect: finds:state/diverged-state
   - target: etcd@v3.5.4
     nemesis: kill@one=100ms/300ms
@@ -15,7 +16,7 @@ runs:
   # etcd#14370: a single member acknowledges a write before it is on the disk.
   - target: etcd@v3.5.4
     nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
-    flags: {nodes: 1, fail-fast: true}
+    flags: {nodes: 1} # no fail-fast: the first symptom may be a reused revision, before any read misses a write
     expect: finds:linear/lost-write
   - target: etcd@v3.5.7
     nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
@@ -92,7 +93,7 @@ runs:
   - target: etcd@v3.6.0
     workload: kv
     nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100}
+    flags: {clients: 60, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
     expect: finds:watch/broken-watch/event-before-start
   - target: etcd@v3.6.16
     workload: kv
@@ -127,7 +128,7 @@ runs:
     workload: kv
     nemesis: none
     seed: 4
-    flags: {known-bugs: fail, time-limit: 15s}
+    flags: {known-bugs: fail, nodes: 1, rate: 0, time-limit: 30s} # few requests have this form
     expect: finds:kv/wrong-answer/accepted-put-in-open-ended-delete
   - target: etcd@v3.7.5
     workload: kv
