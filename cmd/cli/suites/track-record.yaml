@@ -1,6 +1,6 @@
 about: real bugs in releases of etcd and Consul, with controls on releases that fix them; needs twelve releases, and a rare bug may be missed
 # Runs of kv avoid etcd#18667, which all releases before v3.7.0 have, and which would hide the other bugs.
-# A run that looks for a rare race has five minutes, and stops when it finds it. Its control is shorter.
+# A run that looks for a rare race has five minutes, and stops when it finds it. Its control has as long.
 flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
 runs:
   # etcd#13766: a crash loses entries that were recorded as applied.
@@ -10,7 +10,7 @@ runs:
     expect: finds:state/diverged-state
   - target: etcd@v3.5.4
     nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 60s, fail-fast: true}
+    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
     expect: valid
 
   # etcd#14370: a single member acknowledges a write before it is on the disk.
@@ -98,7 +98,7 @@ runs:
   - target: etcd@v3.6.16
     workload: kv
     nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100}
+    flags: {clients: 60, target-flag: snapshot-count=100, time-limit: 5m}
     expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
 
   # One request triggers each of these. The seeds only tell the runs apart.
