@@ -3,14 +3,15 @@ about: real bugs in releases of etcd and Consul, with controls on releases that 
 # A run that looks for a rare race has five minutes, and stops when it finds it. Its control has as long.
 flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
 runs:
-  # etcd#13766: a crash loses entries that were recorded as applied.
+  # etcd#13766: a crash loses entries that were recorded as applied. The failpoint lies between that record and
+  # the entry's write. Hundreds of kills at random times can miss this gap.
   - target: etcd@v3.5.2
-    nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
+    nemesis: failpoint:crash:mvcc.store.Write.1@one=100ms/300ms
+    flags: {fail-fast: true}
     expect: finds:state/diverged-state
   - target: etcd@v3.5.4
-    nemesis: kill@one=100ms/300ms
-    flags: {rate: 0, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
+    nemesis: failpoint:crash:mvcc.store.Write.1@one=100ms/300ms
+    flags: {fail-fast: true}
     expect: valid
 
   # etcd#14370: a single member acknowledges a write before it is on the disk.
