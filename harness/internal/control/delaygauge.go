@@ -87,8 +87,17 @@ func (g *delayGauge) baseline(ctx context.Context, links []node.Link) (map[node.
 	return least, nil
 }
 
-// await waits until the latency of every link exceeds its baseline by nine tenths of the delay. Links that other faults
-// keep blocked are left out. Nodes that are down do not matter, because the fleet sends the probes.
+// decisiveLead returns by how many the late probes of a link must outnumber the others for probing to end early. A busy
+// machine can imitate a short delay. A long delay is harder to imitate, and each of its probes prolongs the fault.
+func decisiveLead(delay time.Duration) int {
+	if delay < 100*time.Millisecond {
+		return 3
+	}
+	return 1
+}
+
+// await waits until most probes of every link are late: they exceed its baseline by nine tenths of the delay. Links
+// that other faults keep blocked are left out. Nodes that are down do not matter, because the fleet sends the probes.
 func (g *delayGauge) await(
 	ctx context.Context, ev *evidence, i node.Impairment, baseline map[node.Link]time.Duration,
 ) error {
@@ -101,28 +110,40 @@ func (g *delayGauge) await(
 		return cmp.Compare(a.String(), b.String())
 	})
 	pending, delayed, streaks := links, make(map[string]float64), blockedStreaks{}
+	lead := make(map[node.Link]int) // late probes minus punctual ones
 	err := awaitEffect(ctx, func() (bool, error) {
 		latency, err := g.measure(ctx, pending, streaks)
 		if err != nil {
 			return false, err
 		}
-		pending = lists.Filter(pending, func(l node.Link) bool {
-			if d, ok := latency[l]; ok && d >= baseline[l]+i.Delay-i.Delay/10 {
+		for l, d := range latency {
+			if d >= baseline[l]+i.Delay-i.Delay/10 {
+				lead[l]++
 				delayed[l.String()] = milliseconds(d)
-				return false
+			} else {
+				lead[l]--
 			}
-			return !streaks.lasting(l)
+			if lead[l] <= 0 {
+				delete(delayed, l.String())
+			}
+		}
+		pending = lists.Filter(pending, func(l node.Link) bool {
+			return lead[l] < decisiveLead(i.Delay) && !streaks.lasting(l)
 		})
-		ev.noteEffect("delay_ms", delayed, true)
 		if len(pending) == 0 && len(delayed) == 0 {
 			return false, fmt.Errorf("not confirmed, because other faults cut these links meanwhile: %v", linkNames(links))
 		}
 		return len(pending) == 0, nil
 	})
-	if errors.Is(err, errNotObserved) {
+	ev.noteEffect("delay_ms", delayed, true)
+	if !errors.Is(err, errNotObserved) {
+		return err
+	}
+	// A lossy link may pass too few probes for a decisive lead.
+	if pending = lists.Filter(pending, func(l node.Link) bool { return lead[l] <= 0 }); len(pending) > 0 {
 		return fmt.Errorf("the latency of %v did not rise by %v: %w", linkNames(pending), i.Delay, err)
 	}
-	return err
+	return nil
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
