@@ -47,7 +47,7 @@ func NewCluster(t target.Target, f node.Fleet, nodes []string, onExit func(node 
 	c.reconfig.nodes = &c.nodeSet
 	c.monitor = linkMonitor{links: c.links, nodes: &c.nodeSet}
 	c.delays.timer, _ = f.(node.LatencyMeter)
-	c.delays.blocked = c.monitor.blocked
+	c.delays.blocked, c.delays.impairment = c.monitor.blocked, c.links.combined
 	return c
 }
 

@@ -17,8 +17,9 @@ import (
 
 // delayGauge confirms delays by measuring the latency of links before and after.
 type delayGauge struct {
-	timer   node.LatencyMeter // nil if the fleet cannot measure latency
-	blocked func([]node.Link) []node.Link
+	timer      node.LatencyMeter // nil if the fleet cannot measure latency
+	blocked    func([]node.Link) []node.Link
+	impairment func(node.Link) node.Impairment // the sum over all faults
 	// mu is held while a delay is added and measured, or removed, so that no other delay changes meanwhile.
 	mu sync.Mutex
 }
@@ -98,6 +99,9 @@ func decisiveLead(delay time.Duration) int {
 
 // await waits until most probes of every link are late: they exceed its baseline by nine tenths of the delay. Links
 // that other faults keep blocked are left out. Nodes that are down do not matter, because the fleet sends the probes.
+//
+// Another fault's jitter or rate limit inflates the baseline, so that most probes may seem punctual despite the delay.
+// On such a link, one late probe must suffice, although the other fault may have caused it.
 func (g *delayGauge) await(
 	ctx context.Context, ev *evidence, i node.Impairment, baseline map[node.Link]time.Duration,
 ) error {
@@ -119,6 +123,9 @@ func (g *delayGauge) await(
 		for l, d := range latency {
 			if d >= baseline[l]+i.Delay-i.Delay/10 {
 				lead[l]++
+				if all := g.impairment(l); all.Jitter > i.Jitter || all.Rate > 0 {
+					lead[l] = decisiveLead(i.Delay)
+				}
 				delayed[l.String()] = milliseconds(d)
 			} else {
 				lead[l]--

@@ -30,27 +30,39 @@ func (s *scriptedProbes) Delays(_ context.Context, links []node.Link) (map[node.
 }
 
 func TestMostProbesMustShowADelay(t *testing.T) {
-	const short, long = 50 * time.Millisecond, time.Second
+	var (
+		none    node.Impairment
+		short   = node.Impairment{Delay: 50 * time.Millisecond}
+		long    = node.Impairment{Delay: time.Second}
+		jittery = node.Impairment{Delay: 20 * time.Millisecond, Jitter: 200 * time.Millisecond}
+	)
 	for _, tt := range []struct {
-		name      string
-		delay     time.Duration
-		probes    scriptedProbes
-		confirmed bool
+		name         string
+		delay, other node.Impairment
+		probes       scriptedProbes
+		confirmed    bool
 	}{
-		{"every probe is late", short, "L", true},
-		{"another fault's jitter", short, "pLLpL", true},
-		{"a lossy link", short, "--L-", true},
-		{"no probe arrives", short, "-", false},
-		{"a stall at the start", short, "LLp", false},
-		{"a stall later", short, "ppppLLLLp", false},
-		{"a long delay", long, "L", true},
-		{"a long stall", long, "ppLp", false},
+		{"every probe is late", short, none, "L", true},
+		{"a lossy link", short, node.Impairment{Loss: 0.5}, "--L-", true},
+		{"no probe arrives", short, none, "-", false},
+		{"a stall at the start", short, none, "LLp", false},
+		{"a stall later", short, none, "ppppLLLLp", false},
+		{"a long delay", long, none, "L", true},
+		{"a long stall later", long, none, "ppLp", false},
+		{"its own jitter", jittery, none, "ppLp", false},
+		{"another fault's jitter", short, jittery, "ppLp", true},
+		{"another fault's rate limit", short, node.Impairment{Rate: 1000}, "ppLp", true},
+		{"no late probe despite jitter", short, jittery, "p", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				g := delayGauge{timer: &tt.probes, blocked: func([]node.Link) []node.Link { return nil }}
+				g := delayGauge{
+					timer:      &tt.probes,
+					blocked:    func([]node.Link) []node.Link { return nil },
+					impairment: func(node.Link) node.Impairment { return tt.delay.And(tt.other) },
+				}
 				baseline := map[node.Link]time.Duration{{From: "n1", To: "n2"}: 0}
-				err := g.await(t.Context(), &evidence{facts: map[string]any{}}, node.Impairment{Delay: tt.delay}, baseline)
+				err := g.await(t.Context(), &evidence{facts: map[string]any{}}, tt.delay, baseline)
 				if tt.confirmed {
 					require.NoError(t, err)
 				} else {

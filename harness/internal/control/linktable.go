@@ -72,6 +72,13 @@ func (t *linkTable) update(
 	return err
 }
 
+// combined returns the sum of the impairments of a link.
+func (t *linkTable) combined(l node.Link) node.Impairment {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return combine(t.impairments[l])
+}
+
 // isCut reports whether any fault drops or holds all traffic on a link.
 func (t *linkTable) isCut(l node.Link) bool {
 	cut, _ := t.cuts.Load(l)
