@@ -154,8 +154,9 @@ type process struct {
 // tenure is a lock that the process holds, or has not yet learned that it lost.
 type tenure struct {
 	target.Tenure
-	token uint64
-	over  chan struct{} // closed when it is released
+	token   uint64
+	over    chan struct{} // closed when it is released
+	logLoss func()        // logs only once
 }
 
 // idle is the time without a call after which a process releases its locks, because its caller may be gone.
@@ -224,9 +225,10 @@ func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 		h.drop(p)
 		return failed(NotDone, err)
 	}
-	t := &tenure{took, took.Token(), make(chan struct{})}
+	t := &tenure{Tenure: took, token: took.Token(), over: make(chan struct{})}
+	t.logLoss = sync.OnceFunc(func() { h.logLoss(t, c) })
 	p.held[c.Lock] = t
-	h.watching.Go(func() { h.watch(p, t, c) })
+	h.watching.Go(func() { h.watch(p, t, c.Lock) })
 	return Reply{Outcome: Done, Token: t.token}
 }
 
@@ -238,19 +240,24 @@ func (h *Holder) begin(ctx context.Context, p *process, c Call) (target.Tenure, 
 }
 
 // watch logs the loss of a tenure, and releases the tenure if its process is idle.
-func (h *Holder) watch(p *process, t *tenure, c Call) {
+func (h *Holder) watch(p *process, t *tenure, lock string) {
 	look := time.NewTicker(idle / 4)
 	defer look.Stop()
-	for waiting := true; waiting; {
+	for {
 		select {
 		case <-t.over:
 			return
 		case <-t.Lost():
-			waiting = false
+			t.logLoss()
+			return
 		case <-look.C:
-			h.dropIdle(p, t, c.Lock)
+			h.dropIdle(p, t, lock)
 		}
 	}
+}
+
+// logLoss logs the loss of the tenure that c started, unless it was released first.
+func (h *Holder) logLoss(t *tenure, c Call) {
 	at := h.now()
 	select {
 	case <-t.over: // some systems report a released lock as lost
@@ -332,6 +339,11 @@ const dropTimeout = 2 * time.Second
 func (h *Holder) drop(p *process) {
 	var held []*tenure
 	for name, t := range p.held {
+		select {
+		case <-t.Lost():
+			t.logLoss() // watch may not have run yet, and would then take the loss for a release
+		default:
+		}
 		close(t.over)
 		delete(p.held, name)
 		held = append(held, t)

@@ -118,17 +118,19 @@ func TestHolder(t *testing.T) {
 
 // A holder that learns it has lost the lock stops writing, logs when it learned that, and starts a new session.
 func TestHolderNotifiedOfLoss(t *testing.T) {
-	h := newHolding(t)
-	require.Equal(t, Done, h.do(t, Acquire, 7, 0).Outcome)
-	close(h.lockers[0].given[0].lost)
-	require.Equal(t, Reply{Outcome: NotDone, Err: errLost.Error()}, h.do(t, Write, 7, 1))
-	require.Equal(t, Reply{Outcome: Done, Token: 2}, h.do(t, Acquire, 7, 0))
-	require.Len(t, h.lockers, 2)
-	h.Close()
-	if h.out.Len() > 0 { // it may have restarted before the loss was logged
-		var said Line
-		require.NoError(t, json.Unmarshal(h.out.Bytes(), &said))
-		require.Equal(t, Lost{Process: 7, Lock: "a", Token: 1, Monotonic: 42}, *said.Lost)
+	for _, next := range []string{Write, Release} {
+		t.Run(next, func(t *testing.T) {
+			h := newHolding(t)
+			require.Equal(t, Done, h.do(t, Acquire, 7, 0).Outcome)
+			close(h.lockers[0].given[0].lost)
+			require.Equal(t, Reply{Outcome: NotDone, Err: errLost.Error()}, h.do(t, next, 7, 1))
+			require.Equal(t, Reply{Outcome: Done, Token: 2}, h.do(t, Acquire, 7, 0))
+			require.Len(t, h.lockers, 2)
+			h.Close()
+			var logged Line
+			require.NoError(t, json.Unmarshal(h.out.Bytes(), &logged), "exactly one line")
+			require.Equal(t, &Lost{Process: 7, Lock: "a", Token: 1, Monotonic: 42}, logged.Lost)
+		})
 	}
 }
 
