@@ -88,17 +88,22 @@ func (g *delayGauge) baseline(ctx context.Context, links []node.Link) (map[node.
 	return least, nil
 }
 
-// decisiveLead returns by how many the late probes of a link must outnumber the others for probing to end early. A busy
-// machine can imitate a short delay. A long delay is harder to imitate, and each of its probes prolongs the fault.
+// baselineError is how much too high coarse timers and a busy machine may make a baseline.
+const baselineError = 20 * time.Millisecond
+
+// decisiveLead returns by how many the late probes of a link must outnumber the punctual ones for probing to end early.
+// A busy machine can imitate a short delay. A long delay is harder to imitate, and each of its probes prolongs the
+// fault. A delay within baselineError cannot be refuted, so more probes would not help.
 func decisiveLead(delay time.Duration) int {
-	if delay < 100*time.Millisecond {
+	if baselineError < delay && delay < 100*time.Millisecond {
 		return 3
 	}
 	return 1
 }
 
-// await waits until most probes of every link are late: they exceed its baseline by nine tenths of the delay. Links
-// that other faults keep blocked are left out. Nodes that are down do not matter, because the fleet sends the probes.
+// await waits until every link has more late probes than punctual ones. A late probe exceeds the baseline by nine
+// tenths of the delay, and a punctual one misses that by more than baselineError. Links that other faults keep blocked
+// are left out. Nodes that are down do not matter, because the fleet sends the probes.
 //
 // Another fault's jitter or rate limit inflates the baseline, so that most probes may seem punctual despite the delay.
 // On such a link, one late probe must suffice, although the other fault may have caused it.
@@ -121,13 +126,13 @@ func (g *delayGauge) await(
 			return false, err
 		}
 		for l, d := range latency {
-			if d >= baseline[l]+i.Delay-i.Delay/10 {
+			if late := baseline[l] + i.Delay - i.Delay/10; d >= late {
 				lead[l]++
 				if all := g.impairment(l); all.Jitter > i.Jitter || all.Rate > 0 {
 					lead[l] = decisiveLead(i.Delay)
 				}
 				delayed[l.String()] = milliseconds(d)
-			} else {
+			} else if d < late-baselineError {
 				lead[l]--
 			}
 			if lead[l] <= 0 {

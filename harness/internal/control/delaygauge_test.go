@@ -34,7 +34,7 @@ func TestMostProbesMustShowADelay(t *testing.T) {
 		none    node.Impairment
 		short   = node.Impairment{Delay: 50 * time.Millisecond}
 		long    = node.Impairment{Delay: time.Second}
-		jittery = node.Impairment{Delay: 20 * time.Millisecond, Jitter: 200 * time.Millisecond}
+		jittery = node.Impairment{Delay: 50 * time.Millisecond, Jitter: 200 * time.Millisecond}
 	)
 	for _, tt := range []struct {
 		name         string
@@ -47,6 +47,7 @@ func TestMostProbesMustShowADelay(t *testing.T) {
 		{"no probe arrives", short, none, "-", false},
 		{"a stall at the start", short, none, "LLp", false},
 		{"a stall later", short, none, "ppppLLLLp", false},
+		{"within the error of the baseline", node.Impairment{Delay: 5 * time.Millisecond}, none, "ppLp", true},
 		{"a long delay", long, none, "L", true},
 		{"a long stall later", long, none, "ppLp", false},
 		{"its own jitter", jittery, none, "ppLp", false},
