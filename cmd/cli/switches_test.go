@@ -32,16 +32,18 @@ func loseControl(t *testing.T, hosts, victim string, signal syscall.Signal, r *r
 		"--time-limit", "10m", "--rate", "100", "--nemesis", "partition=700ms/100ms+pause=900ms/100ms")
 	run.Stdout, run.Stderr = &output, &output
 	require.NoError(t, run.Start())
+	exited := make(chan error, 1)
+	go func() { exited <- run.Wait() }()
 	dir := filepath.Join(out, "latest")
 	calls := 1 + r.IntN(200)
 	require.Eventually(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(dir, history.File)) // it appears with the run
 		_, sinceFault, _ := bytes.Cut(text, []byte(`"process":-1,"kind":"invoke"`))
-		return bytes.Count(sinceFault, []byte(`"kind":"invoke"`)) > calls || len(processes(t, victims["controller"])) == 0
+		return bytes.Count(sinceFault, []byte(`"kind":"invoke"`)) > calls || len(exited) > 0
 	}, time.Minute, 20*time.Millisecond, "the run injects faults")
 	ids := processes(t, victims[victim])
 	if len(ids) == 0 {
-		t.Fatal(run.Wait(), output.String())
+		t.Fatal(<-exited, output.String())
 	}
 	id := ids[r.IntN(len(ids))]
 	require.NoError(t, syscall.Kill(id, signal))
@@ -53,8 +55,10 @@ func loseControl(t *testing.T, hosts, victim string, signal syscall.Signal, r *r
 	}, 20*time.Second, 100*time.Millisecond, "no node, agent, data or rule of the run is left")
 	t.Logf("%s, %s: the hosts were clean after %s", victim, signal, time.Since(began).Round(100*time.Millisecond))
 
-	require.NoError(t, run.Process.Signal(syscall.SIGCONT))
-	require.Error(t, run.Wait())
+	if err := run.Process.Signal(syscall.SIGCONT); err != nil {
+		require.ErrorIs(t, err, os.ErrProcessDone)
+	}
+	require.Error(t, <-exited)
 	switch {
 	case victim == "controller" && signal == syscall.SIGHUP:
 		require.Equal(t, child.Interrupted, run.ProcessState.ExitCode(), output.String())
