@@ -162,6 +162,7 @@ func checkLeases(t *testing.T, calls []leaseCall) checking.Result {
 }
 
 func TestLeaseMutations(t *testing.T) {
+	t.Parallel()
 	illegal := 0
 	for seed, compared := uint64(0), uint64(0); compared < *leaseMutations; seed++ {
 		r := rand.New(rand.NewPCG(seed, 37))

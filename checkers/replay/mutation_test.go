@@ -225,6 +225,7 @@ func (g *generator) replay(t *testing.T) *Replay {
 }
 
 func TestKVMutations(t *testing.T) {
+	t.Parallel()
 	illegal := 0
 	for seed := range *mutations {
 		g := generate(seed, 4, 1+int(seed%2), 0.15)

@@ -121,6 +121,7 @@ func (g *generator) mutateStream(sent *mvcc.Watched) {
 }
 
 func TestWatchMutations(t *testing.T) {
+	t.Parallel()
 	illegal := 0
 	for seed := range *mutations {
 		g := generate(seed, 4, 1, 0) // no indeterminate calls, so the store has one possible history
