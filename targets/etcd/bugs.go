@@ -13,6 +13,18 @@ const (
 	raftModule   = "go.etcd.io/raft/v3"
 )
 
+// Reproduction commands that several bugs of watches share.
+const (
+	// manyWatches opens enough watches that some start in the past and stay open for long. It has no faults, because a
+	// fault excuses a silent watch.
+	manyWatches = "--workload kv --nodes 3 --clients 90 --nemesis none --time-limit 20s"
+	// manySnapshots makes members with open watches install snapshots. The partitions are short, because a compaction
+	// during one ends those watches. A short partition needs a snapshot only if few messages can be in flight. And by
+	// default, a leader that has sent a snapshot keeps its log for 30 s, so it would send only one in a run.
+	manySnapshots = "--workload kv --nodes 3 --clients 60 --limits maxInflightMsgs=4,releaseDelayAfterSnapshot=100 " +
+		"--target-flag snapshot-count=20,snapshot-catchup-entries=1 --nemesis partition:isolate@one=400ms/400ms"
+)
+
 // Bugs returns the bugs that can be planted in etcd. Each is modelled on a past etcd bug or a known pitfall of Raft. A
 // default run should find each, unless its Hunt field names the workload that it needs, or it is marked NotByDefault.
 func Bugs() []target.Bug {
@@ -111,7 +123,7 @@ func tunedBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-progress-too-soon", Layer: "watch", Source: "etcd-io/etcd#15220",
-			About: "sends a progress notification before the events that it covers", Property: "watch", Hunt: "--workload kv",
+			About: "sends a progress notification before the events that it covers", Property: "watch", Hunt: manyWatches,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		if _, ok := s.synced.watchers[w]; !ok {\n			return false\n",
@@ -218,7 +230,7 @@ func tunedBugs() []target.Bug {
 			About: "a watch on a future revision receives past events after its member installs a snapshot",
 			// etcd's own assertion can stop the member before it sends the events.
 			Property: "watch or log",
-			Hunt:     "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
+			Hunt:     manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		w.minRev = max(curRev+1, w.minRev)\n",
@@ -229,7 +241,7 @@ func tunedBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-watch-lost-by-snapshot", Layer: "watch", Source: "etcd-io/etcd#8411",
-			About: "watches miss the changes that a member receives in a snapshot", Property: "watch", Hunt: "--workload kv",
+			About: "watches miss the changes that a member receives in a snapshot", Property: "watch", Hunt: manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "	for wa := range s.synced.watchers {\n		wa.restore = true\n",
@@ -240,7 +252,7 @@ func tunedBugs() []target.Bug {
 		{
 			Name: "etcd-watch-replayed", Layer: "watch", Source: "etcd-io/etcd#15271",
 			About: "a watch receives its events again after its member installs a snapshot", Property: "watch",
-			Hunt: "--workload kv --nodes 3 --clients 60 --target-flag snapshot-count=100 --nemesis partition:isolate=4s/1s",
+			Hunt: manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		// always update minRev\n",
@@ -251,7 +263,7 @@ func tunedBugs() []target.Bug {
 		{
 			Name: "etcd-watch-silent", Layer: "watch", Source: "etcd-io/etcd#4191",
 			About: "a watch from a past revision receives no more events once it has caught up", Property: "watch",
-			Hunt: "--workload kv",
+			Hunt: manyWatches,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "				continue\n			}\n			s.synced.add(w)\n",
