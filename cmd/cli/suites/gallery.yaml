@@ -20,10 +20,12 @@ runs:
     nemesis: pause@holder=3s/500ms
     flags: {ttl: 1s, rate: 400, fencing: false}
     expect: invalid
+  # The holder must lose its lease before it is done with it, and be the first to take it again. So tenures are long,
+  # there is one rival, and the outage is between two thirds of the TTL and the TTL. A paused node would still get the
+  # holder's release.
   - workload: lock
-    nemesis: pause@majority=1700ms/500ms
-    seed: 5
-    flags: {recipe: client-go, writes: 200, time-limit: 60s, fail-fast: true}
+    nemesis: kill@all=1400ms/1s
+    flags: {recipe: client-go, locks: 1, clients: 2, writes: 10000, time-limit: 60s, fail-fast: true}
     expect: invalid
   - nemesis: none
     flags: {bug: cas-compares-early, mix: "read=20,cas=80", keys: 2}
