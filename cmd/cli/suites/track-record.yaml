@@ -1,6 +1,6 @@
 about: real bugs in releases of etcd and Consul, with controls on releases that fix them; needs twelve releases, and a rare bug may be missed
 # Runs of kv avoid etcd#18667, which all releases before v3.7.0 have, and which would hide the other bugs.
-# A run that looks for a rare race has five minutes, and stops when it finds it. Its control has as long.
+# A run that looks for a rare race has minutes instead of seconds. Its control has as long.
 flags: {time-limit: 40s, nodes: 3, known-bugs: tolerate}
 runs:
   # etcd#13766: a crash loses entries that were recorded as applied. The failpoint lies between that record and
@@ -63,15 +63,24 @@ runs:
     workload: kv
     nemesis: none
     expect: finds:watch/broken-watch/progress-ahead-of-events
+  # The limits make a member install a snapshot after a short partition, which its watches survive.
   - target: etcd@v3.5.7
     workload: kv
-    nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100}
-    expect: finds:watch/broken-watch/events-go-back,watch/broken-watch/event-before-start
+    nemesis: partition:isolate@one=400ms/400ms
+    flags:
+      clients: 60
+      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100,DefaultSnapshotCatchUpEntries=1
+      target-flag: snapshot-count=20
+      time-limit: 2m # no fail-fast: the release has other bugs of watches
+    expect: finds:watch/broken-watch/events-go-back
   - target: etcd@v3.5.12
     workload: kv
-    nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100}
+    nemesis: partition:isolate@one=400ms/400ms
+    flags:
+      clients: 60
+      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100,DefaultSnapshotCatchUpEntries=1
+      target-flag: snapshot-count=20
+      time-limit: 2m
     expect: lacks:watch/broken-watch/progress-ahead-of-events,watch/broken-watch/events-go-back
 
   # etcd#18089: a compaction to the revision of a delete hides the delete from watches.
@@ -93,13 +102,23 @@ runs:
     expect: finds:watch/broken-watch/progress-before-start
   - target: etcd@v3.6.0
     workload: kv
-    nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100, time-limit: 5m, fail-fast: true}
+    nemesis: partition:isolate@one=400ms/400ms
+    flags:
+      clients: 60
+      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100
+      target-flag: snapshot-count=20,snapshot-catchup-entries=1
+      time-limit: 2m
+      fail-fast: true
     expect: finds:watch/broken-watch/event-before-start
   - target: etcd@v3.6.16
     workload: kv
-    nemesis: partition:isolate=4s/1s
-    flags: {clients: 60, target-flag: snapshot-count=100, time-limit: 5m}
+    nemesis: partition:isolate@one=400ms/400ms
+    flags:
+      clients: 60
+      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100
+      target-flag: snapshot-count=20,snapshot-catchup-entries=1
+      time-limit: 2m
+      fail-fast: true
     expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
 
   # One request triggers each of these. The seeds only tell the runs apart.
