@@ -81,8 +81,8 @@ runs:
   - target: raft
     fleet: local
     workload: lock
-    nemesis: pause@majority=1700ms/500ms
-    flags: {recipe: client-go, writes: 200, profile: fixed}
+    nemesis: kill@all=1400ms/1s
+    flags: {recipe: client-go, locks: 1, clients: 2, writes: 10000, profile: fixed}
     expect: invalid:fencing
   - target: redis
     fleet: netns
