@@ -55,7 +55,7 @@ runs:
   - target: etcd@v3.5.15
     workload: lease
     nemesis: slow-disk:stalled@leader=6s/2s
-    flags: {known-bugs: fail, fail-fast: true}
+    flags: {known-bugs: fail}
     expect: lacks:lease/broken-lease/early-expiry-in-handover
 
   # etcd#15220 and etcd#15271: progress notifications come before events; a watch goes back after a snapshot.
@@ -119,7 +119,7 @@ runs:
       target-flag: snapshot-count=20,snapshot-catchup-entries=1
       time-limit: 2m
       fail-fast: true
-    expect: lacks:watch/broken-watch/progress-before-start,watch/broken-watch/event-before-start
+    expect: valid # this release has an assertion, so such an event would show as a panic
 
   # One request triggers each of these. The seeds only tell the runs apart.
   - target: etcd@v3.6.16
