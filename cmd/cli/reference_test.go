@@ -374,7 +374,7 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 	}
 	m.text("# Planted bugs")
 	m.text("`sunder run --target TARGET --bug NAME` switches on a deliberate bug, to test that sunder finds it.\n" +
-		"`sunder list bugs` prints a reproduction command for each.")
+		"`sunder list bugs` prints a command for each, and marks the commands that are not known to find their bug.")
 	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
 		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
 		"wrote; [Results](../project/results.md#the-score) has the commands.\n" +
