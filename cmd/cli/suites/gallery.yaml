@@ -30,8 +30,9 @@ runs:
   - nemesis: none
     flags: {bug: cas-compares-early, mix: "read=20,cas=80", keys: 2}
     expect: invalid
+  # The partition must begin after a follower has a write, and before the leader knows that. Latency widens this gap.
   - nemesis: partition:isolate@leader=1s/500ms
-    flags: {bug: no-on-step-down}
+    flags: {bug: no-on-step-down, latency: 20ms, time-limit: 60s, fail-fast: true}
     expect: invalid
   - target: etcd
     workload: kv
