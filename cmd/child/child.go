@@ -49,6 +49,20 @@ const OwnFlagsEnv = "SUNDER_OWN_FLAGS"
 // interrupt would end it at once. It has a process group of its own so that an interrupt from the terminal does not
 // reach it as well.
 func Run(ctx context.Context, program, out string, args []string) (end Ended, err error) {
+	return run(ctx, program, out, "", args)
+}
+
+// RunIn is like [Run], but the run uses dir, an empty directory, and its results are read however it ended. The run
+// holds a lock (flock) of dir while it may write there, and writes no index. If the caller dies, the run ends as if it
+// were interrupted. A run that cannot start its fleet removes dir.
+func RunIn(ctx context.Context, program, dir string, args []string) (Ended, error) {
+	dir = filepath.Clean(dir)
+	return run(ctx, program, filepath.Dir(dir), filepath.Base(dir), append([]string{"--dir=" + dir}, args...))
+}
+
+// run runs the child. name is that of its directory in out, or "" if the child chooses and prints it.
+func run(ctx context.Context, program, out, name string, args []string) (end Ended, err error) {
+	end.Dir = name
 	stdout, stderr := &foreign.Tail{Limit: 4 << 10}, &foreign.Tail{Limit: 4 << 10}
 	child := exec.CommandContext(ctx, program, append([]string{"run", "--quiet", "--out", out}, args...)...)
 	child.Stdout, child.Stderr = stdout, stderr
@@ -62,8 +76,10 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 	err = child.Wait()
 	end.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
 	end.Stderr = stderr.Raw()
-	if last := stdout.LastLine(); filepath.Base(last) == reports.HTMLFile {
+	if last := stdout.LastLine(); name == "" && filepath.Base(last) == reports.HTMLFile {
 		end.Dir = filepath.Base(filepath.Dir(last))
+	}
+	if end.Dir != "" {
 		if s, err := reports.ReadSummary(filepath.Join(out, end.Dir)); err == nil {
 			end.Summary, end.Trouble = &s, reports.Trouble(filepath.Join(out, end.Dir))
 		} else if !errors.Is(err, os.ErrNotExist) {

@@ -2,10 +2,12 @@ package child
 
 import (
 	"fmt"
+	"path/filepath"
 	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child/childtest"
 )
 
@@ -16,6 +18,18 @@ func TestRunsHaveAGroupOfTheirOwn(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEqual(t, fmt.Sprint(syscall.Getpgrp()), end.Stderr)
 	require.Regexp(t, `^\d+$`, end.Stderr)
+}
+
+func TestRunInReadsTheResultsOfAKilledRun(t *testing.T) {
+	dir := t.TempDir()
+	program := childtest.Shim(t, `echo '{"summary":{"target":"raft","verdict":"invalid"}}' >"${5#--dir=}/results.json"
+kill -9 $$`)
+
+	end, err := RunIn(t.Context(), program, dir, nil)
+	require.ErrorContains(t, err, "killed")
+	require.Equal(t, filepath.Base(dir), end.Dir)
+	verdict, _ := end.Says()
+	require.Equal(t, checking.Invalid, verdict)
 }
 
 func TestQuote(t *testing.T) {

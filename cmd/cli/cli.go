@@ -43,11 +43,19 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 			code = child.Error
 		}
 	}()
-	root := app{c, args}.newRoot()
-	root.SetArgs(args)
+	runDir, declared := cutRunDir(args)
+	root := app{Catalogue: c, args: args, runDir: runDir}.newRoot()
+	root.SetArgs(declared)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.ExecuteContext(ctx)
+
+	var err error
+	if runDir == "" {
+		err = root.ExecuteContext(ctx)
+	} else {
+		err = asChild(ctx, runDir, stdout, root.ExecuteContext)
+	}
+
 	var verdict verdictError
 	var usage cmdline.UsageError
 	var exit cmdline.ExitCode
@@ -99,7 +107,8 @@ func (v verdictError) code() int {
 // app holds what all commands share.
 type app struct {
 	Catalogue
-	args []string // of the whole command line
+	args   []string // of the whole command line
+	runDir string   // the run directory that a parent process has assigned, or ""
 }
 
 func (a app) scoreFlags() *scorecmd.Flags {

@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -94,7 +95,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		}
 		return cmdline.ExitCode(code)
 	}
-	if test.Dir, err = sunder.NewDir(f.out, *test); err != nil {
+	if test.Dir, err = f.makeDir(test); err != nil {
 		return cmdline.Usage(cmd, fmt.Errorf("--out: %w", err))
 	}
 	config.Dir = test.Dir
@@ -136,6 +137,22 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	outcome, err := runner.Run(cmd.Context(), *test)
 	show.End()
 	return f.conclude(cmd, say, outcome, err)
+}
+
+// makeDir returns the empty directory of the run.
+func (f *runFlags) makeDir(test *harness.Test) (string, error) {
+	if f.runDir != "" {
+		return f.runDir, nil
+	}
+	return sunder.NewDir(f.out, *test)
+}
+
+// writeIndex updates the index of --out, unless that is the page of a parent process.
+func (f *runFlags) writeIndex() error {
+	if f.runDir != "" {
+		return nil
+	}
+	return index.Write(f.out)
 }
 
 // describePlan prints what a run would do. It does not ask whether the fleet works, because that starts processes.
@@ -228,7 +245,7 @@ func (f *runFlags) say(out console.Printer, o sunder.Outcome) {
 // conclude prints the report's path, updates the index, and turns the outcome into an error for the exit code.
 func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome, err error) error {
 	if o.Results != nil {
-		if indexErr := index.Write(f.out); indexErr != nil {
+		if indexErr := f.writeIndex(); indexErr != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: index: %v\n", indexErr)
 		}
 		if o.Report != "" {
