@@ -42,5 +42,5 @@ func judgePlantedBug(t history.Test, results []checking.Result) checking.Result 
 	case t.Hunt != "":
 		why += ": this run is made to find it: " + t.Hunt
 	}
-	return checking.Result{Checker: plantedResult, Verdict: checking.Unknown, Why: why}
+	return checking.Result{Checker: plantedResult, Verdict: checking.Unknown, Reason: checking.BugMissed, Why: why}
 }

@@ -69,7 +69,7 @@ func (all Registry) Run(
 	o = o.WithDefaults()
 	var results []checking.Result
 	if err := h.Notes().Err(); err != nil {
-		results = []checking.Result{{Checker: historyResult, Verdict: checking.Unknown,
+		results = []checking.Result{{Checker: historyResult, Verdict: checking.Unknown, Reason: checking.MalformedHistory,
 			Why: fmt.Sprintf("the history is malformed: %v", err)}}
 	}
 	views := h.ByWorkload()
@@ -120,7 +120,7 @@ func unconfirmed(findings []history.Finding, results []checking.Result) (checkin
 		own := slices.DeleteFunc(slices.Clone(results), func(r checking.Result) bool { return r.Checker != f.Checker })
 		if checking.Worst(own) == checking.Valid &&
 			!slices.ContainsFunc(own, func(r checking.Result) bool { return len(r.Tolerated) > 0 }) {
-			return checking.Result{Checker: liveResult, Verdict: checking.Unknown,
+			return checking.Result{Checker: liveResult, Verdict: checking.Unknown, Reason: checking.InternalError,
 				Why: fmt.Sprintf("during the run, %s found a violation (%s), but "+
 					"it finds none in the whole history: this is a bug in sunder; please report it "+
 					"with this history", f.Checker, prose.Quote(f.Why))}, true

@@ -233,7 +233,9 @@ func (r *runner) phases(ctx context.Context) (err error) {
 		r.observer.Retire()
 		r.backup.Restore(ctx, r.test.LaunchTimeout+r.test.RecoverTimeout)
 	}
-	r.status.enter(history.PhaseEnd)
+	if ctx.Err() == nil { // an interrupted run has skipped some of the steps above
+		r.status.enter(history.PhaseEnd)
+	}
 	return context.Cause(ctx)
 }
 

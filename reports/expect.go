@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -97,8 +98,70 @@ func (e Expectation) Ignores() []string {
 	})
 }
 
-// Unmet returns why a run does not meet the expectation, or "" if it does.
+// Judge compares a run with the expectation. trouble is the error that ended the run early, if any. The reason is set
+// if the status is Unknown or NotRun, and for a planted bug that was missed.
+//
+// A violation that the expectation forbids fails the run, however it ended. A run in which a server exited does not
+// pass, unless it found the bug that was planted in that server. A run that was cut short counts as not run.
+func (e Expectation) Judge(s Summary, trouble string) (status Status, reason checking.Reason, why string) {
+	mustFind := e.Violation() // without an expectation, a miss is only unknown
+	if e == "" && s.Bug != "" {
+		e = ExpectInvalid
+	}
+	mismatch := e.mismatch(s)
+	invalid := s.Verdict == checking.Invalid
+	foundPlanted := s.Bug != "" && e.Violation() && mismatch == "" && !s.CutShort
+
+	switch {
+	case invalid && e.forbids(s):
+		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
+	case trouble != "":
+		return Broken, "", "the run ended early: " + trouble
+	case invalid && mismatch != "" && !s.CutShort:
+		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
+	case s.Reason == checking.NodeExited:
+		return Unknown, s.Reason, s.Why
+	case len(s.Exits) > 0 && !foundPlanted:
+		return Unknown, checking.NodeExited, fmt.Sprintf("%s exited unexpectedly. %s", s.Exits[0].Node, s.Why)
+	case s.CutShort && s.Reason == checking.CutShort:
+		return NotRun, checking.CutShort, s.Why
+	case s.CutShort:
+		return NotRun, checking.CutShort, "the run was cut short. " + s.Why
+	case s.Missed && mustFind:
+		return Failed, checking.BugMissed, s.Why
+	case s.Missed:
+		return Unknown, checking.BugMissed, s.Why
+	case s.Verdict == checking.Unknown:
+		return Unknown, cmp.Or(s.Reason, checking.Undecided), s.Why
+	case mismatch != "":
+		return Failed, "", "a violation was expected, and none was found"
+	}
+	return Passed, "", s.Why
+}
+
+// forbids reports whether an invalid run has a violation with which it could not pass, however it had gone on.
+func (e Expectation) forbids(s Summary) bool {
+	switch kind, names, named := strings.Cut(string(e), ":"); {
+	case kind == finds:
+		return false
+	case kind == string(ExpectInvalid) && named:
+		allowed := slices.Concat(strings.Split(names, ","), e.Ignores())
+		return slices.ContainsFunc(s.Violated, func(name string) bool { return !slices.Contains(allowed, name) })
+	}
+	return e.mismatch(s) != "" || !e.AllowsViolation()
+}
+
+// Unmet returns why a run does not meet the expectation, or "" if [Expectation.Judge] passes it.
 func (e Expectation) Unmet(s Summary) string {
+	status, _, why := e.Judge(s, "")
+	if status == Passed {
+		return ""
+	}
+	return cmp.Or(e.mismatch(s), why, string(status))
+}
+
+// mismatch returns how the verdict and the findings of a run differ from the expectation, or "".
+func (e Expectation) mismatch(s Summary) string {
 	kind, names, named := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
 	found := slices.IndexFunc(s.Signatures, func(signature string) bool {

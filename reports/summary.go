@@ -39,6 +39,13 @@ type Summary struct {
 	Command  string           `json:"command"`     // the command that repeats it
 	Verdict  checking.Verdict `json:"verdict"`     // "valid", "invalid" or "unknown"
 	Why      string           `json:"why"`         // the reason for the verdict
+	// Reason classifies an unknown verdict: it is the most serious reason among the results. Remedy says what to do.
+	Reason checking.Reason `json:"reason,omitempty"`
+	Remedy string          `json:"remedy,omitempty"`
+	// CutShort says that the run was interrupted or killed, whatever its verdict. An error or --fail-fast does not count.
+	CutShort bool `json:"cut_short,omitempty"`
+	// Exits lists servers that exited by themselves, whatever the verdict, unless a finding accounts for the exit.
+	Exits []liveness.Exit `json:"exits,omitempty"`
 	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
 	Violated []string    `json:"violated,omitempty"`
 	Expect   Expectation `json:"expect,omitempty"`
@@ -160,6 +167,12 @@ func (r Run) Summarize() Summary {
 	s := describe(t)
 	s.Duration, s.Verdict = r.History.End(), checking.Worst(r.Results)
 	s.Why, s.Found = r.Sentence(), r.firstFinding()
+	if s.Verdict == checking.Unknown {
+		s.Reason = cmp.Or(r.cause().Reason, checking.TestedTooLittle) // without a cause, no check applied
+		s.Remedy = s.Reason.Remedy()
+	}
+	s.CutShort = r.cutShort()
+	s.Exits = liveness.Exits(r.History, r.Results)
 	s.Unrelated = s.Verdict == checking.Invalid && s.Found == nil
 	s.Story = story.Of(r.History, r.Results)
 	if s.Story != nil {
@@ -243,19 +256,39 @@ func (r Run) availability() (measured liveness.Availability) {
 	return measured
 }
 
+// cutShort reports whether a run was interrupted or killed. An imported history has no phases, and so no end to miss.
+func (r Run) cutShort() bool {
+	notes := r.History.Notes()
+	_, launched := notes.Phase(history.PhaseLaunch)
+	_, ended := notes.Phase(history.PhaseEnd)
+	isRun := launched || notes.Test != nil && slices.Contains(notes.Test.Checkers, "progress")
+	return isRun && !ended && r.Trouble == ""
+}
+
+// cause returns the result that best explains an unknown verdict. It is zero if no result is unknown.
+func (r Run) cause() checking.Result {
+	worst, _ := checking.MostSerious(r.Results)
+	preferred := "stats" // calls that never succeeded explain why other checkers could not decide
+	if worst.Reason == checking.NodeExited || worst.Reason == checking.CutShort {
+		preferred = "progress"
+	}
+	for _, result := range r.Results {
+		sameReason := result.Verdict == checking.Unknown && cmp.Or(result.Reason, checking.Undecided) == worst.Reason
+		if result.Checker == preferred && sameReason {
+			return result.Because(worst.Reason)
+		}
+	}
+	return worst
+}
+
 // Sentence returns the reason for the worst result.
 func (r Run) Sentence() string {
 	v, results := checking.Worst(r.Results), r.Results
-	if v == checking.Unknown {
-		cause := "stats" // calls that never succeeded explain why other checkers could not decide
-		if len(r.History.Notes().Exits) > 0 {
-			cause = "progress" // an unexpected exit explains both
-		}
-		i := slices.IndexFunc(results, func(r checking.Result) bool { return r.Checker == cause && r.Verdict == v })
-		results = results[max(0, i):]
+	if cause := r.cause(); v == checking.Unknown && cause.Reason != "" {
+		return cause.Name() + ": " + cause.Why
 	}
 	for _, r := range results {
-		if r.Verdict == v && v != checking.Valid {
+		if r.Verdict == checking.Invalid {
 			return r.Name() + ": " + r.Why
 		}
 	}

@@ -38,7 +38,7 @@ func Combine(rest Result, found ...Violation) Result {
 func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.History) Result {
 	r := checkSafely(ctx, name, c, h)
 	if r.Verdict != Invalid {
-		return r
+		return r.withReason()
 	}
 	if r.rest == nil {
 		r.Findings = r.Violations(h)
@@ -61,7 +61,8 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		}
 		tolerated = append(tolerated, v.Findings...)
 		if !v.Continued {
-			rest = Result{Why: "checking stopped at a tolerated finding, which may hide others: " + v.Why}
+			rest = Unknownf("checking stopped at a tolerated finding, which may hide others: %s", v.Why).
+				Because(StoppedAtFinding)
 		}
 	}
 	if rest.Tally != nil {
@@ -69,7 +70,7 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 	}
 	out := Combine(rest, counted...)
 	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
-	return out
+	return out.withReason()
 }
 
 // Tolerates reports whether a finding of the named checker matches a known bug that does not affect the verdict.
@@ -114,7 +115,7 @@ func checkSafely(ctx context.Context, name string, c Checker, h *history.History
 	start := time.Now()
 	defer func() {
 		if p := recover(); p != nil {
-			r = Unknownf("the checker crashed: %v", p)
+			r = Unknownf("the checker crashed: %v", p).Because(InternalError)
 			r.Attach = Attach(KindText, string(debug.Stack()))
 		}
 		r.Checker, r.Took = name, time.Since(start)

@@ -79,6 +79,8 @@ type Result struct {
 	Verdict  Verdict `json:"verdict"` // "valid", "invalid" or "unknown"
 	// Why explains the verdict in one sentence.
 	Why string `json:"why"`
+	// Reason classifies an unknown verdict, as in "tested-too-little". docs/reference/checking.md lists the reasons.
+	Reason Reason `json:"reason,omitempty"`
 	// Ops are the indices of the events that support the finding.
 	Ops []int `json:"ops,omitempty"`
 	// Findings are the violations, if the verdict is invalid. The result of a custom checker or of an old release may

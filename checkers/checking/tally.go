@@ -90,8 +90,10 @@ func applyTally(r Result) Result {
 			t.Undecided, prose.Count(t.total(), t.Unit), r.Why)
 	case t.total() == 0:
 		r.Verdict, r.Why = Unknown, fmt.Sprintf("the history has no %s to check", t.Unit)
+		r.Reason = TestedTooLittle
 	case t.Checked == 0:
 		r.Verdict, r.Why = Unknown, fmt.Sprintf("nothing was checked in full (%s): use a longer run, or fewer faults", t)
+		r.Reason = TestedTooLittle
 	}
 	return r
 }

@@ -109,24 +109,6 @@ func variantOf(a history.Said[history.Alarm], excuses *excuse.Ledger) string {
 	return gist(a.What.Line)
 }
 
-// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted.
-func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
-	notes := h.Notes()
-	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
-		for _, a := range notes.Alarms {
-			if !excuse.ExitFollows(a, e) {
-				continue
-			}
-			f := checking.Finding{Anomaly: checking.Anomaly{Name: checking.Panic}, Variant: variantOf(a, excuses)}
-			if o.Tolerates(h, "log", f) {
-				excuses.Count(excuse.ToleratedPanic, e.Index)
-				return true
-			}
-		}
-		return false
-	})
-}
-
 // gist returns the first words of a log line that are the same in every run, for a signature.
 func gist(line string) string {
 	if m := message.FindStringSubmatch(line); m != nil {

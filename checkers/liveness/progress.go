@@ -35,41 +35,89 @@ const minRatePeriod = time.Second
 
 func (p progress) Check(_ context.Context, h *history.History) checking.Result {
 	notes, excuses := h.Notes(), excuse.For(h)
-	if why := cmp.Or(vetoFailFast(notes), vetoIncomplete(notes), vetoFaults(notes, excuses), vetoDegraded(notes),
-		vetoExits(unexplainedExits(p.Options, h, excuses)), vetoEnd(notes)); why != "" {
-		r := checking.Result{Verdict: checking.Unknown, Why: why}
+	var found vetoes
+	found.add(checking.NodeExited, vetoExits(unexplainedExits(p.Options, h, excuses)))
+	found.add(checking.CutShort, vetoCutShort(notes))
+	found.add(checking.StoppedAtFinding, vetoFailFast(notes))
+
+	// The other vetoes would blame the settings or the cluster for the consequences of those above.
+	var said string
+	if len(found) == 0 {
+		found, said = judgeFinished(h, excuses)
+	}
+	if r, vetoed := checking.MostSerious(found); vetoed {
 		if len(notes.Exits) > 0 {
 			r.Attach = checking.Attach(KindExits, exitsOf(notes))
 		}
 		return r
 	}
-	if at := limitReached(h); at != history.Never {
-		return checking.Unknownf(
-			"the run stopped writing at %s, because it had reached its limit: raise max_bytes, or lower --rate "+
-				"or --time-limit", prose.Seconds(at))
-	}
-	if why := allFailed(h); why != "" {
-		return checking.Result{Verdict: checking.Unknown, Why: why}
-	}
-	why, said := judgeLoad(h, notes)
-	for _, view := range h.ByWorkload() {
-		if why != "" {
-			break
-		}
-		why = vetoFinalReads(view, view.Notes())
-		if why != "" && view != h {
-			why = "workload " + prose.Quote(view.Notes().Test.Workload) + ": " + why
-		}
-	}
-	why = cmp.Or(why, tooFewWrites(h))
-	if why != "" {
-		return checking.Result{Verdict: checking.Unknown, Why: why}
-	}
+
 	// The load and the final reads are two conditions, and each fault and each exit is one more.
 	return checking.NewTally(2+len(notes.Faults)+len(notes.Exits), "condition", excuses.Take()).Passf("%s", said)
 }
 
-// vetoFailFast vetoes a run that --fail-fast ended. It comes first, because the other vetoes would blame the settings.
+// vetoes are the conditions that a run fails. All are collected, so that a harmless one hides no serious one.
+type vetoes []checking.Result
+
+func (v *vetoes) add(reason checking.Reason, why string) {
+	if why != "" {
+		*v = append(*v, checking.Result{Reason: reason, Why: why})
+	}
+}
+
+// judgeFinished returns the vetoes of a run that reached its end, and a summary of its load.
+func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, said string) {
+	notes := h.Notes()
+	found.add(vetoIncomplete(notes))
+	found.add(checking.TestedTooLittle, cmp.Or(vetoFaults(notes, excuses), vetoDegraded(notes)))
+	if why := vetoUnrecovered(notes); why != "" {
+		found.add(outageReason(h), why)
+		return found, ""
+	}
+	if at := limitReached(h); at != history.Never {
+		found.add(checking.TestedTooLittle, fmt.Sprintf("the run stopped writing at %s, because it had reached its limit: "+
+			"raise max_bytes, or lower --rate or --time-limit", prose.Seconds(at)))
+		return found, ""
+	}
+
+	found.add(outageReason(h), allFailed(h))
+	why, said := judgeLoad(h, notes)
+	found.add(checking.TestedTooLittle, why)
+	for _, view := range h.ByWorkload() {
+		reason, why := vetoFinalReads(view, outageReason(h))
+		if why != "" && view != h {
+			why = "workload " + prose.Quote(view.Notes().Test.Workload) + ": " + why
+		}
+		found.add(reason, why)
+	}
+	found.add(checking.TestedTooLittle, tooFewWrites(h))
+	return found, said
+}
+
+// outageReason returns the reason for calls that failed on a healed cluster. Only a lack of CPU time clears the servers.
+func outageReason(h *history.History) checking.Reason {
+	if checkutil.NoCPU(h) != "" {
+		return checking.TestedTooLittle
+	}
+	return checking.NotServing
+}
+
+const neverServed = "the cluster never served, so no calls were made: look at the node logs, or give it more time " +
+	"(--launch-timeout)"
+
+// vetoCutShort requires that the run reached its end.
+func vetoCutShort(notes *history.Notes) string {
+	_, loaded := notes.Phase(history.PhaseLoad)
+	switch _, ended := notes.Phase(history.PhaseEnd); {
+	case ended:
+		return ""
+	case !loaded:
+		return "the run was cut short, and " + neverServed
+	}
+	return "the run was cut short: let it finish"
+}
+
+// vetoFailFast vetoes a run that --fail-fast ended.
 func vetoFailFast(notes *history.Notes) string {
 	if notes.Test == nil || !notes.Test.FailFast || len(notes.Findings) == 0 {
 		return ""
@@ -77,26 +125,29 @@ func vetoFailFast(notes *history.Notes) string {
 	return "--fail-fast ended the run at its first violation, so it says little about anything else"
 }
 
-// vetoIncomplete vetoes a run that never served, had no faults, or does not list its nodes.
-func vetoIncomplete(notes *history.Notes) string {
+// vetoIncomplete vetoes a run that never served, does not list its nodes, left a fault active, or had none.
+func vetoIncomplete(notes *history.Notes) (checking.Reason, string) {
 	if _, ok := notes.Phase(history.PhaseLoad); !ok {
-		return "the cluster never served, so no calls were made: look at the node logs, or give it more time " +
-			"(--launch-timeout)"
+		return checking.NotServing, neverServed
+	}
+	if notes.Test != nil && len(notes.Test.Nodes) == 0 {
+		return checking.MalformedHistory, "the history does not list its nodes, so some may not have been checked"
+	}
+	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never }) {
+		return checking.Undecided, "a fault was never healed: the run did not finish"
 	}
 	if len(notes.Faults) == 0 && (notes.Test == nil || notes.Test.Nemesis != "none" && !notes.Test.ExternalFaults) {
 		// A manual run without faults can be recognized only by its nemesis name, in both stored and new histories.
 		if notes.Test != nil && strings.Contains(notes.Test.Nemesis, "by-hand") {
-			return "no manual fault was injected, so the run says nothing about faults"
+			return checking.TestedTooLittle, "no manual fault was injected, so the run says nothing about faults"
 		}
-		return "no fault was injected: a longer run (--time-limit) or shorter rests (--rest) leave time for some"
+		return checking.TestedTooLittle,
+			"no fault was injected: a longer run (--time-limit) or shorter rests (--rest) leave time for some"
 	}
-	if notes.Test != nil && len(notes.Test.Nodes) == 0 {
-		return "the history does not list its nodes, so some may not have been checked"
-	}
-	return ""
+	return "", ""
 }
 
-// vetoFaults requires that faults were confirmed and healed. A few may report that they did nothing. More may if they
+// vetoFaults requires that faults were confirmed. A few may report that they did nothing. More may if they
 // were chosen at random, because the user did not ask for them, and a busy cluster refuses many operations.
 func vetoFaults(notes *history.Notes, excuses *excuse.Ledger) string {
 	var unconfirmed []string
@@ -119,9 +170,6 @@ func vetoFaults(notes *history.Notes, excuses *excuse.Ledger) string {
 	if n := len(unconfirmed); n > 0 && (n > nothing || !excuse.FewIdleFaults(acted, n, asked)) {
 		return fmt.Sprintf("%d of %s had no confirmed effect: %s; longer faults (--hold) and more load (--rate) are easier "+
 			"to confirm", n, prose.Count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
-	}
-	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never }) {
-		return "a fault was never healed: the run did not finish"
 	}
 	return ""
 }
@@ -161,11 +209,8 @@ func vetoExits(exits []history.Said[history.Exit]) string {
 	return why + ": look at its log"
 }
 
-// vetoEnd requires that the run finished on a recovered cluster.
-func vetoEnd(notes *history.Notes) string {
-	if _, ok := notes.Phase(history.PhaseEnd); !ok {
-		return "the run was cut short: let it finish"
-	}
+// vetoUnrecovered requires that the run finished on a recovered cluster.
+func vetoUnrecovered(notes *history.Notes) string {
 	if _, ok := checkutil.FinalPhase(notes); !ok {
 		why := "the cluster did not recover after the last heal, or the run ended first"
 		if r := notes.Recovery; r != nil && r.Why != "" {
@@ -209,7 +254,9 @@ func allFailed(h *history.History) string {
 }
 
 // vetoFinalReads requires that every final read succeeded at every member, or at one if only the leader serves.
-func vetoFinalReads(h *history.History, notes *history.Notes) string {
+// outage is the reason to give if one did not.
+func vetoFinalReads(h *history.History, outage checking.Reason) (checking.Reason, string) {
+	notes := h.Notes()
 	final, _ := notes.Phase(history.PhaseFinal)
 	type call struct{ node, f, key string }
 	const whichever = "any member"
@@ -258,10 +305,10 @@ func vetoFinalReads(h *history.History, notes *history.Notes) string {
 		}
 	}
 	if notes.Last != nil && notes.Last.Nothing {
-		return ""
+		return "", ""
 	}
 	if len(asked) == 0 {
-		return "nothing was read at the end, so lost data would not have been noticed"
+		return checking.TestedTooLittle, "nothing was read at the end, so lost data would not have been noticed"
 	}
 	seen := false
 	byName := func(a, b call) int { return strings.Compare(a.f+" "+a.key, b.f+" "+b.key) }
@@ -274,23 +321,25 @@ func vetoFinalReads(h *history.History, notes *history.Notes) string {
 				untried = cmp.Or(untried,
 					fmt.Sprintf("at the end, %s of %s was not tried at %s", prose.Quote(c.f), prose.Key(c.key), node))
 			case n == 0 && (anyMember || notes.Last != nil && len(notes.Last.By) > 0):
-				return fmt.Sprintf("at the end, %s of %s never succeeded at %s", prose.Quote(c.f), prose.Key(c.key), node)
+				return outage, fmt.Sprintf("at the end, %s of %s never succeeded at %s",
+					prose.Quote(c.f), prose.Key(c.key), node)
 			case n == 0:
-				return fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer or forward the final "+
-					"reads, unless its target file says serves: leader", prose.Quote(c.f), prose.Key(c.key), node)
+				return outage, fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer or "+
+					"forward the final reads, unless its target file says serves: leader",
+					prose.Quote(c.f), prose.Key(c.key), node)
 			case n < asked[c]:
-				return fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, instead of %s", prose.Quote(c.f),
+				return outage, fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, instead of %s", prose.Quote(c.f),
 					prose.Key(c.key), prose.Times(n), node, prose.Times(asked[c]))
 			}
 		}
 	}
 	if untried != "" {
-		return untried
+		return outage, untried
 	}
 	if !seen {
-		return "of the keys that were read at the end, none was ever written"
+		return checking.TestedTooLittle, "of the keys that were read at the end, none was ever written"
 	}
-	return ""
+	return "", ""
 }
 
 func orElse(s, otherwise string) string {
@@ -298,22 +347,4 @@ func orElse(s, otherwise string) string {
 		return otherwise
 	}
 	return s
-}
-
-// KindExits attaches the unexpected exits of nodes: []Exit.
-const KindExits = "exits"
-
-// Exit is a node's exit that no fault caused.
-type Exit struct {
-	Node  string        `json:"node"`
-	At    time.Duration `json:"at_ns"`
-	Index int           `json:"index"` // of the event
-	Log   []string      `json:"log,omitempty"`
-}
-
-func exitsOf(notes *history.Notes) (exits []Exit) {
-	for _, e := range notes.Exits {
-		exits = append(exits, Exit{e.Node, e.At, e.Index, e.What.Log})
-	}
-	return exits
 }

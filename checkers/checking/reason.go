@@ -1,0 +1,90 @@
+package checking
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Reason says why a verdict is unknown.
+type Reason string
+
+// The reasons, from the most serious to the least.
+const (
+	// NodeExited means that a server exited although no fault ended it.
+	NodeExited Reason = "node-exited"
+	// MalformedHistory means that a part of the history cannot be read.
+	MalformedHistory Reason = "malformed-history"
+	// CutShort means that the run did not reach its end.
+	CutShort Reason = "cut-short"
+	// InternalError means that a checker crashed or contradicted itself.
+	InternalError Reason = "internal-error"
+	// NotServing means that the cluster or a member did not serve when it should have, but no violation is proven.
+	NotServing Reason = "not-serving"
+	// Undecided means that a checker could not decide. It stands for the reason of a result that gives none.
+	Undecided Reason = "undecided"
+	// StoppedAtFinding means that the run or a checker stopped at a finding, which may hide others.
+	StoppedAtFinding Reason = "stopped-at-finding"
+	// TestedTooLittle means that the run had too few calls, faults or CPU time to prove anything. It is the only reason
+	// that a search forgives.
+	TestedTooLittle Reason = "tested-too-little"
+	// BugMissed means that a planted bug was not found. It is last because every other reason can explain it.
+	BugMissed Reason = "bug-missed"
+)
+
+var reasonsBySeverity = []Reason{
+	NodeExited, MalformedHistory, CutShort, InternalError, NotServing, Undecided, StoppedAtFinding, TestedTooLittle,
+	BugMissed,
+}
+
+var remedies = map[Reason]string{
+	NodeExited:       "look for the cause of the exit in the node's log",
+	MalformedHistory: "repair the history, or repeat the run",
+	CutShort:         "repeat the run, and let it finish",
+	InternalError:    "report this bug of the checker, with the history",
+	NotServing:       "look at the node logs; if the cluster is only slow, raise --recover-timeout or --op-timeout",
+	Undecided:        "look at the checker's result; if it ran out of time or memory, check again with higher limits",
+	StoppedAtFinding: "avoid the finding with another workload or release, and run without --fail-fast",
+	TestedTooLittle:  "use a longer run, more load, or a less busy machine",
+	BugMissed:        "use a longer run, or the bug's reproduction command",
+}
+
+// Remedy says in general terms what to do about a reason. It is empty for the empty reason.
+func (r Reason) Remedy() string {
+	if r == "" {
+		return ""
+	}
+	return cmp.Or(remedies[r], remedies[Undecided])
+}
+
+// rank is lower for a more serious reason. A custom checker's own reason ranks as Undecided.
+func (r Reason) rank() int {
+	if i := slices.Index(reasonsBySeverity, r); i >= 0 {
+		return i
+	}
+	return Undecided.rank()
+}
+
+// Because returns a copy of an unknown result with the given reason.
+func (r Result) Because(reason Reason) Result {
+	r.Reason = reason
+	return r
+}
+
+// MostSerious returns the first of the unknown results with the most serious reason, and whether any is unknown.
+func MostSerious(results []Result) (worst Result, ok bool) {
+	for _, r := range results {
+		if r.Verdict == Unknown && (!ok || r.Reason.rank() < worst.Reason.rank()) {
+			worst = r.withReason()
+			ok = true
+		}
+	}
+	return worst, ok
+}
+
+// withReason ensures that a result has a reason exactly if it is unknown.
+func (r Result) withReason() Result {
+	if r.Verdict != Unknown {
+		return r.Because("")
+	}
+	return r.Because(cmp.Or(r.Reason, Undecided))
+}
