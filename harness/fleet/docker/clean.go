@@ -63,6 +63,24 @@ func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
 	return all, errors.Join(errs...)
 }
 
+// cleanLease is [Engine.Clean] for the run with one of this user's leases.
+func (e *Engine) cleanLease(ctx context.Context, lease string) error {
+	done, err := lockCleanUp(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+
+	if ended, err := leaseEnded(lease); !ended {
+		return err
+	}
+	if _, err := e.removeIn(ctx, closeTimeout, lease); err != nil {
+		return err
+	}
+	forgetLease(lease)
+	return nil
+}
+
 // cleanTimeout limits the clean-up of one dead run, because a new run waits for it.
 const cleanTimeout = 10 * time.Second
 

@@ -32,8 +32,9 @@ func Entry() provider.Entry {
 			flags.BoolVar(&o.noTap, "no-tap", false, "do not read the Raft messages between members; saves some CPU time")
 			return o
 		},
-		Examine: examine,
-		Clean:   clean,
+		Examine:  examine,
+		Clean:    clean,
+		CleanRun: cleanRun,
 	}
 }
 
@@ -58,6 +59,21 @@ func clean(ctx context.Context) (removed []string, err error) {
 		removed = append(removed, fmt.Sprintf("removed  image %s, which this sunder does not use", ref))
 	}
 	return removed, errors.Join(err, imagesErr)
+}
+
+// cleanRun removes the leftovers of the dead run in a directory. It contacts the engine only if the run left a lease.
+func cleanRun(ctx context.Context, dir string) error {
+	lease := leaseOf(dir)
+	if lease == "" {
+		return nil
+	}
+
+	engine, err := Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer engine.Close()
+	return engine.cleanLease(ctx, lease)
 }
 
 type options struct {
@@ -164,6 +180,7 @@ func (o *options) Open(ctx context.Context, c provider.Config) (_ node.Fleet, _ 
 			"--target raft --fleet local", err)
 	}
 	f := New(engine, Config{Name: filepath.Base(c.Dir)})
+	f.runDir = c.Dir
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, f.Close())

@@ -48,9 +48,10 @@ type Fleet struct {
 	speed    int
 	origin   time.Time
 
-	lease *lease
-	place string // the ID of the lease's directory
-	id    string // a short random part of all resource names
+	lease  *lease
+	place  string // the ID of the lease's directory
+	runDir string // "" if it is not known
+	id     string // a short random part of all resource names
 	// control ends when an agent does before the fleet is closed, with the reason as its cause.
 	control context.Context
 	lose    context.CancelCauseFunc

@@ -56,8 +56,8 @@ func leasePlace() (string, error) {
 	return strings.TrimSpace(string(place)), err
 }
 
-// takeLease creates and locks the lease file of a run.
-func takeLease(run string) (*lease, error) {
+// takeLease creates and locks the lease file of a run. The file names the run's directory, if that is not empty.
+func takeLease(run, runDir string) (*lease, error) {
 	dir, err := leaseDir()
 	if err != nil {
 		return nil, err
@@ -69,7 +69,44 @@ func takeLease(run string) (*lease, error) {
 	if err := lock(f); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return &lease{run, f}, nil
+
+	l := &lease{run, f}
+	if runDir == "" {
+		return l, nil
+	}
+	if _, err := f.WriteString(canonical(runDir)); err != nil {
+		return nil, errors.Join(err, l.release())
+	}
+	return l, nil
+}
+
+// leaseOf returns the name of the lease that the run in a directory has not released, or "".
+func leaseOf(runDir string) string {
+	dir, err := leaseDir()
+	if err != nil {
+		return "" // no run could take a lease either
+	}
+
+	want := canonical(runDir)
+	entries, _ := os.ReadDir(dir) // the cache may be emptied at any time
+	for _, e := range entries {
+		text, err := os.ReadFile(filepath.Join(dir, e.Name()))
+		if err == nil && string(text) == want {
+			return e.Name()
+		}
+	}
+	return ""
+}
+
+// canonical returns the same path for all spellings of a directory, of which only the parent has to exist.
+func canonical(dir string) string {
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	if parent, err := filepath.EvalSymlinks(filepath.Dir(dir)); err == nil {
+		return filepath.Join(parent, filepath.Base(dir))
+	}
+	return dir
 }
 
 // lock locks a file or fails at once.

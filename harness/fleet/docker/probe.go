@@ -42,7 +42,7 @@ func (f *Fleet) prepare(ctx context.Context) (err error) {
 	if f.place, err = leasePlace(); err != nil {
 		return fmt.Errorf("lease: %w", err)
 	}
-	if f.lease, err = takeLease(f.id); err != nil {
+	if f.lease, err = takeLease(f.id, f.runDir); err != nil {
 		return fmt.Errorf("lease: %w", err)
 	}
 	f.lacks = map[capability.Name]string{}

@@ -31,6 +31,9 @@ type Entry struct {
 	Examine func(ctx context.Context, e Examination) []Prerequisite
 	// Clean removes the leftovers of runs whose controller has died, and describes each. It may be nil.
 	Clean func(ctx context.Context) (removed []string, err error)
+	// CleanRun is like Clean, but only for the run whose [Config].Dir was dir. It does nothing if that run did not use
+	// the fleet. It may be nil.
+	CleanRun func(ctx context.Context, dir string) error
 }
 
 // Examination is the input of [Entry].Examine.
