@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -25,6 +26,48 @@ func allowHangUps(t *testing.T) {
 	hangUps := make(chan os.Signal, 1)
 	signal.Notify(hangUps, syscall.SIGHUP)
 	t.Cleanup(func() { signal.Stop(hangUps) })
+}
+
+// A child ends in order if the pipe to its parent closes, or if it is signalled as GNU timeout does it.
+func TestAChildEndsInOrder(t *testing.T) {
+	for _, c := range []struct{ fleet, end string }{{"local", "orphaned"}, {"netns", "orphaned"}, {"netns", "timeout"}} {
+		t.Run(c.fleet+" "+c.end, func(t *testing.T) {
+			if c.fleet == "netns" {
+				needNamespaces(t)
+			}
+			t.Parallel()
+			dir := t.TempDir()
+			args := []string{"run", "--quiet", "--out", filepath.Dir(dir), "--dir=" + dir, "--fleet", c.fleet}
+			args = append(args, strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --time-limit 10m")...)
+			cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
+			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+			toParent, err := cmd.StdoutPipe()
+			require.NoError(t, err)
+			require.NoError(t, cmd.Start())
+			require.Eventually(t, func() bool {
+				text, _ := os.ReadFile(filepath.Join(dir, history.File)) // it appears with the run
+				return bytes.Contains(text, []byte(`"kind":"ok"`))
+			}, time.Minute, 20*time.Millisecond)
+			_, err = dirlock.Try(dir)
+			require.ErrorIs(t, err, dirlock.ErrHeld)
+
+			if c.end == "orphaned" {
+				require.NoError(t, toParent.Close())
+			} else {
+				require.NoError(t, syscall.Kill(cmd.Process.Pid, syscall.SIGTERM))
+				require.NoError(t, syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM))
+			}
+			require.NoError(t, dirlock.Wait(t.Context(), dir))
+
+			summary, err := reports.ReadSummary(dir)
+			require.NoError(t, err)
+			require.NotContains(t, summary.Command, "--dir")
+			require.FileExists(t, filepath.Join(dir, reports.HTMLFile))
+			require.NoFileExists(t, filepath.Join(dir, "..", "index.html"))
+			require.Error(t, cmd.Wait())
+			require.Equal(t, child.Interrupted, cmd.ProcessState.ExitCode())
+		})
+	}
 }
 
 func TestALostTerminalEndsARunInOrder(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -33,9 +34,7 @@ func UntilSignal() context.Context {
 		signal.Notify(hangUps, syscall.SIGHUP)
 	}
 	go func() {
-		<-interrupts
-		cancel()
-		<-interrupts
+		awaitSecondRequest(interrupts, cancel)
 		fmt.Fprint(os.Stderr, "\n", leftBehind)
 		os.Exit(child.Interrupted)
 	}()
@@ -53,6 +52,23 @@ func UntilSignal() context.Context {
 		}
 	}()
 	return ctx
+}
+
+// repeatWindow is how long the same signal still belongs to the first request to stop. GNU timeout signals a process
+// and then its group, and a busy machine may run other processes in between.
+const repeatWindow = 250 * time.Millisecond
+
+// awaitSecondRequest calls stop at the first request to stop, and returns at the second.
+func awaitSecondRequest(interrupts <-chan os.Signal, stop func()) {
+	first := <-interrupts
+	began := time.Now()
+	stop()
+
+	for next := range interrupts {
+		if next != first || time.Since(began) > repeatWindow {
+			return
+		}
+	}
 }
 
 // IsClosed reports whether w is a pipe or socket that has lost its reader.
