@@ -8,15 +8,20 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
+
+// readOnly are the settings that keep git from writing a shared index into the repository, and from running its hooks
+// and its file system monitor.
+var readOnly = []string{"-c", "core.splitIndex=false", "-c", "core.hooksPath=" + os.DevNull, "-c", "core.fsmonitor="}
 
 // Export writes the files of a revision below scratch, an absolute path. dir is any directory of the working tree, and
 // the result is the same directory in the copy. Submodules stay empty.
 func Export(ctx context.Context, dir, revision, scratch string) (string, error) {
 	git := func(in string, args ...string) (string, error) {
 		var stderr bytes.Buffer
-		cmd := exec.CommandContext(ctx, "git", append([]string{"-c", "core.splitIndex=false"}, args...)...)
+		cmd := exec.CommandContext(ctx, "git", slices.Concat(readOnly, args)...)
 		cmd.Dir, cmd.Stderr = in, &stderr
 		cmd.Env = append(os.Environ(), "GIT_INDEX_FILE="+filepath.Join(scratch, "index"))
 		out, err := cmd.Output()

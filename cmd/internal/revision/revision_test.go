@@ -21,6 +21,8 @@ func TestExport(t *testing.T) {
 	shell(`git init -q; mkdir 'a b'; echo old >'a b/f'; echo top >g; echo 'g export-ignore' >.gitattributes
 		git add .; git -c user.name=t -c user.email=t@example.com commit -qm first
 		echo staged >'a b/f'; git add .; echo new >'a b/f'`)
+	shell(`mkdir -p .git/hooks; cd .git/hooks; printf '#!/bin/sh\ntouch "$0.ran"\n' | tee monitor >post-index-change
+		chmod +x monitor post-index-change; git config core.fsmonitor "$PWD/monitor"`)
 	const state = "find . -type f -exec cksum {} + | sort"
 	before := shell(state)
 
