@@ -134,6 +134,30 @@ func TestAKilledControllerInContainers(t *testing.T) {
 	require.Regexp(t, `linear +valid`, stdout)
 }
 
+func TestSweepRemovesOnlyItsOwnDeadRun(t *testing.T) {
+	needContainers(t)
+	a := app{Catalogue: Default()}
+	own := startController(t, inContainers...)
+	other := startController(t, inContainers...)
+	require.NoError(t, a.sweep(t.Context(), own.dir))
+	require.NotEmpty(t, ours(t, filepath.Base(own.dir)), "it is alive")
+
+	for _, c := range []*controller{own, other} {
+		require.NoError(t, c.cmd.Process.Kill())
+		require.Error(t, c.cmd.Wait())
+	}
+	require.NoError(t, a.sweep(t.Context(), own.dir))
+	require.Empty(t, ours(t, filepath.Base(own.dir)))
+	require.NotEmpty(t, ours(t, filepath.Base(other.dir)))
+
+	require.NoError(t, os.RemoveAll(other.dir))
+	require.NoError(t, a.sweep(t.Context(), other.dir))
+	require.Empty(t, ours(t, filepath.Base(other.dir)))
+
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none"))
+	require.NoError(t, a.sweep(t.Context(), own.dir), "without leftovers, it needs no engine")
+}
+
 func TestAnInterruptedControllerInContainers(t *testing.T) {
 	allowHangUps(t)
 	needContainers(t)
