@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -214,6 +215,82 @@ func TestStoredSuites(t *testing.T) {
 		for _, run := range runs.List {
 			require.Equal(t, reports.Passed, run.Status, run.Dir)
 		}
+
+		for _, dir := range append(shards, merged) {
+			requireReportKeeps(t, dir, "valid")
+		}
+	})
+}
+
+// requireReportKeeps checks that 'sunder report' keeps the outcomes of a suite or search, and gives its page a class.
+func requireReportKeeps(t *testing.T, dir, class string) {
+	t.Helper()
+	before, err := reports.ReadSuite(dir)
+	require.NoError(t, err)
+
+	requireExit(t, child.Valid, "report", dir)
+
+	after, err := reports.ReadSuite(dir)
+	require.NoError(t, err)
+	require.Equal(t, statusesByName(before), statusesByName(after))
+	require.Contains(t, string(storedBytes(t, dir, "index.html")), `<header class="`+class+`"`)
+}
+
+func statusesByName(s reports.Suite) map[string]reports.Status {
+	statuses := map[string]reports.Status{}
+	for _, o := range s.Outcomes {
+		statuses[o.Name] = o.Status
+	}
+	return statuses
+}
+
+func storedLedger(t *testing.T, dir string) *ledger.Ledger {
+	l, err := ledger.Read(filepath.Join(dir, "ledger.json"))
+	require.NoError(t, err)
+	return l
+}
+
+func TestStoredSearches(t *testing.T) {
+	eachStored(t, "search", func(t *testing.T, dir string) {
+		shards, err := filepath.Glob(filepath.Join(dir, "shard-*"))
+		require.NoError(t, err)
+		merged := filepath.Join(t.TempDir(), "merged")
+		requireExit(t, child.Invalid, append([]string{"merge", merged}, shards...)...)
+		whole, err := reports.ReadSuite(merged)
+		require.NoError(t, err)
+
+		runs := 0
+		for _, shard := range shards {
+			s, err := reports.ReadSuite(shard)
+			require.NoError(t, err)
+			requireWhole(t, storedBytes(t, shard, "suite.json"), s)
+			l := storedLedger(t, shard)
+			requireWhole(t, storedBytes(t, shard, "ledger.json"), l)
+			runs += l.Runs()
+
+			require.NotEmpty(t, l.Findings)
+			for signature := range l.Findings {
+				require.Equal(t, reports.Failed, statusesByName(whole)[signature], signature)
+				require.Contains(t, string(storedBytes(t, merged, "search.html")), signature)
+			}
+			requireReportKeeps(t, shard, "invalid")
+		}
+		require.Equal(t, runs, storedLedger(t, merged).Runs())
+		requireReportKeeps(t, merged, "invalid")
+	})
+}
+
+// After the bug is fixed, a search in the same directory passes, and its ledger keeps the earlier findings.
+func TestStoredSearchesContinue(t *testing.T) {
+	eachStored(t, "search/shard-1", func(t *testing.T, dir string) {
+		before := storedLedger(t, dir)
+		flags := "--profile fixed --nodes 1 --nemesis none --rate 400 --min-rate 1 --time-limit 1s --time-budget 1ms"
+
+		requireExit(t, child.Valid, append([]string{"search", "-o", dir}, strings.Fields(flags)...)...)
+
+		after := storedLedger(t, dir)
+		require.Equal(t, before.Runs()+1, after.Runs())
+		require.Equal(t, before.Findings, after.Findings)
 	})
 }
 
