@@ -29,8 +29,10 @@ type Found struct {
 	Status Status
 	Dead   bool // the run ended without results or a report
 	// Batch groups runs that count as one in the index: those of one suite that differ only in their seeds.
-	Batch   string
-	ofSuite bool
+	Batch string
+	// Superseded marks a run that its suite does not count; see [Suite].OtherDirs.
+	Superseded bool
+	ofSuite    bool
 }
 
 // Cell returns the key of the run's test case: its target, fleet, number of nodes, workload, nemesis and variant.
@@ -63,6 +65,8 @@ type Runs struct {
 	Unread   []string  // errors of unreadable runs
 	UnderWay int
 	Skipped  int // directories beyond the limit, which were not read
+	// Suite is the result of the directory's own suite. It is nil if other runs in the directory may be worse.
+	Suite *Suite
 }
 
 // Reasons why a directory has no result.
@@ -74,8 +78,29 @@ var (
 // foundSuite is a suite in a directory of runs.
 type foundSuite struct {
 	Suite
-	read  map[string]bool // run directories that are accounted for
-	alive bool            // the suite is still running
+	outcomes map[string]Outcome // by run directory
+	others   map[string]bool
+	read     map[string]bool // run directories that are accounted for
+}
+
+func newFoundSuite(s Suite) foundSuite {
+	found := foundSuite{Suite: s, outcomes: map[string]Outcome{}, others: map[string]bool{}, read: map[string]bool{}}
+	for _, o := range slices.Backward(s.Outcomes) { // the first of a run's outcomes is the worst
+		found.outcomes[o.Dir] = o
+	}
+	for _, dir := range s.OtherDirs {
+		found.others[dir] = true
+	}
+	return found
+}
+
+// accountsFor reports whether a run changes nothing about the result of the suite.
+func (s foundSuite) accountsFor(r Found) bool {
+	return r.Superseded || r.ofSuite && s.outcomes[r.Dir].Status == r.Status
+}
+
+func isSuite(dir string) bool {
+	return exists(filepath.Join(dir, SuiteFile)) || exists(filepath.Join(dir, RecordFile))
 }
 
 // ReadRuns reads the summaries of the runs in a directory.
@@ -90,50 +115,55 @@ func ReadRuns(dir string) (Runs, error) {
 		if err != nil {
 			return err
 		}
-		s := foundSuite{read: make(map[string]bool)}
-		s.Suite, err = ReadSuite(at)
-		isSuite := err == nil
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		stored, err := ReadSuite(at)
+		s := newFoundSuite(stored)
+		hasSuite := err == nil
+		if !hasSuite && isSuite(at) {
 			found.Unread = append(found.Unread, err.Error())
 		}
-		if info, err := os.Stat(filepath.Join(at, SuiteFile)); err == nil {
-			s.alive = !s.Done && time.Since(info.ModTime()) < Silence
-		}
+
+		accounted := true
 		newestFirst(entries)
 		for _, e := range entries {
 			name := strings.TrimPrefix(below+"/"+e.Name(), "/")
 			switch {
-			case !e.IsDir():
+			case !e.IsDir() || hasSuite && e.Name() == "latest": // an archiver has followed the link
 				continue
 			case len(found.List) >= maxIndexed:
 				found.Skipped++
 				s.read[e.Name()] = true // not read, so not reported as lost
 				continue
-			case top && exists(filepath.Join(at, e.Name(), SuiteFile)):
+			case top && isSuite(filepath.Join(at, e.Name())):
+				accounted = accounted && s.others[e.Name()]
 				if err := read(name, false); err != nil {
 					found.Unread = append(found.Unread, err.Error())
 				}
 				continue
 			}
-			r, err := readRun(at, e.Name(), s.Suite)
-			r.Dir, r.Batch = name, name
-			if r.ofSuite {
-				r.Batch = "suite " + below
-			}
-			switch {
+
+			switch r, err := readRun(at, e.Name(), s); {
 			case err == nil:
+				accounted = accounted && s.accountsFor(r)
+				r.Dir = name
+				r.Batch = name
+				if hasSuite { // a run that the suite has yet to list must not outweigh its failures
+					r.Batch = "suite " + below
+				}
 				found.List = append(found.List, r)
 				s.read[e.Name()] = true
 			case errors.Is(err, errUnderWay):
 				found.UnderWay++
-				s.alive = s.alive || !s.Done
 			case !errors.Is(err, errNoRun):
 				found.Unread = append(found.Unread, name+": "+err.Error())
 				s.read[e.Name()] = true // already reported as unreadable
 			}
 		}
-		if isSuite {
+
+		if hasSuite {
 			suites = append(suites, s)
+		}
+		if hasSuite && top && (accounted || s.Worst() == Failed) {
+			found.Suite = &s.Suite
 		}
 		return nil
 	}
@@ -161,8 +191,7 @@ func lost(suites []foundSuite) (list []Outcome) {
 			if o.Part {
 				class = "" // a later suite has all shards, or reports the missing ones
 			}
-			waiting := s.alive && o.Status == NotRun
-			if o.Status != Passed && !waiting && !s.read[o.Dir] && !later[[2]string{of(o), class}] {
+			if o.Status != Passed && !s.read[o.Dir] && !later[[2]string{of(o), class}] {
 				list = append(list, o)
 			}
 		}
@@ -173,58 +202,28 @@ func lost(suites []foundSuite) (list []Outcome) {
 	return list
 }
 
-// readRun reads the summary of one run. If the run belongs to the suite s, the suite's expectation decides its status.
-func readRun(dir, name string, s Suite) (Found, error) {
-	run := Found{Dir: name}
-	i := slices.IndexFunc(s.Outcomes, func(o Outcome) bool { return o.Dir == name })
-	run.ofSuite = i >= 0
+// readRun reads the summary of one run. A run of the suite s has the status that the suite gave it, unless a later
+// check has found a violation.
+func readRun(dir, name string, s foundSuite) (Found, error) {
+	said, listed := s.outcomes[name]
+	run := Found{Dir: name, Superseded: s.others[name], ofSuite: listed}
 	r, err := readResults(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return deadRun(filepath.Join(dir, name), run)
+		run, err = deadRun(filepath.Join(dir, name), run)
+	} else {
+		run.Summary = r.Summary
+		run.Status, _, _ = cmp.Or(Expectation(said.Expect), r.Summary.Expect).Judge(r.Summary, r.Trouble)
 	}
-	if err != nil {
-		return run, err
-	}
-	run.Summary = r.Summary
-	if !run.ofSuite {
-		run.Status = statusOf(r.Summary, r.Trouble != "", r.Summary.Expect)
-		return run, nil
-	}
-	said := s.Outcomes[i]
-	run.Status = statusOf(r.Summary, r.Trouble != "", Expectation(said.Expect))
-	// Prefer the results, which may have been checked again since. Only the suite knows about a crash or a skip.
-	if run.Status == Passed && (said.Status == Broken || said.Status == NotRun) {
-		run.Status = said.Status
-	}
-	if run.Status == said.Status && said.Why != "" {
-		run.Why = said.Why
-	}
-	return run, nil
-}
 
-// statusOf compares a verdict with the expectation. Without one, a run with a planted bug passes if it found the bug.
-func statusOf(s Summary, trouble bool, expect Expectation) Status {
-	planted := expect == "" && s.Bug != ""
-	wanted := expect.Violation() || s.Verdict == checking.Invalid && expect.AllowsViolation() ||
-		planted && s.Verdict != checking.Unknown
-	switch {
-	case s.Verdict == checking.Invalid && expect.Violation() && trouble:
-		return Broken
-	case s.Verdict == checking.Invalid && wanted && (planted && !s.Unrelated || expect.Unmet(s) == ""):
-		return Passed
-	case s.Verdict == checking.Invalid:
-		return Failed
-	case trouble:
-		return Broken
-	case wanted && s.Missed:
-		return Failed
-	case s.Verdict == checking.Unknown:
-		return Unknown
-	case wanted:
-		return Failed
-	default:
-		return Passed
+	foundSince := said.Status == Passed && run.Status == Failed
+	if listed && !foundSince {
+		run.Status = said.Status
+		run.Why = cmp.Or(said.Why, run.Why)
 	}
+	if !listed && !run.Superseded && run.Status == NotRun { // no suite will repeat it
+		run.Status = Unknown
+	}
+	return run, err
 }
 
 // deadRun describes a run without results, whose controller was killed or is still running.

@@ -29,7 +29,8 @@ func SeriesOf(dir string, run Summary) (s Series) {
 	if _, err := os.Stat(filepath.Join(parent, IndexFile)); err == nil {
 		s.Index = "../" + IndexFile
 	}
-	suite, _ := ReadSuite(parent) // there may be none
+	stored, _ := ReadSuite(parent) // there may be none
+	suite := newFoundSuite(stored)
 	cell := Found{Summary: run}.Cell()
 	same := func(e os.DirEntry) (Found, bool) {
 		if !e.IsDir() {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
 // The files that a suite writes next to its runs.
@@ -16,6 +18,8 @@ const (
 	JUnitFile   = "junit.xml"
 	SummaryFile = "summary.md"
 	IndexFile   = "index.html"
+	// RecordFile has the plan and the attempts, from which the others are computed. Only sunder should read it.
+	RecordFile = "record.jsonl"
 )
 
 // Status is the result of a run compared with its expectation.
@@ -27,7 +31,7 @@ const (
 	Failed  Status = "failed"
 	Unknown Status = "unknown" // the verdict is unknown
 	Broken  Status = "error"   // the run has no verdict
-	NotRun  Status = "not run" // the suite ran out of time
+	NotRun  Status = "not run" // the suite ran out of time, was stopped, or is still running
 )
 
 // Statuses returns all statuses, worst first.
@@ -44,8 +48,12 @@ type Outcome struct {
 	Command string        `json:"command"`         // the command that repeats the run
 	Dir     string        `json:"dir,omitempty"`   // the run directory, relative to this file
 	Took    time.Duration `json:"took_ns"`         // the duration of the run
-	// Part is set if the outcome stands for a missing shard of the suite, not for a run.
+	// Part is set if the outcome does not stand for a run, but for a missing shard, a damaged file or a failed write.
 	Part bool `json:"part,omitempty"`
+	// Reason says why the status is unknown, as in a run's summary. An error may have the reason "damaged-file".
+	Reason checking.Reason `json:"reason,omitempty"`
+	// Server is the target that the run tested, with its version.
+	Server string `json:"server,omitempty"`
 }
 
 // Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
@@ -60,6 +68,13 @@ type Suite struct {
 	Done     bool          `json:"done"`
 	Took     time.Duration `json:"took_ns"`  // its duration
 	Outcomes []Outcome     `json:"outcomes"` // one entry for each run
+	// Tested identifies the plan, the servers and the files that affect a verdict. Its keys may change between releases.
+	Tested map[string]string `json:"tested,omitempty"`
+	// Warnings name damaged files and earlier attempts that do not affect the result.
+	Warnings []string `json:"warnings,omitempty"`
+	// OtherDirs are the directories that have no outcome and do not count, such as runs that were cut short and
+	// repeated, or those of earlier searches.
+	OtherDirs []string `json:"other_dirs,omitempty"`
 }
 
 // Count returns how many runs ended with a status.

@@ -21,10 +21,10 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
-	"github.com/sunder-dev/sunder/reports/index"
 	"github.com/sunder-dev/sunder/reports/page"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -106,7 +106,8 @@ func newReportCommand(a app) *cobra.Command {
 		Use:   "report DIR",
 		Short: "Check a recorded run again and rewrite its report",
 		Long: `Check a recorded run again, and rewrite its report and the index next to it.
-For a directory that contains runs or suites, only rewrite the index.`,
+For a directory that contains runs or suites, rewrite the index. A suite or
+search that was killed gets its final result, which includes its last run.`,
 		Example: `  sunder report runs/latest
   sunder report runs     # writes runs/index.html`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
@@ -116,7 +117,7 @@ For a directory that contains runs or suites, only rewrite the index.`,
 					console.Warn(cmd.ErrOrStderr(), "--"+f.Name,
 						[]string{"it has no effect on an index; name one run to check it again"})
 				})
-				if err := index.Write(args[0]); err != nil {
+				if err := a.refreshIndex(cmd.Context(), args[0]); err != nil {
 					return cmdline.Usage(cmd, err)
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), filepath.Join(args[0], reports.IndexFile))
@@ -145,7 +146,7 @@ For a directory that contains runs or suites, only rewrite the index.`,
 			// Update the indexes, if any, because they show the verdict too.
 			if whole, err := filepath.EvalSymlinks(dir); err == nil { // it may be runs/latest
 				if whole, err = filepath.Abs(whole); err == nil && exists(filepath.Join(filepath.Dir(whole), reports.IndexFile)) {
-					err = writeIndexes(filepath.Dir(whole))
+					err = a.refreshIndex(cmd.Context(), filepath.Dir(whole))
 				}
 				if err != nil {
 					fmt.Fprintf(cmd.ErrOrStderr(), "warning: index: %v\n", err)
@@ -199,10 +200,13 @@ func hasRuns(dir string) bool {
 	if slices.ContainsFunc(history.Files(), func(name string) bool { return exists(filepath.Join(dir, name)) }) {
 		return false
 	}
+	if record.Exists(dir) {
+		return true
+	}
 	entries, err := os.ReadDir(dir)
 	return err == nil && slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		at := filepath.Join(dir, e.Name())
-		return e.IsDir() && (exists(filepath.Join(at, reports.ResultsFile)) || exists(filepath.Join(at, reports.SuiteFile)))
+		return e.IsDir() && (exists(filepath.Join(at, reports.ResultsFile)) || record.Exists(at))
 	})
 }
 

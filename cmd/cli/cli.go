@@ -127,7 +127,7 @@ func (a app) commandGroups() []cmdline.Group {
 		}},
 		{Title: "Examine results", Commands: []*cobra.Command{
 			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newCompareCommand(a),
-			newExportCommand(), newMergeCommand(), a.scoreFlags().Command(),
+			newExportCommand(), newMergeCommand(a), a.scoreFlags().Command(),
 		}},
 		{Title: "Set up this machine", Commands: []*cobra.Command{
 			newDoctorCommand(a), setup.BuildCommand(a.targets()), setup.ImagesCommand(a.targets()),

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
@@ -41,7 +41,7 @@ type searchFlags struct {
 }
 
 // notForSearch are the flags of run that a search does not pass on.
-var notForSearch = []string{"attach", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
+var notForSearch = []string{"attach", "dir", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
 
 func newSearchCommand(a app) *cobra.Command {
 	f := &searchFlags{app: a, ofRuns: pflag.NewFlagSet("run", pflag.ContinueOnError)}
@@ -56,8 +56,8 @@ The output directory gets search.html, junit.xml and ledger.json, which records
 what was tried. A search in the same directory continues from it. Other flags of
 'sunder run', such as --nodes or --server-config, apply to each run.
 
-Exit codes: 1 if a run was invalid; else 255 if one had an error; else 2 if more
-than one in ten is unknown; else 0.`,
+Exit codes: 1 if a run was invalid; else 255 if one had an error; else 2 if one
+is unknown; else 0. One run in ten may be unknown because it tested too little.`,
 		Example: `  sunder search --target etcd --time-budget 8h -o night
   sunder search --target consul --fleet docker --disk-faults
   sunder search --target etcd --source ~/etcd --base origin/main
@@ -88,37 +88,90 @@ than one in ten is unknown; else 0.`,
 }
 
 func (f *searchFlags) run(cmd *cobra.Command) error {
+	result, err := f.search(cmd)
+	if err == nil {
+		return exitOf(cmd.Context(), result)
+	}
+	name, _, _ := strings.Cut(f.ofRuns.Lookup("target").Value.String(), "@")
+	if abandonErr := search.Abandon(cmd.Context(), f.system(), f.outOf(name), err); abandonErr != nil {
+		console.Warn(cmd.ErrOrStderr(), "the results of the last search remain", []string{abandonErr.Error()})
+	}
+	return err
+}
+
+// outOf returns the directory of the search, if its target has this name.
+func (f *searchFlags) outOf(target string) string {
+	return cmp.Or(f.out, filepath.Join(sunder.DefaultOut, "search-"+target))
+}
+
+// search makes the search. An error means that it did not begin.
+func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err error) {
+	ctx, say := cmd.Context(), cmd.ErrOrStderr()
 	s, err := f.plan(cmd)
 	if err != nil {
-		return cmdline.Usage(cmd, err)
+		return result, cmdline.Usage(cmd, err)
 	}
-	say := cmd.ErrOrStderr()
 	source, err := f.inspect(s.Args, say)
 	if err != nil {
-		return err
+		return result, err
 	}
-	if s.Pin, err = source.Pin(cmd.Context(), say); err != nil {
-		return err
+	if s.Pin, err = source.Pin(ctx, say); err != nil {
+		return result, err
 	}
 	if cmd.Flags().Changed("base") {
-		if s.Base, err = f.readBase(cmd.Context(), source, s.Args, say); err != nil {
-			return cmdline.Usage(cmd, fmt.Errorf("--base: %w", err))
+		if s.Base, err = f.readBase(ctx, source, s.Args, say); err != nil {
+			return result, cmdline.Usage(cmd, fmt.Errorf("--base: %w", err))
 		}
 	}
-	if err := f.prepare(cmd.Context(), slices.Concat(s.Args, s.Pin), say); err != nil {
-		return err
+	if s.Tested, err = f.identify(ctx, s, say); err != nil {
+		return result, err
 	}
-	if s.RaceArgs, err = f.prepareRace(cmd.Context(), s, say); err != nil {
+
+	s.Prepare = func(ctx context.Context) ([]string, error) { return f.prepareServers(ctx, s, say) }
+	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
+	s.Ended = func(r search.Run) { printSearchRun(s.Say, r) }
+	s.Show = display(cmd, s.Out, f.format)
+	if result, err = s.Run(ctx); err != nil {
+		return result, usageUnlessInterrupted(cmd, err)
+	}
+	return result, nil
+}
+
+// identify returns the identity of a search. Its seed, its budget and the length of its runs are no part of that.
+func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writer) (record.Identity, error) {
+	id, err := f.tested(ctx, slices.Concat(s.Args, s.Pin), say)
+	if err != nil {
+		return nil, err
+	}
+	id["flags"] = strings.Join(slices.DeleteFunc(portable(s.Args), func(arg string) bool {
+		flag, _, _ := strings.Cut(arg, "=")
+		return flag == "--time-limit" || flag == "--target" // the facts have the target, however it was spelt
+	}), " ")
+	if s.Base == nil {
+		return id, nil
+	}
+
+	base, err := f.tested(ctx, slices.Concat(s.Args, s.Base.Pin), say)
+	for key, value := range base {
+		id["base: "+key] = value
+	}
+	return id, err
+}
+
+// prepareServers implements [search.Search].Prepare.
+func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
+	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin), say); err != nil {
+		if ctx.Err() == nil {
+			printError(say, err) // the result has the compiler's messages on one line
+		}
+		return nil, err
+	}
+	raceArgs, err := f.prepareRace(ctx, s, say)
+	if err != nil {
 		fmt.Fprintf(say, "No run will use the race detector: %s\n", console.OneLine(err.Error()))
 	}
 	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
-	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
-	s.Ended = func(r search.Run) { printSearchRun(s.Say, r) }
-	result, err := s.Run(cmd.Context())
-	if errors.Is(err, search.ErrDirectory) {
-		return cmdline.Usage(cmd, err)
-	}
-	return conclude(cmd, result, errors.Join(err, publish(cmd, s.Out, result, f.format, search.PageFile)))
+	return raceArgs, nil
 }
 
 // inspect prints once the warnings about the settings that the user gave. It returns their working tree, or nil.
@@ -168,10 +221,11 @@ func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
 	if s, err = f.newSearch(args, f.budget); err != nil {
 		return s, err
 	}
+	f.out = f.outOf(s.Target) // a target file has a name of its own
 	if err := f.checkBase(args); err != nil {
 		return s, err
 	}
-	s.Out = cmp.Or(f.out, filepath.Join(sunder.DefaultOut, "search-"+s.Target))
+	s.Out = f.out
 	s.Seed, s.FailFast = f.seed, f.failFast
 	if !cmd.Flags().Changed("seed") {
 		s.Seed = uint64(rand.Uint32()) // it is printed and recorded
@@ -207,7 +261,7 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 	const slack = 10 * time.Minute // for the checkers, and the harness's own timeouts
 	t := p.Test
 	s = search.Search{
-		Args: args, Budget: budget, Flags: a.changed, TimeLimit: t.TimeLimit,
+		System: a.system(), Args: args, Budget: budget, Flags: a.changed, TimeLimit: t.TimeLimit,
 		Longest: t.TimeLimit + t.LaunchTimeout + t.RecoverTimeout + spec.Overtime(t) + slack,
 		Settings: func(args []string) (map[string]string, error) {
 			p, err := a.planOf(args)
@@ -218,23 +272,22 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 		},
 	}
 	s.Target, _, _ = strings.Cut(t.About.Target, "@")
-	s.Program, err = os.Executable()
-	return s, err
+	return s, nil
 }
 
 // printSearchRun prints a line of progress, and what is new or wrong in a run.
 func printSearchRun(say func(format string, args ...any), r search.Run) {
-	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.Status]
-	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.Status)))
+	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.End.Status]
+	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.End.Status)))
 	if t := r.Totals; t.Failpoints > 0 {
 		line += fmt.Sprintf("; %d failpoints reached and %d overlaps tried so far", t.Failpoints, t.Overlaps)
 	}
 	say("%s", line)
-	if len(r.New) > 0 {
-		say("new: %s", strings.Join(r.New, ", "))
+	for _, v := range r.New {
+		say("new: %s: %s", v.Signature, v.Why)
 	}
-	if len(r.New) > 0 || verdict == "" {
-		say("%s", r.Why)
+	if verdict == "" {
+		say("%s", r.End.Why)
 	}
 	for _, bug := range r.KnownBugs {
 		say("%s", bug)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
-	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -40,12 +40,12 @@ func TestShardsOfASearchMergeAndContinue(t *testing.T) {
 	searchIn := func(out string, more ...string) {
 		args := strings.Fields("search --time-budget 1ms --nodes 1 --time-limit 300ms --nemesis kill=1s/1h -o")
 		stdout := requireExit(t, child.Unknown, append(append(args, filepath.Join(dir, out)), more...)...)
-		require.Equal(t, filepath.Join(dir, out, search.PageFile), lastLine(stdout))
+		require.Equal(t, filepath.Join(dir, out, record.SearchPageFile), lastLine(stdout))
 	}
 	searchIn("shards/1", "--shard", "1/2")
 	searchIn("shards/2", "--shard", "2/2")
 	requireExit(t, child.Unknown, "merge", filepath.Join(dir, "merged"), filepath.Join(dir, "shards"))
-	require.FileExists(t, filepath.Join(dir, "merged", search.PageFile))
+	require.FileExists(t, filepath.Join(dir, "merged", record.SearchPageFile))
 	searchIn("next", "--ledger", filepath.Join(dir, "merged", ledger.File))
 	l, err := ledger.Read(filepath.Join(dir, "next"))
 	require.NoError(t, err)

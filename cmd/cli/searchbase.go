@@ -62,7 +62,7 @@ func (f *searchFlags) readBase(
 	if err != nil {
 		return nil, err
 	}
-	base := &search.Base{Name: f.base, Checkers: f.Checkers}
+	base := &search.Base{Name: f.base}
 	if base.Pin, err = before.Pin(ctx, say); err != nil {
 		return nil, fmt.Errorf("%w\nIf the base needs files that are not in git, check it out and name its directory", err)
 	}

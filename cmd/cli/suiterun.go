@@ -2,31 +2,107 @@ package cli
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
-	"os"
+	"io"
+	"maps"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// runAll runs the test cases of a suite. It prints each outcome, and saves it in the suite's file, as soon as it is
-// known.
-func (f *suiteFlags) runAll(cmd *cobra.Command, cells []suite.Cell, result *reports.Suite) error {
-	program, err := os.Executable()
-	if err != nil {
-		return err
+// plan returns the plan of this shard of a suite. all has the test cases of the file.
+func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) (p record.Plan, err error) {
+	p = record.Plan{Kind: record.Suite, Name: s.Name, Started: time.Now()}
+	if i, n, err := cmdline.ParseShard(f.shard); err == nil && n > 1 {
+		p.Shard = i
+		p.Shards = n
 	}
-	say := cmd.ErrOrStderr()
+	for _, c := range s.Cells {
+		p.Cases = append(p.Cases, reports.Outcome{
+			Name: c.Name(), Suite: s.Name, Class: c.Class(), Expect: string(c.Expect), Command: child.CommandLine(c.Args()),
+		})
+	}
+
+	whole := *f
+	whole.shard = "1/1"
+	if all, err = whole.choose(all); err != nil {
+		return p, err
+	}
+	p.Tested = f.identify(cmd, all)
+	return p, cmd.Context().Err()
+}
+
+// identify returns the identity of a suite with these test cases.
+func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) record.Identity {
+	id := record.Identity{}
+	plan := sha256.New()
+	seen := map[string]bool{}
+	for _, c := range cells {
+		fmt.Fprintf(plan, "%q %q\n", portable(c.Args()), c.Expect)
+
+		inputs := fmt.Sprint(c.Target, c.Flags)
+		if seen[inputs] {
+			continue
+		}
+		seen[inputs] = true
+		facts, err := f.tested(cmd.Context(), c.Args(), cmd.ErrOrStderr())
+		if err != nil { // its runs will report the error, and the others can still be made
+			facts = map[string]string{"target " + c.Target: "unreadable"}
+		}
+		maps.Copy(id, facts)
+	}
+	id["test cases, seeds and flags"] = fmt.Sprintf("%.8x", plan.Sum(nil))
+	return id
+}
+
+// execute runs a suite, or the rest of it, and returns the error for its exit code.
+func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells []suite.Cell) error {
+	ctx := cmd.Context()
+	if f.out == "" {
+		f.out = filepath.Join(sunder.DefaultOut, "suite-"+plan.Started.UTC().Format("20060102T150405.000")+"-"+plan.Name)
+	}
+	d, err := record.Open(ctx, f.system(), f.out)
+	if err != nil {
+		return usageUnlessInterrupted(cmd, err)
+	}
+	defer d.Close()
+
+	if record.Exists(f.out) && !f.resume {
+		return cmdline.Usage(cmd, fmt.Errorf(
+			"%s already contains a suite; continue it with --resume, or choose another directory with --out", f.out))
+	}
+	if err := d.CheckResume(plan); err != nil {
+		return cmdline.Usage(cmd, fmt.Errorf("cannot resume %s: %w", f.out, err))
+	}
+	err = f.suiteRunner(cmd.ErrOrStderr(), cells).Run(ctx, d, plan)
+	return exitOf(ctx, d.Finish(ctx, err, display(cmd, f.out, f.format)).Suite)
+}
+
+// suiteRunner returns a runner that prints each outcome as soon as it is known.
+func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runner {
+	var deadline time.Time
+	if f.budget > 0 {
+		deadline = time.Now().Add(f.budget)
+	}
 	terminal := console.IsTerminal(say)
-	suite.Runner{
-		Program: program, Out: f.out, Jobs: f.jobs, Budget: f.budget, AtLeast: f.atLeast, AtMost: f.atMost,
-		Prepare: func(ctx context.Context, c suite.Cell) error { return f.prepare(ctx, c.Args(), say) },
+	return record.Runner{
+		Jobs: f.jobs, Deadline: deadline,
+		Args:    func(i int) []string { return cells[i].Args() },
+		AtLeast: func(i int) time.Duration { return f.atLeast(cells[i]) },
+		AtMost:  func(i int) time.Duration { return f.atMost(cells[i]) },
+		Prepare: func(ctx context.Context, i int) error { return f.prepare(ctx, cells[i].Args(), say) },
 		Warn:    func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
 		Began: func(i int, o reports.Outcome) {
 			if terminal {
@@ -40,8 +116,7 @@ func (f *suiteFlags) runAll(cmd *cobra.Command, cells []suite.Cell, result *repo
 			fmt.Fprintf(say, "[%*d/%d] %-7s %5.1f s  %s%s\n", len(fmt.Sprint(len(cells))), done, len(cells), o.Status,
 				o.Took.Seconds(), o.Name, asExpected(o))
 		},
-	}.Run(cmd.Context(), cells, result)
-	return nil
+	}
 }
 
 func asExpected(o reports.Outcome) string {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -49,7 +49,7 @@ func (r Runner) search(ctx context.Context, c Cell) (sum score.Run, setUp bool) 
 		}
 		sum = add(sum, run, runs)
 	})
-	if sum.Status == score.Passed && search.TooManyUnknown(unsure, runs) {
+	if sum.Status == score.Passed && record.TooManyUnknown(unsure, runs) {
 		sum.Status = score.Unsure
 	}
 	sum.After = r.Limit

@@ -43,6 +43,8 @@ type Shrinker struct {
 	Signature string
 	// Ended, if set, is called after each try.
 	Ended func(child.Ended)
+	// Run, if set, makes each try in place of [child.Run].
+	Run func(ctx context.Context, args []string) (child.Ended, error)
 }
 
 // Tried is the result of the tries of one run.
@@ -101,7 +103,7 @@ func (s Shrinker) Shrink(
 func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, error) {
 	t := Tried{Flags: flags}
 	for t.Made < s.Tries && t.invalid+s.Tries-t.Made >= s.Need {
-		end, err := child.Run(ctx, s.Program, s.Out, append(argsOf(flags), s.Args...))
+		end, err := s.run(ctx, append(argsOf(flags), s.Args...))
 		if s.Ended != nil {
 			s.Ended(end)
 		}
@@ -125,6 +127,13 @@ func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, erro
 		}
 	}
 	return t, nil
+}
+
+func (s Shrinker) run(ctx context.Context, args []string) (child.Ended, error) {
+	if s.Run != nil {
+		return s.Run(ctx, args)
+	}
+	return child.Run(ctx, s.Program, s.Out, args)
 }
 
 // smallerRuns returns runs that are smaller by one change, the largest change first. within is the time to the

@@ -1,14 +1,12 @@
 package suite
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"strings"
-	"sync"
+	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -33,93 +31,33 @@ type Runner struct {
 
 // Run runs all test cases, and saves each outcome in the suite's file as soon as it is known.
 func (r Runner) Run(ctx context.Context, cells []Cell, result *reports.Suite) {
-	slots := make(chan struct{}, r.Jobs)
-	var wait sync.WaitGroup
-	var mu sync.Mutex // guards result
-	done := 0
-	end := func(i int, o reports.Outcome) {
-		mu.Lock()
-		defer mu.Unlock()
-		result.Outcomes[i], result.Took = o, time.Since(result.Started)
-		if err := result.Save(r.Out); err != nil && r.Warn != nil {
-			r.Warn(err) // only the final save must succeed
-		}
-		done++
-		if r.Ended != nil {
-			r.Ended(done, o)
-		}
+	plan := record.Plan{
+		Kind: record.Suite, Name: result.Name, Started: result.Started, Shard: result.Part, Shards: result.Parts,
+		Cases: slices.Clone(result.Outcomes[:len(cells)]),
 	}
 	for i, c := range cells {
-		slots <- struct{}{}
-		mu.Lock()
-		o := result.Outcomes[i]
-		if r.Began != nil {
-			r.Began(i, o)
-		}
-		mu.Unlock()
-		switch {
-		case ctx.Err() != nil:
-			o.Why = "the suite was interrupted"
-		case r.Budget > 0 && time.Since(result.Started)+r.AtLeast(c) > r.Budget:
-			o.Why = "the suite's time budget is spent"
-		default:
-			wait.Go(func() {
-				defer func() { <-slots }()
-				end(i, r.runCell(ctx, c, o))
-			})
-			continue
-		}
-		<-slots
-		end(i, o)
+		plan.Cases[i].Expect = string(cmp.Or(c.Expect, reports.ExpectValid))
+		plan.Cases[i].Why = ""
 	}
-	wait.Wait()
-}
 
-// runCell runs one test case in a child process, so that a crash does not end the suite. The results decide the
-// outcome, provided that the exit code agrees with them.
-func (r Runner) runCell(ctx context.Context, c Cell, o reports.Outcome) reports.Outcome {
+	runner := record.Runner{
+		Jobs: r.Jobs, Began: r.Began, Ended: r.Ended, Warn: r.Warn,
+		Args:    func(i int) []string { return cells[i].Args() },
+		AtLeast: func(i int) time.Duration { return r.AtLeast(cells[i]) },
+		AtMost:  func(i int) time.Duration { return r.AtMost(cells[i]) },
+	}
+	if r.Budget > 0 {
+		runner.Deadline = result.Started.Add(r.Budget)
+	}
 	if r.Prepare != nil {
-		switch err := r.Prepare(ctx, c); {
-		case ctx.Err() != nil:
-			o.Status, o.Why = reports.NotRun, "the suite was interrupted"
-			return o
-		case err != nil:
-			o.Status, o.Why = reports.Broken, err.Error()
-			return o
-		}
+		runner.Prepare = func(ctx context.Context, i int) error { return r.Prepare(ctx, cells[i]) }
 	}
-	limited, stop := context.WithTimeout(ctx, r.AtMost(c))
-	defer stop()
-	started := time.Now()
-	end, err := child.Run(limited, r.Program, r.Out, c.Args())
-	o.Took, o.Dir, o.Why = time.Since(started), end.Dir, ""
-	if end.Summary != nil {
-		o.Why, o.Command = end.Summary.Why, end.Summary.Command
+
+	d, err := record.Open(ctx, record.Machine{Program: r.Program}, r.Out)
+	if err != nil {
+		result.Outcomes = append(result.Outcomes, record.Problem(r.Out, err))
+		return
 	}
-	switch verdict, ok := end.Says(); {
-	case verdict == checking.Invalid && c.Expect.Unmet(*end.Summary) != "": // a failure however the run ended
-		o.Status, o.Why = reports.Failed, strings.TrimSpace(c.Expect.Unmet(*end.Summary)+" "+end.Summary.Story.Chain())
-	case err != nil:
-		o.Status, o.Why = reports.Broken, err.Error()
-	case ok && verdict == checking.Invalid && end.Trouble != "": // the expected violation, but the run did not finish
-		o.Status, o.Why = reports.Broken, "the run ended early: "+end.Trouble
-	case ok && end.Summary.Missed && c.Expect.Violation():
-		o.Status = reports.Failed
-	case ok && verdict == checking.Unknown:
-		o.Status = reports.Unknown
-	case ok && c.Expect.Unmet(*end.Summary) == "":
-		o.Status = reports.Passed
-	case ok && verdict == checking.Valid:
-		o.Status, o.Why = reports.Failed, "a violation was expected, and none was found"
-	case end.Code == child.Interrupted && ctx.Err() != nil:
-		o.Status, o.Why = reports.NotRun, "the suite was interrupted"
-	case limited.Err() != nil && end.Code != child.Error: // the error of a failed clean-up says what is left to do
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("it did not finish in %s, and was stopped", r.AtMost(c))
-	case end.Summary == nil:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("exit code %d and no verdict: %s", end.Code, end.Stderr)
-	default:
-		o.Status, o.Why = reports.Broken, fmt.Sprintf("%s (exit code %d, and its results say %s: %s)",
-			o.Why, end.Code, end.Summary.Verdict, end.Stderr)
-	}
-	return o
+	defer d.Close()
+	*result = d.Finish(ctx, runner.Run(ctx, d, plan), nil).Suite
 }

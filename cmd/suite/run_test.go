@@ -39,11 +39,14 @@ func TestRunCell(t *testing.T) {
 		out, script := t.TempDir(), ""
 		if verdict, early, _ := strings.Cut(c.results, " "); verdict != "" {
 			trouble := map[string]string{"early": "no heal"}[early]
-			script += fmt.Sprintf("mkdir %[1]s/run; echo '{\"trouble\":%[3]q,\"summary\":{\"target\":\"raft\",\"verdict\":\"%[2]s\",\"why\":\"why\",\"command\":\"again\"}}' > %[1]s/run/results.json; echo %[1]s/run/report.html\n", out, verdict, trouble)
+			script += fmt.Sprintf(`echo '{"trouble":%q,"summary":{"target":"raft","verdict":%q,"why":"why"}}' >${5#--dir=}/results.json; `, trouble, verdict)
 		}
-		o := Runner{
-			Program: childtest.Shim(t, script+c.script), Out: out, AtMost: func(Cell) time.Duration { return time.Minute },
-		}.runCell(t.Context(), Cell{Expect: c.expect}, reports.Outcome{})
+		result := reports.Suite{Outcomes: make([]reports.Outcome, 1)}
+		Runner{
+			Program: childtest.Shim(t, script+c.script), Out: out, Jobs: 1, AtMost: func(Cell) time.Duration { return time.Minute },
+		}.Run(t.Context(), []Cell{{Expect: c.expect}}, &result)
+		require.Len(t, result.Outcomes, 1, name)
+		o := result.Outcomes[0]
 		require.Equal(t, c.want, o.Status, name)
 		require.Contains(t, o.Why, c.why, name)
 	}

@@ -35,7 +35,11 @@ func Markdown(s reports.Suite) string {
 		s.Count(reports.NotRun),
 		s.Took.Round(time.Second),
 	)
-	left := 0
+	const maxWarnings = 20
+	left := max(0, len(s.Warnings)-maxWarnings)
+	for _, warning := range s.Warnings[:len(s.Warnings)-left] {
+		fmt.Fprintf(&b, "\nWarning: %s\n", markdown(view.Clip(warning, 500)))
+	}
 	for _, status := range []reports.Status{reports.Failed, reports.Broken, reports.Unknown} {
 		for _, o := range s.Outcomes {
 			if o.Status != status {

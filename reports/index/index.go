@@ -35,8 +35,10 @@ type index struct {
 	Listed []reports.Found // newest first
 	More   int             // runs that are not listed
 	Bad    []red           // test cases whose latest runs did not pass
-	Counts map[reports.Status]int
-	// Expected counts the passed runs that found an expected violation. Counts does not include them.
+	// NotPassed replaces Bad and Lost on the page of a suite.
+	NotPassed []outcomeRow
+	Counts    map[reports.Status]int
+	// Expected counts the passed runs that found an expected violation. Only the Counts of a suite include them.
 	Expected int
 	Newest   time.Time
 	// Script is the page's only script; its Content Security Policy allows it by ScriptHash.
@@ -47,6 +49,9 @@ type index struct {
 
 // Green reports whether there are runs, and all test cases pass.
 func (x index) Green() bool {
+	if x.Suite != nil {
+		return x.Suite.Worst() == reports.Passed
+	}
 	return len(x.Rows) > 0 && len(x.Bad) == 0 && len(x.Lost) == 0 && len(x.Unread) == 0
 }
 
@@ -114,11 +119,10 @@ type red struct {
 // Write writes index.html, the overview of all runs in a directory. It refuses to replace a file that sunder did not
 // write.
 func Write(dir string) error {
-	path := filepath.Join(dir, reports.IndexFile)
-	if ours, err := isOurs(path); err != nil || !ours {
-		return cmp.Or(err, fmt.Errorf("%s was not written by sunder, so it was not replaced", path))
+	if err := Replaceable(dir); err != nil {
+		return err
 	}
-	return reports.ReplaceFile(path, func(w io.Writer) error { return Draw(dir, w) })
+	return reports.ReplaceFile(filepath.Join(dir, reports.IndexFile), func(w io.Writer) error { return Draw(dir, w) })
 }
 
 // Draw renders the overview of all runs in a directory.
@@ -147,6 +151,9 @@ func newIndex(found reports.Runs) index {
 	rows := make(map[string]*indexRow)
 	var order []*indexRow
 	for _, r := range slices.Backward(found.List) { // oldest first
+		if r.Superseded {
+			continue
+		}
 		if expected(r) {
 			x.Expected++
 		} else {
@@ -190,7 +197,45 @@ func newIndex(found reports.Runs) index {
 		x.Newest = found.List[0].Started
 	}
 	x.Listed, x.More = found.List[:min(len(found.List), maxListed)], max(0, len(found.List)-maxListed)
+	if found.Suite != nil {
+		x.showSuite()
+	}
 	return x
+}
+
+// outcomeRow is an outcome of a suite, and the URL of its report if it has one.
+type outcomeRow struct {
+	reports.Outcome
+	Link string
+}
+
+// showSuite takes the counts and the failures from the result of the directory's suite.
+func (x *index) showSuite() {
+	links := map[string]string{}
+	for _, r := range x.List {
+		links[r.Dir] = r.Link()
+	}
+	x.Bad = nil
+	x.Lost = nil
+	for _, status := range reports.Statuses() {
+		x.Counts[status] = x.Suite.Count(status)
+		for _, o := range x.Suite.Outcomes {
+			if o.Status == status && status != reports.Passed {
+				x.NotPassed = append(x.NotPassed, outcomeRow{o, links[o.Dir]})
+			}
+		}
+	}
+}
+
+// Total returns the sum of the counts.
+func (x index) Total() (n int) {
+	for _, count := range x.Counts {
+		n += count
+	}
+	if x.Suite == nil {
+		n += x.Expected
+	}
+	return n
 }
 
 // finish computes the flips and trends of a row, and returns its current streak of failures, if any.
@@ -285,13 +330,19 @@ func polyline(values []float64, width, height float64) string {
 	return strings.TrimSpace(b.String())
 }
 
-// isOurs reports whether sunder may overwrite a page.
-func isOurs(path string) (bool, error) {
+// Replaceable returns an error if a directory has an index.html that sunder did not write.
+func Replaceable(dir string) error {
+	path := filepath.Join(dir, reports.IndexFile)
 	b, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return true, nil
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case len(b) > 0 && !strings.Contains(string(b[:min(len(b), 1000)]), generator): // a power failure may empty it
+		return fmt.Errorf("%s was not written by sunder, so it was not replaced", path)
 	}
-	return strings.Contains(string(b[:min(len(b), 1000)]), generator), err
+	return nil
 }
 
 // generator marks the pages that sunder wrote.

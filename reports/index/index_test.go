@@ -201,6 +201,18 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 			runIn(t, dir, "20261102-s", day.Add(time.Hour), checking.Invalid, nil)
 			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Passed, Dir: "20261031-s"}, {Status: reports.Failed, Dir: "20261102-s"}}}))
 		},
+		"a suite in progress": func(dir string) {
+			require.NoError(t, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.NotRun}}}.Save(dir))
+		},
+		"a suite that has only its record": func(dir string) { file(t, "", dir, "suite-1", reports.RecordFile) },
+		"a retry of a failed run": func(dir string) {
+			runIn(t, dir, "20261031", day.Add(-time.Hour), checking.Invalid, nil)
+			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Failed, Dir: "20261031"}}}))
+		},
+		"a later run in the directory of a suite": func(dir string) {
+			runIn(t, dir, "20261102", day.Add(time.Hour), checking.Invalid, nil)
+			require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Passed, Dir: "20261101-a"}}}))
+		},
 		"a suite that was killed": func(dir string) {
 			require.NoError(t, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.NotRun}}}.Save(dir))
 			require.NoError(t, os.Chtimes(filepath.Join(dir, reports.SuiteFile), day, day))
@@ -243,13 +255,7 @@ func TestIndexIsGreenOnlyWithoutProblems(t *testing.T) {
 	require.Equal(t, 1, x.UnderWay)
 	require.False(t, indexOf(t, t.TempDir()).Green(), "nothing is not green")
 
-	// Nor is a suite in progress, a verdict that was rechecked with more time, or a part missing from an earlier night.
-	dir = good(t)
-	require.NoError(t, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.NotRun}}}.Save(dir))
-	require.True(t, indexOf(t, dir).Green())
-	dir = good(t)
-	require.NoError(t, WriteSuite(dir, reports.Suite{Started: day, Outcomes: []reports.Outcome{{Status: reports.Unknown, Why: "out of time", Dir: "20261101-a"}}}))
-	require.True(t, indexOf(t, dir).Green())
+	// Nor is a part missing from an earlier night.
 	dir = good(t)
 	for name, s := range map[string]reports.Suite{
 		"suite-1": {Name: "night", Started: day, Outcomes: []reports.Outcome{{Class: "part 2", Part: true, Suite: "night", Status: reports.Broken}}},

@@ -32,6 +32,7 @@ type (
 		Time      float64     `xml:"time,attr"`
 		Timestamp string      `xml:"timestamp,attr"`
 		Cases     []junitCase `xml:"testcase"`
+		Warnings  string      `xml:"system-err,omitempty"`
 	}
 	junitCase struct {
 		Name    string        `xml:"name,attr"`
@@ -58,6 +59,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		Errors:    s.Count(reports.Broken) + s.Count(reports.Unknown) + s.Count(reports.NotRun),
 		Time:      junitTime(s.Took),
 		Timestamp: s.Started.UTC().Format("2006-01-02T15:04:05"),
+		Warnings:  printable(strings.Join(s.Warnings, "\n")),
 	}
 	for _, o := range s.Outcomes {
 		c := junitCase{

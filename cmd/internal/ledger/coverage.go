@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -99,23 +98,6 @@ func pairs(settings map[string]string) (all []string) {
 		}
 	}
 	return all
-}
-
-// AddCaveats counts what the verdict of a run leaves out.
-func (s *Search) AddCaveats(of reports.Summary) {
-	all := slices.Clone(of.KnownBugs)
-	for _, what := range of.Unchecked {
-		all = append(all, "not checked: "+what)
-	}
-	if s.Caveats == nil && len(all) > 0 {
-		s.Caveats = map[string]int{}
-	}
-	for _, caveat := range all {
-		if caveat = foreign.Clip(caveat, maxCaveat); s.Caveats[caveat] == 0 && len(s.Caveats) >= maxCaveats-1 {
-			caveat = "others"
-		}
-		s.Caveats[caveat]++
-	}
 }
 
 // Sample adds the ledger's totals to a search. It drops every other sample when there are too many.

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/nemesis"
-	"github.com/sunder-dev/sunder/reports"
 )
 
 // File is the name of the ledger in a search's directory, and InputFile that of the copy in a run's.
@@ -26,14 +25,16 @@ const File, InputFile = "ledger.json", "ledger-input.json"
 // Version is the version of the format.
 const Version = 1
 
+// ErrVersion means that a ledger is not damaged, but from a later release.
+var ErrVersion = fmt.Errorf("this sunder reads only version %d", Version)
+
 // These bound the size of a ledger.
 const (
-	maxSettings           = 20_000
-	maxFindings           = 300
-	maxSearches           = 300
-	maxSamples            = 32
-	maxCaveats, maxCaveat = 20, 160  // for each search, and in characters
-	maxBytes              = 64 << 20 // of a file that is read
+	maxSettings = 20_000
+	maxFindings = 300
+	maxSearches = 300
+	maxSamples  = 32
+	maxBytes    = 64 << 20 // of a file that is read
 )
 
 // A Ledger is the record of what "sunder search" has tried and found on one target, whatever its version. A search
@@ -153,7 +154,7 @@ func (l *Ledger) check() error {
 	case l.Version == 0 || l.Target == "":
 		return errors.New(`it is not a ledger: it lacks "version" or "target"`)
 	case l.Version != Version:
-		return fmt.Errorf("the ledger has version %d, but this sunder reads only version %d", l.Version, Version)
+		return fmt.Errorf("the ledger has version %d, but %w", l.Version, ErrVersion)
 	}
 	for first, points := range l.Overlaps {
 		for _, counts := range points {
@@ -165,10 +166,8 @@ func (l *Ledger) check() error {
 	return nil
 }
 
-// Write writes the ledger to a file, atomically.
-func (l *Ledger) Write(path string) error {
-	return reports.ReplaceFile(path, func(w io.Writer) error { return json.NewEncoder(w).Encode(l) })
-}
+// Encode writes the ledger.
+func (l *Ledger) Encode(w io.Writer) error { return json.NewEncoder(w).Encode(l) }
 
 // Merge adds what another ledger of the same target knows.
 func (l *Ledger) Merge(other *Ledger) error {

@@ -54,7 +54,7 @@ func TestReadVersion1(t *testing.T) {
 	l, err := Read(filepath.Join("testdata", "ledger-v1.json"))
 	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), File)
-	require.NoError(t, l.Write(path))
+	require.NoError(t, reports.ReplaceFile(path, l.Encode))
 	stored, err := os.ReadFile(filepath.Join("testdata", "ledger-v1.json"))
 	require.NoError(t, err)
 	written, err := os.ReadFile(path)
@@ -136,7 +136,7 @@ func TestSizeIsBounded(t *testing.T) {
 		l.PutSearch(s)
 	}
 	path := filepath.Join(t.TempDir(), File)
-	require.NoError(t, l.Write(path))
+	require.NoError(t, reports.ReplaceFile(path, l.Encode))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
 	require.Less(t, info.Size(), int64(10<<20))

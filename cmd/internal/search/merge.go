@@ -1,69 +1,86 @@
 package search
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
-	"github.com/kballard/go-shellquote"
-
-	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// MergeLedgers merges the ledgers of those directories that have one. It returns nil if none has.
-func MergeLedgers(dirs []string) (merged *ledger.Ledger, err error) {
-	for _, dir := range dirs {
-		switch l, err := ledger.Read(dir); {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			return nil, err
-		case merged == nil:
-			merged = l
-		default:
-			if err := merged.Merge(l); err != nil {
-				return nil, fmt.Errorf("%s: %w; merge the searches of each target apart", dir, err)
+// Merge merges suites or searches into the directory out, and passes the result to show. Searches also get a ledger and
+// a page. An error means that nothing was merged.
+func Merge(
+	ctx context.Context, sys record.System, out string, parts []record.Part, show func(record.Result),
+) (reports.Suite, error) {
+	l, err := mergeLedgers(parts)
+	if err != nil {
+		return reports.Suite{}, err
+	}
+	d, err := record.Open(ctx, sys, out)
+	if err != nil {
+		return reports.Suite{}, err
+	}
+	defer d.Close()
+	if l == nil {
+		return d.Merge(ctx, parts, nil, show).Suite, nil
+	}
+
+	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, result) }
+	writeLedger := func(result record.Result) error {
+		addFindings(l, result.Findings)
+		relocate(out, l)
+		return sys.Replace(filepath.Join(out, ledger.File), l.Encode)
+	}
+	return d.Merge(ctx, parts, writeLedger, show).Suite, nil
+}
+
+// mergeLedgers merges the ledgers of the searches among the parts, and returns nil if there are none. A ledger that
+// cannot be read becomes a problem of its part.
+func mergeLedgers(parts []record.Part) (merged *ledger.Ledger, _ error) {
+	for i, p := range parts {
+		l, err := ledger.Read(p.Dir)
+		if err != nil && !p.Has(record.Search) {
+			continue
+		}
+		if err != nil {
+			l = emptyLedger(p.Record)
+			neverWritten := errors.Is(err, fs.ErrNotExist) && len(p.Jobs[0].Attempts) == 0
+			if !neverWritten {
+				err = fmt.Errorf("the merged ledger lacks what this shard has tried: %w", err)
+				parts[i].Problems = append(p.Problems, record.Damage(filepath.Join(p.Dir, ledger.File), err))
 			}
+		}
+
+		if merged == nil {
+			merged = l
+		} else if err := merged.Merge(l); err != nil {
+			return nil, fmt.Errorf("%s: %w; merge the searches of each target apart", p.Dir, err)
 		}
 	}
 	return merged, nil
 }
 
-// Relocate points the commands of findings to the files that a merge has copied into out.
-func Relocate(out string, l *ledger.Ledger, result reports.Suite) {
-	move := func(command, dir string) string {
-		dir, _, _ = strings.Cut(dir, string(filepath.Separator))
-		if _, err := os.Stat(filepath.Join(out, dir)); dir == "" || err != nil {
-			return command
+// relocate points the commands of findings to the files that a merge has copied into out.
+func relocate(out string, l *ledger.Ledger) {
+	copied := map[string]string{}
+	entries, _ := os.ReadDir(out) // without them, the commands stay as they are
+	for _, e := range entries {
+		if e.IsDir() {
+			copied[e.Name()] = e.Name()
 		}
-		words, err := shellquote.Split(command)
-		if err != nil {
-			return command
-		}
-		for i, word := range words {
-			if before, rest, found := strings.Cut(word, "/"+dir+"/"); found {
-				flag := ""
-				if strings.HasPrefix(before, "--") {
-					flag = before[:strings.Index(before, "=")+1]
-				}
-				word = flag + filepath.Join(out, dir, rest)
-			}
-			words[i] = child.Quote(word)
-		}
-		return strings.Join(words, " ")
 	}
 	for signature, f := range l.Findings {
-		f.Command = move(f.Command, f.Dir)
+		f.Command = record.Relocate(f.Command, out, copied)
 		if f.Replay != nil {
-			f.Replay.Command = move(f.Replay.Command, f.Dir)
+			f.Replay.Command = record.Relocate(f.Replay.Command, out, copied)
 		}
 		l.Findings[signature] = f
-	}
-	for i, o := range result.Outcomes {
-		result.Outcomes[i].Command = move(o.Command, o.Dir)
 	}
 }

@@ -13,12 +13,10 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
-
-// PageFile is the name of a search's page.
-const PageFile = "search.html"
 
 //go:embed templates
 var templates embed.FS
@@ -28,7 +26,8 @@ var pageTemplate = view.Parse("search.html.tmpl", templates)
 // page is the data of the template.
 type page struct {
 	*ledger.Ledger
-	Result reports.Suite
+	Result record.Result
+	dir    string
 	// Current has the findings of the result, and Earlier the other ones of the ledger.
 	Current, Earlier []findingRow
 	Charts           []chart
@@ -41,8 +40,9 @@ type page struct {
 type findingRow struct {
 	ledger.Finding
 	Signature string
-	Runs      int    // in the searches that the ledger remembers
-	Link      string // to the report of a run, if it is in this directory
+	Runs      int // in the searches that the ledger remembers
+	Link      string
+	Carried   bool // only an earlier search has shown it
 }
 
 // A chart shows a total over the runs of all searches.
@@ -70,33 +70,77 @@ type group struct {
 // Reached returns how many of the group were reached.
 func (g group) Reached() int { return g.All - len(g.Missed) }
 
-// WritePage writes the page of a search, or of merged searches, into its directory.
-func WritePage(dir string, l *ledger.Ledger, result reports.Suite) error {
+// writePage writes the page of a search, or of merged searches, in the directory dir.
+func writePage(w io.Writer, dir string, l *ledger.Ledger, result record.Result) error {
 	const mostSearches = 30
-	p := page{Ledger: l, Result: result, Charts: charts(l), Packages: packages(l.Failpoints)}
+	p := page{Ledger: l, Result: result, dir: dir, Charts: charts(l), Packages: packages(l.Failpoints)}
 	p.Latest = slices.Clone(l.Searches[max(0, len(l.Searches)-mostSearches):])
 	slices.Reverse(p.Latest)
-	for _, signature := range slices.Sorted(maps.Keys(l.Findings)) {
-		row := findingRow{Finding: l.Findings[signature], Signature: signature}
-		for _, s := range l.Searches {
-			row.Runs += s.Found[signature]
-		}
-		if link := row.Dir + "/" + reports.HTMLFile; filepath.IsLocal(link) {
-			if _, err := os.Stat(filepath.Join(dir, link)); err == nil {
-				row.Link = link
-			}
-		}
-		if slices.ContainsFunc(result.Outcomes, func(o reports.Outcome) bool { return o.Name == signature }) {
-			p.Current = append(p.Current, row)
-		} else {
-			p.Earlier = append(p.Earlier, row)
-		}
-	}
+	p.addFindings()
 	p.Seconds, p.Pairs = pairs(l)
 	for _, name := range slices.Sorted(maps.Keys(l.Features)) {
 		p.Groups = append(p.Groups, groupOf(name, l.Features[name]))
 	}
-	return reports.ReplaceFile(filepath.Join(dir, PageFile), func(w io.Writer) error { return pageTemplate.Execute(w, p) })
+	return pageTemplate.Execute(w, p)
+}
+
+// addFindings takes the current findings from the result, because the ledger may have been lost.
+func (p *page) addFindings() {
+	earlier := maps.Clone(p.Findings)
+	for _, o := range p.Result.Outcomes {
+		if o.Class != record.FindingsClass {
+			continue
+		}
+		f, known := p.Findings[o.Name]
+		if !known {
+			f = ledger.Finding{First: p.Result.Started, Last: p.Result.Started, Why: o.Why, Command: o.Command}
+		}
+		f.Dir = o.Dir
+		row := p.row(o.Name, f)
+		row.Carried = slices.ContainsFunc(p.Result.Findings, func(f record.Finding) bool {
+			return f.Signature == o.Name && f.Carried == f.Runs
+		})
+		p.Current = append(p.Current, row)
+		delete(earlier, o.Name)
+	}
+	for _, signature := range slices.Sorted(maps.Keys(earlier)) {
+		p.Earlier = append(p.Earlier, p.row(signature, earlier[signature]))
+	}
+}
+
+func (p page) row(signature string, f ledger.Finding) findingRow {
+	row := findingRow{Finding: f, Signature: signature, Link: p.Link(f.Dir)}
+	for _, s := range p.Searches {
+		row.Runs += s.Found[signature]
+	}
+	row.Runs = max(1, row.Runs) // its search may have been killed before it counted the run
+	return row
+}
+
+// Link returns the URL of the report of a run, or "" if that is not in this directory.
+func (p page) Link(dir string) string {
+	link := dir + "/" + reports.HTMLFile
+	if _, err := os.Stat(filepath.Join(p.dir, link)); err != nil || !filepath.IsLocal(link) {
+		return ""
+	}
+	return link
+}
+
+// Headlines returns the outcomes that no section of the page has.
+func (p page) Headlines() []reports.Outcome {
+	return slices.DeleteFunc(slices.Clone(p.Result.Outcomes), func(o reports.Outcome) bool {
+		return o.Class == record.FindingsClass || slices.Contains(p.Result.Inconclusive, o)
+	})
+}
+
+// Inconclusive groups the runs that are unknown or have an error, by their reason.
+func (p page) Inconclusive() map[string][]reports.Outcome {
+	groups := map[string][]reports.Outcome{}
+	for _, o := range p.Result.Inconclusive {
+		reason := cmp.Or(string(o.Reason), string(o.Status))
+		groups[reason] = append(groups[reason], o)
+	}
+	return groups
 }
 
 // Round rounds a duration for the template.

@@ -1,17 +1,19 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -36,13 +38,17 @@ type pendingReplay struct {
 // serverOf names the server that a replay is valid for.
 func serverOf(test history.Test) string { return strings.TrimSpace(test.Target + " " + test.Bug) }
 
-// queueReplay plans the replay of a finding, unless an earlier search has a command for it, or a later release has a
-// fix, so that there is nothing to report.
-func (s *state) queueReplay(signature string, run Run, h *history.History) {
+// queueReplay plans the replay of a run's first new finding, unless an earlier search has a command for it, or a later
+// release has a fix, so that there is nothing to report.
+func (s *state) queueReplay(run Run, h *history.History) {
+	all := run.End.Signatures()
+	i := slices.IndexFunc(all, func(signature string) bool { return !s.seen[signature] })
 	test, ok := h.Test()
-	if ok && !s.FailFast && !hasFix(signature, run.Summary.Signatures, test.KnownBugs) &&
-		!works(s.ledger.Findings[signature].Replay, serverOf(test)) {
-		s.pending = append(s.pending, pendingReplay{signature, run})
+	if i < 0 || !ok || s.FailFast {
+		return
+	}
+	if !hasFix(all[i], all, test.KnownBugs) && !works(s.earlier[all[i]].Replay, serverOf(test)) {
+		s.pending = append(s.pending, pendingReplay{all[i], run})
 	}
 }
 
@@ -58,7 +64,10 @@ func (s *state) replayPending(ctx context.Context, last bool) error {
 		}
 		next := s.pending[0]
 		s.pending = s.pending[1:]
-		if err := errors.Join(s.replay(ctx, next.signature, next.run, allowed), s.save()); err != nil {
+		if s.dir.Job().InBase()[next.signature] {
+			continue
+		}
+		if err := errors.Join(s.replay(ctx, next.signature, next.run, allowed), s.compare(ctx), s.save()); err != nil {
 			return err
 		}
 	}
@@ -76,15 +85,10 @@ func (s *state) replay(ctx context.Context, signature string, run Run, allowed t
 	test, _ := h.Test()
 	defer func() { s.replaying += time.Since(began) }()
 	s.say("replaying and shrinking %s for up to %s", signature, allowed.Round(time.Second))
-	shrinker := shrink.Shrinker{
-		Tries: 3, Program: s.Program, Args: s.Pin, Out: filepath.Join(s.Out, run.Dir, "replays"),
-		Say: func(string, ...any) {},
-	}
-	var keep []string
-	shrinker.Ended = func(end child.Ended) {
-		if s.recordReplay(ctx, end, filepath.Join(run.Dir, "replays"), test) {
-			keep = append(keep, filepath.Join(shrinker.Out, end.Dir))
-		}
+	below := filepath.Join(run.Dir, "replays")
+	shrinker := shrink.Shrinker{Tries: 3, Args: s.Pin, Out: filepath.Join(s.Out, below), Say: func(string, ...any) {}}
+	shrinker.Run = func(ctx context.Context, args []string) (child.Ended, error) {
+		return s.try(ctx, record.Attempt{Role: record.Replay, Ignored: avoided(test)}, below, args, s.showsMore)
 	}
 	if slices.Contains(run.Summary.Signatures, signature) {
 		shrinker.Signature = signature
@@ -92,8 +96,8 @@ func (s *state) replay(ctx context.Context, signature string, run Run, allowed t
 	if err := os.Mkdir(shrinker.Out, 0o755); err != nil {
 		return err
 	}
-	flags, within := s.flagsOf(run, test), timeTo(signature, run)
-	if within > 0 && len(h.Notes().Findings) > 0 && len(s.base.shown) == 0 {
+	flags, within := s.flagsOf(run.Dir, test), timeTo(signature, *run.Summary)
+	if within > 0 && len(h.Notes().Findings) > 0 && len(s.dir.Job().InBase()) == 0 {
 		flags["fail-fast"] = "true" // the live check sees it, so a try that succeeds is short
 	}
 	shrinking, cancel := context.WithTimeout(ctx, min(allowed/2, allowed-finalTries*s.usualRun()))
@@ -107,34 +111,91 @@ func (s *state) replay(ctx context.Context, signature string, run Run, allowed t
 	measuring, cancel := context.WithTimeout(ctx, allowed-time.Since(began)+s.usualRun())
 	defer cancel()
 	shrinker.Tries, shrinker.Need = finalTries, 0
-	if tried, _ := shrinker.Try(measuring, flags); tried.Made > 0 { // the error says only that it was cut short
-		f := s.ledger.Findings[signature]
-		f.Replay = &ledger.Replay{
-			At: time.Now(), Command: shrink.Command(flags), Tries: tried.Made, Reproduced: tried.Invalid(),
-			Server: serverOf(test),
-			Files:  slices.DeleteFunc([]string{flags["schedule"], flags["ledger"]}, func(s string) bool { return s == "" }),
-		}
-		s.ledger.AddFinding(signature, f)
-		s.say("%s showed again in %s", signature, tried)
+	tried, _ := shrinker.Try(measuring, flags) // the error says only that it was cut short
+	if tried.Made == 0 || s.failure != nil {
+		return nil // compare returns the failure
 	}
-	return removeRuns(shrinker.Out, keep)
+	s.say("%s showed again in %s", signature, tried)
+	return s.addReplay(signature, ledger.Replay{
+		At: time.Now(), Command: shrink.Command(flags), Tries: tried.Made, Reproduced: tried.Invalid(),
+		Server: serverOf(test),
+		Files:  slices.DeleteFunc([]string{flags["schedule"], flags["ledger"]}, func(s string) bool { return s == "" }),
+	})
 }
 
-// flagsOf returns the flags that repeat a kept run from its seed.
-func (s *state) flagsOf(run Run, test history.Test) map[string]string {
+func (s *state) addReplay(signature string, r ledger.Replay) error {
+	s.replays[signature] = &r
+	remark := record.Remark{Signature: signature, Role: record.Replay}
+	if r.Reproduced == 0 {
+		remark.Text = fmt.Sprintf("None of %d replays reproduced it.", r.Tries)
+	} else {
+		remark.Text = fmt.Sprintf("The command reproduced it in %d of %d tries.", r.Reproduced, r.Tries)
+		remark.Command = r.Command
+	}
+	return s.dir.AddRemark(remark)
+}
+
+// try makes a run for a shrinker in the subdirectory below. It then either removes the run, or publishes the result.
+func (s *state) try(
+	ctx context.Context, a record.Attempt, below string, args []string, keep func(record.End) bool,
+) (end child.Ended, _ error) {
+	if err := cmp.Or(s.failure, ctx.Err()); err != nil {
+		return end, err
+	}
+	a, err := s.dir.Begin(a, below, args)
+	if err == nil {
+		a, end, err = s.dir.Run(ctx, a, args, longestReplay*s.Longest)
+	}
+	switch {
+	case err != nil:
+		s.failure = err
+	case keep(*a.End):
+		s.failure = s.dir.Publish()
+	default:
+		s.failure = s.dir.Discard(a)
+	}
+	return end, s.failure
+}
+
+// showsMore reports whether a replay has shown something besides the findings of this search.
+func (s *state) showsMore(end record.End) bool {
+	if s.isFirst(end) {
+		s.say("a replay found %s", strings.Join(end.Signatures(), ", "))
+		return true
+	}
+	return end.Exits != "" && s.isExample(end)
+}
+
+// avoided returns the signatures of the known bugs that a run avoided. A shortened schedule no longer avoids them.
+func avoided(test history.Test) (signatures []string) {
+	for _, b := range test.KnownBugs {
+		if b.Avoided != "" {
+			signatures = append(signatures, b.Signatures...)
+		}
+	}
+	return signatures
+}
+
+// flagsOf returns the flags that repeat the run in a directory from its seed.
+func (s *state) flagsOf(dir string, test history.Test) map[string]string {
 	flags := s.Flags(test.Options)
 	if flags["ledger"] != "" {
-		flags["ledger"] = filepath.Join(s.Out, run.Dir, ledger.InputFile)
+		top, _, _ := strings.Cut(dir, string(filepath.Separator)) // a replay has the ledger of its original
+		flags["ledger"] = filepath.Join(s.Out, top, ledger.InputFile)
 	}
 	return flags
 }
 
 // timeTo returns how long the load of a run had lasted at a violation, or 0 if that is unknown.
-func timeTo(signature string, run Run) time.Duration {
-	if run.Summary.Found == nil || signature != signatures(*run.Summary)[0] {
+func timeTo(signature string, s reports.Summary) time.Duration {
+	if s.Found == nil {
 		return 0
 	}
-	return run.Summary.Found.After
+	i := slices.IndexFunc(s.Signatures, func(one string) bool { return strings.HasPrefix(one, s.Found.Checker+"/") })
+	if i < 0 || s.Signatures[i] != signature {
+		return 0
+	}
+	return s.Found.After
 }
 
 // hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
@@ -153,33 +214,6 @@ func works(r *ledger.Replay, server string) bool {
 		_, err := os.Stat(path)
 		return err != nil
 	})
-}
-
-// recordReplay enters the violations of a replay, in a directory below Out, if this search has not seen them all. It
-// leaves out the known bugs that the original run avoided, because a shortened schedule no longer avoids them.
-func (s *state) recordReplay(ctx context.Context, end child.Ended, dir string, original history.Test) (recorded bool) {
-	if verdict, _ := end.Says(); verdict != checking.Invalid {
-		return false
-	}
-	summary := *end.Summary
-	summary.Signatures = slices.DeleteFunc(signatures(summary), func(signature string) bool {
-		return s.this.Found[signature] > 0 || slices.ContainsFunc(original.KnownBugs, func(b history.KnownBug) bool {
-			return b.Avoided != "" && b.Causes(signature)
-		})
-	})
-	if len(summary.Signatures) == 0 {
-		return false
-	}
-	end.Summary, end.Dir = &summary, filepath.Join(dir, end.Dir)
-	run := Run{Ended: end, Status: reports.Failed}
-	if s.Base != nil {
-		if s.compare(ctx, &run); run.Status != reports.Failed {
-			return false
-		}
-	}
-	s.recordFindings(&run)
-	s.say("a replay also found %s", strings.Join(run.Summary.Signatures, ", "))
-	return true
 }
 
 // smallest returns the flags of the run that shows a violation most often, as far as ctx allows to find it: a replay of
@@ -201,15 +235,4 @@ func smallest(
 		best, _ = s.Shrink(ctx, best.Flags, 0) // after an error, the flags are still those of the smallest run so far
 	}
 	return best.Flags
-}
-
-// removeRuns removes all that is in the directory of replays, except their schedules and some runs.
-func removeRuns(dir string, keep []string) error {
-	entries, err := os.ReadDir(dir)
-	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); filepath.Ext(path) != ".json" && !slices.Contains(keep, path) {
-			err = errors.Join(err, os.RemoveAll(path))
-		}
-	}
-	return err
 }

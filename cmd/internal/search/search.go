@@ -1,6 +1,5 @@
 // Package search makes the runs of 'sunder search': many short ones, each in its own process and each spent on what the
-// [ledger.Ledger] lists as least tried. Its result is that of a suite with one test for the runs, and one more for each
-// finding.
+// [ledger.Ledger] lists as least tried. Package record computes its result.
 package search
 
 import (
@@ -8,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,15 +15,17 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // A Search is one invocation of the command.
 type Search struct {
-	// Program is the path of the sunder binary, and Args are the arguments that all runs have.
-	Program string
-	Args    []string
+	System record.System
+	// Args are the arguments that all runs have. Tested identifies what they test.
+	Args   []string
+	Tested record.Identity
 	// Pin are further arguments, which select the snapshot of a working tree and are no part of any command.
 	Pin []string
 	// Base may be nil.
@@ -38,8 +38,9 @@ type Search struct {
 	Settings func(args []string) (map[string]string, error)
 	// Flags returns the flags that repeat a run with these recorded options.
 	Flags func(options map[string]string) map[string]string
-	// RaceArgs, if set, are added to the arguments of one run in raceOneIn. They select a build with the race detector.
-	RaceArgs []string
+	// Prepare, if set, builds the server before the budget begins. It may return arguments that select a build with the
+	// race detector, for one run in raceOneIn.
+	Prepare func(context.Context) (raceArgs []string, err error)
 
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
@@ -55,6 +56,8 @@ type Search struct {
 	// Ended is called after each run, while its directory exists. Say receives other progress. Both may be nil.
 	Ended func(Run)
 	Say   func(format string, args ...any)
+	// Show, if set, displays the final result.
+	Show func(record.Result)
 	// Enough, if set, is asked after each run whether that was the last. Its findings are still replayed.
 	Enough func(Run) bool
 }
@@ -62,14 +65,14 @@ type Search struct {
 // A Run is a finished run of a search.
 type Run struct {
 	child.Ended
-	Status reports.Status
-	Why    string
-	Args   []string
+	// End lacks the violations that the base has shown so far.
+	End  record.End
+	Args []string
 	// Number counts from 1, and Elapsed is the time since the search began.
 	Number  int
 	Elapsed time.Duration
-	// New lists the signatures that the ledger did not have.
-	New []string
+	// New lists the violations that the ledger did not have.
+	New []record.Violation
 	// KnownBugs describes the known bugs that it is the first run of this search to find, tolerate or avoid.
 	KnownBugs []string
 	// Totals are those of the ledger after the run.
@@ -89,11 +92,21 @@ const (
 // state is a search in progress.
 type state struct {
 	Search
+	dir    *record.Dir
 	ledger *ledger.Ledger
-	this   ledger.Search
-	result result
-	base   comparison
-	rand   *rand.Rand
+	// earlier has the findings of the ledger before this search, and replays what this search adds to them.
+	earlier  map[string]ledger.Finding
+	replays  map[string]*ledger.Replay
+	this     ledger.Search
+	rand     *rand.Rand
+	raceArgs []string
+	// began is the start of the budget.
+	began time.Time
+	// seen has the signatures of the runs that this search has kept, and examples counts its inconclusive runs.
+	seen     map[string]bool
+	examples map[checking.Reason]int
+	// failure is the first error in recording a replay or a run of the base. It ends the search.
+	failure error
 	// knownBugs has the descriptions of all known bugs that the runs have met.
 	knownBugs []string
 	// running and replaying are the time spent on runs and on replays of findings.
@@ -105,42 +118,53 @@ type state struct {
 // ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
 var ErrDirectory = errors.New("the search cannot begin")
 
-// Run searches until the budget is spent or ctx ends, and returns its result. It saves the ledger, the result and the
-// page after each run, so a search that is killed loses only its last run.
-func (s Search) Run(ctx context.Context) (_ reports.Suite, err error) {
-	l, unlock, err := s.open()
+// Run searches until the budget is spent or ctx ends, and returns its result. Once it has begun, errors are part of
+// that result.
+func (s Search) Run(ctx context.Context) (reports.Suite, error) {
+	st, damage, err := s.open(ctx)
 	if err != nil {
 		return reports.Suite{}, fmt.Errorf("%w: %w", ErrDirectory, err)
 	}
-	defer func() { err = errors.Join(err, unlock()) }()
-	st := &state{Search: s, ledger: l, this: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard}}
-	st.rand = rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))) // another night has other seeds
-	st.base = comparison{shown: map[string]bool{}, lacks: map[string]string{}}
-	st.carryOver()
-	for errorsInARow := 0; errorsInARow < maxErrorsInARow && ctx.Err() == nil && st.hasTimeToRun(); {
-		if err := st.save(); err != nil {
-			return st.suite(), err
+	defer st.dir.Close()
+
+	if err = st.start(ctx, damage); err == nil {
+		err = errors.Join(st.search(ctx), st.saveLedger())
+	}
+	return st.dir.Finish(ctx, err, s.Show).Suite, nil
+}
+
+func (s *state) search(ctx context.Context) (err error) {
+	if s.Prepare != nil {
+		if s.raceArgs, err = s.Prepare(ctx); err != nil {
+			return err
 		}
-		run, err := st.step(ctx)
-		if err == nil {
-			err = st.replayPending(ctx, false)
-		}
+	}
+	s.began = time.Now()
+
+	errorsInARow := 0
+	for errorsInARow < maxErrorsInARow && ctx.Err() == nil && s.hasTimeToRun() {
+		run, err := s.step(ctx)
 		if err != nil {
-			return st.suite(), errors.Join(err, st.save())
+			return err
 		}
-		if errorsInARow++; run.Status != reports.Broken {
+		if err := s.replayPending(ctx, false); err != nil {
+			return err
+		}
+
+		if run.End.Status == reports.Broken {
+			errorsInARow++
+		} else {
 			errorsInARow = 0
 		}
-		if s.FailFast && run.Status == reports.Failed || s.Enough != nil && s.Enough(run) {
+		failedFast := s.FailFast && run.End.Status == reports.Failed
+		if failedFast || s.Enough != nil && s.Enough(run) {
 			break
 		}
 	}
-	err = st.replayPending(ctx, true)
-	st.result.finished = ctx.Err() == nil && err == nil
-	return st.suite(), errors.Join(err, st.save())
+	return s.replayPending(ctx, true)
 }
 
-func (s *state) elapsed() time.Duration { return time.Since(s.this.Started) }
+func (s *state) elapsed() time.Duration { return time.Since(s.began) }
 
 // usualRun returns how long the next run will probably take.
 func (s *state) usualRun() time.Duration {
@@ -154,56 +178,80 @@ func (s *state) hasTimeToRun() bool {
 	return s.this.Runs() == 0 || s.elapsed()+s.usualRun() <= s.Budget
 }
 
-// step makes one run and records it.
-func (s *state) step(ctx context.Context) (Run, error) {
+// step makes one run, and publishes the result.
+func (s *state) step(ctx context.Context) (run Run, err error) {
+	a, args, err := s.begin()
+	if err != nil {
+		return run, err
+	}
+	run.Args = args
+	if a, run.Ended, err = s.dir.Run(ctx, a, slices.Concat(args, s.Pin), s.Longest); err != nil {
+		return run, err
+	}
+	s.running += a.End.Took
+	if err := s.compare(ctx); err != nil {
+		return run, err
+	}
+
+	run.End = a.End.Without(s.dir.Job().InBase())
+	if run.End.Status != reports.NotRun {
+		s.learn(&run)
+		if s.Ended != nil {
+			s.Ended(run)
+		}
+	}
+
+	example := s.isExample(run.End)
+	if !s.isFirst(*a.End) && !example {
+		err = s.dir.Discard(a)
+	}
+	return run, errors.Join(err, s.save())
+}
+
+// begin chooses the next run, and records it.
+func (s *state) begin() (a record.Attempt, args []string, err error) {
 	seed, err := s.nextSeed()
 	if err != nil {
-		return Run{}, err
+		return a, nil, err
 	}
-	// The ledger changes, so each run gets a copy of its own. The report of a run that is kept names that.
-	input := filepath.Join(s.Out, fmt.Sprintf("ledger-%d-%d.json", s.ledger.Runs(), seed))
+	args = s.argsOf(seed)
+	if s.this.Runs()%raceOneIn == raceOneIn-1 {
+		args = append(args, s.raceArgs...)
+	}
+	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}
+	if a, err = s.dir.Begin(a, "", slices.Concat(args, s.Pin)); err != nil {
+		return a, nil, err
+	}
+
+	// The ledger changes, so each run gets a copy of its own.
 	tried := ledger.New(s.ledger.Target)
 	tried.Overlaps = s.ledger.Overlaps
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 	}
-	if err := tried.Write(input); err != nil {
-		return Run{}, err
-	}
-	args := append(s.argsOf(seed), "--ledger="+input)
-	if s.this.Runs()%raceOneIn == raceOneIn-1 {
-		args = append(args, s.RaceArgs...)
-	}
-	run := s.execute(ctx, args)
-	if s.Base != nil && run.Status == reports.Failed {
-		s.compare(ctx, &run)
-	}
-	keep := false
-	if run.Status != reports.NotRun {
-		keep = s.record(&run)
-		if s.Ended != nil {
-			s.Ended(run)
-		}
-	}
-	if keep && run.Dir != "" { // the directory may be moved without the search
-		err = copyFile(filepath.Join(s.Out, run.Dir, ledger.InputFile), input)
-	}
-	if keep {
-		return run, errors.Join(err, s.save())
-	}
-	if run.Dir != "" {
-		err = os.RemoveAll(filepath.Join(s.Out, run.Dir))
-		_ = os.Remove(filepath.Join(s.Out, "latest")) // the run's link, if it could make one
-	}
-	return run, errors.Join(err, os.Remove(input))
+	input := filepath.Join(s.Out, a.Dir, ledger.InputFile)
+	return a, append(args, "--ledger="+input), s.System.Replace(input, tried.Encode)
 }
 
-func copyFile(to, from string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
+// isFirst notes the signatures of a run, and reports whether this search had no run with one of them.
+func (s *state) isFirst(end record.End) (first bool) {
+	for _, signature := range end.Signatures() {
+		first = first || !s.seen[signature]
+		s.seen[signature] = true
 	}
-	return os.WriteFile(to, text, 0o644)
+	return first
+}
+
+// isExample counts an inconclusive run, and reports whether it is one of the first few with its reason.
+func (s *state) isExample(end record.End) bool {
+	reason := end.Reason
+	if end.Exits != "" {
+		reason = checking.NodeExited
+	} else if end.Status != reports.Unknown && end.Status != reports.Broken {
+		return false
+	}
+	s.examples[reason]++
+	return s.examples[reason] <= record.MaxExamples
 }
 
 func (s *state) argsOf(seed uint64) []string {
@@ -230,72 +278,34 @@ func (s *state) nextSeed() (best uint64, err error) {
 	return best, nil
 }
 
-// execute makes a run. A violation counts however the run ended.
-func (s *state) execute(ctx context.Context, args []string) Run {
-	limited, stop := context.WithTimeout(ctx, s.Longest)
-	defer stop()
-	began := time.Now()
-	end, err := child.Run(limited, s.Program, s.Out, slices.Concat(args, s.Pin))
-	s.running += time.Since(began)
-	run := Run{Ended: end, Args: args, Status: reports.Broken}
-	switch verdict, agreed := end.Says(); {
-	case verdict == checking.Invalid:
-		run.Status, run.Why = reports.Failed, end.Summary.Why
-	case ctx.Err() != nil:
-		run.Status = reports.NotRun
-	case limited.Err() != nil:
-		run.Why = fmt.Sprintf("it did not finish in %s, and was stopped", s.Longest)
-	case err != nil:
-		run.Why = err.Error()
-	case !agreed:
-		run.Why = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
-	case verdict == checking.Valid:
-		run.Status = reports.Passed
-	default:
-		run.Status, run.Why = reports.Unknown, end.Summary.Why
+// learn enters a run into the ledger, plans the replay of its finding, and completes its description.
+func (s *state) learn(run *Run) {
+	for _, v := range run.End.Violations {
+		if _, known := s.earlier[v.Signature]; !known && !s.seen[v.Signature] {
+			run.New = append(run.New, v)
+		}
 	}
-	return run
-}
 
-// record enters a run into the ledger and the result. It reports whether the run's files are worth keeping.
-func (s *state) record(run *Run) (keep bool) {
-	var h *history.History
 	if run.Summary != nil {
-		var err error
-		switch h, _, err = history.ReadDir(filepath.Join(s.Out, run.Dir)); {
-		case err == nil:
-			s.ledger.Record(h, *run.Summary)
-			s.this.AddCaveats(*run.Summary)
-			for _, bug := range run.Summary.KnownBugs {
-				if !slices.Contains(s.knownBugs, bug) {
-					s.knownBugs, run.KnownBugs = append(s.knownBugs, bug), append(run.KnownBugs, bug)
-				}
+		for _, bug := range run.Summary.KnownBugs {
+			if !slices.Contains(s.knownBugs, bug) {
+				s.knownBugs = append(s.knownBugs, bug)
+				run.KnownBugs = append(run.KnownBugs, bug)
 			}
-		case run.Status != reports.Failed:
-			run.Status, run.Why = reports.Broken, fmt.Sprintf("read the history: %v", err)
+		}
+		if h, _, err := history.ReadDir(filepath.Join(s.Out, run.Dir)); err == nil {
+			s.ledger.Record(h, *run.Summary)
+			s.queueReplay(*run, h)
+		} else {
+			s.say("the ledger lacks what this run has tried: %v", err)
 		}
 	}
-	switch run.Status {
-	case reports.Passed:
-		s.this.Valid++
-	case reports.Failed:
-		s.this.Invalid++
-		var first string
-		if first, keep = s.recordFindings(run); first != "" && h != nil {
-			s.queueReplay(first, *run, h)
-		}
-	case reports.Unknown:
-		s.this.Unknown++
-		keep = s.result.addTrouble(*run)
-	default:
-		s.this.Errors++
-		keep = s.result.addTrouble(*run)
-	}
+
+	s.updateLedger(s.dir.Result())
 	s.ledger.Sample(&s.this)
-	s.this.Took = s.elapsed()
-	s.ledger.PutSearch(s.this)
-	run.Number, run.Elapsed, run.Totals = s.this.Runs(), s.elapsed(), s.ledger.Totals()
-	return keep
+	run.Number = s.this.Runs()
+	run.Elapsed = s.elapsed()
+	run.Totals = s.ledger.Totals()
 }
 
 func (s *state) say(format string, args ...any) {

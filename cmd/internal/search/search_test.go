@@ -5,49 +5,62 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/child/childtest"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
-	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
-	"github.com/sunder-dev/sunder/reports/index"
 )
 
-// pretend stands in for 'sunder run'. The runs of a search take their results from the lines of the file "script", and
-// are valid once those are used up. A replay is invalid with the signature log/a, as long as it has three nodes.
-const pretend = `
-home=$(dirname $0); out=$4; dir=$out/run-$$; echo "$@" >>$home/calls
-case "$*" in
-*--nodes=3*) what=valid;;
-*--profile=fixed*) what='"log/a"';;
-*) what=$(head -1 $home/script); sed -i 1d $home/script;;
-esac
-case "$what" in
-""|valid) v=valid; code=0;;
-unknown) v=unknown; code=2;;
-error) echo no engine >&2; exit 255;;
-*) v=invalid; code=1; more=",\"signatures\":[$what]";;
-esac
-mkdir $dir
-echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"checkers":["log"],"known_bugs":[{"signatures":["log/old"],"fixed_in":"v2"}],"options":{"nodes":"5"}}}' >$dir/history.jsonl
-echo "{\"schema\":1,\"verdict\":\"$v\",\"results\":[{\"findings\":[{\"signature\":\"log/c\",\"anomaly\":{\"why\":\"c happened\"}}]}],\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"started\":\"$(date -u +%FT%T.%NZ)\",\"known_bugs\":[\"tolerated x\"],\"why\":\"<b>why</b>\"$more}}" >$dir/results.json
-touch $dir/report.html; echo $dir/report.html; exit $code`
+var tested = record.Identity{"target": "v1"}
 
-// scripted returns a search whose runs have these results, and whose budget ends with the last of them.
-func scripted(t *testing.T, out string, results ...string) Search {
-	program := childtest.Shim(t, pretend)
-	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(program), "script"), []byte(strings.Join(results, "\n")+"\n"), 0o644))
+// standIn returns the run that some words describe: signatures, reasons, "error", "dies" or "valid". Signatures after
+// a ">" are found only once the others are accepted.
+func standIn(words string) (run recordtest.Run) {
+	words, behind, _ := strings.Cut(words, ">")
+	run.Behind = strings.Fields(behind)
+	for word := range strings.FieldsSeq(words) {
+		switch {
+		case strings.Contains(word, "/"):
+			run.Signatures = append(run.Signatures, word)
+		case word == "error":
+			run.CannotStart = true
+		case word == "dies":
+			run.Dies = true
+		case word != "valid":
+			run.Reason = checking.Reason(word)
+		}
+	}
+	return run
+}
+
+// scripted returns a search whose runs have these results, and whose budget ends with the last of them. A replay, also
+// on the base, is invalid with the signature log/a unless it has three nodes.
+func scripted(out string, results ...string) Search {
+	made := 0
+	sys := &recordtest.System{KnownBugs: []history.KnownBug{
+		{Signatures: []string{"log/old"}, FixedIn: "v2"}, {Signatures: []string{"log/avoided"}, Avoided: "no such faults"},
+	}}
+	sys.Next = func(args []string) recordtest.Run {
+		switch {
+		case slices.Contains(args, "--nodes=3"):
+			return standIn("valid")
+		case slices.Contains(args, "--profile=fixed"):
+			return standIn("log/a")
+		}
+		made++
+		return standIn(results[made-1])
+	}
 	return Search{
-		Program: program, Target: "raft", Out: out, Budget: time.Hour, TimeLimit: time.Minute, Longest: time.Minute,
+		System: sys, Tested: tested, Target: "raft", Out: out, Budget: time.Hour, TimeLimit: time.Minute, Longest: time.Minute,
 		Settings: func([]string) (map[string]string, error) { return nil, nil },
 		Flags: func(options map[string]string) map[string]string {
 			return map[string]string{"profile": "fixed", "nodes": options["nodes"]}
@@ -56,10 +69,32 @@ func scripted(t *testing.T, out string, results ...string) Search {
 	}
 }
 
-func calls(t *testing.T, s Search) []string {
-	text, err := os.ReadFile(filepath.Join(filepath.Dir(s.Program), "calls"))
+func systemOf(s Search) *recordtest.System { return s.System.(*recordtest.System) }
+
+// override gives the runs with an argument these results, the last one repeatedly.
+func override(s Search, arg string, results ...string) {
+	others := systemOf(s).Next
+	systemOf(s).Next = func(args []string) recordtest.Run {
+		if !slices.Contains(args, arg) {
+			return others(args)
+		}
+		run := standIn(results[0])
+		results = results[min(1, len(results)-1):]
+		return run
+	}
+}
+
+func calls(s Search) (all []string) {
+	for _, args := range systemOf(s).Calls {
+		all = append(all, strings.Join(args, " "))
+	}
+	return all
+}
+
+func read(t *testing.T, path ...string) string {
+	text, err := os.ReadFile(filepath.Join(path...))
 	require.NoError(t, err)
-	return strings.Split(strings.TrimSpace(string(text)), "\n")
+	return string(text)
 }
 
 func statuses(s reports.Suite) (all []string) {
@@ -77,23 +112,25 @@ func TestResult(t *testing.T) {
 		kept       int
 	}{
 		"all valid":          {repeat("valid", 3), []string{"runs passed"}, 0},
-		"one in ten unknown": {append(repeat("valid", 9), "unknown"), []string{"runs passed"}, 1},
-		"more unknown":       {[]string{"valid", "unknown"}, []string{"runs unknown", "unknown run 1 unknown"}, 1},
+		"one in ten unknown": {append(repeat("valid", 9), "tested-too-little"), []string{"runs passed"}, 1},
+		"more unknown":       {[]string{"valid", "tested-too-little"}, []string{"runs unknown", "unknown run 1 unknown"}, 1},
 		"an error":           {[]string{"error", "valid"}, []string{"runs passed", "error run 1 error"}, 0},
 		"no run can start": {repeat("error", 50), []string{
 			"runs unknown", "error run 1 error", "error run 2 error", "error run 3 error",
 		}, 0},
-		"findings": {[]string{`"log/a","log/b"`, "valid", `"log/a"`, `"log/b","log/c"`}, []string{
+		"findings": {[]string{"log/a log/b", "valid", "log/a", "log/b log/c"}, []string{
 			"runs passed", "log/a failed", "log/b failed", "log/c failed",
 		}, 2},
-		"an invalid run without a signature": {[]string{" "}, []string{"runs passed", "invalid failed", "log/a failed"}, 1},
+		"one in twenty undecided":      {append(repeat("valid", 19), "undecided"), []string{"runs passed", "unknown run 1 unknown"}, 1},
+		"a run dies after a violation": {[]string{"log/a dies"}, []string{"runs passed", "log/a failed"}, 1},
+		"an exit besides a finding":    {[]string{"log/a node-exited"}, []string{"runs passed", "log/a failed", "unknown run 1 unknown"}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := t.TempDir()
-			result, err := scripted(t, out, c.runs...).Run(t.Context())
+			result, err := scripted(out, c.runs...).Run(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, c.want, statuses(result))
-			kept, err := filepath.Glob(filepath.Join(out, "run-*"))
+			kept, err := filepath.Glob(filepath.Join(out, "run-*", history.File))
 			require.NoError(t, err)
 			require.Len(t, kept, c.kept)
 		})
@@ -102,40 +139,40 @@ func TestResult(t *testing.T) {
 
 func TestANewFindingIsReplayedOnce(t *testing.T) {
 	out := t.TempDir()
-	first := scripted(t, out, `"log/a","log/b"`, `"log/a"`)
+	first := scripted(out, "log/a log/b", "log/a")
 	result := finish(t, first)
 	require.Equal(t, "sunder run --nodes=5 --profile=fixed", result.Outcomes[1].Command, "with three nodes it is valid")
-	require.Equal(t, "In 2 runs: <b>why</b> The command reproduced it in 5 of 5 tries.", result.Outcomes[1].Why)
+	require.Equal(t, "In 2 runs: <b>log/a</b> happened. The command reproduced it in 5 of 5 tries.", result.Outcomes[1].Why)
 	require.Equal(t, "In 1 run, first together with log/a.", result.Outcomes[2].Why)
-	require.Len(t, calls(t, first), 2+3+1+finalTries, "two runs, three tries of the seed, and one with fewer nodes")
-	require.NotContains(t, calls(t, first)[1], "--profile=fixed", "the first runs come before any replay")
+	require.Len(t, calls(first), 2+3+1+finalTries, "two runs, three tries of the seed, and one with fewer nodes")
+	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any replay")
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
 
-	second := scripted(t, out, `"log/a"`)
+	second := scripted(out, "log/a")
 	var runs []Run
 	second.Ended = func(r Run) { runs = append(runs, r) }
 	result = finish(t, second)
 	require.Equal(t, []string{"runs passed", "log/a failed"}, statuses(result), "a known finding still fails")
-	require.Len(t, calls(t, second), 1)
+	require.Len(t, calls(second), 1)
 	require.Empty(t, runs[0].New)
 	require.Equal(t, 3, runs[0].Totals.Runs)
-	require.NotEqual(t, strings.Fields(calls(t, first)[0])[4], strings.Fields(calls(t, second)[0])[4], "the seed is new")
+	require.NotEqual(t, strings.Fields(calls(first)[0])[0], strings.Fields(calls(second)[0])[0], "the seed is new")
 	require.FileExists(t, strings.TrimPrefix(runs[0].Args[len(runs[0].Args)-1], "--ledger="), "the run can be repeated")
 }
 
 func TestAFindingHasItsOwnDescription(t *testing.T) {
-	result := finish(t, scripted(t, t.TempDir(), `"log/old"`, `"log/old","log/c"`))
-	require.Equal(t, "In 1 run: c happened", result.Outcomes[1].Why)
+	result := finish(t, scripted(t.TempDir(), "log/old", "log/old log/c"))
+	require.Equal(t, "In 1 run: <b>log/c</b> happened.", result.Outcomes[1].Why)
 }
 
 func TestAFixedBugIsNotReplayed(t *testing.T) {
-	s := scripted(t, t.TempDir(), `"log/a","log/old"`)
+	s := scripted(t.TempDir(), "log/a log/old")
 	require.Equal(t, []string{"runs passed", "log/a failed", "log/old failed"}, statuses(finish(t, s)))
-	require.Len(t, calls(t, s), 1)
+	require.Len(t, calls(s), 1)
 }
 
 func TestAKnownBugIsNamedOnce(t *testing.T) {
-	s := scripted(t, t.TempDir(), "valid", "valid")
+	s := scripted(t.TempDir(), "valid", "valid")
 	var named [][]string
 	s.Ended = func(r Run) { named = append(named, r.KnownBugs) }
 	finish(t, s)
@@ -143,7 +180,7 @@ func TestAKnownBugIsNamedOnce(t *testing.T) {
 }
 
 func TestTheLeastTriedSettingsComeFirst(t *testing.T) {
-	s := scripted(t, t.TempDir(), "valid")
+	s := scripted(t.TempDir(), "valid")
 	s.Earlier = ledger.New("raft")
 	s.Earlier.Settings["a=1 b=1"] = true
 	asked, novel := 0, ""
@@ -156,21 +193,22 @@ func TestTheLeastTriedSettingsComeFirst(t *testing.T) {
 	}
 	_, err := s.Run(t.Context())
 	require.NoError(t, err)
-	require.Contains(t, strings.Fields(calls(t, s)[0]), novel)
+	require.Contains(t, strings.Fields(calls(s)[0]), novel)
 }
 
 func TestFailFastAndTheRaceDetector(t *testing.T) {
-	s := scripted(t, t.TempDir(), append(repeat("valid", 10), `"log/a"`, "valid")...)
-	s.FailFast, s.RaceArgs = true, []string{"--race"}
+	s := scripted(t.TempDir(), append(repeat("valid", 10), "log/a", "valid")...)
+	s.FailFast = true
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
 	_, err := s.Run(t.Context())
 	require.NoError(t, err)
-	require.Len(t, calls(t, s), 11)
-	require.Equal(t, 1, strings.Count(strings.Join(calls(t, s), " "), "--race"))
+	require.Len(t, calls(s), 11)
+	require.Equal(t, 1, strings.Count(strings.Join(calls(s), " "), "--race"))
 }
 
 func TestAnInterruptedSearchDoesNotPass(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	s := scripted(t, t.TempDir(), repeat("valid", 5)...)
+	s := scripted(t.TempDir(), repeat("valid", 5)...)
 	s.Ended = func(Run) { cancel() }
 	result, err := s.Run(ctx)
 	require.NoError(t, err)
@@ -190,7 +228,7 @@ func TestUnusableDirectories(t *testing.T) {
 		for name, text := range files {
 			require.NoError(t, os.WriteFile(filepath.Join(out, name), []byte(text), 0o644))
 		}
-		_, err := scripted(t, out, "valid").Run(t.Context())
+		_, err := scripted(out, "valid").Run(t.Context())
 		require.ErrorIs(t, err, ErrDirectory)
 		require.ErrorContains(t, err, want)
 		for name, text := range files {
@@ -199,9 +237,9 @@ func TestUnusableDirectories(t *testing.T) {
 			require.Equal(t, text, string(stored))
 		}
 	}
-	s := scripted(t, t.TempDir(), "valid")
+	s := scripted(t.TempDir(), "valid")
 	s.Ended = func(Run) {
-		_, err := scripted(t, s.Out, "valid").Run(t.Context())
+		_, err := scripted(s.Out, "valid").Run(t.Context())
 		require.ErrorContains(t, err, "another search is using")
 	}
 	_, err := s.Run(t.Context())
@@ -211,42 +249,38 @@ func TestUnusableDirectories(t *testing.T) {
 // The first attempt of shard 1 is interrupted after a finding. Its retry finds nothing.
 func TestShardsAndTheirRetriesMerge(t *testing.T) {
 	var dirs []string
-	for i, results := range [][]string{{`"log/a"`, "valid"}, {"valid"}, {"valid", "valid"}} {
+	for i, results := range [][]string{{"log/a", "valid"}, {"valid"}, {"valid", "valid"}} {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		s := scripted(t, t.TempDir(), results...)
+		s := scripted(t.TempDir(), results...)
 		s.Shard, s.Shards, dirs = max(1, i), 2, append(dirs, s.Out)
 		if i == 0 {
 			s.Ended = func(Run) { cancel() }
 		}
-		result, err := s.Run(ctx)
+		_, err := s.Run(ctx)
 		require.NoError(t, err)
-		require.NoError(t, index.WriteSuite(s.Out, result))
 	}
-	parts, err := suite.ReadParts(dirs)
-	require.NoError(t, err)
-	joined, err := suite.Merge(t.TempDir(), parts)
-	require.NoError(t, err)
-	require.Equal(t, []string{"runs passed", "log/a failed", "runs passed"}, statuses(joined))
-	l, err := MergeLedgers(append(dirs, t.TempDir()))
+	out := t.TempDir()
+	require.Equal(t, []string{"runs passed", "runs passed", "log/a failed"}, statuses(merge(t, out, dirs...)))
+	l, err := ledger.Read(out)
 	require.NoError(t, err)
 	require.Equal(t, ledger.Sample{Runs: 4, Findings: 1}, l.Totals())
 }
 
 func TestPage(t *testing.T) {
-	s := scripted(t, t.TempDir(), `"log/a"`, "valid")
+	s := scripted(t.TempDir(), "log/a", "valid")
 	var err error
 	s.Earlier, err = ledger.Read("../ledger/testdata/ledger-v1.json")
 	require.NoError(t, err)
 	s.Target = "etcd"
 	_, err = s.Run(t.Context())
 	require.NoError(t, err)
-	text, err := os.ReadFile(filepath.Join(s.Out, PageFile))
+	text, err := os.ReadFile(filepath.Join(s.Out, record.SearchPageFile))
 	require.NoError(t, err)
 	current, earlier, _ := strings.Cut(string(text), "Findings of earlier searches")
 	require.Contains(t, current, "1 finding")
 	require.Contains(t, current, "reproduced it in 5 of 5 tries")
-	require.Contains(t, current, "&lt;b&gt;why")
+	require.Contains(t, current, "&lt;b&gt;log/a")
 	require.Regexp(t, `href="run-\d+/report.html"`, current)
 	require.Contains(t, earlier, "state/diverged")
 	require.NotContains(t, earlier, "report of a run", "its directory is not here")
@@ -254,46 +288,127 @@ func TestPage(t *testing.T) {
 	require.NotContains(t, earlier, "<li>defragBeforeCopy</li>")
 }
 
-// interrupt ends a search after its first run, and publishes nothing, as after a kill.
-func interrupt(t *testing.T, s Search) {
+// ctrlC interrupts a search after its first run.
+func ctrlC(t *testing.T, s Search) reports.Suite {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	s.Ended = func(Run) { cancel() }
-	_, err := s.Run(ctx)
+	result, err := s.Run(ctx)
 	require.NoError(t, err)
+	return result
+}
+
+// killIn kills a search when its n-th process has written its history.
+func killIn(t *testing.T, n int, s Search) {
+	sys := systemOf(s)
+	sys.Recorded = func(recordtest.Run) {
+		if len(sys.Calls) == n {
+			sys.BeforeWrite = func(bool) error { return os.ErrProcessDone }
+		}
+	}
+	finish(t, s)
 }
 
 func finish(t *testing.T, s Search) reports.Suite {
 	result, err := s.Run(t.Context())
 	require.NoError(t, err)
-	require.NoError(t, index.WriteSuite(s.Out, result))
+	return result
+}
+
+func merge(t *testing.T, out string, dirs ...string) reports.Suite {
+	parts, err := record.LoadParts(t.Context(), &recordtest.System{}, dirs)
+	require.NoError(t, err)
+	result, err := Merge(t.Context(), &recordtest.System{}, out, parts, nil)
+	require.NoError(t, err)
 	return result
 }
 
 func TestTheFindingsOfAKilledSearchAreNotLost(t *testing.T) {
 	out := t.TempDir()
-	finish(t, scripted(t, out, "valid"))
-	killed := scripted(t, out, `"log/a"`, `"log/b"`)
-	interrupt(t, killed)
-	junit, err := os.ReadFile(filepath.Join(out, reports.JUnitFile))
-	require.NoError(t, err)
-	require.Contains(t, string(junit), `failures="1"`)
-	_, err = child.Run(t.Context(), killed.Program, out, nil) // its last run outlived it
-	require.NoError(t, err)
+	finish(t, scripted(out, "valid"))
+	killIn(t, 2, scripted(out, "log/a", "log/b"))
+	require.Contains(t, read(t, out, reports.JUnitFile), `failures="1"`)
 
-	require.Equal(t, []string{"runs passed", "log/b failed", "log/a failed"}, statuses(finish(t, scripted(t, out, "valid"))))
-	require.Equal(t, []string{"runs passed"}, statuses(finish(t, scripted(t, out, "valid"))), "they have been reported")
+	next := scripted(out, "valid")
+	result := finish(t, next)
+	require.Equal(t, []string{"runs passed", "log/a failed", "log/b failed"}, statuses(result))
+	require.Contains(t, result.Outcomes[1].Why, "From an earlier search")
+	require.Contains(t, read(t, out, record.SearchPageFile), "From an earlier search")
+	require.Equal(t, []string{result.Outcomes[2].Dir}, systemOf(next).Swept)
+	require.Equal(t, []string{"runs passed"}, statuses(finish(t, scripted(out, "valid"))), "they have been reported")
 
-	interrupt(t, scripted(t, out, "valid", "valid"))
-	parts, err := suite.ReadParts([]string{out})
-	require.NoError(t, err)
-	joined, err := suite.Merge(t.TempDir(), parts)
-	require.NoError(t, err)
-	require.Equal(t, []string{"runs not run"}, statuses(joined), "the invalid runs are from earlier nights")
+	killIn(t, 1, scripted(out, "valid"))
+	require.Equal(t, []string{"runs not run"}, statuses(merge(t, t.TempDir(), out)), "the invalid runs are from earlier nights")
+}
+
+func TestAReportedFindingIsNotCarriedOver(t *testing.T) {
+	out := t.TempDir()
+	require.Equal(t, reports.Failed, ctrlC(t, scripted(out, "log/a", "valid")).Worst())
+	require.Equal(t, []string{"runs passed"}, statuses(finish(t, scripted(out, "valid"))))
+}
+
+func TestAnotherServerInheritsNoFinding(t *testing.T) {
+	out := t.TempDir()
+	killIn(t, 1, scripted(out, "log/a"))
+	fixed := scripted(out, "valid")
+	fixed.Tested = record.Identity{"target": "v2"}
+	result := finish(t, fixed)
+	require.Equal(t, []string{"runs passed"}, statuses(result))
+	require.Len(t, result.Warnings, 1)
+	require.Contains(t, result.Warnings[0], "log/a")
+	require.Contains(t, read(t, out, ledger.File), "log/a")
+}
+
+func TestEveryExitIsListed(t *testing.T) {
+	out := t.TempDir()
+	const exits = record.MaxExamples + 2
+	result := finish(t, scripted(out, append(repeat("valid", 10*exits), repeat("node-exited", exits)...)...))
+	require.Equal(t, exits, result.Count(reports.Unknown))
+	require.Equal(t, checking.NodeExited, result.Outcomes[exits].Reason)
+	for _, name := range []string{reports.JUnitFile, reports.SummaryFile, reports.IndexFile, record.SearchPageFile} {
+		require.GreaterOrEqual(t, strings.Count(read(t, out, name), lastWords), exits, name)
+	}
+}
+
+func TestADamagedLedgerCostsOnlyItself(t *testing.T) {
+	cut, other := t.TempDir(), t.TempDir()
+	finish(t, scripted(cut, "valid"))
+	finish(t, scripted(other, "log/a"))
+	path := filepath.Join(cut, ledger.File)
+	require.NoError(t, os.Truncate(path, 100))
+	want := []string{path + " error", "runs passed", "runs passed", "log/a failed"}
+	require.Equal(t, want, statuses(merge(t, t.TempDir(), cut, other)))
+
+	require.Equal(t, want[:2], statuses(finish(t, scripted(cut, "valid"))))
+	require.Len(t, read(t, path+damagedSuffix), 100)
+	require.Equal(t, want[1:2], statuses(finish(t, scripted(cut, "valid"))))
+
+	require.NoError(t, os.Remove(path))
+	require.Equal(t, want, statuses(merge(t, t.TempDir(), cut, other)))
+}
+
+func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
+	for name, fail := range map[string]func(out string){
+		"bad flags": func(out string) { require.NoError(t, Abandon(t.Context(), &recordtest.System{}, out, os.ErrInvalid)) },
+		"a failed build": func(out string) {
+			s := scripted(out)
+			s.Prepare = func(context.Context) ([]string, error) { return nil, os.ErrInvalid }
+			finish(t, s)
+		},
+	} {
+		out := t.TempDir()
+		finish(t, scripted(out, "valid"))
+		fail(out)
+		for file, green := range greenMarks {
+			require.NotContains(t, read(t, out, file), green, name)
+			require.Contains(t, read(t, out, file), os.ErrInvalid.Error(), name)
+		}
+		require.Equal(t, reports.Passed, finish(t, scripted(out, "valid")).Worst(), name)
+	}
 }
 
 func TestAReplayMayFindSomethingElse(t *testing.T) {
-	s := scripted(t, t.TempDir(), `"log/z"`)
+	s := scripted(t.TempDir(), "log/z")
 	result := finish(t, s)
 	require.Equal(t, []string{"runs passed", "log/a failed", "log/z failed"}, statuses(result))
 	require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
@@ -302,7 +417,7 @@ func TestAReplayMayFindSomethingElse(t *testing.T) {
 
 func TestAReplayThatNoLongerWorksIsReplaced(t *testing.T) {
 	for _, old := range []ledger.Replay{{Files: []string{"gone.json"}, Reproduced: 5}, {Server: "old", Reproduced: 5}, {}} {
-		s := scripted(t, t.TempDir(), `"log/a"`)
+		s := scripted(t.TempDir(), "log/a")
 		s.Earlier = ledger.New("raft")
 		s.Earlier.Findings["log/a"] = ledger.Finding{Replay: &old}
 		require.Contains(t, finish(t, s).Outcomes[1].Why, "reproduced it in 5 of 5")
@@ -316,23 +431,18 @@ func TestRelocate(t *testing.T) {
 		Dir: "run", Command: "sunder run --ledger 'part 1/run/l.json' --seed 1",
 		Replay: &ledger.Replay{Command: "sunder run --schedule=part/run/replays/s.json"},
 	}
-	result := reports.Suite{Outcomes: []reports.Outcome{{Dir: "gone", Command: "sunder run --ledger part/gone/l.json"}}}
-	Relocate(out, l, result)
+	l.Findings["b"] = ledger.Finding{Dir: "gone", Command: "sunder run --ledger part/gone/l.json"}
+	relocate(out, l)
 	require.Equal(t, "sunder run --ledger '"+out+"/run/l.json' --seed 1", l.Findings["a"].Command)
 	require.Equal(t, "sunder run '--schedule="+out+"/run/replays/s.json'", l.Findings["a"].Replay.Command)
-	require.Equal(t, "sunder run --ledger part/gone/l.json", result.Outcomes[0].Command)
+	require.Equal(t, "sunder run --ledger part/gone/l.json", l.Findings["b"].Command)
 }
 
-// findsA is a checker that may find the anomaly a, and may go on after it.
-type findsA struct{ finds, continues bool }
-
-func (c findsA) Check(context.Context, *history.History) checking.Result {
-	rest := checking.NewTally(1, "call", nil).Passf("nothing else")
-	if !c.finds {
-		return rest
-	}
-	found := checking.Result{Verdict: checking.Invalid, Findings: []checking.Finding{{Anomaly: checking.Anomaly{Name: "a"}}}}
-	return checking.Combine(rest, checking.Violation{Result: found, Continued: c.continues})
+// withBase gives a search a base, whose build fails with an error if that is not nil.
+func withBase(s Search, broken error) Search {
+	s.Pin = []string{"--pin=change"}
+	s.Base = &Base{Name: "main", Pin: []string{"--pin=base"}, Changed: []string{"a.f.1"}, Prepare: func(context.Context) error { return broken }}
+	return s
 }
 
 func TestFindingsOfTheBaseAreLeftOut(t *testing.T) {
@@ -342,22 +452,15 @@ func TestFindingsOfTheBaseAreLeftOut(t *testing.T) {
 		tries      int
 		why        string
 	}{
-		"the base has it":    {[]string{`"log/a"`, `"log/a"`}, []string{"runs passed"}, nil, 1, "in 2, the base also has log/a"},
-		"it may hide others": {[]string{`"log/a"`}, []string{"runs unknown", "unknown run 1 unknown"}, nil, 1, "stopped at a tolerated finding"},
-		"it has a part":      {[]string{`"log/a","log/b"`}, []string{"runs passed", "log/b failed"}, nil, baseTries, "The base main did not show it in 4 runs."},
-		"it is not tested":   {[]string{`"log/a"`}, []string{"runs passed", "log/a failed"}, os.ErrInvalid, 0, "The base main could not be tested"},
+		"the base has it":    {[]string{"log/a", "log/a"}, []string{"runs passed"}, nil, 1, "in 2, the base also has log/a"},
+		"it may hide others": {[]string{"log/a stopped-at-finding"}, []string{"runs unknown", "unknown run 1 unknown"}, nil, 1, checking.StoppedAtFinding.Remedy()},
+		"it hides another":   {[]string{"log/a > log/b"}, []string{"runs passed", "log/b failed"}, nil, baseTries, "did not show it"},
+		"it has a part":      {[]string{"log/a log/b"}, []string{"runs passed", "log/b failed"}, nil, baseTries, "The base main did not show it in 4 runs."},
+		"it is not tested":   {[]string{"log/a"}, []string{"runs passed", "log/a failed"}, os.ErrInvalid, 0, "The base main could not be tested"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := scripted(t, t.TempDir(), c.runs...)
-			s.Pin, s.FailFast = []string{"--pin=change"}, true
-			s.Base = &Base{Name: "main", Pin: []string{"--pin=base"}, Changed: []string{"a.f.1"}, Prepare: func(context.Context) error { return c.broken }}
-			s.Base.Checkers = checkers.Registry{}
-			for name, e := range checkers.Default() {
-				e.New = func(checking.Options, string) checking.Checker {
-					return findsA{name == "log", c.want[0] == "runs passed"}
-				}
-				s.Base.Checkers[name] = e
-			}
+			s := withBase(scripted(t.TempDir(), c.runs...), c.broken)
+			s.FailFast = true
 			s.Ended = func(r Run) {
 				input, err := ledger.Read(strings.TrimPrefix(r.Args[len(r.Args)-1], "--ledger="))
 				require.NoError(t, err)
@@ -366,11 +469,53 @@ func TestFindingsOfTheBaseAreLeftOut(t *testing.T) {
 			result := finish(t, s)
 			require.Equal(t, c.want, statuses(result))
 			require.Contains(t, result.Outcomes[len(c.want)-1].Why, c.why)
-			all := strings.Join(calls(t, s), " ")
+			all := strings.Join(calls(s), " ")
 			require.Equal(t, c.tries, strings.Count(all, "--pin=base"))
 			require.Equal(t, len(c.runs), strings.Count(all, "--pin=change"))
 			require.NotContains(t, all, "--fail-fast")
 			require.NotContains(t, result.Outcomes[0].Command, "--pin")
 		})
 	}
+}
+
+func TestTheOrderOfEventsDoesNotMatterToTheBase(t *testing.T) {
+	t.Run("it shows a finding later", func(t *testing.T) {
+		s := withBase(scripted(t.TempDir(), "log/a", "log/a", "log/b"), nil)
+		override(s, "--pin=base", append(repeat("valid", baseTries), "log/a log/b")...)
+		result := finish(t, s)
+		require.Equal(t, []string{"runs passed"}, statuses(result))
+		require.Contains(t, result.Outcomes[0].Why, "3 valid, 0 invalid")
+		l, err := ledger.Read(s.Out)
+		require.NoError(t, err)
+		require.Empty(t, l.Findings)
+	})
+	t.Run("it shows it in another shard", func(t *testing.T) {
+		var dirs []string
+		for i, ofBase := range []string{"valid", "log/a"} {
+			s := withBase(scripted(t.TempDir(), "log/a"), nil)
+			s.Shard = i + 1
+			s.Shards = 2
+			override(s, "--pin=base", ofBase)
+			finish(t, s)
+			dirs = append(dirs, s.Out)
+		}
+		require.Equal(t, reports.Passed, merge(t, t.TempDir(), dirs...).Worst())
+		require.Equal(t, reports.Passed, merge(t, t.TempDir(), dirs[1], dirs[0]).Worst())
+	})
+	for n := 1; n <= 3; n++ {
+		t.Run(fmt.Sprint("a kill in process ", n), func(t *testing.T) {
+			out := t.TempDir()
+			killIn(t, n, withBase(scripted(out, "log/a", "valid"), nil))
+			require.Equal(t, []string{"runs passed"}, statuses(finish(t, withBase(scripted(out, "valid"), nil))))
+		})
+	}
+}
+
+// A replayed schedule can trigger a known bug that the search avoids. That says nothing about the search's finding.
+func TestAnAvoidedBugOfTheBaseExcusesNothing(t *testing.T) {
+	s := withBase(scripted(t.TempDir(), "log/avoided"), nil)
+	s.FailFast = true
+	s.Flags = func(map[string]string) map[string]string { return map[string]string{"schedule": "short.json"} }
+	override(s, "--pin=base", "log/avoided")
+	require.Equal(t, []string{"runs passed", "log/avoided failed"}, statuses(finish(t, s)))
 }

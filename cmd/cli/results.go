@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/index"
+)
+
+// This file connects suite, search, merge and report to their record, and displays its result.
+
+// system returns the machine on which jobs make their runs.
+func (a app) system() record.System {
+	return record.Machine{
+		Runner:  sunder.Runner{Checkers: a.Checkers, Renderers: a.Renderers},
+		Sweeper: a.sweep,
+		Describe: func(args []string) (harness.Test, bool) {
+			p, err := a.planOf(args)
+			if err != nil {
+				return harness.Test{}, false
+			}
+			_ = targetset.Close(p.Test.Target) // idle connections
+			return *p.Test, true
+		},
+	}
+}
+
+// directories matches the directories of a path that begins at the root or at the working directory.
+var directories = regexp.MustCompile(`([=,])\.{0,2}/([^,]*/)?`)
+
+// portable returns arguments without the parts that differ between machines. [app.tested] covers the files' content.
+func portable(args []string) (kept []string) {
+	for _, arg := range args {
+		if flag, _, _ := strings.Cut(arg, "="); flag == "--source" || flag == "--hosts" {
+			arg = flag
+		}
+		kept = append(kept, directories.ReplaceAllString(arg, "$1"))
+	}
+	return kept
+}
+
+func usageUnlessInterrupted(cmd *cobra.Command, err error) error {
+	return cmp.Or(cmd.Context().Err(), cmdline.Usage(cmd, err))
+}
+
+// exitOf returns the error for the exit code of a result.
+func exitOf(ctx context.Context, s reports.Suite) error {
+	switch worst := s.Worst(); {
+	case worst == reports.Passed:
+		return nil
+	case worst == reports.Failed:
+		return cmdline.ExitCode(child.Invalid)
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case worst == reports.Broken:
+		return cmdline.ExitCode(child.Error)
+	}
+	return cmdline.ExitCode(child.Unknown)
+}
+
+// display returns the function that prints the result in a directory. The last line is the path of its page.
+func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.Result) {
+	return func(r record.Result) {
+		for _, warning := range r.Warnings {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\n", console.OneLine(warning))
+		}
+		if os.Getenv("GITHUB_ACTIONS") == "true" {
+			annotate(cmd.ErrOrStderr(), r.Suite)
+		}
+		if format != cmdline.JSON {
+			printOutcomes(cmd.OutOrStdout(), dir, r.Suite)
+		} else if err := console.WriteJSON(cmd.OutOrStdout(), r.Suite); err != nil {
+			printError(cmd.ErrOrStderr(), err)
+		}
+	}
+}
+
+func printOutcomes(w io.Writer, dir string, s reports.Suite) {
+	page := reports.IndexFile
+	for _, o := range s.Outcomes {
+		if o.Class == record.RunsClass {
+			page = record.SearchPageFile
+		}
+		switch {
+		case o.Status != reports.Passed:
+			fmt.Fprintf(w, "%-8s %s\n         %s\n", o.Status, console.OneLine(o.Name), console.OneLine(o.Why))
+			if o.Command != "" {
+				fmt.Fprintf(w, "         %s\n", console.EscapeLine(o.Command))
+			}
+		case o.Class == record.RunsClass:
+			fmt.Fprintf(w, "%-8s %s: %s\n", o.Status, o.Name, console.OneLine(o.Why))
+		}
+	}
+	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
+		s.Name, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),
+		s.Count(reports.NotRun), s.Took.Round(time.Second))
+	fmt.Fprintln(w, filepath.Join(dir, page))
+}
+
+// annotate shows a result in GitHub Actions.
+func annotate(w io.Writer, s reports.Suite) {
+	fmt.Fprint(w, index.Annotations(s))
+	if path := os.Getenv("GITHUB_STEP_SUMMARY"); path != "" {
+		if err := appendFile(path, index.Markdown(s)); err != nil {
+			fmt.Fprintf(w, "warning: the job's summary: %v\n", err)
+		}
+	}
+}
+
+func appendFile(path, text string) error {
+	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Close())
+}
+
+// refreshIndex writes the index of a directory, after completing the results of the suites in it that were killed.
+func (a app) refreshIndex(ctx context.Context, dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		below := filepath.Join(dir, e.Name())
+		if !e.IsDir() || !record.Exists(below) {
+			continue
+		}
+		if s, readErr := reports.ReadSuite(below); readErr != nil || !s.Done {
+			err = errors.Join(err, a.refresh(ctx, below))
+		}
+	}
+	return errors.Join(err, a.refresh(ctx, dir), index.Write(dir))
+}
+
+// refresh computes the result of the suite or search in a directory again, unless it has none or is still running.
+func (a app) refresh(ctx context.Context, dir string) error {
+	if !record.Exists(dir) {
+		return nil
+	}
+	d, err := record.Open(ctx, a.system(), dir)
+	if errors.Is(err, dirlock.ErrHeld) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	if d.Job().Started.IsZero() && !exists(filepath.Join(dir, reports.RecordFile)) {
+		return nil // its suite.json may be another program's
+	}
+	return search.Refresh(ctx, d)
+}

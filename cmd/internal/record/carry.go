@@ -1,0 +1,70 @@
+package record
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// successor returns the record with which a search begins in the directory of r. What r has shown but never reported is
+// carried over, provided that both test the same thing. Otherwise it is named in a warning.
+func (r Record) successor(p Plan) Record {
+	next := Record{Jobs: []Job{{Plan: p, State: Running}}}
+	for _, problem := range r.Problems {
+		if problem.Reason == Damaged && !r.Reported {
+			next.Problems = append(next.Problems, problem)
+		}
+	}
+	for _, j := range r.Jobs {
+		// The merge reports for a shard, and will see only the retry.
+		retried := j.Shards > 0 && j.State != Finished && !r.Merged
+		if r.Reported && !retried {
+			continue
+		}
+		conflict := j.Tested.Conflict(p.Tested)
+		inBase := j.InBase()
+		for _, a := range j.Attempts {
+			end := a.End.Without(inBase)
+			switch {
+			case a.Role == OfCase:
+			case a.Role == OfBase:
+				if conflict == nil && len(a.End.Violations) > 0 {
+					next.Jobs[0].carry(a)
+				}
+			case !end.mustBeReported(a.Role):
+			case conflict == nil:
+				next.Jobs[0].carry(a)
+			case a.Dir != "":
+				next.warn("an earlier search did not get to report the run in %s (%s). It does not count here, "+
+					"because the two searches differ: %v", a.Dir, end.brief(), conflict)
+			}
+		}
+	}
+	return next
+}
+
+// mustBeReported reports whether a run says something against the server. Errors of the machine may have been fixed.
+func (e End) mustBeReported(role Role) bool {
+	if len(e.Violations) > 0 || e.Exits != "" || e.Reason == Damaged {
+		return true
+	}
+	harmless := []checking.Reason{"", checking.TestedTooLittle, checking.BugMissed}
+	return role != Replay && e.Status == reports.Unknown && !slices.Contains(harmless, e.Reason)
+}
+
+func (e End) brief() string {
+	if len(e.Violations) == 0 {
+		return string(e.Reason)
+	}
+	return strings.Join(e.Signatures(), ", ")
+}
+
+func (j *Job) carry(a Attempt) {
+	a.Carried = true
+	if a.Role == Unplanned {
+		a.Role = OfSearch
+	}
+	j.add(a)
+}

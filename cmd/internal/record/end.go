@@ -1,0 +1,219 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// maxWhy limits the description of a violation.
+const maxWhy = 2000
+
+// evidence is what a run has left in its directory.
+type evidence struct {
+	// results is nil if the run recorded nothing that can be read.
+	results *Results
+	// rechecked says that the results come from a check of the history, because the run's own are missing.
+	rechecked bool
+	// damage says why a file that is there could not be used.
+	damage error
+}
+
+// examine reads the results of a run, or else checks its history.
+func examine(ctx context.Context, sys System, dir string) evidence {
+	results, err := readResults(dir)
+	if err == nil {
+		return evidence{results: &results}
+	}
+	e := evidence{rechecked: true}
+	if !errors.Is(err, fs.ErrNotExist) {
+		e.damage = err
+	}
+	// An interrupt must not turn a violation into an unfinished check. The checkers have time limits of their own.
+	switch results, err := sys.Check(context.WithoutCancel(ctx), dir, nil); {
+	case err == nil:
+		e.results = &results
+	case !errors.Is(err, fs.ErrNotExist):
+		e.damage = errors.Join(e.damage, fmt.Errorf("check the history in %s: %w", dir, err))
+	}
+	return e
+}
+
+// A process is what a job saw of the end of a run.
+type process struct {
+	child.Ended
+	// err is set if it could not be started, or was killed.
+	err error
+	// interrupted says that the job was told to stop. exceeded is the run's time limit, if that has passed.
+	interrupted bool
+	exceeded    time.Duration
+}
+
+// classify decides how an attempt ended. p is nil if the job did not see it end. The results decide, provided that the
+// exit code agrees with them. A violation counts however the run ended.
+func classify(expect reports.Expectation, e evidence, p *process) End {
+	end := End{Status: reports.NotRun}
+	if e.results != nil {
+		end = e.results.judge(expect)
+	}
+	end.Recovered = p == nil
+
+	var why string
+	switch violated := end.Status == reports.Failed && len(end.Violations) > 0; {
+	case violated:
+		return end
+	case e.damage != nil:
+		end.Status = reports.Broken
+		end.Reason = Damaged
+		end.Why = e.damage.Error()
+		return end
+	case p == nil || p.stopped():
+		return end
+	case p.exceeded > 0 && p.Code != child.Error: // the error of a failed clean-up says what is left to do
+		why = fmt.Sprintf("it did not finish in %s, and was stopped", p.exceeded)
+	case p.err != nil:
+		why = p.err.Error()
+	case e.rechecked:
+		why = fmt.Sprintf("exit code %d and no verdict: %s", p.Code, p.Stderr)
+	case !p.agrees() || end.Status == reports.NotRun:
+		why = fmt.Sprintf("%s (exit code %d, and its results say %s: %s)",
+			e.results.Summary.Why, p.Code, e.results.Summary.Verdict, p.Stderr)
+	default:
+		return end
+	}
+
+	// A repetition may replace an error only if that hides nothing that the run has shown.
+	showedNothing := end.Status == reports.NotRun || end.Status == reports.Passed
+	end.Unfinished = showedNothing && p.exceeded == 0
+	end.Status = reports.Broken
+	end.Reason = ""
+	end.Why = why
+	return end
+}
+
+// stopped reports whether the process ended because the job was told to stop.
+func (p process) stopped() bool {
+	return p.interrupted && (p.Code == child.Interrupted || p.err != nil)
+}
+
+func (p process) agrees() bool {
+	_, same := p.Says()
+	return same
+}
+
+// judge compares results with an expectation.
+func (r Results) judge(expect reports.Expectation) End {
+	s := r.Summary
+	end := End{Server: s.Target, Took: s.Duration, Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
+	end.Status, end.Reason, end.Why = expect.Judge(s, r.Trouble)
+	if end.Status == reports.Unknown {
+		end.Reason = cmp.Or(end.Reason, checking.Undecided)
+		end.Why = strings.TrimSuffix(end.Why, ".") + ". Remedy: " + end.Reason.Remedy()
+	} else {
+		end.Reason = ""
+	}
+	for _, what := range s.Unchecked {
+		end.Caveats = append(end.Caveats, "not checked: "+what)
+	}
+
+	var lines []string
+	for _, exit := range s.Exits {
+		lines = append(lines, fmt.Sprintf("%s exited by itself at %s. Its last lines:", exit.Node, prose.Seconds(exit.At)))
+		lines = append(lines, exit.Log...)
+	}
+	end.Exits = strings.Join(lines, "\n")
+	return end
+}
+
+// violations returns at least one violation for an invalid run. A checker without signatures stands for its own.
+func (r Results) violations() (all []Violation) {
+	s := r.Summary
+	if s.Verdict != checking.Invalid {
+		return nil
+	}
+	signatures := s.Signatures
+	if len(signatures) == 0 {
+		signatures = s.Violated
+	}
+	if len(signatures) == 0 {
+		signatures = []string{s.Verdict.String()}
+	}
+
+	described := map[string]string{}
+	for _, result := range r.Results {
+		for _, f := range result.Findings {
+			described[f.Signature] = cmp.Or(described[f.Signature], f.Anomaly.Why)
+		}
+	}
+	for _, signature := range signatures {
+		all = append(all, Violation{signature, foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)})
+	}
+
+	if s.Found != nil {
+		checker, _, _ := strings.Cut(s.Found.Checker, ":")
+		if i := slices.IndexFunc(all, func(v Violation) bool { return strings.HasPrefix(v.Signature, checker+"/") }); i > 0 {
+			all[0], all[i] = all[i], all[0]
+		}
+	}
+	return all
+}
+
+// conclude returns an attempt in the directory root with its end.
+func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, e evidence, seen *process) Attempt {
+	end := classify(p.expectation(a), e, seen)
+	if e.results != nil {
+		a.Command = cmp.Or(e.results.Summary.Command, a.Command)
+	}
+	if p.HasBase && len(end.Violations) > 0 {
+		end.excuse(ctx, sys, filepath.Join(root, a.Dir), e.results.Trouble)
+	}
+	ignored := history.KnownBug{Signatures: a.Ignored}
+	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool { return ignored.Causes(v.Signature) })
+	a.End = &end
+	return a
+}
+
+// excuse sets Excused, by checking the run again with its violations accepted. A checker may then find further ones,
+// which the base must show too.
+func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
+	for {
+		accepted := e.Signatures()
+		results, err := sys.Check(context.WithoutCancel(ctx), dir, accepted)
+		if err != nil {
+			e.Excused = &End{Status: reports.Broken, Why: fmt.Sprintf("check the history again: %v", err), Exits: e.Exits}
+			return
+		}
+		results.Trouble = trouble
+		rest := results.judge(reports.ExpectValid)
+		if rest.Status != reports.Failed {
+			e.Excused = &rest
+			return
+		}
+		more := slices.DeleteFunc(rest.Violations, func(v Violation) bool { return slices.Contains(accepted, v.Signature) })
+		if len(more) == 0 { // they cannot be accepted
+			return
+		}
+		e.Violations = append(e.Violations, more...)
+	}
+}
+
+// Signatures returns those of the violations.
+func (e End) Signatures() (all []string) {
+	for _, v := range e.Violations {
+		all = append(all, v.Signature)
+	}
+	return all
+}

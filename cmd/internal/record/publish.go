@@ -1,0 +1,162 @@
+package record
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/index"
+)
+
+// SearchPageFile is the name of a search's page.
+const SearchPageFile = "search.html"
+
+// An output is a file that displays a result.
+type output struct {
+	name   string
+	render func(io.Writer, Result) error
+}
+
+// outputs returns the outputs in the order of writing. The index reads suite.json.
+func (d *Dir) outputs() []output {
+	all := []output{
+		{reports.SuiteFile, func(w io.Writer, r Result) error {
+			encoder := json.NewEncoder(w)
+			encoder.SetIndent("", "  ")
+			return encoder.Encode(r.Suite)
+		}},
+		{reports.JUnitFile, func(w io.Writer, r Result) error { return index.JUnit(w, r.Suite) }},
+		{reports.SummaryFile, func(w io.Writer, r Result) error {
+			_, err := io.WriteString(w, index.Markdown(r.Suite))
+			return err
+		}},
+	}
+	if index.Replaceable(d.Path) == nil {
+		all = append(all, output{reports.IndexFile, func(w io.Writer, _ Result) error { return index.Draw(d.Path, w) }})
+	}
+	if d.SearchPage != nil {
+		all = append(all, output{SearchPageFile, d.SearchPage})
+	}
+	return all
+}
+
+// withdraw removes the outputs.
+func (d *Dir) withdraw() (err error) {
+	for _, o := range d.outputs() {
+		if !d.isOnlyCopy(o) {
+			err = errors.Join(err, d.System.Remove(filepath.Join(d.Path, o.name)))
+		}
+	}
+	return err
+}
+
+// Result returns the result so far.
+func (d *Dir) Result() Result {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.result()
+}
+
+func (d *Dir) result() Result {
+	r := d.record
+	r.Problems = slices.Concat(r.Problems, d.failures)
+	return r.Result()
+}
+
+// Publish replaces the outputs with the result so far.
+func (d *Dir) Publish() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.publish()
+}
+
+func (d *Dir) publish() error {
+	result := d.result()
+	failed := index.Replaceable(d.Path)
+	for _, o := range d.outputs() {
+		path := filepath.Join(d.Path, o.name)
+		err := d.System.Replace(path, func(w io.Writer) error { return o.render(w, result) })
+		if err == nil {
+			continue
+		}
+		failed = errors.Join(failed, fmt.Errorf("write %s: %w", path, err))
+		if !d.isOnlyCopy(o) {
+			failed = errors.Join(failed, d.System.Remove(path))
+		}
+	}
+
+	// The parent may have thousands of runs, so its index is not written after each of ours.
+	if result.Done || result.Worst() != d.shownAbove {
+		d.shownAbove = result.Worst()
+		failed = errors.Join(failed, d.publishAbove())
+	}
+	return failed
+}
+
+// isOnlyCopy reports whether an output may have a failure that the record's file lacks.
+func (d *Dir) isOnlyCopy(o output) bool {
+	if d.saved || o.name != reports.SuiteFile {
+		return false
+	}
+	shown, err := reports.ReadSuite(d.Path)
+	return err == nil && shown.Worst() == reports.Failed
+}
+
+// publishAbove updates the index of the parent directory, if sunder has written one.
+func (d *Dir) publishAbove() error {
+	above := filepath.Join(d.Path, "..")
+	path := filepath.Join(above, reports.IndexFile)
+	if ours := exists(path) && index.Replaceable(above) == nil; !ours {
+		return nil
+	}
+	return d.System.Replace(path, func(w io.Writer) error { return index.Draw(above, w) })
+}
+
+// Refresh writes the outputs of a job that no longer runs.
+func (d *Dir) Refresh(ctx context.Context) error {
+	d.writeReports(ctx)
+	return errors.Join(d.save(), d.Publish())
+}
+
+// Finish ends the job, publishes its final result, and passes that to show, which may be nil. failure is the error that
+// has ended the job, if any. All errors become part of the result, so that the outputs agree with the exit code.
+func (d *Dir) Finish(ctx context.Context, failure error, show func(Result)) Result {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	state := Finished
+	switch {
+	case ctx.Err() != nil:
+		state = Interrupted
+		if errors.Is(failure, ctx.Err()) {
+			failure = nil
+		}
+	case failure != nil:
+		state = Aborted
+	}
+	return d.report(errors.Join(failure, d.append(entry{State: state})), show)
+}
+
+func (d *Dir) report(failure error, show func(Result)) Result {
+	if failure != nil {
+		d.failures = append(d.failures, Problem("sunder", failure))
+	}
+	err := d.publish()
+	if err != nil {
+		d.failures = append(d.failures, Problem("outputs", err))
+		err = d.publish() // those that can be written say that others cannot
+	}
+
+	result := d.result()
+	if show != nil {
+		show(result)
+	}
+	if err == nil {
+		_ = d.append(entry{Reported: true}) // without it, the next search reports the findings again
+	}
+	return result
+}

@@ -1,0 +1,231 @@
+// Package record decides the result of a job: a suite, a search or a score, or one shard of it.
+//
+// A job appends to a [Record] in its directory: the plan before the first run, each attempt before it starts, and the
+// end of each attempt. [Record.Result] is a pure function of that record. Exit codes, pages and all other outputs only
+// display its value, and merging concatenates records.
+//
+// A violation cannot be lost between a run and the result, because at every moment something leads to it:
+//
+//   - An attempt is recorded with its directory before it starts. If it has no end, [Load] reads the results in that
+//     directory, or else checks the history there.
+//   - A run's directory is removed only after the end of its attempt is on disk.
+//   - If the record loses lines, Load finds the attempts again in suite.json and among the directories.
+//
+// An output cannot be wrongly green, because a planned run counts as not run until an attempt of it has ended, and an
+// output that cannot be replaced is removed.
+package record
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// A Record is all that is known about the jobs in one directory.
+type Record struct {
+	Jobs []Job
+	// Problems are errors that belong to no run, such as a damaged file.
+	Problems []reports.Outcome
+	// Warnings do not affect the result.
+	Warnings []string
+	// Merged says that the jobs come from other directories, so all their shards must be present.
+	Merged bool
+	// Reported says that the command has displayed its final result.
+	Reported bool
+}
+
+// A Job is one attempt of a suite, a search or a score, or of one of its shards.
+type Job struct {
+	Plan
+	Attempts []Attempt
+	Remarks  []Remark
+	State    State
+	Took     time.Duration
+}
+
+// Kind is the command of a job.
+type Kind string
+
+// The kinds of jobs.
+const (
+	Suite  Kind = "suite"
+	Search Kind = "search"
+)
+
+// State says whether a job has stopped, and why.
+type State string
+
+// The states of a job.
+const (
+	Running     State = "running" // or killed
+	Finished    State = "finished"
+	Interrupted State = "interrupted"
+	Aborted     State = "aborted" // by an error
+)
+
+// A Plan is what a job sets out to do.
+type Plan struct {
+	Kind    Kind      `json:"kind"`
+	Name    string    `json:"name"`
+	Started time.Time `json:"started"`
+	// Shard counts from 1. It and Shards are 0 for a whole job.
+	Shard  int `json:"shard,omitempty"`
+	Shards int `json:"shards,omitempty"`
+	// Tested is the same for all shards.
+	Tested Identity `json:"tested,omitempty"`
+	// Cases are the test cases of this shard. A search has one, which stands for all its runs.
+	Cases []reports.Outcome `json:"cases"`
+	// HasBase says that a search leaves out the findings that a base revision has too.
+	HasBase bool `json:"has_base,omitempty"`
+	// Earlier names the directories that were there before the job, and are no part of it.
+	Earlier []string `json:"earlier,omitempty"`
+	// Imported says that the job is known only from its suite.json, as those of earlier releases are.
+	Imported bool `json:"imported,omitempty"`
+}
+
+// An Identity names what a job tests: its plan, its servers and the inputs that affect a verdict. It is nil if that was
+// not recorded.
+type Identity map[string]string
+
+// Conflict returns an error that names a difference between two identities, if both were recorded.
+func (id Identity) Conflict(other Identity) error {
+	if id == nil || other == nil {
+		return nil
+	}
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(id)), slices.Sorted(maps.Keys(other))) {
+		if id[key] != other[key] {
+			return fmt.Errorf("%q is %q in one and %q in the other", key, id[key], other[key])
+		}
+	}
+	return nil
+}
+
+// Role says how an attempt counts.
+type Role string
+
+// The roles of attempts.
+const (
+	// OfCase is an attempt of a planned test case.
+	OfCase Role = "case"
+	// Unplanned is a run whose test case is not known. It has an outcome of its own.
+	Unplanned Role = "unplanned"
+	// OfSearch is one of the runs that a search counts.
+	OfSearch Role = "search"
+	// Replay repeats a finding. It counts only if it finds something else.
+	Replay Role = "replay"
+	// OfBase tests the base revision. Its findings excuse those of other attempts.
+	OfBase Role = "base"
+)
+
+// An Attempt is one process of 'sunder run'.
+type Attempt struct {
+	// Number identifies it within its job, and counts from 1.
+	Number int  `json:"number"`
+	Role   Role `json:"role"`
+	// Case is the index of its test case, if its role is [OfCase].
+	Case    int       `json:"case,omitempty"`
+	Started time.Time `json:"started"`
+	Command string    `json:"command,omitempty"`
+	// Dir is relative to the record. It is empty if the directory was removed.
+	Dir string `json:"dir,omitempty"`
+	// Ignored has the signatures of known bugs that the attempt's faults may trigger, and that the job avoids.
+	Ignored []string `json:"ignored,omitempty"`
+	// Carried says that it was made by an earlier search, which never reported it.
+	Carried bool `json:"carried,omitempty"`
+	// End is nil while it runs, and after the job was killed.
+	End *End `json:"end,omitempty"`
+}
+
+// An End is the result of an attempt.
+type End struct {
+	Status reports.Status  `json:"status"`
+	Reason checking.Reason `json:"reason,omitempty"`
+	Why    string          `json:"why,omitempty"`
+	Took   time.Duration   `json:"took_ns,omitempty"`
+	// Name and Class replace those of the test case, if the attempt is [Unplanned].
+	Name  string `json:"name,omitempty"`
+	Class string `json:"class,omitempty"`
+	// Server is the target with its version.
+	Server string `json:"server,omitempty"`
+	// Violations begin with one of the checker that first had evidence.
+	Violations []Violation `json:"violations,omitempty"`
+	// Exits describes the servers that exited by themselves, with their last lines.
+	Exits string `json:"exits,omitempty"`
+	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.
+	Caveats []string `json:"caveats,omitempty"`
+	// Excused is the end that the run has if the base shows all its violations. It is computed at once, because the
+	// base may show them only after the run's directory is gone.
+	Excused *End `json:"excused,omitempty"`
+	// Unfinished marks an error of a run that left no results. A resumed job repeats it.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// Recovered says that the job did not see the attempt end.
+	Recovered bool `json:"recovered,omitempty"`
+}
+
+// A Violation is one kind of violation in a run.
+type Violation struct {
+	Signature string `json:"signature"`
+	Why       string `json:"why"`
+}
+
+// A Remark is what further attempts have shown about a finding.
+type Remark struct {
+	Signature string `json:"signature"`
+	// Role is that of those attempts.
+	Role Role   `json:"role"`
+	Text string `json:"text"`
+	// Command, if set, reproduces the finding better than that of its run.
+	Command string `json:"command,omitempty"`
+}
+
+// Damaged is the reason of an error that is due to a damaged file.
+const Damaged checking.Reason = "damaged-file"
+
+// Problem returns the outcome that stands for an error of no particular run.
+func Problem(name string, err error) reports.Outcome {
+	return reports.Outcome{Name: name, Class: name, Part: true, Status: reports.Broken, Why: err.Error()}
+}
+
+// Damage returns the problem of a file that cannot be read whole.
+func Damage(path string, err error) reports.Outcome {
+	o := Problem(path, err)
+	o.Reason = Damaged
+	return o
+}
+
+// add appends an attempt, and returns it with its number.
+func (j *Job) add(a Attempt) Attempt {
+	a.Number = j.nextNumber()
+	j.Attempts = append(j.Attempts, a)
+	return a
+}
+
+func (j *Job) nextNumber() int {
+	if len(j.Attempts) == 0 {
+		return 1
+	}
+	return j.Attempts[len(j.Attempts)-1].Number + 1
+}
+
+// expectation returns the result with which an attempt passes.
+func (p Plan) expectation(a Attempt) reports.Expectation {
+	if a.Role == OfCase {
+		return reports.Expectation(p.Cases[a.Case].Expect)
+	}
+	return reports.ExpectValid
+}
+
+// Has reports whether the record has a job of a kind.
+func (r Record) Has(kind Kind) bool {
+	return slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Kind == kind })
+}
+
+func (r *Record) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(r.Warnings, text) {
+		r.Warnings = append(r.Warnings, text)
+	}
+}

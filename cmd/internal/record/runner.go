@@ -1,0 +1,141 @@
+package record
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// A Runner runs the test cases of a suite. Its functions take the index of a test case in the plan.
+type Runner struct {
+	// Jobs is the number of concurrent runs. No run starts that would end after Deadline, unless that is zero.
+	Jobs     int
+	Deadline time.Time
+	// Args returns the arguments of 'sunder run'.
+	Args func(i int) []string
+	// AtLeast and AtMost return the expected and the worst-case duration of a run.
+	AtLeast, AtMost func(i int) time.Duration
+	// Prepare builds what a run needs, before its time limit begins. It may be nil.
+	Prepare func(ctx context.Context, i int) error
+
+	// These are never called concurrently, and may be nil. Warn receives errors in writing intermediate outputs.
+	Began func(i int, o reports.Outcome)
+	Ended func(done int, o reports.Outcome)
+	Warn  func(error)
+}
+
+// progress is the state of [Runner.Run].
+type progress struct {
+	Runner
+	dir *Dir
+
+	mu      sync.Mutex
+	done    int
+	failure error
+}
+
+// Run starts a suite, or resumes it if the directory has one with this plan. It runs the test cases that have no result
+// yet, and publishes the result after each. It stops with an error if the record cannot be written.
+func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
+	if len(d.record.Jobs) > 0 && d.CheckResume(plan) == nil {
+		err = d.Resume(ctx)
+	} else {
+		err = d.Start(ctx, plan)
+	}
+	if err != nil {
+		return err
+	}
+
+	p := &progress{Runner: r, dir: d}
+	cases := d.job().cases()
+	var missing []int
+	for i, settled := range d.job().settled() {
+		if !settled {
+			missing = append(missing, i)
+		}
+	}
+	p.done = len(cases) - len(missing)
+	p.publish()
+
+	slots := make(chan struct{}, r.Jobs)
+	var wait sync.WaitGroup
+	for _, i := range missing {
+		slots <- struct{}{}
+		o := cases[i]
+		if state := p.begin(ctx, i, o); state != Running {
+			o.Why = whyNotRun[state]
+			p.end(o, nil)
+			<-slots
+			continue
+		}
+		wait.Go(func() {
+			defer func() { <-slots }()
+			a, err := p.attempt(ctx, i)
+			if a.End != nil {
+				o = a.outcome(o)
+			}
+			p.publish()
+			p.end(o, err)
+		})
+	}
+	wait.Wait()
+	return p.failure
+}
+
+// begin returns [Running] if a test case may start, and otherwise the reason why not.
+func (p *progress) begin(ctx context.Context, i int, o reports.Outcome) State {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Began != nil {
+		p.Began(i, o)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return Interrupted
+	case p.failure != nil:
+		return Aborted
+	case !p.Deadline.IsZero() && p.AtLeast(i) > time.Until(p.Deadline):
+		return Finished
+	}
+	return Running
+}
+
+func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
+	a := Attempt{Role: OfCase, Case: i}
+	if p.Prepare != nil {
+		switch err := p.Prepare(ctx, i); {
+		case ctx.Err() != nil:
+			return a, nil //nolint:nilerr // the test case stays not run
+		case err != nil:
+			a.End = &End{Status: reports.Broken, Why: err.Error(), Unfinished: true}
+			return p.dir.addAttempt(a)
+		}
+	}
+	a, err := p.dir.Begin(a, "", p.Args(i))
+	if err != nil {
+		return a, err
+	}
+	a, _, err = p.dir.Run(ctx, a, p.Args(i), p.AtMost(i))
+	return a, err
+}
+
+func (p *progress) publish() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.dir.Publish(); err != nil && p.Warn != nil {
+		p.Warn(err)
+	}
+}
+
+func (p *progress) end(o reports.Outcome, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failure = errors.Join(p.failure, err)
+	p.done++
+	if p.Ended != nil {
+		p.Ended(p.done, o)
+	}
+}

@@ -1,0 +1,244 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// The classes of the outcomes of a search, besides those of its inconclusive runs.
+const (
+	RunsClass     = "runs"
+	FindingsClass = "findings"
+)
+
+// MaxExamples is how many inconclusive runs with one reason have an outcome. All exits of servers have one.
+const MaxExamples = 10
+
+// carriedLabel begins the description of what a search has taken over.
+const carriedLabel = "From an earlier search that did not finish. "
+
+// A Finding is all violations of a search that have one signature.
+type Finding struct {
+	Violation
+	// Runs counts the runs that had it, and Carried those of them that an earlier search made.
+	Runs, Carried int
+	First, Last   time.Time
+	// Attempt is the first one that had it. With is the first signature that was new in that, if it is another one.
+	Attempt Attempt
+	With    string
+}
+
+// searches computes the part of a result that comes from the runs of a search and its shards.
+type searches struct {
+	plan Plan
+	// inBase has the signatures that the base has shown, at any time and in any shard.
+	inBase   map[string]bool
+	remarks  []Remark
+	findings map[string]*Finding
+	// inconclusive has all runs that are unknown or have an error, and counted has those that are not forgiven.
+	inconclusive, counted []reports.Outcome
+	numbers               map[reports.Status]int
+	tally                 Tally
+}
+
+func newSearches(g group) *searches {
+	s := &searches{
+		plan: g.plan(), inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
+	}
+	for _, j := range slices.Concat(g...) {
+		maps.Copy(s.inBase, j.InBase())
+		s.remarks = append(s.remarks, j.Remarks...)
+	}
+	return s
+}
+
+// InBase returns the set of signatures that the base revision has shown.
+func (j Job) InBase() map[string]bool {
+	shown := map[string]bool{}
+	for _, a := range j.Attempts {
+		if a.Role == OfBase && a.End != nil {
+			for _, v := range a.End.Violations {
+				shown[v.Signature] = true
+			}
+		}
+	}
+	return shown
+}
+
+// Without returns the end of a run without the violations that the base has too.
+func (e End) Without(inBase map[string]bool) End {
+	var own []Violation
+	caveats := slices.Clip(e.Caveats)
+	for _, v := range e.Violations {
+		if inBase[v.Signature] {
+			caveats = append(caveats, "the base also has "+v.Signature)
+		} else {
+			own = append(own, v)
+		}
+	}
+	switch {
+	case len(own) > 0:
+		e.Violations = own
+	case e.Excused != nil:
+		e = *e.Excused
+	default:
+		return e
+	}
+	e.Caveats = caveats
+	return e
+}
+
+// addShard adds the attempts of a shard. It returns the outcome that stands for its runs, if it is one of a search.
+func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
+	var tally Tally
+	var finished bool
+	first := len(s.inconclusive)
+	for _, j := range jobs {
+		if j.Kind == Search && !j.Imported {
+			isSearch = true
+			finished = finished || j.State == Finished
+			runs = j.Cases[0]
+			runs.Took = j.Took
+		}
+		for _, a := range j.Attempts {
+			if a.End != nil && (a.Role == OfSearch || a.Role == Replay) {
+				a.End = new(a.End.Without(s.inBase))
+				s.addAttempt(a, &tally)
+			}
+		}
+	}
+
+	forgiven := !TooManyUnknown(tally.Reasons[checking.TestedTooLittle], tally.Runs())
+	for _, o := range s.inconclusive[first:] {
+		if o.Reason != checking.TestedTooLittle || !forgiven {
+			s.counted = append(s.counted, o)
+		}
+	}
+
+	runs.Why = tally.String()
+	switch {
+	case !finished:
+		runs.Status = reports.NotRun
+		runs.Why = "the search has not finished; " + runs.Why + "; another search with the same --out continues it"
+	case tally.Valid+tally.Invalid == 0 || !forgiven:
+		runs.Status = reports.Unknown
+		runs.Reason = checking.TestedTooLittle
+	default:
+		runs.Status = reports.Passed
+	}
+	return runs, isSearch
+}
+
+// TooManyUnknown reports whether more than one run in ten tested too little. Among hundreds of runs, a few always meet
+// a busy moment or an unlucky series of faults.
+func TooManyUnknown(unknown, runs int) bool { return 10*unknown > runs }
+
+func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
+	counts := a.Role == OfSearch && !a.Carried
+	if counts {
+		ofShard.add(*a.End)
+		s.tally.add(*a.End)
+	}
+	s.addViolations(a)
+
+	o := a.outcome(s.plan.extraCase("", ""))
+	inconclusive := o.Status == reports.Unknown || o.Status == reports.Broken
+	switch {
+	case a.End.Exits != "" && !inconclusive: // its finding may be accepted or fixed, and need not be the cause
+		o.Status = reports.Unknown
+		o.Reason = checking.NodeExited
+		o.Why = a.End.Exits
+	case a.End.Exits != "":
+		o.Reason = checking.NodeExited
+	case !inconclusive || a.Role == Replay:
+		return
+	}
+	if a.Carried {
+		o.Why = carriedLabel + o.Why
+	}
+	s.numbers[o.Status]++
+	o.Class = string(o.Status)
+	o.Name = fmt.Sprintf("%s run %d", o.Status, s.numbers[o.Status])
+	s.inconclusive = append(s.inconclusive, o)
+}
+
+func (s *searches) addViolations(a Attempt) {
+	with := ""
+	for _, v := range a.End.Violations {
+		f := s.findings[v.Signature]
+		switch {
+		case f == nil:
+			f = &Finding{Violation: v, First: a.Started, Attempt: a, With: with}
+			s.findings[v.Signature] = f
+			with = cmp.Or(with, v.Signature)
+		case a.Role == Replay:
+			continue
+		}
+		f.Runs++
+		if a.Carried {
+			f.Carried++
+		}
+		if a.Started.After(f.Last) {
+			f.Last = a.Started
+		}
+	}
+}
+
+// addTo adds the findings and the inconclusive runs to a result.
+func (s *searches) addTo(r *Result) {
+	for _, signature := range slices.Sorted(maps.Keys(s.findings)) {
+		f := *s.findings[signature]
+		if remark, ok := s.remark(signature, OfBase); ok {
+			f.Why = strings.TrimSuffix(f.Why, ".") + ". " + remark.Text
+		}
+		r.Findings = append(r.Findings, f)
+		r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
+	}
+
+	examples := map[checking.Reason]int{}
+	for _, o := range s.counted {
+		examples[o.Reason]++
+		if examples[o.Reason] <= MaxExamples || o.Reason == checking.NodeExited {
+			r.Outcomes = append(r.Outcomes, o)
+		}
+	}
+	r.Inconclusive = append(r.Inconclusive, s.inconclusive...)
+	if s.plan.Kind == Search {
+		r.Tally = s.tally
+	}
+}
+
+func (s *searches) remark(signature string, role Role) (Remark, bool) {
+	for _, r := range s.remarks {
+		if r.Signature == signature && r.Role == role {
+			return r, true
+		}
+	}
+	return Remark{}, false
+}
+
+// outcomeOf returns the failed test case that stands for a finding.
+func (s *searches) outcomeOf(f Finding) reports.Outcome {
+	o := f.Attempt.outcome(s.plan.extraCase(f.Signature, FindingsClass))
+	o.Status = reports.Failed
+	o.Why = fmt.Sprintf("In %s: %s", prose.Count(f.Runs, "run"), f.Why)
+	if f.With != "" {
+		o.Why = fmt.Sprintf("In %s, first together with %s.", prose.Count(f.Runs, "run"), f.With)
+	}
+	if f.Carried == f.Runs {
+		o.Why = carriedLabel + o.Why
+	}
+	if remark, ok := s.remark(f.Signature, Replay); ok {
+		o.Why += " " + remark.Text
+		o.Command = cmp.Or(remark.Command, o.Command)
+	}
+	return o
+}
