@@ -112,7 +112,9 @@ type app struct {
 }
 
 func (a app) scoreFlags() *scorecmd.Flags {
-	return &scorecmd.Flags{Set: a.targets(), Try: a.try, Prepare: a.prepare, NewSearch: a.newSearch}
+	return &scorecmd.Flags{
+		Set: a.targets(), System: a.system(), Try: a.try, Tested: a.tested, Prepare: a.prepare, NewSearch: a.newSearch,
+	}
 }
 
 // commandGroups returns the visible commands, in the order of the main help.

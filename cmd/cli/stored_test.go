@@ -244,6 +244,22 @@ func statusesByName(s reports.Suite) map[string]reports.Status {
 	return statuses
 }
 
+// The suite passed one run, and was killed after the next had recorded a violation.
+func TestStoredKilledSuites(t *testing.T) {
+	eachStored(t, "killed-suite/attempt", func(t *testing.T, dir string) {
+		s, err := reports.ReadSuite(dir)
+		require.NoError(t, err)
+		requireWhole(t, storedBytes(t, dir, "suite.json"), s)
+
+		merged := filepath.Join(t.TempDir(), "merged")
+		requireExit(t, child.Invalid, "merge", merged, dir)
+		requireReportKeeps(t, merged, "invalid")
+
+		requireExit(t, child.Valid, "report", dir)
+		require.Contains(t, string(storedBytes(t, dir, "index.html")), `<header class="invalid"`)
+	})
+}
+
 func storedLedger(t *testing.T, dir string) *ledger.Ledger {
 	l, err := ledger.Read(filepath.Join(dir, "ledger.json"))
 	require.NoError(t, err)

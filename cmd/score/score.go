@@ -5,6 +5,7 @@
 package score
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -102,6 +103,8 @@ type Runner struct {
 	// Search, if set, makes a run of the profile "search". It searches in the directory out for the time limit, stops at
 	// the first finding, and calls ended after each of its runs.
 	Search func(ctx context.Context, c Cell, out string, ended func(child.Ended)) error
+	// System, if set, replaces Program. The command line gives it the checkers and fleets of its catalogue.
+	System record.System
 }
 
 // A run outlasts its load by at most slack, and typically by usualSlack.
@@ -116,25 +119,59 @@ var ErrSetUp = errors.New("the score was ended, because its runs cannot be set u
 // maxSetUpErrors is how many runs of a profile in a row may fail in this way. A single one may be an accident.
 const maxSetUpErrors = 2
 
-// Run executes the runs that the score lacks or that ended in an error, and saves the score after each.
+// Planned returns runs as the score lists them until they have a result.
+func (r Runner) Planned(cells ...Cell) (plan []score.Planned) {
+	for _, c := range cells {
+		command := child.CommandLine(c.Args(r.Limit))
+		if r.searches(c) {
+			command = r.searchCommand(c)
+		}
+		plan = append(plan, score.Planned{
+			Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Reports: c.Reports, Seed: c.Seed, Command: command,
+		})
+	}
+	return plan
+}
+
+// Run executes the runs that the score lacks or that ended in an error, and saves the score before and after each.
 func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
-	began, setUpErrors := time.Now(), map[string]int{}
+	if err := os.MkdirAll(r.Out, 0o755); err != nil {
+		return err
+	}
+	s.Limit = r.Limit
+	scores := record.Scores{Score: s, Path: r.Out, System: r.System}
+	if r.System == nil {
+		scores.System = record.Machine{Program: r.Program}
+	}
+	plan := r.Planned(cells...)
+	scores.Plan(plan...)
+
+	began := time.Now()
+	setUpErrors := map[string]int{}
 	for i, c := range cells {
 		if s.Has(c.Profile, c.Bug, c.Seed) {
 			continue
 		}
-		if ctx.Err() != nil || r.Budget > 0 && time.Since(began)+r.Limit+usualSlack > r.Budget {
+		if ctx.Err() != nil {
 			break
 		}
-		run, setUp := r.run(ctx, c)
+		if r.Budget > 0 && time.Since(began)+r.Limit+usualSlack > r.Budget {
+			scores.Plan(overBudget(plan[i:])...)
+			break
+		}
+
+		run, setUp, err := r.run(ctx, scores, c, plan[i])
+		if err != nil {
+			return err
+		}
 		if ctx.Err() != nil && run.Status != score.Alarm && run.Status != score.Found {
 			break // it was cut short
 		}
-		s.Add(run)
-		if err := s.Save(r.Out); err != nil {
+		if err := scores.End(run); err != nil {
 			return err
 		}
 		r.Ended(i+1, len(cells), run)
+
 		setUpErrors[c.Profile]++
 		if setUp {
 			setUpErrors[c.Profile] = 0
@@ -143,68 +180,32 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 			return ErrSetUp
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(scores.Publish(), ctx.Err())
 }
 
-// run executes one run. setUp is false if that refused to start, or its cluster never served.
-func (r Runner) run(ctx context.Context, c Cell) (run score.Run, setUp bool) {
-	if r.Search != nil && c.searches() {
-		return r.search(ctx, c)
+func overBudget(plan []score.Planned) (marked []score.Planned) {
+	for _, p := range plan {
+		p.OverBudget = true
+		marked = append(marked, p)
 	}
-	limited, stop := context.WithTimeout(ctx, r.Limit+slack)
-	defer stop()
-	end, err := child.Run(limited, r.Program, r.Out, c.Args(r.Limit))
-	run, setUp = r.judge(c, end, err)
-	if run.Status == score.Found || run.Status == score.Missed || run.Status == score.Passed {
-		_ = os.RemoveAll(filepath.Join(r.Out, end.Dir)) // only other runs need inspection; a leftover is harmless
-		run.Dir = ""
-	}
-	return run, setUp
+	return marked
 }
 
-// judge returns the result of a child process that has ended in Out, with this error.
-func (r Runner) judge(c Cell, end child.Ended, err error) (run score.Run, setUp bool) {
-	run = score.Run{
-		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken,
-		Command: child.CommandLine(c.Args(r.Limit)),
+// run executes one run. An error means that it could not be recorded, and was not started.
+func (r Runner) run(
+	ctx context.Context, scores record.Scores, c Cell, p score.Planned,
+) (run score.Run, setUp bool, err error) {
+	if r.searches(c) {
+		return r.search(ctx, scores, c, p)
 	}
-	run.CPU, run.Dir = end.CPU, end.Dir
-	verdict, ok := end.Says()
-	switch {
-	case err != nil:
-		run.Why = err.Error()
-		return run, true
-	case !ok:
-		run.Why = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
-		return run, end.Code != child.Usage && end.Code != child.Error || served(r.Out, end.Dir)
-	}
-	of := end.Summary
-	run.Why, run.Rate, run.After, run.Reached = of.Why, of.Rate, r.Limit, of.Coverage.Reached()
-	switch {
-	case verdict == checking.Invalid && (c.Bug == "" || of.Unrelated):
-		run.Status = score.Alarm
-	case verdict == checking.Invalid:
-		run.Status = score.Found
-	case verdict == checking.Valid:
-		run.Status = score.Passed
-	case of.Missed:
-		run.Status = score.Missed
-	default:
-		run.Status = score.Unsure
-	}
-	if of.Found != nil {
-		// Cap the time at the limit, because runs that missed the bug were not observed for longer either.
-		run.After, run.Checker = min(of.Found.After, r.Limit), of.Found.Checker
-	}
-	if c.Bug != "" {
-		h, _, err := history.ReadDir(filepath.Join(r.Out, end.Dir))
-		if err != nil {
-			run.Status, run.Why = score.Broken, fmt.Sprintf("read the history: %v", err)
-			return run, true
-		}
-		explain(&run, c, of.Violated, h)
-	}
-	return run, true
+	run, end, err := scores.Run(ctx, p, c.Args(r.Limit), r.Limit+slack)
+	return run, r.wasSetUp(run, end), err
+}
+
+// wasSetUp is false if a run refused to start, or its cluster never served.
+func (r Runner) wasSetUp(run score.Run, end child.Ended) bool {
+	failed := end.Code == child.Usage || end.Code == child.Error
+	return !failed || served(r.Out, run.Dir)
 }
 
 // served reports whether the run in a directory got as far as its load.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/child/childtest"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -48,14 +49,15 @@ func TestShard(t *testing.T) {
 
 // pretend is a fake `sunder run` whose results and exit code depend on the bug's name.
 const pretend = `
-while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --bug) bug=$2;; esac; shift; done
-dir=$out/run-$$; mkdir -p $dir
+while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --dir=*) dir=${1#*=};; --bug) bug=$2;; esac; shift; done
+dir=${dir:-$out/run-$$}; mkdir -p $dir
 touch $dir/history.jsonl
 case "$bug" in
 found) v=invalid; code=1; more=',"found":{"checker":"linear","after_ns":2500000000}';;
 unrelated) v=invalid; code=1; more=',"unrelated":true';;
 missed) v=unknown; code=2; more=',"missed":true';;
-unsure) v=unknown; code=2; more='';;
+unsure) v=unknown; code=2; more=',"reason":"tested-too-little"';;
+exited) v=unknown; code=2; more=',"reason":"node-exited"';;
 crash) exit 1;;
 refused) exit 255;;
 '') v=valid; code=0; more='';;
@@ -78,7 +80,7 @@ func TestRun(t *testing.T) {
 	for _, run := range s.Runs {
 		got[run.Bug] = run.Status
 		kept := run.Dir != "" && exists(filepath.Join(out, run.Dir))
-		require.Equal(t, run.Status == score.Unsure, kept, "%s: what is to be looked at is kept", run.Bug)
+		require.Equal(t, run.Status == score.Unsure || run.Status == score.Broken, kept, "%s: what is to be looked at is kept", run.Bug)
 	}
 	require.Equal(t, map[string]score.Status{
 		"found": score.Found, "missed": score.Missed, "unsure": score.Unsure, "crash": score.Broken, "": score.Passed,
@@ -105,9 +107,34 @@ func TestRun(t *testing.T) {
 	require.ErrorIs(t, r.Run(ctx, cells, &score.Score{}), context.Canceled)
 }
 
+// runOne returns the result of a run, which must get as far as its load.
+func runOne(t *testing.T, r Runner, c Cell) score.Run {
+	scores := record.Scores{Score: &score.Score{Limit: r.Limit}, Path: r.Out, System: record.Machine{Program: r.Program}}
+	run, setUp, err := r.run(t.Context(), scores, c, r.Planned(c)[0])
+	require.NoError(t, err)
+	require.True(t, setUp)
+	require.NoError(t, scores.End(run))
+	return run
+}
+
+func TestAnAttemptIsRecordedBeforeItStarts(t *testing.T) {
+	out := t.TempDir()
+	program := childtest.Shim(t, `cp "$4/score.json" "${5#--dir=}"; exit 1`)
+	r := Runner{Program: program, Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+	var s score.Score
+	require.NoError(t, r.Run(t.Context(), Plan([]string{"swarm"}, nil, 2, "raft", 1, 1), &s))
+
+	during, err := score.Read(filepath.Join(out, s.Runs[0].Dir))
+	require.NoError(t, err)
+	require.False(t, during.Whole())
+	require.Len(t, during.Missing, 2)
+	require.Equal(t, s.Runs[0].Dir, during.Missing[0].Dir)
+	require.Empty(t, s.Missing)
+}
+
 func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
 	r := Runner{Program: childtest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
-	run, _ := r.run(t.Context(), Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
+	run := runOne(t, r, Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
 	require.Equal(t, score.Alarm, run.Status)
 	require.Equal(t, time.Minute, run.After)
 	require.True(t, exists(filepath.Join(r.Out, run.Dir)), "the run is kept")
@@ -147,6 +174,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 	}{
 		{[]string{"unsure", "missed", "found"}, score.Found},
 		{[]string{"missed", "unsure"}, score.Missed},
+		{[]string{"missed", "exited"}, score.Unsure},
 		{[]string{"", "unsure"}, score.Unsure},
 		{[]string{"missed", "crash", "missed"}, score.Broken},
 		{[]string{"missed", "unrelated"}, score.Alarm},
@@ -161,8 +189,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 			}
 			return nil
 		}
-		run, setUp := r.run(t.Context(), Cell{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
-		require.True(t, setUp)
+		run := runOne(t, r, Cell{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
 		require.Equal(t, c.want, run.Status, c.bugs)
 		require.Equal(t, c.want == score.Found || c.want == score.Alarm, run.After < r.Limit)
 		require.Equal(t, "sunder search --fail-fast --time-budget 1m0s --seed 4 --target raft --profile search --nodes 3 --bug b",

@@ -3,20 +3,23 @@ package score
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
 // searches reports whether the run is a whole search, with an empty ledger.
-func (c Cell) searches() bool { return strings.Fields(c.Profile)[0] == spec.ProfileSearch }
+func (r Runner) searches(c Cell) bool {
+	return r.Search != nil && strings.Fields(c.Profile)[0] == spec.ProfileSearch
+}
 
 // SearchArgs returns the arguments that all runs of its search have.
 func (c Cell) SearchArgs() []string {
@@ -29,45 +32,67 @@ func (c Cell) SearchArgs() []string {
 
 // search makes a search, and counts it as one run. Its time to detection includes the set-up and the checking of all
 // its runs.
-func (r Runner) search(ctx context.Context, c Cell) (sum score.Run, setUp bool) {
-	sum = score.Run{Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken}
-	dir, err := os.MkdirTemp(r.Out, "search-")
+func (r Runner) search(
+	ctx context.Context, scores record.Scores, c Cell, p score.Planned,
+) (sum score.Run, setUp bool, err error) {
+	dir, err := scores.BeginSearch(p)
 	if err != nil {
-		sum.Why = err.Error()
-		return sum, false
+		return sum, false, err
 	}
-	inner, began, runs, unsure := r, time.Now(), 0, 0
-	inner.Out = dir
-	err = r.Search(ctx, c, dir, func(end child.Ended) {
-		run, ok := inner.judge(c, end, nil)
-		runs, setUp = runs+1, setUp || ok
+
+	sum = score.Run{
+		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken, Command: p.Command, Dir: dir,
+	}
+	began := time.Now()
+	var runs, unsure int
+	var unforgiven *score.Run
+	err = r.Search(ctx, c, filepath.Join(r.Out, dir), func(end child.Ended) {
+		run := scores.JudgeInSearch(ctx, p, dir, end)
+		runs++
+		setUp = setUp || r.wasSetUp(run, end)
 		if run.Status == score.Found && runs > 1 && time.Since(began) > r.Limit { // too late
 			run.Status = score.Missed
 		}
 		if run.Status == score.Unsure {
 			unsure++
+			if unforgiven == nil && !isForgivable(end.Summary) {
+				unforgiven = &run
+			}
 		}
 		sum = add(sum, run, runs)
 	})
 	if sum.Status == score.Passed && record.TooManyUnknown(unsure, runs) {
 		sum.Status = score.Unsure
 	}
+	if foundNothing := sum.Status == score.Passed || sum.Status == score.Missed; foundNothing && unforgiven != nil {
+		sum.Status = score.Unsure
+		sum.Why = unforgiven.Why
+		sum.Dir = unforgiven.Dir
+	}
+
 	sum.After = r.Limit
 	if sum.Status == score.Found || sum.Status == score.Alarm {
 		sum.After = min(time.Since(began), r.Limit)
 	} else if err != nil {
-		sum.Status, sum.Why = score.Broken, err.Error()
+		sum.Status = score.Broken
+		sum.Why = err.Error()
+		p.Dir = dir
+		return sum, setUp, scores.RecoverAttempt(ctx, p) // the search may have failed before it passed on its last run
 	}
-	sum.Command = fmt.Sprintf("sunder search --fail-fast --time-budget %s --seed %d", r.Limit, c.Seed)
+	return sum, setUp, nil
+}
+
+// isForgivable reports whether a search may have a few unknown runs like this one.
+func isForgivable(run *reports.Summary) bool {
+	return run != nil && run.Reason == checking.TestedTooLittle && len(run.Exits) == 0
+}
+
+func (r Runner) searchCommand(c Cell) string {
+	command := fmt.Sprintf("sunder search --fail-fast --time-budget %s --seed %d", r.Limit, c.Seed)
 	for _, arg := range c.SearchArgs() {
-		sum.Command += " " + child.Quote(arg)
+		command += " " + child.Quote(arg)
 	}
-	sum.Dir = filepath.Join(filepath.Base(dir), sum.Dir)
-	if sum.Status == score.Found || sum.Status == score.Missed || sum.Status == score.Passed {
-		_ = os.RemoveAll(dir) // only other searches need inspection; a leftover is harmless
-		sum.Dir = ""
-	}
-	return sum, setUp
+	return command
 }
 
 // add adds the n-th run of a search to the sum of the earlier ones. The sum has the result of the most telling run.

@@ -37,6 +37,12 @@ type Score struct {
 	Runs     []Run         `json:"runs"`             // one entry for each run
 	// Former summarizes earlier scores, oldest first, for trends.
 	Former []Former `json:"former,omitempty"`
+	// Tested has the version or source of the server, and hashes of the files that affect a verdict.
+	Tested map[string]string `json:"tested,omitempty"`
+	// Missing lists the planned runs that have no result yet.
+	Missing []Planned `json:"missing,omitempty"`
+	// Damaged has the errors of the files whose results could not be read, by path.
+	Damaged map[string]string `json:"damaged,omitempty"`
 }
 
 // Status is how a run of a score ended.
@@ -308,9 +314,10 @@ func (s Score) Lost(former Score, profile string) (lost []string) {
 	return lost
 }
 
-// Whole reports whether every run reached a verdict.
+// Whole reports whether every planned run within the time budget reached a verdict, and no file was damaged.
 func (s Score) Whole() bool {
-	return !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Status == Broken })
+	broken := slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Status == Broken })
+	return !broken && s.unfinished() == 0 && len(s.Damaged) == 0
 }
 
 // Former is the summary of an earlier score.

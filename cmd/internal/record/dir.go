@@ -220,15 +220,8 @@ func (d *Dir) Begin(a Attempt, below string, args []string) (Attempt, error) {
 // Run runs an attempt that has begun, for at most limit, and records its end. It returns the ended attempt and its
 // process, even with an error, which says that the record could not be written.
 func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Duration) (Attempt, child.Ended, error) {
-	limited, stop := context.WithTimeout(ctx, limit)
-	defer stop()
 	dir := filepath.Join(d.Path, a.Dir)
-	var p process
-	p.Ended, p.err = d.System.Run(limited, dir, args)
-	p.interrupted = ctx.Err() != nil
-	if limited.Err() != nil && !p.interrupted {
-		p.exceeded = limit
-	}
+	p := observe(ctx, d.System, dir, args, limit)
 
 	e := examine(ctx, d.System, dir)
 	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
@@ -250,6 +243,18 @@ func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Dura
 	err = errors.Join(err, d.add(entry{Attempt: &a}))
 	d.writeReport(ctx, a)
 	return a, p.Ended, err
+}
+
+// observe runs a process for at most limit.
+func observe(ctx context.Context, sys System, dir string, args []string, limit time.Duration) (p process) {
+	limited, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	p.Ended, p.err = sys.Run(limited, dir, args)
+	p.interrupted = ctx.Err() != nil
+	if limited.Err() != nil && !p.interrupted {
+		p.exceeded = limit
+	}
+	return p
 }
 
 // Discard removes the directory of an attempt whose end has been recorded without an error, and not yet published.

@@ -3,11 +3,11 @@
 package scorecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +20,8 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	scoring "github.com/sunder-dev/sunder/cmd/score"
@@ -29,6 +31,9 @@ import (
 // Flags are the flags of the command, and the targets that it can score.
 type Flags struct {
 	targetset.Set
+	System record.System
+	// Tested returns the facts of a run that its arguments do not show.
+	Tested func(ctx context.Context, args []string, say io.Writer) (map[string]string, error)
 	// Try validates the arguments of a run.
 	Try func(args []string) error
 	// Prepare builds the servers of a run, and writes its progress to say.
@@ -74,8 +79,9 @@ such as shards, whose runs are added.
 Each run keeps its first result, unless a later one is a false alarm. Give it
 the flags of the shards: a run that they plan and no attempt has is an error.
 
-The exit code is 1 if a run had no verdict, a control run was invalid, or a bug
-was found less often than in --baseline. Otherwise it is 0.`,
+The exit code is 1 if a run within the time budget has no verdict, a control run
+was invalid, or a bug was found less often than in --baseline. A damaged file
+also gives 1, until you remove it. Otherwise the exit code is 0.`,
 		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
   sunder score --profile swarm --profile fixed     # compare, on the same seeds
   sunder score --profile swarm --profile 'swarm --nemesis swarm'
@@ -117,43 +123,66 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 	if f.attempts != "" && len(parts) > 0 {
 		return cmdline.Usage(cmd, errors.New("--attempts cannot be combined with other scores"))
 	}
-	s, err := f.begin(parts, former)
-	if err == nil && f.attempts != "" {
-		err = f.mergeAttempts(cmd.ErrOrStderr(), &s, cells)
+
+	if err := os.MkdirAll(f.out, 0o755); err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	unlock, err := dirlock.Try(f.out)
+	if onlyLooks := f.list && f.attempts == "" && len(parts) == 0; onlyLooks && errors.Is(err, dirlock.ErrHeld) {
+		return f.listRunning(cmd, former)
 	}
 	if err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	if !f.list && f.attempts == "" {
-		program, err := os.Executable()
-		if err != nil {
-			return err
-		}
-		if err := f.prepare(cmd, cells, &s); err != nil {
-			return err
-		}
-		runner := scoring.Runner{Program: program, Out: f.out, Limit: f.limit, Budget: f.budget, Search: f.search}
-		runner.Ended = func(done, of int, r score.Run) {
-			what := r.Bug
-			if what == "" {
-				what = "(no bug)"
-			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "%*d/%d  %-8s %-26s seed %-9d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
-				r.Status, what, r.Seed, r.After.Seconds(), r.Checker, r.Profile)
-			if r.Status == score.Alarm || r.Status == score.Broken || r.Status == score.Unsure {
-				fmt.Fprintf(cmd.ErrOrStderr(), "        %s\n", console.OneLine(r.Why))
-			}
-		}
-		if err := runner.Run(cmd.Context(), cells, &s); errors.Is(err, scoring.ErrSetUp) {
-			fmt.Fprintln(cmd.ErrOrStderr(), err) // the runs without a verdict fail the score
-		} else if err != nil {
-			return err
-		}
+	defer func() { _ = unlock() }() // nothing is written after it
+
+	runner := scoring.Runner{System: f.System, Out: f.out, Limit: f.limit, Budget: f.budget, Search: f.search}
+	s, err := f.begin(cmd, parts, runner.Planned(cells...), former)
+	if err != nil {
+		return cmp.Or(cmd.Context().Err(), cmdline.Usage(cmd, err))
 	}
-	if err := s.Save(f.out); err != nil {
+	if f.makesRuns() {
+		err = f.makeRuns(cmd, runner, cells, s)
+	} else {
+		err = s.Publish()
+	}
+	if err != nil {
+		return err
+	}
+	return f.conclude(cmd, *s.Score, former)
+}
+
+func (f *Flags) makesRuns() bool { return !f.list && f.attempts == "" }
+
+// listRunning prints the score that another process is writing.
+func (f *Flags) listRunning(cmd *cobra.Command, former *score.Score) error {
+	s, err := score.Read(f.out)
+	if err != nil {
 		return err
 	}
 	return f.conclude(cmd, s, former)
+}
+
+// makeRuns makes the runs that the score lacks.
+func (f *Flags) makeRuns(cmd *cobra.Command, runner scoring.Runner, cells []scoring.Cell, s record.Scores) error {
+	if err := f.prepare(cmd, cells, s); err != nil {
+		return err
+	}
+
+	say := cmd.ErrOrStderr()
+	runner.Ended = func(done, of int, r score.Run) {
+		fmt.Fprintf(say, "%*d/%d  %-8s %-26s seed %-9d %6.1f s  %-9s %s\n", len(fmt.Sprint(of)), done, of,
+			r.Status, cmp.Or(r.Bug, "(no bug)"), r.Seed, r.After.Seconds(), r.Checker, r.Profile)
+		if r.Status == score.Alarm || r.Status == score.Broken || r.Status == score.Unsure {
+			fmt.Fprintf(say, "        %s\n", console.OneLine(r.Why))
+		}
+	}
+	err := runner.Run(cmd.Context(), cells, s.Score)
+	if errors.Is(err, scoring.ErrSetUp) {
+		fmt.Fprintln(say, err) // the runs without a verdict fail the score
+		return nil
+	}
+	return err
 }
 
 // search implements [scoring.Runner].Search.
@@ -163,29 +192,51 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 		return err
 	}
 	s.Out, s.Seed, s.FailFast, s.Ended = out, c.Seed, true, func(r search.Run) { ended(r.Ended) }
-	_, err = s.Run(ctx)
+	result, err := s.Run(ctx)
+	for _, o := range result.Outcomes {
+		if o.Part { // an error of the search itself
+			err = errors.Join(err, errors.New(o.Why))
+		}
+	}
 	return err
 }
 
-// prepare builds the servers of the missing runs. Those of a profile need at most two: one with the planted bugs, and
-// one without.
-func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s *score.Score) error {
-	type server struct {
-		profile string
-		bugs    bool
-	}
-	done := map[server]bool{}
-	for _, c := range cells {
-		needed := server{c.Profile, c.Bug != ""}
-		if done[needed] || s.Has(c.Profile, c.Bug, c.Seed) {
-			continue
+// prepare records which servers the score tests, and builds those of the missing runs.
+func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s record.Scores) error {
+	for _, c := range onePerServer(cells) {
+		tested, err := f.Tested(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr())
+		if err != nil {
+			return fmt.Errorf("--profile %q: %w", c.Profile, err)
 		}
-		done[needed] = true
+		if err := s.Identify(tested); err != nil {
+			return cmdline.Usage(cmd, fmt.Errorf("cannot continue %s: %w; use another directory", f.out, err))
+		}
+	}
+
+	missing := slices.DeleteFunc(slices.Clone(cells), func(c scoring.Cell) bool { return s.Has(c.Profile, c.Bug, c.Seed) })
+	for _, c := range onePerServer(missing) {
 		if err := f.Prepare(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr()); err != nil {
 			return fmt.Errorf("--profile %q: %w", c.Profile, err)
 		}
 	}
 	return nil
+}
+
+// onePerServer returns the first run of each server. A profile has at most two: one with the planted bugs, and one
+// without.
+func onePerServer(cells []scoring.Cell) (first []scoring.Cell) {
+	type server struct {
+		profile string
+		bugs    bool
+	}
+	seen := map[server]bool{}
+	for _, c := range cells {
+		if needed := (server{c.Profile, c.Bug != ""}); !seen[needed] {
+			seen[needed] = true
+			first = append(first, c)
+		}
+	}
+	return first
 }
 
 // Plan returns the runs of this shard, and the baseline if there is one.
@@ -269,59 +320,6 @@ func groupsOf(b targetset.Bug) []string {
 	return []string{bugsAll, bugsTuned}
 }
 
-// begin loads the score in the output directory, or creates one, and merges the other scores into it.
-func (f *Flags) begin(parts []string, former *score.Score) (s score.Score, err error) {
-	if err := os.MkdirAll(f.out, 0o755); err != nil {
-		return s, err
-	}
-	s, err = score.Read(f.out)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		s = score.Score{
-			Schema: score.Schema, Started: time.Now(), Build: sunder.BuildInfo(), Limit: f.limit, Target: f.target,
-		}
-		if former != nil {
-			s.Former = append(former.Former, former.InShort()...)
-		}
-	case err != nil:
-		return s, err
-	case s.Target != f.target && !f.list:
-		return s, fmt.Errorf("%s contains a score of %s, not of %s; use another directory", f.out, s.Target, f.target)
-	case s.Limit != f.limit && !f.list:
-		return s, fmt.Errorf("%s contains a score with runs of %s; use --time-limit %s, or another directory",
-			f.out, s.Limit, s.Limit)
-	case s.Build["revision"] != sunder.BuildInfo()["revision"] && !f.list:
-		return s, fmt.Errorf("%s contains a score of revision %.12s; use another directory", f.out, s.Build["revision"])
-	}
-	for _, part := range parts {
-		other, err := score.Read(part)
-		if err != nil {
-			return s, err
-		}
-		if len(s.Runs) == 0 {
-			s.Started, s.Build, s.Limit = other.Started, other.Build, other.Limit
-		}
-		if s.Limit != other.Limit || s.Build["revision"] != other.Build["revision"] {
-			return s, fmt.Errorf("cannot merge %s: its revision of sunder differs, or its time limit (%s) is not %s",
-				part, other.Limit, s.Limit)
-		}
-		s.Merge(other)
-		for _, r := range other.Runs {
-			if r.Status == score.Alarm { // even if another part has a better result for this run
-				addAttempt(&s, r)
-			}
-		}
-	}
-	if !f.list {
-		for _, p := range f.profiles {
-			if !slices.Contains(s.Profiles, p) {
-				s.Profiles = append(s.Profiles, p)
-			}
-		}
-	}
-	return s, nil
-}
-
 // conclude prints the score, and returns an error if it is incomplete, has false alarms, or is worse than the baseline.
 func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score) error {
 	w := cmd.OutOrStdout()
@@ -377,6 +375,9 @@ func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score)
 				"mean time %s and %s (log-rank p = %.3g)\n",
 				first, second, c.Pairs, c.Only1, c.Only2, c.P, score.Seconds(c.Mean1), score.Seconds(c.Mean2), c.PTime)
 		}
+	}
+	for _, gap := range s.Gaps() {
+		fmt.Fprintln(w, console.EscapeLine(gap))
 	}
 	fmt.Fprintln(w, filepath.Join(f.out, score.HTMLFile))
 	if failed {

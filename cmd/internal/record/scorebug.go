@@ -1,4 +1,4 @@
-package score
+package record
 
 import (
 	"slices"
@@ -13,7 +13,7 @@ import (
 var ofInternals = []string{"wire", "stored", "leader", "monotonic", "state", "log"}
 
 // explain records whether the planted bug of a run was triggered, and which kinds of checkers found it.
-func explain(run *score.Run, c Cell, violated []string, h *history.History) {
+func explain(run *score.Run, c score.Planned, violated []string, h *history.History) {
 	if c.Reports {
 		triggered := slices.ContainsFunc(h.Notes().Told, func(t history.Said[history.Told]) bool {
 			return t.What.What == history.ToldBugTriggered && t.What.Bug == c.Bug

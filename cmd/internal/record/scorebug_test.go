@@ -1,4 +1,4 @@
-package score
+package record
 
 import (
 	"strings"
@@ -28,17 +28,17 @@ func TestExplain(t *testing.T) {
 	require.NoError(t, h.Notes().Err())
 	yes, no := true, false
 	for name, tt := range map[string]struct {
-		cell     Cell
+		cell     score.Planned
 		violated string
 		want     score.Run
 	}{
-		"triggered":    {Cell{Bug: "forget", Reports: true}, "", score.Run{Triggered: &yes}},
-		"another bug":  {Cell{Bug: "repeat", Reports: true}, "", score.Run{Triggered: &no}},
-		"not recorded": {Cell{Bug: "repeat"}, "", score.Run{}},
-		"rule":         {Cell{}, "wire leader:single", score.Run{RuleBroken: true}},
-		"client":       {Cell{}, "linear", score.Run{ClientHarmed: true}},
-		"both":         {Cell{}, "stored kv", score.Run{RuleBroken: true, ClientHarmed: true}},
-		"unrelated":    {Cell{}, "state recovery", score.Run{RuleBroken: true}},
+		"triggered":    {score.Planned{Bug: "forget", Reports: true}, "", score.Run{Triggered: &yes}},
+		"another bug":  {score.Planned{Bug: "repeat", Reports: true}, "", score.Run{Triggered: &no}},
+		"not recorded": {score.Planned{Bug: "repeat"}, "", score.Run{}},
+		"rule":         {score.Planned{}, "wire leader:single", score.Run{RuleBroken: true}},
+		"client":       {score.Planned{}, "linear", score.Run{ClientHarmed: true}},
+		"both":         {score.Planned{}, "stored kv", score.Run{RuleBroken: true, ClientHarmed: true}},
+		"unrelated":    {score.Planned{}, "state recovery", score.Run{RuleBroken: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var run score.Run
@@ -48,7 +48,7 @@ func TestExplain(t *testing.T) {
 	}
 	for bug, want := range map[string]score.Status{"forget": score.Found, "repeat": score.Alarm} {
 		run := score.Run{Status: score.Found}
-		explain(&run, Cell{Bug: bug, Reports: true}, []string{"linear"}, h)
+		explain(&run, score.Planned{Bug: bug, Reports: true}, []string{"linear"}, h)
 		require.Equal(t, want, run.Status, "a bug that was never triggered is not found")
 	}
 }
