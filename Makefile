@@ -76,8 +76,9 @@ examples: ## the tests of the example modules
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
 	RAPID_SEED=0 $(GO) test -count=1 -race -tags integration -p 1 -parallel 2 -timeout 60m ./...
 
-sim: ## the Raft simulation, over many more seeds than in test
+sim: ## the simulations of Raft and of suites and searches, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m
+	$(GO) test ./cmd/internal/search -run TestSimulation -sim.seeds 10000 -timeout 60m
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
@@ -120,7 +121,8 @@ release: ## archives and checksums, in dist/
 	.ci/release
 
 bench: ## benchmarks of the performance-critical packages
-	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers/consistency ./checkers/coordination ./reports/page
+	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers/consistency ./checkers/coordination ./reports/page \
+		./cmd/internal/record
 
 bench-process: ## sunder check end to end, against references; BASELINE=path to the earlier sunder skips building it
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench \

@@ -121,8 +121,8 @@ func TestSizeIsBounded(t *testing.T) {
 		l.addSettings([]string{fmt.Sprint("watch-progress-notify-interval=100ms snapshot-catchup-entries=", i)})
 	}
 	caveats := map[string]int{}
-	for i := range maxCaveats {
-		caveats[fmt.Sprint(strings.Repeat("x", maxCaveat), i)] = 1
+	for i := range 20 {
+		caveats[fmt.Sprint(strings.Repeat("x", 160), i)] = 1
 	}
 	s := Search{Found: found, Caveats: caveats}
 	for ; s.Valid < 2000; s.Valid++ {

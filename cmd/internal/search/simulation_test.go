@@ -65,7 +65,8 @@ type simulation struct {
 	violated, troubled bool
 	// damaged says that a file was truncated, so an error may stand for a violation.
 	damaged bool
-	merges  int
+	// runs counts the histories.
+	runs, merges int
 }
 
 const (
@@ -151,6 +152,7 @@ func (s *simulation) execute(dir string, f fault, c command) (shown *reports.Sui
 
 func (s *simulation) recorded(dir string, run recordtest.Run) {
 	s.Logf("    recorded %+v", run)
+	s.runs++
 	s.requireNothingGreen(dir) // this run has not ended
 	for _, signature := range run.Signatures {
 		s.violated = true
@@ -415,10 +417,8 @@ func TestAFaultAtEveryWrite(t *testing.T) {
 				f := fault{faultKind, write}
 				t.Run(fmt.Sprint(kind, f), func(t *testing.T) {
 					s := newSimulation(t, 0, kind)
-					runs := 0
 					s.next = func() (run recordtest.Run) {
-						runs++
-						if runs == 2 {
+						if s.runs == 1 {
 							run.Signatures = []string{"log/a"}
 						}
 						return run
