@@ -18,7 +18,8 @@ import (
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
 // with none of them, whatever else it finds. This suits old releases, which have several bugs at once. After
-// "lacks:", a signature without a variant stands for all its variants.
+// "lacks:", a signature without a variant stands for all its variants, and its checker must have seen and classified the
+// whole history of a run that tested enough.
 type Expectation string
 
 // The expectations without arguments. The empty expectation means valid, or invalid if a bug was planted.
@@ -113,7 +114,7 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	foundPlanted := s.Bug != "" && e.Violation() && mismatch == "" && !s.CutShort
 
 	switch {
-	case invalid && e.forbids(s):
+	case e.forbids(s):
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
 	case trouble != "":
 		return Broken, "", "the run ended early: " + trouble
@@ -136,13 +137,68 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	case mismatch != "":
 		return Failed, "", "a violation was expected, and none was found"
 	}
+	if gap, ok := checking.MostSerious(e.gaps(s)); ok {
+		return Unknown, gap.Reason, fmt.Sprintf("%s cannot be confirmed, because %s: %s", e, gap.Why, s.Why)
+	}
 	return Passed, "", s.Why
 }
 
-// forbids reports whether an invalid run has a violation with which it could not pass, however it had gone on.
+// gaps returns an unknown result for each reason why a run may have overlooked a finding that "lacks:" forbids.
+func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
+	signatures, ok := strings.CutPrefix(string(e), lacks+":")
+	if !ok {
+		return nil
+	}
+
+	recorded := len(s.Complete)+len(s.Partial) > 0
+	for signature := range strings.SplitSeq(signatures, ",") {
+		checker, _, _ := strings.Cut(signature, "/")
+		reason := s.Partial[checker]
+		if !recorded && slices.Contains(s.Violated, checker) {
+			reason = checking.StoppedAtFinding
+		}
+		switch {
+		case reason != "":
+			gaps = append(gaps, checking.Unknownf("%s did not check the whole history (%s)", checker, reason).Because(reason))
+		case recorded && !slices.Contains(s.Complete, checker):
+			gaps = append(gaps, checking.Unknownf("the run has no checker %s", checker))
+		}
+	}
+
+	// These results vouch for the run: its history is intact, its faults were confirmed, and it had load during them.
+	for _, name := range []string{"history", "live", "progress", "stats"} {
+		if reason := s.Partial[name]; reason != "" {
+			gaps = append(gaps, checking.Unknownf("the result of %s is unknown (%s)", name, reason).Because(reason))
+		}
+	}
+	return gaps
+}
+
+// match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count.
+func (e Expectation) match(s Summary) string {
+	kind, names, _ := strings.Cut(string(e), ":")
+	wanted := strings.Split(names, ",")
+	signatures := s.Signatures
+	if kind == lacks {
+		signatures = slices.Concat(signatures, s.Tolerated)
+	}
+	for _, signature := range signatures {
+		isVariant := slices.ContainsFunc(wanted, func(w string) bool {
+			return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)
+		})
+		if (history.KnownBug{Signatures: wanted}).Causes(signature) || kind == lacks && isVariant {
+			return signature
+		}
+	}
+	return ""
+}
+
+// forbids reports whether a run has a violation with which it could not pass, however it had gone on.
 func (e Expectation) forbids(s Summary) bool {
 	switch kind, names, named := strings.Cut(string(e), ":"); {
-	case kind == finds:
+	case kind == lacks:
+		return e.match(s) != ""
+	case kind == finds, s.Verdict != checking.Invalid:
 		return false
 	case kind == string(ExpectInvalid) && named:
 		allowed := slices.Concat(strings.Split(names, ","), e.Ignores())
@@ -164,17 +220,12 @@ func (e Expectation) Unmet(s Summary) string {
 func (e Expectation) mismatch(s Summary) string {
 	kind, names, named := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
-	found := slices.IndexFunc(s.Signatures, func(signature string) bool {
-		return history.KnownBug{Signatures: wanted}.Causes(signature) ||
-			kind == lacks && slices.ContainsFunc(wanted, func(w string) bool {
-				return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)
-			})
-	})
+	found := e.match(s)
 	switch {
-	case kind == finds && found < 0:
+	case kind == finds && found == "":
 		return fmt.Sprintf("no finding has the signature %s: %s", strings.Join(wanted, " or "), s.Why)
-	case kind == lacks && found >= 0:
-		return fmt.Sprintf("a finding has the signature %s, which was not expected: %s", s.Signatures[found], s.Why)
+	case kind == lacks && found != "":
+		return fmt.Sprintf("a finding has the signature %s, which was not expected: %s", found, s.Why)
 	case kind == finds, kind == lacks && s.Verdict != checking.Unknown:
 		return ""
 	case !e.Violation() && s.Verdict == checking.Valid:

@@ -56,6 +56,12 @@ type Summary struct {
 	// tolerated or avoided.
 	Signatures []string `json:"signatures,omitempty"`
 	KnownBugs  []string `json:"known_bugs,omitempty"`
+	// Tolerated has the signatures of the findings that do not count.
+	Tolerated []string `json:"tolerated,omitempty"`
+	// Complete lists the checkers that saw and classified the whole history, and Partial has the reason for each one that
+	// did not. Summaries of earlier releases have neither.
+	Complete []string                   `json:"complete,omitempty"`
+	Partial  map[string]checking.Reason `json:"partial,omitempty"`
 	// Story explains the worst violation; nil if there is none.
 	Story *story.Story `json:"story,omitempty"`
 	// Coverage counts how often each coverage goal was reached; nil if the run had no faults.
@@ -195,7 +201,13 @@ func (r Run) Summarize() Summary {
 				s.Signatures = append(s.Signatures, f.Signature)
 			}
 		}
+		for _, f := range result.Tolerated {
+			if !slices.Contains(s.Tolerated, f.Signature) {
+				s.Tolerated = append(s.Tolerated, f.Signature)
+			}
+		}
 	}
+	s.Complete, s.Partial = r.completeness()
 	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
 	if matched := r.matchedBugs(); len(matched) > 0 {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(matched, "; ") + "."
@@ -256,6 +268,29 @@ func (r Run) availability() (measured liveness.Availability) {
 	return measured
 }
 
+// completeness divides the checkers into those that saw and classified the calls of all workloads, and the others.
+func (r Run) completeness() (complete []string, partial map[string]checking.Reason) {
+	for _, result := range r.Results {
+		reason := result.Partial
+		if result.Verdict == checking.Unknown || result.Unchecked {
+			reason = cmp.Or(result.Reason, checking.Undecided)
+		}
+		if reason == "" {
+			continue
+		}
+		if partial == nil {
+			partial = make(map[string]checking.Reason)
+		}
+		partial[result.Checker] = reason
+	}
+	for _, result := range r.Results {
+		if partial[result.Checker] == "" && !slices.Contains(complete, result.Checker) {
+			complete = append(complete, result.Checker)
+		}
+	}
+	return complete, partial
+}
+
 // cutShort reports whether a run was interrupted or killed. An imported history has no phases, and so no end to miss.
 func (r Run) cutShort() bool {
 	notes := r.History.Notes()
@@ -269,8 +304,8 @@ func (r Run) cutShort() bool {
 func (r Run) cause() checking.Result {
 	worst, _ := checking.MostSerious(r.Results)
 	preferred := "stats" // calls that never succeeded explain why other checkers could not decide
-	if worst.Reason == checking.NodeExited || worst.Reason == checking.CutShort {
-		preferred = "progress"
+	if len(r.History.Notes().Exits) > 0 || worst.Reason == checking.CutShort {
+		preferred = "progress" // an unexpected exit or an early end explains both
 	}
 	for _, result := range r.Results {
 		sameReason := result.Verdict == checking.Unknown && cmp.Or(result.Reason, checking.Undecided) == worst.Reason

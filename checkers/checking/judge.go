@@ -1,6 +1,7 @@
 package checking
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"runtime/debug"
@@ -70,6 +71,13 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 	}
 	out := Combine(rest, counted...)
 	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
+	switch stopped := slices.ContainsFunc(r.parts, func(v Violation) bool { return !v.Continued }); {
+	case out.Verdict != Invalid:
+	case stopped:
+		out.Partial = StoppedAtFinding
+	default:
+		out.Partial = cmp.Or(rest.withReason().Reason, rest.Partial)
+	}
 	return out.withReason()
 }
 

@@ -81,6 +81,8 @@ type Result struct {
 	Why string `json:"why"`
 	// Reason classifies an unknown verdict, as in "tested-too-little". docs/reference/checking.md lists the reasons.
 	Reason Reason `json:"reason,omitempty"`
+	// Partial is set if the verdict is known, but further kinds of violation may have gone unnoticed. It is the reason.
+	Partial Reason `json:"partial,omitempty"`
 	// Ops are the indices of the events that support the finding.
 	Ops []int `json:"ops,omitempty"`
 	// Findings are the violations, if the verdict is invalid. The result of a custom checker or of an old release may

@@ -84,7 +84,8 @@ func (k bank) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	if !c.moved {
 		return c.result(checking.Unknownf("no read saw a balance change, in %s and %s: use a longer run",
-			prose.Count(c.reads, "read"), prose.Count(c.transfers, "acknowledged transfer")))
+			prose.Count(c.reads, "read"), prose.Count(c.transfers, "acknowledged transfer")).
+			Because(checking.TestedTooLittle))
 	}
 	r := checking.NewTally(c.reads, "read", nil).Passf("the total is constant in %s, over %s",
 		prose.Count(c.reads, "read"), prose.Count(c.transfers, "acknowledged transfer"))

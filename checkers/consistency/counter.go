@@ -63,7 +63,7 @@ func (k counter) check(b *budget.Budget, h *history.History) checking.Result {
 	tally, unknown := c.fresh.tallyAdds(h, "counter")
 	switch {
 	case !c.moved:
-		return c.result(checking.Unknownf("no read saw an add: use a longer run"))
+		return c.result(checking.Unknownf("no read saw an add: use a longer run").Because(checking.TestedTooLittle))
 	case unknown != nil:
 		return c.result(*unknown)
 	}

@@ -66,7 +66,8 @@ func (c cycles) Check(ctx context.Context, h *history.History) checking.Result {
 	switch {
 	case !read:
 		return checking.Unknownf("no transaction read another transaction's append or write, so the order of %s "+
-			"is unknown: let clients share more keys, or use a longer run", prose.Count(len(txns.All), "transaction"))
+			"is unknown: let clients share more keys, or use a longer run", prose.Count(len(txns.All), "transaction")).
+			Because(checking.TestedTooLittle)
 	case model == serial.StrictSerializable && done > 1:
 		return withRemarks(tally.Passf("%d transactions are strictly serializable", done), h)
 	}

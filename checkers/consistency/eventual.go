@@ -74,12 +74,12 @@ func (eventual) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	switch {
 	case diverged != nil && checkutil.NoCPU(h) != "":
-		return checking.Unknownf("%s, but %s", diverged.Why, checkutil.NoCPU(h))
+		return checking.Unknownf("%s, but %s", diverged.Why, checkutil.NoCPU(h)).Because(checking.TestedTooLittle)
 	case diverged != nil:
 		return *diverged
 	case writes == 0:
 		return checking.Unknownf("no key with an acknowledged write was read once writes and faults had ended for %s "+
-			"(--recover-timeout), so lost writes would not have been noticed", bound)
+			"(--recover-timeout), so lost writes would not have been noticed", bound).Because(checking.TestedTooLittle)
 	}
 	r := checking.NewTally(writes, "acknowledged write", excuses.Take()).Passf(
 		"the final reads of %s agree, and none of their %s was lost", prose.Count(keys, "key"),

@@ -68,11 +68,12 @@ func (f freshness) tallyAdds(h *history.History, object string) (checking.Tally,
 	switch sampled := f.stale && f.run; {
 	case sampled && unread == adds:
 		return undecided, new(undecided.Unknownf(
-			"reads may be stale, and no final read covers an acknowledged add, so a loss would not have been noticed"))
+			"reads may be stale, and no final read covers an acknowledged add, so a loss would not have been noticed").
+			Because(checking.TestedTooLittle))
 	case !sampled && !excuse.FewUnread(unread, adds):
 		return undecided, new(undecided.Unknownf(
 			"%d of %s came after the last read of their %s, so their loss would not have been noticed: end with a read",
-			unread, prose.Count(adds, "acknowledged add"), object))
+			unread, prose.Count(adds, "acknowledged add"), object).Because(checking.TestedTooLittle))
 	}
 	return checking.NewTally(reads+adds, "operation", excuses.Take()), nil
 }

@@ -31,8 +31,12 @@ type linear struct {
 
 const pleaseReport = "that is a bug in sunder; please report it with this history"
 
-// maxTimelines bounds how many keys are explained; the others are counted.
-const maxTimelines = 3
+// maxTimelines is how many keys are always explained. The others are classified for up to maxClassify, and explained
+// only if they show a new anomaly.
+const (
+	maxTimelines = 3
+	maxClassify  = 5 * time.Second
+)
 
 // maxExplain limits the time to minimize and confirm violations. For this, the checker may exceed its time limit by a
 // tenth plus minMargin.
@@ -52,7 +56,7 @@ func (l linear) Check(ctx context.Context, h *history.History) checking.Result {
 		return unreadable(h, err)
 	}
 	if len(keys) == 0 {
-		return checking.Result{Verdict: checking.Unknown, Why: "there are no operations on registers"}
+		return checking.Result{Reason: checking.TestedTooLittle, Why: "there are no operations on registers"}
 	}
 	timed, stop := context.WithDeadline(ctx, start.Add(l.Time))
 	defer stop()
@@ -101,15 +105,15 @@ func (l linear) Check(ctx context.Context, h *history.History) checking.Result {
 	}
 	switch {
 	case definite == 0:
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no operation is known to have taken effect, so nothing was checked: give " +
 				"calls more time (--op-timeout)"}
 	case written == 0:
 		return checking.Unknownf("nothing was written, so %s proved nothing: let clients write, too",
-			prose.Count(ops, "operation"))
+			prose.Count(ops, "operation")).Because(checking.TestedTooLittle)
 	case readBack == 0:
 		return checking.Unknownf("no value that was written was ever read back, so %s proved nothing: let clients read the "+
-			"keys that they write", prose.Count(ops, "operation"))
+			"keys that they write", prose.Count(ops, "operation")).Because(checking.TestedTooLittle)
 	}
 	return withRemarks(tally.Passf("%s on %s are linearizable (%s); the order was verified by replay",
 		prose.Count(ops, "operation"), prose.Count(len(keys), "key"), describeEngines(decisions)), h)
@@ -222,12 +226,19 @@ func (l linear) explain(
 	limits := register.Limits{Configs: firstConfigs, Memory: max(1, int64(l.Memory))}
 	var refuted []string
 	shown := 0
+	classifying, stopClassifying := context.WithTimeout(ctx, maxClassify)
+	defer stopClassifying()
 	for _, i := range bad {
-		if shown == maxTimelines {
-			break
+		optional := shown >= maxTimelines
+		ctx := ctx
+		if optional {
+			ctx = classifying
 		}
 		k, d := keys[i], decisions[i]
 		proof := l.prove(ctx, k, d, limits)
+		if optional && ctx.Err() != nil {
+			break
+		}
 		judged := w.judge(ctx, proof)
 		if judged == porcupine.Ok {
 			refuted = append(refuted, fmt.Sprintf("engine %s and porcupine differ on %s of %s: %s",
@@ -238,6 +249,12 @@ func (l linear) explain(
 		v.line.Confirmed = judged == porcupine.Illegal
 		v = l.clarify(ctx, w, v, d, limits)
 		line, finding := v.line, v.finding()
+		repeated := slices.ContainsFunc(r.Findings, func(f checking.Finding) bool {
+			return f.Anomaly.Name == finding.Anomaly.Name
+		})
+		if optional && (repeated || ctx.Err() != nil) { // a proof that was cut off may be classified wrongly
+			continue
+		}
 		line.Anomaly = &finding.Anomaly
 		shown++
 		if shown == 1 {
@@ -248,7 +265,7 @@ func (l linear) explain(
 		r.Attach = append(r.Attach, checking.Attach(checking.KindTimeline, line)...)
 	}
 	if shown == 0 {
-		return checking.Result{Verdict: checking.Unknown, Why: strings.Join(refuted, "; ")}
+		return checking.Result{Reason: checking.InternalError, Why: strings.Join(refuted, "; ")}
 	}
 	if more := len(bad) - len(refuted) - 1; more > 0 {
 		r.Why += fmt.Sprintf("; %d more of %s are not linearizable either", more, prose.Count(len(keys), "key"))

@@ -33,9 +33,10 @@ func (restore) check(b *budget.Budget, h *history.History) checking.Result {
 	note := h.Notes().Restore
 	switch {
 	case note == nil:
-		return checking.Unknownf("the run ended before the cluster was restored: let it finish")
+		return checking.Unknownf("the run ended before the cluster was restored: let it finish").
+			Because(checking.TestedTooLittle) // progress has the reason for that
 	case note.Err != "":
-		return checking.Unknownf("%s", prose.Printable(note.Err))
+		return checking.Unknownf("%s", prose.Printable(note.Err)).Because(checking.NotServing)
 	}
 	a, err := accessesOf(b, h)
 	if err != nil {
@@ -86,7 +87,8 @@ func (restore) check(b *budget.Budget, h *history.History) checking.Result {
 		return r
 	}
 	if acknowledged == 0 {
-		return checking.Unknownf("no write was acknowledged before the snapshot at %s", prose.Seconds(note.Began))
+		return checking.Unknownf("no write was acknowledged before the snapshot at %s", prose.Seconds(note.Began)).
+			Because(checking.TestedTooLittle)
 	}
 	keys, read := 0, 0
 	for _, values := range note.Values {

@@ -48,7 +48,7 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 	}
 	if r.Found == nil && found != nil {
 		if !finished(h) { // a mild bug must not end a run that may find worse
-			return checking.Result{Verdict: checking.Unknown, Why: "the run has not ended; so far, " + found[0].Why}
+			return checking.Result{Reason: checking.CutShort, Why: "the run has not ended; so far, " + found[0].Why}
 		}
 		if len(found) == 1 {
 			found[0].Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
@@ -63,7 +63,7 @@ func replayCoverage(r *replay.Replay) checking.Result {
 	case r.Undecided != "":
 		return checking.Result{Verdict: checking.Unknown, Why: r.Undecided}
 	case len(r.Changes) == 0:
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "nothing was changed, so the answers prove nothing: let clients write, too"}
 	}
 	read := 0
@@ -73,7 +73,7 @@ func replayCoverage(r *replay.Replay) checking.Result {
 		}
 	}
 	if read == 0 {
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no key was ever read, so no change was observed: use a longer run"}
 	}
 	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
@@ -81,7 +81,7 @@ func replayCoverage(r *replay.Replay) checking.Result {
 		prose.Count(len(r.Changes), "revision"), r.Doubts, prose.Count(len(r.Calls), "answer"))
 	tally := checking.NewTally(len(r.Calls), "call", r.Excused)
 	if r.Skipped > 0 {
-		return tally.WithUndecided(int(r.Skipped)).Unknownf("%s", skippedClause(r))
+		return tally.WithUndecided(int(r.Skipped)).Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)
 	}
 	return tally.Passf("%s", why)
 }
@@ -124,13 +124,16 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 		found[0].Why += "; other watches broke " + strings.Join(more, ", ")
 	}
 	stopped := slices.ContainsFunc(r.Findings, func(f *replay.Finding) bool { return !f.Passed })
+	if stopped { // the events of later revisions were not compared
+		rest.Partial = checking.StoppedAtFinding
+	}
 	if stopped || !finished(h) { // the remaining two are the mildest, and must not end a run that may find worse
 		return checking.Combine(rest, found...)
 	}
 	if f := r.Silent; f != nil {
 		node, starved := f.Calls[len(f.Calls)-1].Node, checkutil.NoCPU(h)
 		if starved != "" && !answerTimesOf(h).keptAnswering(node, period{f.Since, f.Until}) {
-			rest = checking.Unknownf("%s; but %s", f.Why, starved)
+			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
 		} else {
 			add(f, replay.Reliable, "silent", true)
 		}
@@ -147,9 +150,9 @@ func watchCoverage(r *replay.Replay, events int) checking.Result {
 	case r.Undecided != "":
 		return checking.Result{Verdict: checking.Unknown, Why: r.Undecided}
 	case r.Skipped > 0:
-		return checking.Unknownf("%s", skippedClause(r))
+		return checking.Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)
 	case events == 0:
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no watch received an event that could be checked: use a longer run"}
 	}
 	n := 0

@@ -73,7 +73,7 @@ func (s sequential) check(ctx context.Context, b *budget.Budget, h *history.Hist
 	}
 	if readBack == 0 {
 		return checking.Unknownf("no value that was written was ever read back, so %s proved nothing: use a longer run",
-			prose.Count(ops, "operation"))
+			prose.Count(ops, "operation")).Because(checking.TestedTooLittle)
 	}
 	return tally.Passf("%s have an order that is legal and keeps the order of each session", prose.Count(ops, "operation"))
 }

@@ -124,7 +124,8 @@ func (s set) Check(ctx context.Context, h *history.History) checking.Result {
 	case found != nil:
 		return withRemarks(checkutil.WithCaveat(h, c.explain(found)), h)
 	case c.seen == 0:
-		return checking.Result{Verdict: checking.Unknown, Why: "nothing that was added was ever read: use a longer run"}
+		return checking.Result{Reason: checking.TestedTooLittle,
+			Why: "nothing that was added was ever read: use a longer run"}
 	}
 	verb := "were"
 	if c.seen == 1 {

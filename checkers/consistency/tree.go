@@ -154,7 +154,7 @@ func treeCoverage(trees map[string][]*treecheck.Call, excuses *excuse.Ledger) ch
 		}
 	}
 	if !wrote || !read {
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no key of a tree was both written and read: use --workload tree, or a " +
 				"longer run"}
 	}

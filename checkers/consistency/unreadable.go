@@ -29,7 +29,7 @@ func unreadable(h *history.History, err error) checking.Result {
 	if model := otherModel(h); model != "" && h.Notes().Test == nil {
 		why = fmt.Sprintf("this looks like the history of a %s, a model that is not supported (%s)", model, why)
 	}
-	return checking.Result{Verdict: checking.Unknown, Why: why}
+	return checking.Result{Reason: checking.MalformedHistory, Why: why}
 }
 
 func otherModel(h *history.History) string {

@@ -51,7 +51,8 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 		var said history.Woken
 		err := errors.Join(json.Unmarshal(op.Asked().Text(), &asked), json.Unmarshal(op.Answer().Text(), &said))
 		if err != nil {
-			return checking.Unknownf("event %d is not a valid wait: %s", op.Index(), prose.Printable(err.Error()))
+			return checking.Unknownf("event %d is not a valid wait: %s", op.Index(), prose.Printable(err.Error())).
+				Because(checking.MalformedHistory)
 		}
 		waits++
 		if r, wrong := values.check(op, said); wrong {
@@ -81,9 +82,10 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 	tally := checking.NewTally(waits, "wait", excuses.Take()).WithUndecided(undecided)
 	switch {
 	case undecided > 0:
-		return tally.Unknownf("a client was not notified of a change, but %s", doubt)
+		return tally.Unknownf("a client was not notified of a change, but %s", doubt).Because(checking.TestedTooLittle)
 	case woken == 0:
-		return tally.Unknownf("no waiting client was notified of a change: use a longer run")
+		return tally.Unknownf("no waiting client was notified of a change: use a longer run").
+			Because(checking.TestedTooLittle)
 	}
 	return tally.Passf("waiting clients were notified of %s", prose.Count(woken, "change"))
 }

@@ -47,10 +47,10 @@ func (fencing) check(b *budget.Budget, h *history.History) checking.Result {
 	switch why := t.noContention(); {
 	case why != "":
 		r.Why = why
-		return r
+		return r.Because(checking.TestedTooLittle)
 	case len(t.Writes) == 0:
 		r.Why = "nothing was ever written to the guarded resource, so no token was checked"
-		return r
+		return r.Because(checking.TestedTooLittle)
 	}
 	r.Verdict, r.Tally = checking.Valid, new(checking.NewTally(len(t.All), "tenure", nil))
 	r.Why = fmt.Sprintf("clients held %s %s, each time with a higher token; the resource accepted %s, none with an "+

@@ -56,8 +56,9 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		return checking.Uncheckedf("there was no election during the run")
 	}
 	if len(terms) == 0 {
-		return checking.Result{Verdict: checking.Unknown, Why: "no node ever claimed to lead, so there is nothing to " +
-			"check: use a longer run, or check that the claims are read as the nodes log them"}
+		return checking.Result{Reason: checking.TestedTooLittle,
+			Why: "no node ever claimed to lead, so there is nothing to " +
+				"check: use a longer run, or check that the claims are read as the nodes log them"}
 	}
 	var split []uint64
 	var evidence []Claim

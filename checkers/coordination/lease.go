@@ -59,6 +59,7 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 	// Refused grants come last. They are skipped if another lease of the key has a violation, which could make a
 	// correct refusal look wrong.
 	broken := make(map[string]bool)
+	var partial checking.Reason
 	for _, refused := range []bool{false, true} {
 		for l := range checkutil.Budgeted(b, 0, slices.Values(all)) {
 			b.Step(len(l.gone) * (len(l.extends) + len(l.revokes)))
@@ -69,14 +70,21 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 			if find == nil {
 				continue
 			}
+			var known *leaseViolation
 			if find.early && find.attribute(l, excuses) {
+				known = find
 				find = cmp.Or(l.readAfterEnd(), l.renewedAfterEnd(), find) // a known bug must not hide those
+			}
+			if find != known { // it may hide another violation of this lease
+				partial = checking.StoppedAtFinding
 			}
 			broken[l.key] = true
 			found = checkutil.Group(found, checking.Violation{Result: checkutil.WithCaveat(h, l.invalid(find)), Continued: true})
 		}
 	}
-	return checking.Combine(leaseCoverage(all, excuses, len(found) == 0), found...)
+	rest := leaseCoverage(all, excuses, len(found) == 0)
+	rest.Partial = partial
+	return checking.Combine(rest, found...)
 }
 
 // leaseCoverage returns the result if there is no violation: valid if some leases expired, and some were kept alive.
@@ -92,9 +100,10 @@ func leaseCoverage(all []*grantedLease, excuses *excuse.Ledger, faultless bool) 
 	}
 	switch {
 	case ended == 0:
-		return checking.Result{Verdict: checking.Unknown, Why: "no lease expired, so expiry was not tested: use a longer run"}
+		return checking.Result{Reason: checking.TestedTooLittle,
+			Why: "no lease expired, so expiry was not tested: use a longer run"}
 	case kept == 0:
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no key was read after its original TTL, so renewal was not tested: use a " +
 				"longer run, or more clients (--clients)"}
 	}

@@ -51,7 +51,7 @@ func (mutex) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	if why := t.noContention(); why != "" {
 		r.Why = why
-		return r
+		return r.Because(checking.TestedTooLittle)
 	}
 	r.Verdict, r.Tally = checking.Valid, new(checking.NewTally(len(t.All), "tenure", nil))
 	r.Why = fmt.Sprintf("clients held %s %s, and no lock was held by two at once; the resource accepted %s in the "+

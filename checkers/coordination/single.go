@@ -34,7 +34,7 @@ func (single) check(b *budget.Budget, h *history.History) checking.Result {
 	notes := h.Notes()
 	_, loaded := notes.Phase(history.PhaseLoad)
 	if !loaded && notes.Test != nil {
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.NotServing,
 			Why: "the cluster never served, and several nodes may lead before it does"}
 	}
 	type reign struct{ first, last history.Said[history.Status] }
@@ -83,7 +83,8 @@ func (single) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 	}
 	if len(notes.Claims) == 0 && len(reigns) == 0 {
-		return checking.Unknownf("no node ever said that it leads, so there is nothing to check: use a longer run")
+		return checking.Unknownf("no node ever said that it leads, so there is nothing to check: use a longer run").
+			Because(checking.TestedTooLittle)
 	}
 	return checking.NewTally(len(notes.Statuses), "status report", excuses.Take()).Passf(
 		"leaders were elected %s, and no two led at once, as far as their status could be read",

@@ -22,7 +22,7 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		case !l.Led: // no protocol promises that a transfer succeeds
 			return checking.Unknownf(
 				"the healed cluster was not tested with %s as its leader, which it did not become in %s: %s; "+
-					"look at the node logs", leader, prose.Seconds(l.Took), prose.Quote(l.Why))
+					"look at the node logs", leader, prose.Seconds(l.Took), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
 		case len(l.Behind) > 0:
@@ -37,7 +37,7 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		why += fmt.Sprintf(": after %s with no partition and all members up, %s", prose.Seconds(l.Took), prose.Quote(l.Why))
 		nodes := append(slices.Clone(l.Behind), turn.Node)
 		if doubt := leadershipExcuse(h, turn, nodes); doubt != "" {
-			return checking.Unknownf("%s, but %s", why, doubt)
+			return checking.Unknownf("%s, but %s", why, doubt).Because(checkutil.OutageReason(h))
 		}
 		return checking.Result{Verdict: checking.Invalid, Why: why, Ops: []int{turn.Index}, Findings: []checking.Finding{{
 			Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: why}, Variant: variant, Nodes: nodes,

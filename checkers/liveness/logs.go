@@ -46,7 +46,7 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 	}
 	first := bad[0]
 	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
-		return checking.Result{Verdict: checking.Unknown, Ops: []int{first.Index},
+		return checking.Result{Reason: checking.NotServing, Ops: []int{first.Index},
 			Why: fmt.Sprintf("%s logged a %s during launch, and the "+
 				"cluster never served: %s; check the node's arguments "+
 				"and configuration", prose.Quote(first.Node), prose.Quote(first.What.What),

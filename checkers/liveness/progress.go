@@ -71,7 +71,7 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, sa
 	found.add(vetoIncomplete(notes))
 	found.add(checking.TestedTooLittle, cmp.Or(vetoFaults(notes, excuses), vetoDegraded(notes)))
 	if why := vetoUnrecovered(notes); why != "" {
-		found.add(outageReason(h), why)
+		found.add(checkutil.OutageReason(h), why)
 		return found, ""
 	}
 	if at := limitReached(h); at != history.Never {
@@ -80,11 +80,11 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, sa
 		return found, ""
 	}
 
-	found.add(outageReason(h), allFailed(h))
+	found.add(checkutil.OutageReason(h), allFailed(h))
 	why, said := judgeLoad(h, notes)
 	found.add(checking.TestedTooLittle, why)
 	for _, view := range h.ByWorkload() {
-		reason, why := vetoFinalReads(view, outageReason(h))
+		reason, why := vetoFinalReads(view, checkutil.OutageReason(h))
 		if why != "" && view != h {
 			why = "workload " + prose.Quote(view.Notes().Test.Workload) + ": " + why
 		}
@@ -92,14 +92,6 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, sa
 	}
 	found.add(checking.TestedTooLittle, tooFewWrites(h))
 	return found, said
-}
-
-// outageReason returns the reason for calls that failed on a healed cluster. Only a lack of CPU time clears the servers.
-func outageReason(h *history.History) checking.Reason {
-	if checkutil.NoCPU(h) != "" {
-		return checking.TestedTooLittle
-	}
-	return checking.NotServing
 }
 
 const neverServed = "the cluster never served, so no calls were made: look at the node logs, or give it more time " +

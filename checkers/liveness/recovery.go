@@ -70,7 +70,8 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
 	if !ok {
-		return checking.Unknownf("the cluster never served, so there was nothing to recover: look at the node logs")
+		return checking.Unknownf("the cluster never served, so there was nothing to recover: look at the node logs").
+			Because(checking.NotServing)
 	}
 	served, firsts := successes(h, span.From)
 	end := h.End()
@@ -80,10 +81,11 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 	a := availability(notes, served, firsts, interval{span.From, end})
 	r := c.judgeRecovery(h, firsts, end)
 	if r.Verdict == checking.Invalid && len(served) == 0 {
-		r = checking.Unknownf("no call ever succeeded, so there was no service to recover: look at the node logs")
+		r = checking.Unknownf("no call ever succeeded, so there was no service to recover: look at the node logs").
+			Because(checkutil.OutageReason(h))
 	}
 	if doubt := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); r.Verdict == checking.Invalid && doubt != "" {
-		r = checking.Unknownf("%s, but %s", r.Why, prose.Quote(doubt))
+		r = checking.Unknownf("%s, but %s", r.Why, prose.Quote(doubt)).Because(checking.NotServing)
 	}
 	if r.Verdict == checking.Valid {
 		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on",
@@ -127,7 +129,7 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	final, served := checkutil.FinalPhase(notes)
 	unless := func(doubt, why string) checking.Result {
 		if doubt != "" {
-			return checking.Unknownf("%s, but %s", why, doubt)
+			return checking.Unknownf("%s, but %s", why, doubt).Because(checking.TestedTooLittle)
 		}
 		outage := checking.Finding{Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: why}, From: whole, At: whole +
 			bound}
@@ -152,7 +154,8 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	if tried, done := changesSince(h, whole); first != history.Never && tried >= minCalls && !done {
 		if loadEnd-whole < bound {
 			return checking.Unknownf("after the last heal, reads succeeded but none of %s did; the load "+
-				"ended %s after the heal, before the recovery timeout", prose.Count(tried, "write"), prose.Seconds(loadEnd-whole))
+				"ended %s after the heal, before the recovery timeout", prose.Count(tried, "write"), prose.Seconds(loadEnd-whole)).
+				Because(checkutil.OutageReason(h))
 		}
 		return dead("the cluster accepts no writes: for %s after the last heal (%s), with no partition and all members "+
 			"up, reads succeeded but none of %s did (--recover-timeout is %s)",
@@ -172,10 +175,10 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 				"and all members up (--recover-timeout is %s)", prose.Seconds(final.From-whole),
 			prose.Seconds(whole), bound)
 	case !served && notes.Recovery == nil:
-		return checking.Unknownf("the run ended before recovery was tested: let it finish")
+		return checking.Unknownf("the run ended before recovery was tested: let it finish").Because(checking.CutShort)
 	case !served && gaveUp-whole < bound:
 		return checking.Unknownf("the run ended %s after the last heal, before the recovery timeout",
-			prose.Seconds(gaveUp-whole))
+			prose.Seconds(gaveUp-whole)).Because(checkutil.OutageReason(h))
 	case !served:
 		return dead(
 			"the cluster does not recover: %s after the last heal (%s), with no partition and all members up, %s "+
@@ -183,7 +186,7 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 			bound)
 	case first == history.Never:
 		return checking.Unknownf("no call succeeded after the last heal; the members agreed on a leader at %s",
-			prose.Seconds(final.From))
+			prose.Seconds(final.From)).Because(checkutil.OutageReason(h))
 	}
 	if notes.Test != nil && notes.Test.ExternalFaults {
 		return tally.Passf("the cluster served at the end; external faults are not recorded")

@@ -20,8 +20,8 @@ const minStarts = 3
 // start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
 func judgeExits(h *history.History, healed time.Duration) checking.Result {
 	notes := h.Notes()
-	r := checking.Result{Why: fmt.Sprintf("%s exited unexpectedly, so not all members were up",
-		prose.Quote(notes.Exits[0].Node))}
+	r := checking.Unknownf("%s exited unexpectedly, so not all members were up", prose.Quote(notes.Exits[0].Node)).
+		Because(checking.NodeExited)
 	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < excuse.RecoverWithin(notes) {
 		return r
 	}
@@ -50,7 +50,8 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 			r.Why += "; it logged " + prose.Quote(line)
 		}
 		if doubt := excuseExit(h, last); doubt != "" {
-			return checking.Result{Why: r.Why + "; but " + doubt} // other members may exit because this one is missing
+			// Other members may exit because this one is missing.
+			return checking.Unknownf("%s; but %s", r.Why, doubt).Because(checking.NodeExited)
 		}
 		var proof []checking.Evidence
 		for _, e := range exits[:minStarts] {

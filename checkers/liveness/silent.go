@@ -46,7 +46,8 @@ func judgeSilence(h *history.History, recovered checking.Result) checking.Result
 			doubt = cmp.Or(doubt, "no member ever refused a call, so followers may hold calls by design: make them refuse")
 		}
 		if doubt != "" {
-			r = r.Tally.WithUndecided(1).Unknownf("%s; but %s", why, prose.Printable(doubt))
+			r = r.Tally.WithUndecided(1).Unknownf("%s; but %s", why, prose.Printable(doubt)).
+				Because(checkutil.OutageReason(h))
 			continue
 		}
 		unanswered := func(op history.Op) checking.Evidence {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -46,7 +47,7 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 	}
 	if len(counts) == 0 && h.Len() == 0 {
 		return checking.Result{
-			Verdict: checking.Unknown, Why: "there are no operations", Attach: checking.Attach(KindCounts, counts),
+			Reason: checking.TestedTooLittle, Why: "there are no operations", Attach: checking.Attach(KindCounts, counts),
 		}
 	}
 	var broken []interval
@@ -97,7 +98,8 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		return notes.Test != nil && len(notes.Test.Workloads) > 1 && !slices.Contains(notes.Test.Workloads[0].Operations, f)
 	}
 	var never, seldom, calm, untested, words []string
-	answer := "" // the commonest error of one operation that never succeeded
+	answer := ""     // the commonest error of one operation that never succeeded
+	refused := false // one of those had too many errors for bad luck
 	for _, f := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[f]
 		if t := took[f]; len(t) > 0 {
@@ -115,6 +117,7 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 			seldom = append(seldom, prose.Quote(f))
 		} else {
 			never = append(never, prose.Quote(f))
+			refused = refused || c.Fail+c.Info-c.Mismatch-errs[f][history.Taken] >= manyErrors
 			answer = cmp.Or(answer, mostFrequentError(f, errs[f]))
 		}
 		answered := fmt.Sprintf("%d ok", c.OK)
@@ -147,9 +150,17 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf(
 			"%s never succeeded while there were faults: more clients, shorter faults or a longer run may help",
 			firstFew(calm))
+	default:
+		return r
 	}
-	return r
+	if refused {
+		return r.Because(checkutil.OutageReason(h))
+	}
+	return r.Because(checking.TestedTooLittle)
 }
+
+// manyErrors is how often an operation must fail, without ever succeeding, to cast doubt on the servers.
+const manyErrors = 100
 
 // firstFew lists operations in a reason of one line. The attached counts have them all.
 func firstFew(names []string) string {

@@ -83,7 +83,8 @@ func (texts thresholds) Check(_ context.Context, h *history.History) checking.Re
 		}
 	}
 	all.Why = strings.Join(whys, "; ")
-	return all
+	worst, _ := checking.MostSerious(results)
+	return all.Because(worst.Reason)
 }
 
 func (t threshold) check(h *history.History, failovers []Failover) checking.Result {
@@ -104,10 +105,10 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	said += prose.IfSet(", %s", TimingCaveat(test))
 	switch exceeded := t.exceeds(value); {
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
-		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h))
+		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h)).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
 		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
-			"--load steady or raise --rate", t.text, said)
+			"--load steady or raise --rate", t.text, said).Because(checking.TestedTooLittle)
 	case exceeded:
 		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
@@ -122,10 +123,10 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 			"%s was not measured: no %s; use sunder failover, or aim a fault at the leader that outlasts the "+
 				"election, as in --nemesis %s@leader=30s/5s", t.text, map[string]string{
 				"failover": "such fault led to a new leader", "downtime": "such fault was confirmed, or no write succeeded",
-			}[t.metric], cmp.Or(t.family, "kill"))
+			}[t.metric], cmp.Or(t.family, "kill")).Because(checking.TestedTooLittle)
 	case t.exceeds(worst):
 		return checking.Unknownf("%s may be exceeded: at least %s; use faults that last longer than %s",
-			t.text, said, t.limit)
+			t.text, said, t.limit).Because(checking.TestedTooLittle)
 	case t.metric == "downtime" && !t.holdsForCommits(h):
 		return checking.Unknownf("%s may be exceeded: at least %s, counting lease renewals and writes under a lock, "+
 			"which need no quorum; add the workload register", t.text, said)

@@ -19,13 +19,15 @@ func (upgrade) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
 	switch u := notes.Upgrade; {
 	case u == nil && notes.Recovery != nil && !notes.Recovery.Served:
-		return checking.Unknownf("the members' versions were not read, because the cluster did not recover: see recovery")
+		return checking.Unknownf("the members' versions were not read, because the cluster did not recover: see recovery").
+			Because(checkutil.OutageReason(h))
 	case u == nil:
-		return checking.Unknownf("the run ended before the members' versions were read: let it finish")
+		return checking.Unknownf("the run ended before the members' versions were read: let it finish").
+			Because(checking.CutShort)
 	case len(u.Left) > 0:
 		return checking.Unknownf(
 			"%s never got %s: the upgrade was refused or kept waiting; look at its faults, or use fewer others",
-			prose.Quote(strings.Join(u.Left, ", ")), prose.Quote(u.To))
+			prose.Quote(strings.Join(u.Left, ", ")), prose.Quote(u.To)).Because(checking.TestedTooLittle)
 	case u.Why == "":
 		return checking.NewTally(len(notes.MembersAt(h.End())), "member", nil).Passf(
 			"all members were restarted with %s, and the cluster runs that version", prose.Quote(u.To))
@@ -33,7 +35,7 @@ func (upgrade) Check(_ context.Context, h *history.History) checking.Result {
 	why := fmt.Sprintf("all members were restarted with %s, but the healed cluster did not change to it within %s: %s",
 		prose.Quote(notes.Upgrade.To), excuse.RecoverWithin(notes), prose.Quote(notes.Upgrade.Why))
 	if doubt := checkutil.NoCPU(h); doubt != "" {
-		return checking.Unknownf("%s, but %s", why, doubt)
+		return checking.Unknownf("%s, but %s", why, doubt).Because(checking.TestedTooLittle)
 	}
 	final, _ := notes.Phase(history.PhaseFinal)
 	stuck := checking.Finding{

@@ -41,7 +41,7 @@ func (monotonic) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 	}
 	if compared == 0 {
-		return checking.Result{Verdict: checking.Unknown,
+		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no node reported its term twice: use faults that cause elections"}
 	}
 	return checking.NewTally(compared, "answer", excuses.Take()).Passf("no term decreased in %s",

@@ -104,13 +104,13 @@ func (state) check(b *budget.Budget, h *history.History) checking.Result {
 	if len(agree) == 0 {
 		return checking.Unknownf(
 			"after the last heal, no two nodes were seen at the same log index, so no states were compared: " +
-				"raise --recover-timeout")
+				"raise --recover-timeout").Because(checkutil.OutageReason(h))
 	}
 	for _, node := range notes.MembersAt(h.End()) {
 		if !agree[node] {
 			return checking.Unknownf(
 				"after the last heal, %s was never seen at the same log index as another node, so its state was "+
-					"not compared; if it is slow to catch up, raise --recover-timeout", node)
+					"not compared; if it is slow to catch up, raise --recover-timeout", node).Because(checkutil.OutageReason(h))
 		}
 	}
 	tally := checking.NewTally(compared, "comparison", nil)

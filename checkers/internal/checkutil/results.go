@@ -37,3 +37,11 @@ func Group(found []checking.Violation, v checking.Violation) []checking.Violatio
 	}
 	return append(found, v)
 }
+
+// OutageReason returns the reason for a healed cluster that falls short. Only a lack of CPU time clears the servers.
+func OutageReason(h *history.History) checking.Reason {
+	if NoCPU(h) != "" {
+		return checking.TestedTooLittle
+	}
+	return checking.NotServing
+}

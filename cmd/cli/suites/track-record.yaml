@@ -73,7 +73,8 @@ runs:
       target-flag: snapshot-count=20
       time-limit: 2m # no fail-fast: the release has other bugs of watches
     expect: finds:watch/broken-watch/events-go-back
-  - target: etcd@v3.5.12
+  # A watch is checked up to its first violation, so the control needs a release without other bugs of watches.
+  - target: etcd@v3.5.35
     workload: kv
     nemesis: partition:isolate@one=400ms/400ms
     flags:

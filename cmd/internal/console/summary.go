@@ -70,6 +70,9 @@ func (p Printer) Summary(s Summary) {
 	p.findings(s)
 	if checking.Worst(s.Results) == checking.Unknown {
 		p.Item("why unknown: ", s.run().Sentence())
+		if cause, ok := checking.MostSerious(s.Results); ok {
+			p.Item(string(cause.Reason)+": ", cause.Reason.Remedy())
+		}
 	}
 }
 
