@@ -229,6 +229,16 @@ func (r Runner) describe(t *harness.Test) error {
 	return nil
 }
 
+// CheckersFor returns the names of the checkers that would judge a test with its nodes and workloads set. If the test
+// has no fleet yet, they include those that only some fleets support.
+func (r Runner) CheckersFor(t harness.Test) ([]string, error) {
+	if err := applyPromise(&t); err != nil {
+		return nil, err
+	}
+	err := r.describe(&t)
+	return t.About.Checkers, err
+}
+
 // checkersOf returns the checkers of a test's workloads and target, except those that need a larger cluster, and the
 // checkers that apply to every run.
 func (r Runner) checkersOf(t *harness.Test) (names []string) {

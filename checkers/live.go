@@ -103,6 +103,7 @@ const (
 func (all Registry) Watch(names []string, o checking.Options) *Live {
 	o = o.WithDefaults()
 	o.Time, o.Memory, o.Progress = min(o.Time, liveTime), min(o.Memory, liveMemory), nil
+	o.Live = true
 	l := &Live{
 		registry: all, options: o, names: names,
 		findings: make(chan history.Finding, len(names)), quit: make(chan struct{}),

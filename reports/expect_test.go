@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 )
 
 func TestExpectationsIgnoreRulesThatTheyDoNotName(t *testing.T) {
@@ -40,4 +41,87 @@ func TestTheSignatureOfAnyRace(t *testing.T) {
 	require.NotEmpty(t, Expectation("finds:log/panic").Unmet(s))
 	require.NotEmpty(t, Expectation("lacks:log/panic/warning-data-race").Unmet(s))
 	require.NotEmpty(t, Expectation("lacks:log/panic").Unmet(s))
+}
+
+func TestJudge(t *testing.T) {
+	const stale = "linear/stale-read"
+	type change func(*Summary)
+	invalid := func(s *Summary) {
+		s.Verdict = checking.Invalid
+		s.Violated = []string{"linear"}
+		s.Signatures = []string{stale}
+	}
+	unknown := func(r checking.Reason) change {
+		return func(s *Summary) {
+			s.Verdict = checking.Unknown
+			s.Reason = r
+			s.Missed = r == checking.BugMissed
+		}
+	}
+	cut := func(s *Summary) { s.CutShort = true }
+	exit := func(s *Summary) { s.Exits = []liveness.Exit{{Node: "n1"}} }
+	planted := func(s *Summary) { s.Bug = "stale-read" }
+	tolerated := func(s *Summary) { s.Tolerated = []string{stale} }
+	unconfirmed := func(s *Summary) {
+		s.Complete = []string{"log"}
+		s.Partial = map[string]checking.Reason{"progress": checking.TestedTooLittle}
+	}
+
+	for i, tt := range []struct {
+		expect  Expectation
+		run     []change
+		trouble string
+		status  Status
+		reason  checking.Reason
+	}{
+		{"valid", nil, "", Passed, ""},
+		{"valid", nil, "disk full", Broken, ""},
+		{"valid", []change{invalid, cut, exit}, "disk full", Failed, ""},
+		{"valid", []change{unknown("")}, "", Unknown, checking.Undecided},
+		{"valid", []change{unknown(checking.CutShort), cut}, "", NotRun, checking.CutShort},
+		{"valid", []change{unknown(checking.NodeExited), cut, exit}, "", Unknown, checking.NodeExited},
+		{"invalid", nil, "", Failed, ""},
+		{"invalid", []change{invalid}, "disk full", Broken, ""},
+		{"invalid", []change{invalid, cut}, "", NotRun, checking.CutShort},
+		{"invalid", []change{invalid, exit}, "", Unknown, checking.NodeExited},
+		{"invalid", []change{invalid, exit, planted}, "", Passed, ""},
+		{"invalid", []change{unknown(checking.BugMissed), planted}, "", Failed, checking.BugMissed},
+		{"", []change{unknown(checking.BugMissed), planted}, "", Unknown, checking.BugMissed},
+		{"", []change{invalid, planted}, "", Passed, ""},
+		{"invalid:log", []change{invalid, cut}, "", Failed, ""},
+		{"invalid:linear,log", []change{invalid, cut}, "", NotRun, checking.CutShort},
+		{"finds:log/panic/x", []change{invalid, cut}, "", NotRun, checking.CutShort},
+		{"finds:log/panic/x", []change{invalid}, "", Failed, ""},
+		{"lacks:" + stale, []change{invalid, cut}, "", Failed, ""},
+		{"lacks:" + stale, []change{tolerated}, "", Failed, ""},
+		{"lacks:log/panic", []change{invalid, unconfirmed}, "", Unknown, checking.TestedTooLittle},
+		// Summaries of earlier releases do not say which checkers were complete.
+		{"lacks:log/panic", []change{invalid}, "", Passed, ""},
+		{"lacks:linear/lost-write", []change{invalid}, "", Unknown, checking.StoppedAtFinding},
+	} {
+		s := Summary{Verdict: checking.Valid, Why: "a sentence"}
+		for _, apply := range tt.run {
+			apply(&s)
+		}
+		status, reason, _ := tt.expect.Judge(s, tt.trouble)
+		require.Equal(t, tt.status, status, "case %d", i)
+		require.Equal(t, tt.reason, reason, "case %d", i)
+		if tt.trouble == "" {
+			require.Equal(t, status == Passed, tt.expect.Unmet(s) == "", "case %d", i)
+		}
+	}
+}
+
+func TestLacksNeedsACompleteCheck(t *testing.T) {
+	h := recorded(t, "etcd-serializable")
+	s := summarizePrefix(t, h, h.Len(), checking.Options{})
+	for expect, want := range map[Expectation]Status{
+		"lacks:log/panic":            Passed,
+		"lacks:linear/stale-read":    Failed,
+		"lacks:linear/phantom-value": Unknown, // it could follow a stale read of the same key
+		"lacks:bank/wrong-total":     Unknown,
+	} {
+		status, _, why := expect.Judge(s, "")
+		require.Equal(t, want, status, "%s: %s", expect, why)
+	}
 }

@@ -38,3 +38,12 @@ func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 	r.History = &b.History
 	require.Equal(t, "progress: n2 ended", r.Sentence())
 }
+
+func TestTooLittleHidesNoOtherReason(t *testing.T) {
+	s := Run{History: &history.History{}, Results: []checking.Result{
+		{Checker: "stats", Reason: checking.TestedTooLittle, Why: "few calls"}, {Checker: "own", Why: "gave up"},
+	}}.Summarize()
+	require.Equal(t, checking.Undecided, s.Reason)
+	require.Equal(t, "own: gave up", s.Why)
+	require.NotEmpty(t, s.Remedy)
+}

@@ -33,6 +33,8 @@ type Options struct {
 	// Thresholds are limits on liveness.Failovers, in addition to those that the history lists; see
 	// liveness.CheckThreshold.
 	Thresholds []string
+	// Live says that the run is in progress. A checker may then hold back a mild violation, which would end it.
+	Live bool
 	// Progress, if not nil, receives the progress of a checker. It may be called from any goroutine.
 	Progress func(checker string, done, of int)
 }

@@ -390,3 +390,15 @@ func TestCaveatIsReported(t *testing.T) {
 }
 
 type opSpec struct{ f, value string }
+
+func TestLinearClassifiesAllKeys(t *testing.T) {
+	var calls []checktest.Call
+	for _, key := range []string{"a", "b", "c", "d"} {
+		calls = append(calls, checktest.Write(key, 1, 0, 1), checktest.Write(key, 2, 2, 3), checktest.Read(key, "1", 4, 5))
+	}
+	calls = append(calls, checktest.Write("e", 1, 6, 7), checktest.Read("e", "9", 8, 9))
+
+	r := checktest.Check(t, "linear", checktest.HistoryOf(t, calls...))
+	require.Equal(t, []string{"linear/phantom-value"}, checktest.Signatures(r.Findings[maxTimelines:]))
+	require.Equal(t, checking.StoppedAtFinding, r.Partial)
+}

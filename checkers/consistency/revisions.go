@@ -47,7 +47,7 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 		found = append(found, checking.Violation{Result: result, Continued: f.Passed})
 	}
 	if r.Found == nil && found != nil {
-		if !finished(h) { // a mild bug must not end a run that may find worse
+		if c.Live { // a mild bug must not end a run that may find worse
 			return checking.Result{Reason: checking.CutShort, Why: "the run has not ended; so far, " + found[0].Why}
 		}
 		if len(found) == 1 {
@@ -61,7 +61,7 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 func replayCoverage(r *replay.Replay) checking.Result {
 	switch {
 	case r.Undecided != "":
-		return checking.Result{Verdict: checking.Unknown, Why: r.Undecided}
+		return undecidedReplay(r)
 	case len(r.Changes) == 0:
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "nothing was changed, so the answers prove nothing: let clients write, too"}
@@ -84,6 +84,13 @@ func replayCoverage(r *replay.Replay) checking.Result {
 		return tally.WithUndecided(int(r.Skipped)).Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)
 	}
 	return tally.Passf("%s", why)
+}
+
+func undecidedReplay(r *replay.Replay) checking.Result {
+	if r.Ambiguous {
+		return checking.Result{Reason: checking.TestedTooLittle, Why: r.Undecided}
+	}
+	return checking.Result{Reason: checking.Undecided, Why: r.Undecided}
 }
 
 func skippedClause(r *replay.Replay) string {
@@ -127,10 +134,10 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 	if stopped { // the events of later revisions were not compared
 		rest.Partial = checking.StoppedAtFinding
 	}
-	if stopped || !finished(h) { // the remaining two are the mildest, and must not end a run that may find worse
+	if stopped || c.Live { // the remaining two are the mildest, and must not end a run that may find worse
 		return checking.Combine(rest, found...)
 	}
-	if f := r.Silent; f != nil {
+	if f := r.Silent; f != nil && finished(h) { // a killed run may not have recorded that the machine was starved
 		node, starved := f.Calls[len(f.Calls)-1].Node, checkutil.NoCPU(h)
 		if starved != "" && !answerTimesOf(h).keptAnswering(node, period{f.Since, f.Until}) {
 			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
@@ -148,7 +155,7 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 func watchCoverage(r *replay.Replay, events int) checking.Result {
 	switch {
 	case r.Undecided != "":
-		return checking.Result{Verdict: checking.Unknown, Why: r.Undecided}
+		return undecidedReplay(r)
 	case r.Skipped > 0:
 		return checking.Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)
 	case events == 0:
@@ -165,7 +172,7 @@ func watchCoverage(r *replay.Replay, events int) checking.Result {
 		"%d watches received every change, once and in order: %s were compared", n, prose.Count(events, "event"))
 }
 
-// finished reports whether a history is complete, as opposed to that of a run in progress.
+// finished reports whether a history is complete, as opposed to that of a run that was cut short.
 func finished(h *history.History) bool {
 	_, loading := h.Notes().Phase(history.PhaseLoad)
 	_, over := h.Notes().Phase(history.PhaseEnd)

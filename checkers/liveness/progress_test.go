@@ -276,7 +276,8 @@ func TestLastReadsThatFail(t *testing.T) {
 	require.Equal(t, "the run was cut short: let it finish", checktest.Check(t, "progress", h).Why)
 	fail(history.OK)
 	fail(history.Fail)
-	require.Contains(t, vetoFinalReads(h, h.Notes()), "never succeeded at n3", "the success may have preceded a wait")
+	_, why := vetoFinalReads(h, checking.NotServing)
+	require.Contains(t, why, "never succeeded at n3", "the success may have preceded a wait")
 	fail(history.OK)
 	end.At = h.End()
 	require.NoError(t, h.Append(end))
@@ -363,4 +364,27 @@ func TestReachable(t *testing.T) {
 	require.False(t, within([]interval{{1, 3}, {5, 7}}, 4))
 	require.False(t, within(nil, 4))
 	require.Equal(t, time.Duration(3), length([]interval{{1, 3}, {5, 7}}, interval{2, 9}))
+}
+
+func TestAnUnconfirmedFaultHidesNoOtherReason(t *testing.T) {
+	for i, tt := range []struct {
+		spoil func(*runSpec)
+		want  checking.Reason
+	}{
+		{func(r *runSpec) { r.perSecond = 4 }, checking.TestedTooLittle},
+		{func(r *runSpec) { r.exit = "n2" }, checking.NodeExited},
+		{func(r *runSpec) { r.ends = false }, checking.CutShort},
+		{func(r *runSpec) { r.recovers = false }, checking.NotServing},
+		{func(r *runSpec) { delete(r.lastReads, "n3") }, checking.NotServing},
+		{func(r *runSpec) {
+			r.recovers = false
+			r.machine.LateP99 = time.Second
+		}, checking.TestedTooLittle},
+	} {
+		run := passingRun()
+		run.faults[0].confirmed = false
+		tt.spoil(&run)
+		r := checktest.Check(t, "progress", run.history(t))
+		require.Equal(t, tt.want, r.Reason, "case %d: %s", i, r.Why)
+	}
 }

@@ -104,6 +104,9 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	test, _ := h.Test()
 	said += prose.IfSet(", %s", TimingCaveat(test))
 	switch exceeded := t.exceeds(value); {
+	case exceeded && loadCutShort(h.Notes()):
+		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, said).
+			Because(checking.CutShort)
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h)).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
@@ -132,6 +135,15 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 			"which need no quorum; add the workload register", t.text, said)
 	}
 	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, said)
+}
+
+// loadCutShort reports whether a run ended under load. Its percentiles are then not final, and it may not have recorded
+// that the machine was starved.
+func loadCutShort(notes *history.Notes) bool {
+	_, launched := notes.Phase(history.PhaseLaunch)
+	_, recovering := notes.Phase(history.PhaseRecover)
+	_, ended := notes.Phase(history.PhaseEnd)
+	return launched && !recovering && !ended
 }
 
 // selectFrom returns the failover of the threshold's family, which is zero if there was no such fault.

@@ -56,6 +56,8 @@ type Replay struct {
 	Findings []*Finding
 	// Undecided says why and at which revision the replay ended early. It is empty if the replay finished.
 	Undecided string
+	// Ambiguous says that it is undecided because too many changes were indeterminate, and not for want of time.
+	Ambiguous bool
 	// Changes are the replayed changes, from revision 2 on: Changes[i] made revision i+2.
 	Changes []Change
 	// Skipped counts the revisions that could not be replayed, because consecutive indeterminate writes had too many
@@ -230,6 +232,7 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 				break
 			}
 			if after == nil {
+				r.Ambiguous = true
 				r.Undecided = fmt.Sprintf("from revision %d on, more than %d combinations of indeterminate changes fit the "+
 					"answers, and no client read all keys after that", at, maxWorlds)
 				break

@@ -256,16 +256,8 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		}
 	}
 	switch {
-	case f.spec.Expect.AllowsViolation() && err != nil: // an expectation is not met by a run that did not finish
-		return err
 	case f.spec.Expect.AllowsViolation() && o.Results != nil:
-		if unmet := f.spec.Expect.Unmet(o.Summary); unmet != "" {
-			printError(cmd.ErrOrStderr(), fmt.Errorf("not as expected (%s): %s", f.spec.Expect, unmet))
-			if o.Verdict == checking.Unknown {
-				return verdictError(checking.Unknown)
-			}
-			return verdictError(checking.Invalid)
-		}
+		return f.judge(cmd.ErrOrStderr(), o, err)
 	case o.Verdict == checking.Invalid && !errors.Is(o.Trouble, context.Canceled):
 		if err != nil { // a violation takes precedence over other errors
 			printError(cmd.ErrOrStderr(), err)
@@ -277,6 +269,30 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		return verdictError(o.Verdict)
 	}
 	return nil
+}
+
+// judge compares a run with an expectation that allows a violation, and returns the error for the exit code.
+func (f *runFlags) judge(stderr io.Writer, o sunder.Outcome, err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	trouble := ""
+	if err != nil {
+		trouble = err.Error()
+	}
+	status, reason, _ := f.spec.Expect.Judge(o.Summary, trouble)
+	if status == reports.Passed || status == reports.Broken {
+		return err
+	}
+
+	if err != nil { // a forbidden violation takes precedence over other errors
+		printError(stderr, err)
+	}
+	printError(stderr, fmt.Errorf("not as expected (%s): %s", f.spec.Expect, f.spec.Expect.Unmet(o.Summary)))
+	if status == reports.Failed && reason != checking.BugMissed {
+		return verdictError(checking.Invalid)
+	}
+	return verdictError(checking.Unknown)
 }
 
 func writeDocument(w io.Writer, o sunder.Outcome) error {

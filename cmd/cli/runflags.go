@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -18,6 +19,7 @@ import (
 // runFlags are the flags of run and up: the specification of the test, and how to check it and print the results.
 type runFlags struct {
 	app
+	flags          *pflag.FlagSet
 	spec           spec.Spec
 	check          checkflags.Flags
 	out            string
@@ -28,6 +30,7 @@ type runFlags struct {
 
 // declare declares the flags of a run, and the options of all catalogue entries.
 func (f *runFlags) declare(flags *pflag.FlagSet) {
+	f.flags = flags
 	f.spec.Declare(flags, names(f.Targets), names(f.Fleets), names(f.Workloads))
 	flags.StringVarP(&f.out, "out", "o", sunder.DefaultOut, "`directory` for results")
 	f.check.Add(flags)
@@ -44,14 +47,32 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 
 // plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.
 func (f *runFlags) plan() (*spec.Plan, error) {
+	var empty error
+	f.flags.Visit(func(flag *pflag.Flag) { empty = cmp.Or(empty, cmdline.CheckValue(flag.Name, spec.FlagValue(flag))) })
+	if empty != nil {
+		return nil, empty
+	}
+
 	p, err := f.spec.Plan()
 	if err != nil {
 		return nil, err
 	}
-	if err := f.check.AppliesToTest(p.Test); err != nil {
+	if err := cmp.Or(f.check.AppliesToTest(p.Test), f.checkExpectation(p)); err != nil {
 		return nil, errors.Join(err, targetset.Close(p.Test.Target))
 	}
 	return p, nil
+}
+
+// checkExpectation returns an error if the planned run cannot meet its expectation.
+func (f *runFlags) checkExpectation(p *spec.Plan) error {
+	if f.spec.Expect == "" {
+		return nil
+	}
+	names, err := sunder.Runner{Checkers: f.Checkers}.CheckersFor(*p.Test)
+	if err != nil {
+		return err
+	}
+	return f.check.CheckExpectation(f.spec.Expect, p.Test.About, names)
 }
 
 // try validates the arguments of a run without running it.

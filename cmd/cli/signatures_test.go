@@ -22,7 +22,7 @@ func TestMisspeltExpectations(t *testing.T) {
 		"invalid:threshold", "finds:threshold/exceeded-threshold/failover", "lacks:cycles/g-single-realtime",
 		"finds:leader:single/leaders-at-once", "lacks:linear:register/stale-read", "lacks:log/panic",
 	} {
-		require.NoError(t, a.try([]string{"--expect", expect}))
+		require.NoError(t, reports.Expectation(expect).Check(a.Checkers))
 		require.Empty(t, reports.Expectation(expect).Doubts(a.Checkers))
 	}
 	for expect, want := range map[string]string{

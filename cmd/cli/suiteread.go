@@ -16,7 +16,15 @@ import (
 )
 
 // readSuite reads a suite from a file, or one that comes with sunder.
-func (a app) readSuite(name string) (*suite.Suite, error) {
+func (a app) readSuite(name string) (*suite.Suite, error) { return a.readSuiteFor(name, 0) }
+
+// readSuite validates the tests with the seeds that they will have, since those decide their randomized settings.
+func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
+	return f.readSuiteFor(name, f.seed)
+}
+
+// readSuiteFor reads a suite to whose seeds [suiteFlags.choose] will add an offset.
+func (a app) readSuiteFor(name string, seedOffset uint64) (*suite.Suite, error) {
 	text, err := embeddedSuites.ReadFile(path.Join("suites", name+".yaml"))
 	file := name + ".yaml"
 	if name == bugSuite {
@@ -34,6 +42,9 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 			if flags.Lookup(name) == nil {
 				return fmt.Errorf("sunder run has no flag --%s", name)
 			}
+			if value == "" && cmdline.NeedsValue(name) {
+				return nil // it cancels a flag of the suite, or else is refused with its test
+			}
 			value, err := targetset.ResolveExample(name, value)
 			if err != nil {
 				return err
@@ -44,7 +55,12 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 			if err := resolveExamples(c); err != nil {
 				return err
 			}
-			return a.try(c.Args())
+			c.Seed += seedOffset
+			args := c.Args()
+			if c.Expect.AllowsViolation() {
+				args = append(args, "--expect="+string(c.Expect))
+			}
+			return a.try(args)
 		},
 		Expect: func(e reports.Expectation) error { return e.Check(a.Checkers) },
 	})

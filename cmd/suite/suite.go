@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -118,6 +119,7 @@ type entry struct {
 	// "invalid:CHECKER,..." requires violations from exactly these checkers, and ignores "wire" and "stored" unless
 	// they are named. "finds:SIGNATURE,..." requires a finding with one of these signatures, and "lacks:SIGNATURE,..."
 	// forbids them all. With any value but "valid", the flag "known-bugs" defaults to "fail", unless a bug is planted.
+	// An expectation that the run cannot meet, for example for want of the checker, is an error.
 	Expect reports.Expectation `yaml:"expect"`
 }
 
@@ -220,6 +222,7 @@ func (e entry) cells(
 			return nil, "", fmt.Errorf("there are more than %d runs", maxCells)
 		}
 	}
+	saysValid := e.Expect == reports.ExpectValid
 	e.Expect = cmp.Or(e.Expect, reports.ExpectValid)
 	if err := expect(e.Expect); err != nil {
 		return nil, ".expect", err
@@ -229,6 +232,15 @@ func (e entry) cells(
 		flags = make(map[string]string)
 	}
 	maps.Copy(flags, e.Flags)
+	maps.DeleteFunc(flags, func(name, value string) bool { // an entry may cancel a flag of the suite
+		return value == "" && common[name] != "" && cmdline.NeedsValue(name)
+	})
+	if flags["schedule"] != "" && slices.ContainsFunc(e.Nemesis, func(name string) bool { return name != asRun }) {
+		return nil, ".nemesis", errors.New("a schedule replaces the nemesis; remove one of them")
+	}
+	if saysValid && flags["bug"] != "" {
+		return nil, ".expect", errors.New("a run with a planted bug is never valid; expect invalid")
+	}
 	for _, reserved := range []string{"target", "fleet", "workload", "nemesis", "seed", "out", "format", "expect"} {
 		if _, ok := flags[reserved]; ok {
 			return nil, ".flags", fmt.Errorf(

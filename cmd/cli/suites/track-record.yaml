@@ -79,8 +79,8 @@ runs:
     nemesis: partition:isolate@one=400ms/400ms
     flags:
       clients: 60
-      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100,DefaultSnapshotCatchUpEntries=1
-      target-flag: snapshot-count=20
+      limits: maxInflightMsgs=4,releaseDelayAfterSnapshot=100
+      target-flag: snapshot-count=20,experimental-snapshot-catchup-entries=1
       time-limit: 2m
     expect: lacks:watch/broken-watch/progress-ahead-of-events,watch/broken-watch/events-go-back
 

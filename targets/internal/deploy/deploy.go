@@ -28,6 +28,9 @@ type paths []string
 func (p *paths) String() string { return strings.Join(*p, ",") }
 
 func (p *paths) Set(text string) error {
+	if text == "" {
+		return errors.New("the path is empty; give one, or leave the flag out")
+	}
 	*p = append(*p, programs.SplitPaths(text)...)
 	return nil
 }

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+func TestEntriesThatContradictThemselves(t *testing.T) {
+	a := app{Catalogue: Default()}
+	accept := writeFile(t, "accept.yaml", "findings: [{signature: linear/stale-read, reason: known}]")
+	for entry, want := range map[string]string{
+		"nemesis: kill, flags: {schedule: s.json}":           "a schedule replaces the nemesis",
+		"expect: 'lacks:log/panic,bank/wrong-total'":         "no checker bank",
+		"expect: 'finds:bank/wrong-total'":                   "no checker bank",
+		"expect: 'invalid:threshold'":                        "no checker threshold",
+		"expect: 'invalid:progress'":                         "never finds",
+		"expect: valid, flags: {bug: stale-read}":            "never valid",
+		"target: etcd, flags: {server-config: ''}":           "is empty",
+		"flags: {threshold: ''}":                             "is empty",
+		"expect: 'finds:bank/wrong-total,linear/stale-read'": "",
+
+		fmt.Sprintf("expect: 'finds:linear/stale-read', flags: {accept: %q}", accept): "does not count",
+	} {
+		_, err := a.readSuite(writeFile(t, "s.yaml", "runs:\n  - {"+entry+"}"))
+		if want == "" {
+			require.NoError(t, err, entry)
+			continue
+		}
+		require.ErrorContains(t, err, want, entry)
+		require.ErrorContains(t, err, "s.yaml:2:", entry)
+	}
+
+	_, err := a.readSuite(writeFile(t, "s.yaml", "flags: {bug: stale-read}\nruns: [{expect: valid, flags: {bug: ''}}]"))
+	require.NoError(t, err, "an entry may cancel a flag of the suite")
+}
+
+func TestExitCodesOfExpectations(t *testing.T) {
+	stale := reports.Summary{Verdict: checking.Invalid, Violated: []string{"linear"}, Signatures: []string{"linear/stale-read"}}
+	trouble := errors.New("disk full")
+	for _, tt := range []struct {
+		expect    reports.Expectation
+		run       reports.Summary
+		err, want error
+	}{
+		{"invalid", stale, nil, nil},
+		{"invalid", stale, trouble, trouble},
+		{"invalid", reports.Summary{Bug: "stale-read", Missed: true}, nil, verdictError(checking.Unknown)},
+		{"lacks:linear/stale-read", stale, trouble, verdictError(checking.Invalid)},
+		{"lacks:linear/lost-write", stale, nil, verdictError(checking.Unknown)},
+	} {
+		var f runFlags
+		f.spec.Expect = tt.expect
+		require.Equal(t, tt.want, f.judge(io.Discard, sunder.Outcome{Summary: tt.run}, tt.err), tt.expect)
+	}
+}

@@ -1,0 +1,55 @@
+package checkflags
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// CheckExpectation returns an error if no run of a test with these checkers could meet an expectation.
+func (f *Flags) CheckExpectation(e reports.Expectation, about history.Test, checkers []string) error {
+	if e == reports.ExpectValid && about.Bug != "" {
+		return fmt.Errorf("a run with a planted bug is never %s; expect %s", e, reports.ExpectInvalid)
+	}
+	kind, list, named := strings.Cut(string(e), ":")
+	if !named {
+		return nil
+	}
+	if len(f.thresholds) > 0 {
+		checkers = append(slices.Clip(checkers), "threshold")
+	}
+
+	names := strings.Split(list, ",")
+	var obstacles []string
+	for _, name := range names {
+		checker, _, _ := strings.Cut(name, "/")
+		accepted := slices.ContainsFunc(f.Accept.findings, func(b history.KnownBug) bool { return b.Causes(name) })
+		switch {
+		case !slices.Contains(checkers, checker):
+			obstacles = append(obstacles, describeAbsent(checker, about, checkers))
+		case checker == "progress" || checker == "stats":
+			obstacles = append(obstacles, checker+" never finds a violation")
+		case checker == "wire" && about.Options["no-tap"] == "true":
+			obstacles = append(obstacles, "--no-tap turns the checker wire off")
+		case accepted && e.Violation():
+			obstacles = append(obstacles, fmt.Sprintf("%s accepts %s, so it does not count", f.Accept.path, name))
+		}
+	}
+
+	hasAlternative := kind == "finds" && len(obstacles) < len(names)
+	if len(obstacles) == 0 || hasAlternative {
+		return nil
+	}
+	return fmt.Errorf("%s cannot be met: %s", e, obstacles[0])
+}
+
+func describeAbsent(checker string, about history.Test, checkers []string) string {
+	why := fmt.Sprintf("this run has no checker %s, only %s", checker, strings.Join(checkers, ", "))
+	if slices.Contains(about.Drawn, "workload") {
+		why += "; its workload depends on the seed, so name one"
+	}
+	return why
+}
