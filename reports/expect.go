@@ -18,8 +18,8 @@ import (
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
 // with none of them, whatever else it finds. This suits old releases, which have several bugs at once. After
-// "lacks:", a signature without a variant stands for all its variants, and its checker must have seen and classified the
-// whole history of a run that tested enough.
+// "lacks:", a signature without a variant stands for all its variants, and its checker must have seen and classified
+// the whole history of a run that tested enough.
 type Expectation string
 
 // The expectations without arguments. The empty expectation means valid, or invalid if a bug was planted.

@@ -40,7 +40,7 @@ func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 }
 
 func TestTooLittleHidesNoOtherReason(t *testing.T) {
-	s := Run{History: &history.History{}, Results: []checking.Result{
+	s := reports.Run{History: &history.History{}, Results: []checking.Result{
 		{Checker: "stats", Reason: checking.TestedTooLittle, Why: "few calls"}, {Checker: "own", Why: "gave up"},
 	}}.Summarize()
 	require.Equal(t, checking.Undecided, s.Reason)

@@ -56,7 +56,8 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 		cannotRestart := slices.ContainsFunc(reported, func(f checking.Finding) bool {
 			return f.Anomaly.Name == checking.NoRestart && slices.Contains(f.Nodes, e.Node)
 		})
-		if cannotRestart || listed[e.Node] == exitsPerNode || slices.ContainsFunc(panicsBefore(e, notes, excuses), isFinding) {
+		panicked := slices.ContainsFunc(panicsBefore(e, notes, excuses), isFinding)
+		if panicked || cannotRestart || listed[e.Node] == exitsPerNode {
 			continue
 		}
 

@@ -154,8 +154,8 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	if tried, done := changesSince(h, whole); first != history.Never && tried >= minCalls && !done {
 		if loadEnd-whole < bound {
 			return checking.Unknownf("after the last heal, reads succeeded but none of %s did; the load "+
-				"ended %s after the heal, before the recovery timeout", prose.Count(tried, "write"), prose.Seconds(loadEnd-whole)).
-				Because(checkutil.OutageReason(h))
+				"ended %s after the heal, before the recovery timeout", prose.Count(tried, "write"),
+				prose.Seconds(loadEnd-whole)).Because(checkutil.OutageReason(h))
 		}
 		return dead("the cluster accepts no writes: for %s after the last heal (%s), with no partition and all members "+
 			"up, reads succeeded but none of %s did (--recover-timeout is %s)",

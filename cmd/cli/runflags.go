@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // runFlags are the flags of run and up: the specification of the test, and how to check it and print the results.
@@ -57,34 +58,38 @@ func (f *runFlags) plan() (*spec.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(f.check.AppliesToTest(p.Test), f.checkExpectation(p)); err != nil {
+	if err := cmp.Or(f.check.AppliesToTest(p.Test), f.checkExpectation(p, f.spec.Expect)); err != nil {
 		return nil, errors.Join(err, targetset.Close(p.Test.Target))
 	}
 	return p, nil
 }
 
-// checkExpectation returns an error if the planned run cannot meet its expectation.
-func (f *runFlags) checkExpectation(p *spec.Plan) error {
-	if f.spec.Expect == "" {
+// checkExpectation returns an error if the planned run cannot meet an expectation.
+func (f *runFlags) checkExpectation(p *spec.Plan, e reports.Expectation) error {
+	if e == "" {
 		return nil
 	}
 	names, err := sunder.Runner{Checkers: f.Checkers}.CheckersFor(*p.Test)
 	if err != nil {
 		return err
 	}
-	return f.check.CheckExpectation(f.spec.Expect, p.Test.About, names)
+	return f.check.CheckExpectation(e, p.Test.About, names)
 }
 
 // try validates the arguments of a run without running it.
-func (a app) try(args []string) error {
-	p, err := a.planOf(args)
+func (a app) try(args []string) error { return a.tryExpecting(args, "") }
+
+// tryExpecting also validates an expectation that the run is not told of. The flag --expect would change its settings.
+func (a app) tryExpecting(args []string, e reports.Expectation) error {
+	f := &runFlags{app: a}
+	p, err := f.parse(args)
 	if errors.Is(err, targetset.ErrExampleNotInstalled) {
 		return nil // like a built-in target that is not installed, it fails when it runs
 	}
 	if err != nil {
 		return err
 	}
-	return targetset.Close(p.Test.Target)
+	return errors.Join(f.checkExpectation(p, e), targetset.Close(p.Test.Target))
 }
 
 // planOf plans the run with these arguments. The caller closes its target.

@@ -56,11 +56,10 @@ func (a app) readSuiteFor(name string, seedOffset uint64) (*suite.Suite, error) 
 				return err
 			}
 			c.Seed += seedOffset
-			args := c.Args()
-			if c.Expect.AllowsViolation() {
-				args = append(args, "--expect="+string(c.Expect))
+			if !c.Expect.AllowsViolation() {
+				return a.try(c.Args())
 			}
-			return a.try(args)
+			return a.tryExpecting(c.Args(), c.Expect)
 		},
 		Expect: func(e reports.Expectation) error { return e.Check(a.Checkers) },
 	})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -60,4 +61,20 @@ func TestExitCodesOfExpectations(t *testing.T) {
 		f.spec.Expect = tt.expect
 		require.Equal(t, tt.want, f.judge(io.Discard, sunder.Outcome{Summary: tt.run}, tt.err), tt.expect)
 	}
+}
+
+func TestAnExpectationIsValidatedWithTheSeedOfItsRun(t *testing.T) {
+	file := writeFile(t, "s.yaml", "defaults: run\nruns: [{target: etcd, expect: 'lacks:cycles/g0'}]")
+	seen := make(map[bool]bool)
+	for seed := range uint64(20) {
+		f := suiteFlags{app: app{Catalogue: Default()}, seed: seed}
+		p, err := f.planOf([]string{"--target", "etcd", "--seed", fmt.Sprint(1 + seed)})
+		require.NoError(t, err)
+		hasChecker := strings.Contains(p.Test.About.Workload, "append")
+		seen[hasChecker] = true
+
+		_, err = f.readSuite(file)
+		require.Equal(t, hasChecker, err == nil, "seed %d: %v", seed, err)
+	}
+	require.Len(t, seen, 2)
 }

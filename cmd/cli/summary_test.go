@@ -46,7 +46,8 @@ func TestSummaryOfAViolation(t *testing.T) {
 
 	picture := regexp.MustCompile(`(?m)^    ! `)
 	require.Len(t, picture.FindAllString(summary, -1), 1)
-	require.Len(t, picture.FindAllString(requireExit(t, child.Invalid, "check", dir, "-v"), -1), 3)
+	require.Len(t, picture.FindAllString(requireExit(t, child.Invalid, "check", dir, "-v"), -1), 4,
+		"three keys, and one more with another anomaly")
 }
 
 func TestIntroduction(t *testing.T) {
