@@ -105,8 +105,14 @@ func vetoCutShort(notes *history.Notes) string {
 		return ""
 	case !loaded:
 		return "the run was cut short, and " + neverServed
+	case hasActiveFault(notes):
+		return "the run was cut short, and a fault was never healed"
 	}
 	return "the run was cut short: let it finish"
+}
+
+func hasActiveFault(notes *history.Notes) bool {
+	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never })
 }
 
 // vetoFailFast vetoes a run that --fail-fast ended.
@@ -125,7 +131,7 @@ func vetoIncomplete(notes *history.Notes) (checking.Reason, string) {
 	if notes.Test != nil && len(notes.Test.Nodes) == 0 {
 		return checking.MalformedHistory, "the history does not list its nodes, so some may not have been checked"
 	}
-	if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool { return f.Healed == history.Never }) {
+	if hasActiveFault(notes) {
 		return checking.Undecided, "a fault was never healed: the run did not finish"
 	}
 	if len(notes.Faults) == 0 && (notes.Test == nil || notes.Test.Nemesis != "none" && !notes.Test.ExternalFaults) {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -64,13 +64,15 @@ func TestExitCodesOfExpectations(t *testing.T) {
 }
 
 func TestAnExpectationIsValidatedWithTheSeedOfItsRun(t *testing.T) {
-	file := writeFile(t, "s.yaml", "defaults: run\nruns: [{target: etcd, expect: 'lacks:cycles/g0'}]")
+	file := writeFile(t, "s.yaml", "defaults: run\nruns: [{target: etcd, expect: 'lacks:fencing/stale-token'}]")
 	seen := make(map[bool]bool)
 	for seed := range uint64(20) {
 		f := suiteFlags{app: app{Catalogue: Default()}, seed: seed}
 		p, err := f.planOf([]string{"--target", "etcd", "--seed", fmt.Sprint(1 + seed)})
 		require.NoError(t, err)
-		hasChecker := strings.Contains(p.Test.About.Workload, "append")
+		names, err := sunder.Runner{}.CheckersFor(*p.Test)
+		require.NoError(t, err)
+		hasChecker := slices.Contains(names, "fencing")
 		seen[hasChecker] = true
 
 		_, err = f.readSuite(file)
