@@ -41,7 +41,8 @@ func (r Runner) search(
 	}
 
 	sum = score.Run{
-		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed, Status: score.Broken, Command: p.Command, Dir: dir,
+		Profile: c.Profile, Bug: c.Bug, HeldOut: c.HeldOut, Seed: c.Seed,
+		Status: score.Broken, Command: p.Command, Dir: dir,
 	}
 	began := time.Now()
 	var runs, unsure int

@@ -213,7 +213,9 @@ func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s record.Score
 		}
 	}
 
-	missing := slices.DeleteFunc(slices.Clone(cells), func(c scoring.Cell) bool { return s.Has(c.Profile, c.Bug, c.Seed) })
+	missing := slices.DeleteFunc(slices.Clone(cells), func(c scoring.Cell) bool {
+		return s.Has(c.Profile, c.Bug, c.Seed)
+	})
 	for _, c := range onePerServer(missing) {
 		if err := f.Prepare(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr()); err != nil {
 			return fmt.Errorf("--profile %q: %w", c.Profile, err)
