@@ -83,8 +83,20 @@ func (f *fleet) undo(ctx context.Context, e entry) error {
 	return f.journal.save()
 }
 
-// mayBeGone records that the undo of a fault may find nothing to undo.
-func (f *fleet) mayBeGone(e entry) error {
+// noteIfGone records that a confirmed kill has also ended a fault, if the fault's own check agrees. Its undo may then
+// find nothing to undo.
+func (f *fleet) noteIfGone(ctx context.Context, e entry) error {
+	seenGone := func(open entry) bool {
+		if !open.same(e) {
+			return false
+		}
+		active, err := f.tenant.shell.isActive(ctx, open.Check)
+		return err == nil && !active
+	}
+	if !slices.ContainsFunc(f.active(), seenGone) {
+		return nil
+	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	i := slices.IndexFunc(f.journal.Open, e.same)

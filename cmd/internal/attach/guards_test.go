@@ -360,9 +360,28 @@ func TestAFailedUndoStaysInTheJournal(t *testing.T) {
 	}
 }
 
-func TestAnUndoMayFailAfterItsDo(t *testing.T) {
-	_, f := opened(t, `faults: {pause: {do: [false], undo: [false], check: [false]}}`)
+// The fault breaks the tool behind all three commands.
+func TestAFailedDoDoesNotExcuseItsUndo(t *testing.T) {
+	m, f := opened(t, `faults: {pause: {do: [false], undo: [false], check: [false]}}`)
+	journal := f.journal.path
 	require.Error(t, f.nodes[0].Pause(t.Context()))
-	require.NoError(t, f.nodes[0].Resume(t.Context()))
-	require.Empty(t, f.active())
+	require.ErrorContains(t, f.nodes[0].Resume(t.Context()), "--trust-check")
+	require.ErrorIs(t, f.Close(), ErrUnfinished)
+	require.FileExists(t, journal)
+
+	_, err := heal(t, m, f, true)
+	require.NoError(t, err)
+	require.NoFileExists(t, journal)
+}
+
+func TestAKillExcusesOnlyAPauseThatItEnded(t *testing.T) {
+	for do, gone := range map[string]bool{"[mv, paused, dead]": true, "[touch, dead]": false} {
+		_, f := opened(t, `faults: {pause: {do: [touch, paused], undo: [rm, paused], check: [test, -e, paused]},
+  kill: {do: `+do+`, undo: [rm, dead], check: [test, -e, dead]}}`)
+		require.NoError(t, f.nodes[0].Pause(t.Context()))
+		require.NoError(t, f.nodes[0].Kill(t.Context()))
+		require.Equal(t, gone, f.active()[0].MayBeGone)
+		require.NoError(t, f.nodes[0].Start(t.Context()))
+		require.Empty(t, f.active())
+	}
 }

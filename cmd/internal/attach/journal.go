@@ -33,7 +33,7 @@ type entry struct {
 	Node  string   `json:"node"`  // the member that it hits
 	Undo  []string `json:"undo"`  // the command that ends it
 	Check []string `json:"check"` // the command that says whether it is active
-	// MayBeGone says that the undo has a reason to fail: "do" failed, or the paused process was killed.
+	// MayBeGone says that the undo has a reason to fail: the pause was seen to end when its process was killed.
 	MayBeGone bool `json:"may_be_gone,omitempty"`
 }
 

@@ -50,7 +50,7 @@ func (n *attachedNode) Kill(ctx context.Context) error {
 		return err
 	}
 	n.end()
-	return n.fleet.mayBeGone(entry{Fault: pause, Node: n.name})
+	return n.fleet.noteIfGone(ctx, entry{Fault: pause, Node: n.name})
 }
 
 func (n *attachedNode) Start(ctx context.Context) error {
@@ -103,10 +103,7 @@ func (n *attachedNode) inject(ctx context.Context, name string) error {
 		return fmt.Errorf("%w: %w", err, node.ErrNoEffect)
 	}
 	if err := shell.run(ctx, do); err != nil {
-		if ctx.Err() == nil { // a command that was cut short may well have acted
-			err = errors.Join(err, f.mayBeGone(e))
-		}
-		return err
+		return err // it may have acted all the same, so the entry stays
 	}
 	return shell.await(ctx, e.Check, true)
 }
