@@ -15,7 +15,8 @@ var idle = newFamily(Family{
 	About:    "pause all clients; canaries and open watches go on",
 	Explicit: true,
 	Deeds: fault.ActionKinds{"pause-clients": {
-		About: "keep clients from beginning calls",
+		About:       "keep clients from beginning calls",
+		Maintenance: true,
 		Takes: func(d fault.Action) (history.Impact, error) {
 			_, err := fault.Settings[noSettings](d)
 			if err == nil && len(d.Nodes)+len(d.Links) > 0 {

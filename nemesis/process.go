@@ -32,8 +32,9 @@ var restart = nodeFamily("restart", Family{
 	Aims:     anyNodes,
 	Explicit: true,
 	Deeds: fault.ActionKinds{"stop-gracefully": nodeAction(fault.ActionKind{
-		About: "ask processes to end, and kill them after 10 s",
-		Needs: []capability.Name{capability.NodeKill, capability.NodeStop},
+		About:       "ask processes to end, and kill them after 10 s",
+		Maintenance: true,
+		Needs:       []capability.Name{capability.NodeKill, capability.NodeStop},
 	}, func(nodes []string, _ noSettings) (history.Impact, error) {
 		return history.Impact{Down: nodes, Stopped: nodes}, nil
 	}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {

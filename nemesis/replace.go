@@ -17,23 +17,25 @@ import (
 var replace = replacement("replace", Family{
 	About: "kill a member, remove it from the cluster, and add a new one with an empty disk",
 	Rare:  true,
-}, "kill a member, remove it, and add it again", (*fault.Injection).Replace)
+}, fault.ActionKind{About: "kill a member, remove it, and add it again"}, (*fault.Injection).Replace)
 
 // remove retires a healthy member. A leader then commits its own removal, and manages a cluster of which it is no
 // member (Ongaro's thesis 4.2.2).
 var remove = replacement("remove", Family{
 	About:    "remove a running member from the cluster, kill it, and add a new one with an empty disk",
 	Explicit: true,
-}, "remove a running member, kill it, and add it again", (*fault.Injection).ReplaceRunning)
+}, fault.ActionKind{
+	About: "remove a running member, kill it, and add it again", Maintenance: true,
+}, (*fault.Injection).ReplaceRunning)
 
 // replacement completes a family whose one action has the family's name, and replaces a member.
-func replacement(name string, f Family, about string, do func(*fault.Injection, context.Context, string) error) Family {
+func replacement(
+	name string, f Family, kind fault.ActionKind, do func(*fault.Injection, context.Context, string) error,
+) Family {
+	kind.Needs = []capability.Name{capability.NodeKill, capability.NodeWipe, capability.NodeRelaunch}
+	kind.Asks = []capability.Name{capability.ReplaceMember}
 	f.Aims = singleNode
-	f.Deeds = fault.ActionKinds{name: nodeAction(fault.ActionKind{
-		About: about,
-		Needs: []capability.Name{capability.NodeKill, capability.NodeWipe, capability.NodeRelaunch},
-		Asks:  []capability.Name{capability.ReplaceMember},
-	}, func(nodes []string, _ noSettings) (history.Impact, error) {
+	f.Deeds = fault.ActionKinds{name: nodeAction(kind, func(nodes []string, _ noSettings) (history.Impact, error) {
 		return history.Impact{Down: nodes}, exactlyOne(nodes)
 	}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
 		return do(in, ctx, nodes[0])

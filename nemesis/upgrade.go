@@ -18,9 +18,10 @@ var upgrade = newFamily(Family{
 	About:    "move one member after the other to the second version, for good: a rolling upgrade or downgrade",
 	Explicit: true,
 	Deeds: fault.ActionKinds{"upgrade": nodeAction(fault.ActionKind{
-		About: "stop a member and start it with another version for the rest of the run",
-		Needs: []capability.Name{capability.NodeKill, capability.NodeRelaunch},
-		Asks:  []capability.Name{capability.RollVersions},
+		About:       "stop a member and start it with another version for the rest of the run",
+		Maintenance: true,
+		Needs:       []capability.Name{capability.NodeKill, capability.NodeRelaunch},
+		Asks:        []capability.Name{capability.RollVersions},
 	}, func(nodes []string, s versionSettings) (history.Impact, error) {
 		if s.Version == "" {
 			return history.Impact{}, errors.New(`the action needs "version"`)

@@ -18,9 +18,10 @@ var otherVersion = newFamily(Family{
 	About: "restart members with another version of the server, then with the original one",
 	Aims:  atMostMinority,
 	Deeds: fault.ActionKinds{"run-version": nodeAction(fault.ActionKind{
-		About: "restart members with another version of the server",
-		Needs: []capability.Name{capability.NodeKill, capability.NodeRelaunch},
-		Asks:  []capability.Name{capability.MixVersions},
+		About:       "restart members with another version of the server",
+		Maintenance: true,
+		Needs:       []capability.Name{capability.NodeKill, capability.NodeRelaunch},
+		Asks:        []capability.Name{capability.MixVersions},
 	}, func(nodes []string, s versionSettings) (history.Impact, error) {
 		if s.Version == "" {
 			return history.Impact{}, errors.New(`the action needs "version"`)

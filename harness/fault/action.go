@@ -24,6 +24,9 @@ type ActionKind struct {
 	// Operation says that the action is a single request, such as a leadership transfer. It has no impact on the
 	// cluster's ability to serve, and there is nothing to undo.
 	Operation bool
+	// Maintenance says that the action is orderly, such as a graceful restart, so that reports do not count it as a
+	// failure. Operation implies it.
+	Maintenance bool
 	// Takes returns the impact of an action while it is in effect. It must be pure, and refuse unknown settings.
 	Takes func(d Action) (Impact, error)
 	// Do carries out the action through in, which undoes it when the fault is healed. Do returns nil once the effect

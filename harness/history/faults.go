@@ -33,6 +33,15 @@ func (f Fault) Since() time.Duration {
 	return f.InForce
 }
 
+// Maintenance reports whether the fault is an orderly operation, such as a leadership transfer, a compaction or a
+// graceful restart, as opposed to a failure.
+func (f Fault) Maintenance() bool {
+	if f.Orderly == nil {
+		return f.inferredMaintenance()
+	}
+	return *f.Orderly
+}
+
 // minHeld is the least time that a fault must be in effect to count.
 const minHeld = time.Millisecond
 

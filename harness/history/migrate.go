@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// migrate fills in the properties of a fault that earlier versions of sunder did not record. This is the only place
-// where readers of a history match the names of built-in faults.
+// migrate fills in the properties of a fault that earlier versions of sunder did not record. This file is the only
+// place where readers of a history match the names of built-in faults.
 func (f *Fault) migrate() {
 	if f.Lane == "watch" || f.Lane == "swarm" {
 		f.Randomized = true
@@ -18,8 +18,7 @@ func (f *Fault) migrate() {
 	if len(t.Killed)+len(t.Paused)+len(t.Unplugged) > 0 {
 		return
 	}
-	family := f.F[:strings.IndexAny(f.F+":", ":@")]
-	switch family {
+	switch f.family() {
 	case "upgrade":
 		t.Upgraded = t.Version
 	case "pause":
@@ -43,6 +42,15 @@ func (f *Fault) migrate() {
 			t.Killed = slices.DeleteFunc(seen.Killed, func(n string) bool { return !slices.Contains(t.Down, n) })
 		}
 	}
+}
+
+func (f Fault) family() string { return f.F[:strings.IndexAny(f.F+":", ":@")] }
+
+// inferredMaintenance is [Fault.Maintenance] for a history that did not record it.
+func (f Fault) inferredMaintenance() bool {
+	return slices.Contains([]string{
+		"move-leader", "compact", "defragment", "snapshot", "large-entry", "idle", "restart", "remove", "upgrade", "version",
+	}, f.family())
 }
 
 // migrate fills in the properties of a run that earlier versions of sunder recorded only as options.

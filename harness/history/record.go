@@ -40,6 +40,9 @@ type Test struct {
 	Nemesis  string   `json:"nemesis"`
 	Seed     uint64   `json:"seed"`
 	Nodes    []string `json:"nodes"` // the names of the members
+	// ServerVersion is the version that the members reported after their launch, such as "v3.7.5". Different ones are
+	// joined by commas. It is empty if they reported none.
+	ServerVersion string `json:"server_version,omitempty"`
 	// Companions are the nodes that are not members: client processes, the resource that a lock guards, and the
 	// nodes of the target's other roles.
 	Companions []string `json:"companions,omitempty"`
@@ -72,6 +75,10 @@ type Test struct {
 	MinRate float64 `json:"min_rate,omitempty"`
 	// LongFaults says that the nemesis holds some faults for longer than typical timeouts, if the run is long enough.
 	LongFaults bool `json:"long_faults,omitempty"`
+	// Failovers are the failures of the leader that the nemesis plans. In Go, see [Notes.LeaderFailures].
+	Failovers []PlannedFailover `json:"failovers,omitempty"`
+	// RuledOut lists the kinds of fault that the fleet could not provide. In Go, see [Notes.Omissions].
+	RuledOut []RuledOut `json:"ruled_out,omitempty"`
 	// FailFast says that the first finding ends the load.
 	FailFast bool `json:"fail_fast,omitempty"`
 	// RecoverWithin is how soon the cluster must serve once every fault is healed.
@@ -195,6 +202,9 @@ type FaultEvent struct {
 	Evidence json.RawMessage `json:"evidence,omitempty"` // the observed effect, in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`
+	// Orderly says whether the fault is a graceful transfer or maintenance, as opposed to a failure. Only the invoke
+	// event has it. In Go, see [Fault.Maintenance].
+	Orderly *bool `json:"orderly,omitempty"`
 	// Nothing says that an unconfirmed fault certainly had no effect, so that it need not be counted.
 	Nothing bool `json:"nothing,omitempty"`
 	// Lesser names the simpler fault that this one degraded to, if it did.

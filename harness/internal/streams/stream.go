@@ -49,6 +49,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 	impact, err := kinds.Impact(f.Fault, slices.Concat(c.Nodes(), control.ExposedNames(c.Target, c.Companions)))
 	s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
 		ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
+		Orderly: new(orderly(kinds, f.Fault)),
 	}, nil)
 	if err == nil {
 		timeout := control.InjectTimeout
@@ -129,4 +130,11 @@ func apply(ctx context.Context, k fault.ActionKinds, in *control.Injection, f fa
 		}
 	}
 	return nil
+}
+
+// orderly reports whether all actions of a fault are maintenance.
+func orderly(k fault.ActionKinds, f fault.Fault) bool {
+	return !slices.ContainsFunc(f.Deeds, func(d fault.Action) bool {
+		return !k[d.Kind].Maintenance && !k[d.Kind].Operation
+	})
 }

@@ -1,0 +1,53 @@
+package history
+
+import "fmt"
+
+// PlannedFailover is a failover that the run's nemesis includes if it can.
+type PlannedFailover struct {
+	Kind FailureKind `json:"kind"` // "partition" or "crash"
+	// Obstacle says why the target, the fleet or the time limit rules it out. It is empty if none does.
+	Obstacle string `json:"obstacle,omitempty"`
+}
+
+// RuledOut is a kind of fault that the nemesis would have used, but that the fleet could not provide.
+type RuledOut struct {
+	Faults       string   `json:"faults"`       // such as "power failures or disk faults"
+	Capabilities []string `json:"capabilities"` // those that are missing, such as "node.disk"
+	Why          string   `json:"why"`          // the cause
+}
+
+// String returns a sentence.
+func (r RuledOut) String() string { return fmt.Sprintf("No %s: %s.", r.Faults, r.Why) }
+
+// Omissions says what the run did not do and why, in one sentence each: the planned failovers that were not completed,
+// and the kinds of fault that were ruled out.
+func (n *Notes) Omissions() (sentences []string) {
+	if n.Test == nil {
+		return nil
+	}
+
+	completed := n.LeaderFailures()
+	for _, planned := range n.Test.Failovers {
+		if !hasKind(completed, planned.Kind) {
+			sentences = append(sentences, fmt.Sprintf("No leader %s test: %s.", planned.Kind, n.whyOmitted(planned)))
+		}
+	}
+	for _, r := range n.Test.RuledOut {
+		sentences = append(sentences, r.String())
+	}
+	return sentences
+}
+
+func (n *Notes) whyOmitted(planned PlannedFailover) string {
+	_, finished := n.Phase(PhaseEnd)
+	failedFast := n.Test.FailFast && len(n.Findings) > 0
+	switch {
+	case planned.Obstacle != "":
+		return planned.Obstacle
+	case failedFast || !finished:
+		return "the run ended early"
+	case hasKind(n.failoverAttempts(), planned.Kind):
+		return "it was tried, but no other member was elected in time"
+	}
+	return "the time ran out before a steady leader could be hit"
+}
