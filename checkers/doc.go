@@ -34,4 +34,6 @@
 //	Entry.Models    variants, selected as in "linear:register"    the name takes no model
 //	Entry.Live      checking during the run                       only the finished history is checked
 //	Entry.Members   leaving the checker out of smaller clusters   any size will do
+//	Entry.Facts     answers in reports, and verified signatures   it judges clients, and answers no question
+//	Entry.Refine    facts that depend on the model                all models have the same facts
 package checkers

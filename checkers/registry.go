@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/checkers/raftrules"
+	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -70,7 +72,7 @@ func (all Registry) Run(
 	var results []checking.Result
 	if err := h.Notes().Err(); err != nil {
 		results = []checking.Result{{Checker: historyResult, Verdict: checking.Unknown, Reason: checking.MalformedHistory,
-			Why: fmt.Sprintf("the history is malformed: %v", err)}}
+			Subject: checking.Thoroughness, Why: fmt.Sprintf("the history is malformed: %v", err)}}
 	}
 	views := h.ByWorkload()
 	for _, name := range names {
@@ -80,6 +82,11 @@ func (all Registry) Run(
 		}
 		for _, part := range partsFor(name, h, views) {
 			r := o.Judge(ctx, name, entry.New(o, model), part)
+			test, _ := part.Test()
+			facts := entry.FactsFor(model, cmp.Or(o.ConsistencyModel, serial.Model(test.ConsistencyModel)))
+			r.Subject = facts.Subject
+			r.FindsLostWrites = facts.FindsLostWrites
+			r.Internal = facts.Internal
 			if part != h {
 				r.Workload = part.Notes().Test.Workload
 			}
@@ -121,6 +128,7 @@ func unconfirmed(findings []history.Finding, results []checking.Result) (checkin
 		if checking.Worst(own) == checking.Valid &&
 			!slices.ContainsFunc(own, func(r checking.Result) bool { return len(r.Tolerated) > 0 }) {
 			return checking.Result{Checker: liveResult, Verdict: checking.Unknown, Reason: checking.InternalError,
+				Subject: checking.Thoroughness,
 				Why: fmt.Sprintf("during the run, %s found a violation (%s), but "+
 					"it finds none in the whole history: this is a bug in sunder; please report it "+
 					"with this history", f.Checker, prose.Quote(f.Why))}, true

@@ -62,6 +62,9 @@ type Entry struct {
 	Live LivePart
 	// New returns the checker. model is empty, or one of Models.
 	New func(o Options, model string) Checker
+	// Facts describe the checker. Refine, if not nil, adapts them to a model; see [Entry.FactsFor].
+	Facts  Facts
+	Refine func(f Facts, model string, consistency serial.Model) Facts
 }
 
 // LivePart selects a part of an unfinished history.

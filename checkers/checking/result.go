@@ -98,11 +98,25 @@ type Result struct {
 	Tally *Tally `json:"tally,omitempty"`
 	// Unchecked says that the check does not apply to the run. Verdict is then "valid", but does not count as a pass.
 	Unchecked bool `json:"unchecked,omitempty"`
+	// Subject is the property that a valid result establishes, such as "linearizability" or "one-leader-per-term".
+	Subject Subject `json:"subject,omitempty"`
+	// FindsLostWrites says that the checker rejects a final read that misses an acknowledged write.
+	FindsLostWrites bool `json:"finds_lost_writes,omitempty"`
+	// Internal says that the checker judges what nodes send, store, report or log, and not what clients saw.
+	Internal bool `json:"internal,omitempty"`
+	// Porcupine says how many keys Porcupine confirmed as linearizable. It is nil if Porcupine was not asked.
+	Porcupine *CrossCheck `json:"porcupine,omitempty"`
 
 	// A checker that continues after its first violation sets parts to the distinct violations, and rest to the result
 	// without them. See [Combine].
 	parts []Violation
 	rest  *Result
+}
+
+// CrossCheck is the outcome of a second check by an independent checker.
+type CrossCheck struct {
+	Keys      int `json:"keys"`      // the keys of the history
+	Confirmed int `json:"confirmed"` // those that it found linearizable within its budget
 }
 
 // Unknownf returns an unknown result with a formatted reason.

@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// anomalyOf is each checker's generic anomaly, for results without findings.
+// anomalyOf interprets the stored results of releases that had no findings. New checkers do not belong here.
 var anomalyOf = map[string]string{
 	"linear": NotLinearizable, "leader": DoubleLeader, "leader:single": LeadersAtOnce, "state": DivergedState,
 	"monotonic": ForgottenTerm, "kv": WrongAnswer, "watch": BrokenWatch, "wakeup": MissedWakeup,

@@ -144,3 +144,21 @@ func staleReader(f *serial.Finding) (reader int, ok bool) {
 	}
 	return reader, ok && kinds["rw"] == 1 && kinds["realtime"] == 1
 }
+
+func transactionAnomalies() []string {
+	names := []string{checking.StaleRead}
+	for _, a := range []serial.Anomaly{
+		serial.Garbage, serial.Duplicate, serial.Torn, serial.G1a, serial.G1b, serial.IncompatibleOrder,
+		serial.FutureRead, serial.Internal, serial.LostUpdate,
+	} {
+		name, _, _ := strings.Cut(string(a), ":") // without the informal name
+		names = append(names, name)
+	}
+	for _, cycle := range []serial.Anomaly{
+		serial.G0, serial.G1c, serial.GSingle, serial.GNonadjacent, serial.G2, serial.NoVersionOrder,
+	} {
+		name, _, _ := strings.Cut(string(cycle), ":")
+		names = append(names, name, name+"-process", name+"-realtime")
+	}
+	return names
+}

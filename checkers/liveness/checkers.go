@@ -9,22 +9,36 @@ func Checkers() map[string]checking.Entry {
 			About: "no node logs a panic, data corruption or a data race",
 			Live:  checking.LiveNotes,
 			New:   func(checking.Options, string) checking.Checker { return logs{} },
+			Facts: checking.Facts{
+				Subject:      checking.CleanLogs,
+				Internal:     true,
+				Anomalies:    []string{checking.Panic},
+				OpenVariants: true,
+			},
 		},
 		"recovery": {
 			About: "the healed cluster serves again in time, including writes and locks; also measures availability",
 			New:   func(o checking.Options, _ string) checking.Checker { return recovery{o} },
+			Facts: checking.Facts{
+				Subject:      checking.Recovery,
+				Anomalies:    []string{checking.NoRecovery, checking.NoRestart},
+				OpenVariants: true,
+			},
 		},
 		"upgrade": {
 			About: "a rolling upgrade or downgrade reached every member, and the cluster adopted the version",
 			New:   func(checking.Options, string) checking.Checker { return upgrade{} },
+			Facts: checking.Facts{Anomalies: []string{checking.StuckUpgrade}},
 		},
 		"progress": {
 			About: "the run tested enough: sufficient load, every fault took effect, and the final reads succeeded",
 			New:   func(o checking.Options, _ string) checking.Checker { return progress{o} },
+			Facts: checking.Facts{Subject: checking.Thoroughness},
 		},
 		"stats": {
 			About: "every kind of operation succeeded at least once, also during faults; reports counts and latencies",
 			New:   func(checking.Options, string) checking.Checker { return stats{} },
+			Facts: checking.Facts{Subject: checking.Thoroughness},
 		},
 	}
 }

@@ -9,20 +9,50 @@ func Checkers() map[string]checking.Entry {
 			About: "the Raft messages between members follow the rules of elections, replication and durability", Members: 2,
 			Live: checking.LiveNotes,
 			New:  func(o checking.Options, _ string) checking.Checker { return wire{o} },
+			Facts: checking.Facts{
+				Subject:  checking.RaftRules,
+				Internal: true,
+				Anomalies: []string{
+					checking.DivergedLog, checking.DoubleLeader, checking.DoubleVote, checking.ForgottenEntry,
+					checking.ForgottenTerm, checking.MissingQuorum, checking.NeglectedFollower, checking.OldTermCommit,
+					checking.StaleVote, checking.UnsyncedAck,
+				},
+				Variants: []string{"election", "commit", "entry", "vote", "skipped-term", "new-candidate", "follower"},
+			},
 		},
 		"stored": {
 			About: "on the members' disks, votes are durable and unique, terms never decrease, and logs match",
 			Live:  checking.LiveNotes,
 			New:   func(o checking.Options, _ string) checking.Checker { return stored{o} },
+			Facts: checking.Facts{
+				Subject:  checking.RaftRules,
+				Internal: true,
+				Anomalies: []string{
+					checking.DivergedLog, checking.DoubleVote, checking.ForgottenTerm, checking.MisloadedState,
+					checking.UnsavedVote,
+				},
+				Variants: []string{"term", "log", "beyond-snapshot"},
+			},
 		},
 		"state": {
 			About: "nodes that applied the same log index are in the same state", Members: 2,
 			Live: checking.LiveNotes,
 			New:  func(o checking.Options, _ string) checking.Checker { return state{o} },
+			Facts: checking.Facts{
+				Subject:      checking.EqualReplicas,
+				Internal:     true,
+				Anomalies:    []string{checking.DivergedState},
+				OpenVariants: true,
+			},
 		},
 		"monotonic": {
 			About: "a node's term never decreases, unless its disk was lost",
 			New:   func(o checking.Options, _ string) checking.Checker { return monotonic{o} },
+			Facts: checking.Facts{
+				Subject:   checking.MonotonicTerms,
+				Internal:  true,
+				Anomalies: []string{checking.ForgottenTerm},
+			},
 		},
 	}
 }
