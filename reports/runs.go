@@ -134,7 +134,7 @@ func ReadRuns(dir string) (Runs, error) {
 				s.read[e.Name()] = true // not read, so not reported as lost
 				continue
 			case top && isSuite(filepath.Join(at, e.Name())):
-				accounted = accounted && s.others[e.Name()]
+				accounted = false
 				if err := read(name, false); err != nil {
 					found.Unread = append(found.Unread, err.Error())
 				}

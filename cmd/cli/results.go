@@ -164,8 +164,8 @@ func (a app) refresh(ctx context.Context, dir string) error {
 		return err
 	}
 	defer d.Close()
-	if d.Job().Started.IsZero() && !exists(filepath.Join(dir, reports.RecordFile)) {
-		return nil // its suite.json may be another program's
+	if d.Result().Started.IsZero() && !d.Record().Merged {
+		return nil // the files may be another program's
 	}
 	return search.Refresh(ctx, d)
 }

@@ -17,7 +17,7 @@ import (
 
 // Each attempt is shorter than the load of the last run, so it is still running when it is killed.
 func TestASuiteInContainersSurvivesFiveKills(t *testing.T) {
-	needContainers(t, "raft")
+	needContainers(t)
 	file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 6s, nodes: 3, profile: fixed, rate: 300, min-rate: 5, hold: 800ms, rest: 800ms}
 runs:

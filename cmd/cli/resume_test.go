@@ -77,3 +77,12 @@ func TestShardsOfDifferentSuitesDoNotMerge(t *testing.T) {
 	requireExit(t, child.Usage, "merge", t.TempDir(), first, shard("2", "nodes: 5", "x"))
 	requireExit(t, child.Usage, "merge", t.TempDir(), first, shard("2", "nodes: 3", "y"))
 }
+
+func TestReportLeavesForeignFilesAlone(t *testing.T) {
+	for _, name := range []string{reports.RecordFile, reports.SuiteFile} {
+		path := writeFile(t, name, `{"mine":true}`)
+		typed(t, "report", filepath.Dir(path))
+		require.JSONEq(t, `{"mine":true}`, string(storedBytes(t, path)))
+		require.NoFileExists(t, filepath.Join(filepath.Dir(path), reports.SummaryFile))
+	}
+}

@@ -41,7 +41,7 @@ type searchFlags struct {
 }
 
 // notForSearch are the flags of run that a search does not pass on.
-var notForSearch = []string{"attach", "dir", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
+var notForSearch = []string{"attach", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
 
 func newSearchCommand(a app) *cobra.Command {
 	f := &searchFlags{app: a, ofRuns: pflag.NewFlagSet("run", pflag.ContinueOnError)}
@@ -137,7 +137,12 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 	return result, nil
 }
 
-// identify returns the identity of a search. Its seed, its budget and the length of its runs are no part of that.
+// notIdentifying are the flags that do not change what counts as a violation, and --target, which [app.tested] covers.
+var notIdentifying = []string{
+	"--check-memory", "--check-timeout", "--engine", "--launch-timeout", "--min-rate", "--target", "--time-limit",
+}
+
+// identify returns the identity of a search. Its seed and its budget are no part of that.
 func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writer) (record.Identity, error) {
 	id, err := f.tested(ctx, slices.Concat(s.Args, s.Pin), say)
 	if err != nil {
@@ -145,7 +150,7 @@ func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writ
 	}
 	id["flags"] = strings.Join(slices.DeleteFunc(portable(s.Args), func(arg string) bool {
 		flag, _, _ := strings.Cut(arg, "=")
-		return flag == "--time-limit" || flag == "--target" // the facts have the target, however it was spelt
+		return slices.Contains(notIdentifying, flag)
 	}), " ")
 	if s.Base == nil {
 		return id, nil

@@ -25,7 +25,7 @@ func TestEntriesThatContradictThemselves(t *testing.T) {
 		"expect: 'invalid:progress'":                         "never finds",
 		"expect: valid, flags: {bug: stale-read}":            "never valid",
 		"target: etcd, flags: {server-config: ''}":           "is empty",
-		"flags: {threshold: ''}":                             "is empty",
+		"flags: {schedule: ''}":                              "is empty",
 		"expect: 'finds:bank/wrong-total,linear/stale-read'": "",
 
 		fmt.Sprintf("expect: 'finds:linear/stale-read', flags: {accept: %q}", accept): "does not count",

@@ -6,13 +6,10 @@ import (
 	"strings"
 )
 
-// NeedsValue reports whether a flag of a run says what to test or to require. If such a flag were empty, as from an
-// unset variable, the run could pass without that.
+// NeedsValue reports whether a flag of a run names the server or the input to test. If such a flag were empty, as from
+// an unset variable, the run would pass after testing something else.
 func NeedsValue(flag string) bool {
-	return slices.Contains([]string{
-		"attach", "bug", "consistency-model", "expect", "hosts", "image", "program", "schedule", "server-config", "source",
-		"threshold",
-	}, flag)
+	return slices.Contains([]string{"image", "program", "schedule", "server-config", "source"}, flag)
 }
 
 // CheckValue returns an error if a flag that [NeedsValue] was given without one.

@@ -18,9 +18,15 @@ func (r Record) successor(p Plan) Record {
 		}
 	}
 	for _, j := range r.Jobs {
-		// The merge reports for a shard, and will see only the retry.
-		retried := j.Shards > 0 && j.State != Finished && !r.Merged
+		// The merge reports for a shard, and will see only the retry. The command of a search includes its seed.
+		isShard := j.Shards > 0 && !r.Merged
+		sameCommand := len(j.Cases) > 0 && len(p.Cases) > 0 && j.Cases[0].Command == p.Cases[0].Command
+		retried := isShard && (j.State != Finished || sameCommand)
 		if r.Reported && !retried {
+			if isShard && p.Shards > 0 && r.Result().Worst() == reports.Failed {
+				next.warn("the last search in the directory of shard %d had findings. They do not count, because it had "+
+					"another seed or other flags", j.Shard)
+			}
 			continue
 		}
 		conflict := j.Tested.Conflict(p.Tested)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -78,9 +77,19 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 
 	next := d.record.successor(p)
 	next.Warnings = append(next.Warnings, warnings...)
+	job := &next.Jobs[0]
 	carried := dirsOf(next.Jobs)
-	earlier, listErr := subdirs(d.Path)
-	next.Jobs[0].Earlier = slices.DeleteFunc(earlier, func(name string) bool { return carried[name] })
+	earlier := dirsOf(d.record.Jobs)
+	names, listErr := subdirs(d.Path)
+	for _, name := range names {
+		switch {
+		case carried[name]:
+		case earlier[name]:
+			job.Earlier = append(job.Earlier, name)
+		default:
+			job.Foreign = append(job.Foreign, name)
+		}
+	}
 
 	d.record = next
 	d.began = time.Now()
@@ -110,8 +119,8 @@ func (d *Dir) CheckResume(p Plan) error {
 	return nil
 }
 
-// Resume continues the directory's job.
-func (d *Dir) Resume(ctx context.Context) error {
+// resume continues the directory's job.
+func (d *Dir) resume(ctx context.Context) error {
 	d.record.Warnings = append(d.record.Warnings, d.tidy(ctx)...)
 	d.record.Reported = false
 	d.job().State = Running

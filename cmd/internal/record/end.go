@@ -70,6 +70,8 @@ func classify(expect reports.Expectation, e evidence, p *process) End {
 		end = e.results.judge(expect)
 	}
 	end.Recovered = p == nil
+	neverServed := end.Status == reports.Broken && end.Exits == "" && e.results.Summary.OK == 0
+	end.Unfinished = neverServed && e.damage == nil
 
 	var why string
 	switch violated := end.Status == reports.Failed && len(end.Violations) > 0; {
@@ -96,7 +98,7 @@ func classify(expect reports.Expectation, e evidence, p *process) End {
 	}
 
 	// A repetition may replace an error only if that hides nothing that the run has shown.
-	showedNothing := end.Status == reports.NotRun || end.Status == reports.Passed
+	showedNothing := neverServed || end.Status == reports.NotRun || end.Status == reports.Passed
 	end.Unfinished = showedNothing && p.exceeded == 0
 	end.Status = reports.Broken
 	end.Reason = ""

@@ -92,7 +92,11 @@ func decode(text []byte) (r Record, damage error) {
 			promised = max(promised, e.Lines)
 			err = r.apply(e)
 		}
-		if err != nil && damage == nil {
+		switch torn := !bytes.HasSuffix(line, []byte("\n")) && lines > promised; {
+		case err == nil || damage != nil:
+		case torn: // the job never acted on this line
+			r.warn("the last line of %s is incomplete; its runs were read from their directories", reports.RecordFile)
+		default:
 			damage = fmt.Errorf("line %d is damaged: %w", lines, err)
 		}
 	}

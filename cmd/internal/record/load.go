@@ -48,6 +48,7 @@ func Load(ctx context.Context, sys System, dir string) (Record, error) {
 	if !whole {
 		r.adoptRuns(ctx, sys, dir)
 	}
+	r.warnOfForeignRuns(dir)
 	return r, nil
 }
 
@@ -68,6 +69,9 @@ func read(dir string) (r Record, whole bool, err error) {
 	}
 
 	shown, err := reports.ReadSuite(dir)
+	if err == nil && shown.Tested == nil && !r.Merged && len(r.Jobs) > 0 && shown.Started.After(r.Jobs[0].Started) {
+		r = Record{} // an earlier release has since searched in this directory
+	}
 	switch {
 	case len(r.Jobs) == 0 && err == nil:
 		r.importSuite(shown)
@@ -91,6 +95,9 @@ func read(dir string) (r Record, whole bool, err error) {
 // examine is the function of that name. It also names a damaged file, which a violation would otherwise hide.
 func (r *Record) examine(ctx context.Context, sys System, run string) evidence {
 	e := examine(ctx, sys, run)
+	if !exists(run) {
+		e.damage = fmt.Errorf("the run in %s did not end, and its directory is missing", run)
+	}
 	if e.damage != nil {
 		r.warn("%v", e.damage)
 	}
@@ -139,7 +146,7 @@ func (r *Record) adoptRuns(ctx context.Context, sys System, dir string) {
 	known := dirsOf(r.Jobs)
 	j := &r.Jobs[len(r.Jobs)-1]
 	for _, name := range names {
-		if known[name] {
+		if known[name] || slices.ContainsFunc(r.Jobs, func(j Job) bool { return slices.Contains(j.Foreign, name) }) {
 			continue
 		}
 		e := r.examine(ctx, sys, filepath.Join(dir, name))
@@ -161,6 +168,20 @@ func (r *Record) adoptRuns(ctx context.Context, sys System, dir string) {
 			j.Earlier = append(j.Earlier, name)
 		default:
 			j.add(j.conclude(ctx, sys, dir, a, e, nil))
+		}
+	}
+}
+
+// warnOfForeignRuns names the invalid runs that other commands have made in the directory. Its index lists them too.
+func (r *Record) warnOfForeignRuns(dir string) {
+	if r.Jobs[0].Imported { // an earlier release did not list all its attempts
+		return
+	}
+	known := dirsOf(r.Jobs)
+	names, _ := subdirs(dir) // only a warning depends on them
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return known[name] }) {
+		if results, err := readResults(filepath.Join(dir, name)); err == nil && len(results.violations()) > 0 {
+			r.warn("the run in %s is invalid, but does not count, because another command made it", name)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (r Record) conflict(other Record) error {
 		for _, b := range other.Jobs {
 			switch {
 			case a.Name == "" || a.Name != b.Name:
-			case a.Started.Equal(b.Started) && a.Shard == b.Shard:
+			case a.Started.Equal(b.Started) && a.Shard == b.Shard && a.Took == b.Took: // otherwise one was resumed
 				return fmt.Errorf("are the same part of %s", a.Name)
 			case a.Shards != b.Shards:
 				return fmt.Errorf("split %s into %d and %d parts, so their runs overlap",
@@ -159,12 +159,17 @@ func (m move) dir(path string) string {
 	return filepath.Join(m.names[top], rest)
 }
 
+func (m move) dirs(paths []string) (moved []string) {
+	for _, path := range paths {
+		moved = append(moved, m.dir(path))
+	}
+	return moved
+}
+
 // job returns a copy of a job with the new names.
 func (m move) job(j Job) Job {
-	j.Earlier = slices.Clone(j.Earlier)
-	for i, name := range j.Earlier {
-		j.Earlier[i] = m.dir(name)
-	}
+	j.Earlier = m.dirs(j.Earlier)
+	j.Foreign = m.dirs(j.Foreign)
 	j.Attempts = slices.Clone(j.Attempts)
 	for i, a := range j.Attempts {
 		j.Attempts[i].Dir = m.dir(a.Dir)

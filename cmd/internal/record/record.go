@@ -1,4 +1,4 @@
-// Package record decides the result of a job: a suite, a search or a score, or one shard of it.
+// Package record decides the result of a job: a suite or a search, or one shard of it.
 //
 // A job appends to a [Record] in its directory: the plan before the first run, each attempt before it starts, and the
 // end of each attempt. [Record.Result] is a pure function of that record. Exit codes, pages and all other outputs only
@@ -13,6 +13,9 @@
 //
 // An output cannot be wrongly green, because a planned run counts as not run until an attempt of it has ended, and an
 // output that cannot be replaced is removed.
+//
+// A score's runs are observed, recovered and classified by the same code. But a score measures a rate, which the worst
+// of several attempts would bias, so [Scores] has its own rule for combining them.
 package record
 
 import (
@@ -38,7 +41,7 @@ type Record struct {
 	Reported bool
 }
 
-// A Job is one attempt of a suite, a search or a score, or of one of its shards.
+// A Job is one attempt of a suite or a search, or of one of its shards.
 type Job struct {
 	Plan
 	Attempts []Attempt
@@ -81,8 +84,10 @@ type Plan struct {
 	Cases []reports.Outcome `json:"cases"`
 	// HasBase says that a search leaves out the findings that a base revision has too.
 	HasBase bool `json:"has_base,omitempty"`
-	// Earlier names the directories that were there before the job, and are no part of it.
+	// Earlier names the directories of the searches that this one follows. Foreign names all others that were there
+	// before it. Neither count.
 	Earlier []string `json:"earlier,omitempty"`
+	Foreign []string `json:"foreign,omitempty"`
 	// Imported says that the job is known only from its suite.json, as those of earlier releases are.
 	Imported bool `json:"imported,omitempty"`
 }
@@ -160,7 +165,7 @@ type End struct {
 	// Excused is the end that the run has if the base shows all its violations. It is computed at once, because the
 	// base may show them only after the run's directory is gone.
 	Excused *End `json:"excused,omitempty"`
-	// Unfinished marks an error of a run that left no results. A resumed job repeats it.
+	// Unfinished marks an error of a run that showed nothing about the server. A resumed job repeats it.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Recovered says that the job did not see the attempt end.
 	Recovered bool `json:"recovered,omitempty"`

@@ -140,6 +140,37 @@ func TestADamagedLineCostsNoViolation(t *testing.T) {
 	}
 }
 
+func TestAKilledRunThatIsLostDoesNotPass(t *testing.T) {
+	dir := t.TempDir()
+	runSuite(t, killed(invalid), dir, planOf("valid"))
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "run-0001")))
+	require.Equal(t, record.Damaged, runSuite(t, always(valid), dir, planOf("valid")).Outcomes[0].Reason)
+}
+
+func TestAKilledSuiteMergesWithItsResumedCopy(t *testing.T) {
+	dir, copied := t.TempDir(), t.TempDir()
+	runSuite(t, killed(valid), dir, planOf("valid"))
+	require.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
+	runSuite(t, always(valid), copied, planOf("valid"))
+
+	parts, err := record.LoadParts(t.Context(), always(valid), []string{dir, copied})
+	require.NoError(t, err)
+	d, err := record.Open(t.Context(), always(valid), t.TempDir())
+	require.NoError(t, err)
+	defer d.Close()
+	require.Equal(t, reports.Passed, d.Merge(t.Context(), parts, nil, nil).Worst())
+}
+
+func TestASuiteHidesNoOtherFailureInItsDirectory(t *testing.T) {
+	dir := t.TempDir()
+	runSuite(t, always(invalid), filepath.Join(dir, "other"), planOf("valid"))
+	require.Equal(t, reports.Passed, runSuite(t, always(valid), dir, planOf("valid")).Worst())
+	runs, err := reports.ReadRuns(dir)
+	require.NoError(t, err)
+	require.Nil(t, runs.Suite)
+	require.Len(t, runs.List, 2)
+}
+
 func TestARecordOfALaterReleaseIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.RecordFile), []byte(`{"version":2}`), 0o644))

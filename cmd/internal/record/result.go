@@ -83,7 +83,8 @@ func groupsOf(jobs []Job) (groups []group) {
 }
 
 func (p Plan) sameGroup(other Plan) bool {
-	return p.Shards > 0 && p.Shards == other.Shards && p.Name == other.Name
+	resumedCopy := p.Started.Equal(other.Started)
+	return (p.Shards > 0 || resumedCopy) && p.Shards == other.Shards && p.Name == other.Name
 }
 
 func (p Plan) sameShard(other Plan) bool {

@@ -41,7 +41,7 @@ type progress struct {
 // yet, and publishes the result after each. It stops with an error if the record cannot be written.
 func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 	if len(d.record.Jobs) > 0 && d.CheckResume(plan) == nil {
-		err = d.Resume(ctx)
+		err = d.resume(ctx)
 	} else {
 		err = d.Start(ctx, plan)
 	}

@@ -125,7 +125,7 @@ func (s Scores) judge(p score.Planned, dir string, e evidence, seen *process) sc
 	summary := e.results.Summary
 	run.Status = scoreStatus(p, end, summary)
 	if run.Status != score.Unsure { // the others need no remedy
-		run.Why = summary.Why
+		run.Why = strings.TrimSpace(summary.Why + "\n" + end.Exits)
 	}
 	run.Rate = summary.Rate
 	run.Reached = summary.Coverage.Reached()
@@ -153,7 +153,7 @@ func scoreStatus(p score.Planned, end End, summary reports.Summary) score.Status
 	switch {
 	case end.Status == reports.Failed && bugExplains:
 		return score.Found
-	case end.Status == reports.Failed:
+	case end.Status == reports.Failed, p.Bug == "" && end.Exits != "":
 		return score.Alarm
 	case end.Status == reports.Passed:
 		return score.Passed

@@ -23,7 +23,7 @@ const (
 const MaxExamples = 10
 
 // carriedLabel begins the description of what a search has taken over.
-const carriedLabel = "From an earlier search that did not finish. "
+const carriedLabel = "From an earlier search in this directory. "
 
 // A Finding is all violations of a search that have one signature.
 type Finding struct {

@@ -103,6 +103,9 @@ func (m Machine) Run(ctx context.Context, dir string, args []string) (_ child.En
 // Check implements [System].
 func (m Machine) Check(ctx context.Context, dir string, accepted []string) (Results, error) {
 	if info, err := os.Stat(filepath.Join(dir, history.File)); err == nil && info.Size() == 0 {
+		if logs, _ := os.ReadDir(filepath.Join(dir, history.LogDir)); len(logs) > 0 {
+			return Results{}, errors.New("it is empty, although nodes were started")
+		}
 		return Results{}, fs.ErrNotExist
 	}
 	h, _, err := history.ReadDir(dir) // a kill may cut the last line

@@ -284,9 +284,9 @@ func (s *simulation) search(dir string, shard int) command {
 }
 
 // retryInPlace prepares a retry in the same directory. A search need not repeat what it has displayed, unless it is
-// an unfinished shard.
+// a shard.
 func (s *simulation) retryInPlace(dir string, shown *reports.Suite) {
-	if s.kind == record.Search && shown != nil && (s.shards == 0 || shown.Count(reports.NotRun) == 0) {
+	if s.kind == record.Search && shown != nil && s.shards == 0 {
 		s.owed[dir] = nil
 	}
 }
