@@ -95,7 +95,7 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 }
 
 // Judge checks the history in a run directory, and writes the report there. trouble is the error that ended the run
-// early, if any.
+// early, if any. It always sets [checking.Options.CrossCheck].
 func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, error) {
 	o := Outcome{Dir: dir, Trouble: trouble}
 	h, warning, err := history.ReadDir(dir)
@@ -106,6 +106,7 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		r.warn("the history", errors.New(warning))
 	}
 	o.History = h
+	r.Options.CrossCheck = true
 	if o.Results, err = r.registry().Run(ctx, h, checkers.ForHistory(h), r.Options); err != nil {
 		return o, err
 	}

@@ -89,12 +89,24 @@ func (e Expectation) AllowsViolation() bool {
 // Ignores returns the checkers of Raft's rules that have no say in an expectation, because it asks for a violation of
 // other checkers. A broken rule comes before the harm that it does, and must neither fail nor end a run that is about
 // that harm.
-func (e Expectation) Ignores() []string {
+func (e Expectation) Ignores() []string { return e.IgnoresAmong(checkers.Default()) }
+
+// IgnoresAmong is [Expectation.Ignores] for other checkers than the built-in ones.
+func (e Expectation) IgnoresAmong(all checkers.Registry) []string {
+	return e.unnamed(withSubject(subjectsOf(all), checking.RaftRules))
+}
+
+func (e Expectation) ignoresIn(s Summary) []string {
+	return e.unnamed(s.checkersOf(checking.RaftRules))
+}
+
+// unnamed returns those of some checkers that an expectation leaves out, if it names any.
+func (e Expectation) unnamed(candidates []string) []string {
 	_, names, named := strings.Cut(string(e), ":")
-	return slices.DeleteFunc([]string{"stored", "wire"}, func(rules string) bool {
+	return slices.DeleteFunc(candidates, func(candidate string) bool {
 		return !named || slices.ContainsFunc(strings.Split(names, ","), func(name string) bool {
 			checker, _, _ := strings.Cut(name, "/")
-			return checker == rules
+			return checker == candidate
 		})
 	})
 }
@@ -166,7 +178,7 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 	}
 
 	// These results vouch for the run: its history is intact, its faults were confirmed, and it had load during them.
-	for _, name := range []string{"history", "live", "progress", "stats"} {
+	for _, name := range s.checkersOf(checking.Thoroughness) {
 		if reason := s.Partial[name]; reason != "" {
 			gaps = append(gaps, checking.Unknownf("the result of %s is unknown (%s)", name, reason).Because(reason))
 		}
@@ -201,7 +213,7 @@ func (e Expectation) forbids(s Summary) bool {
 	case kind == finds, s.Verdict != checking.Invalid:
 		return false
 	case kind == string(ExpectInvalid) && named:
-		allowed := slices.Concat(strings.Split(names, ","), e.Ignores())
+		allowed := slices.Concat(strings.Split(names, ","), e.ignoresIn(s))
 		return slices.ContainsFunc(s.Violated, func(name string) bool { return !slices.Contains(allowed, name) })
 	}
 	return e.mismatch(s) != "" || !e.AllowsViolation()
@@ -245,7 +257,7 @@ func (e Expectation) mismatch(s Summary) string {
 		}
 	}
 	for _, name := range s.Violated {
-		if !slices.Contains(wanted, name) && !slices.Contains(e.Ignores(), name) {
+		if !slices.Contains(wanted, name) && !slices.Contains(e.ignoresIn(s), name) {
 			return fmt.Sprintf("%s found a violation, which was not expected: %s", name, s.Why)
 		}
 	}

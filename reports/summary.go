@@ -62,6 +62,8 @@ type Summary struct {
 	// did not. Summaries of earlier releases have neither.
 	Complete []string                   `json:"complete,omitempty"`
 	Partial  map[string]checking.Reason `json:"partial,omitempty"`
+	// Subjects has the subject of each checker that declares one, such as "linearizability".
+	Subjects map[string]checking.Subject `json:"subjects,omitempty"`
 	// Story explains the worst violation; nil if there is none.
 	Story *story.Story `json:"story,omitempty"`
 	// Coverage counts how often each coverage goal was reached; nil if the run had no faults.
@@ -208,6 +210,7 @@ func (r Run) Summarize() Summary {
 		}
 	}
 	s.Complete, s.Partial = r.completeness()
+	s.Subjects = r.subjects()
 	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
 	if matched := r.matchedBugs(); len(matched) > 0 {
 		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(matched, "; ") + "."

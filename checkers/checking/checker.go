@@ -33,6 +33,8 @@ type Options struct {
 	// Thresholds are limits on liveness.Failovers, in addition to those that the history lists; see
 	// liveness.CheckThreshold.
 	Thresholds []string
+	// CrossCheck makes the checker linear give every key of a valid history to Porcupine too; see [Result.Porcupine].
+	CrossCheck bool
 	// Live says that the run is in progress. A checker may then hold back a mild violation, which would end it.
 	Live bool
 	// Progress, if not nil, receives the progress of a checker. It may be called from any goroutine.

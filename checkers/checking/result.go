@@ -117,6 +117,8 @@ type Result struct {
 type CrossCheck struct {
 	Keys      int `json:"keys"`      // the keys of the history
 	Confirmed int `json:"confirmed"` // those that it found linearizable within its budget
+	// Hinted counts the confirmed keys whose search was too large, until it began with the order that sunder had found.
+	Hinted int `json:"hinted,omitempty"`
 }
 
 // Unknownf returns an unknown result with a formatted reason.

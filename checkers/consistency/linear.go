@@ -115,8 +115,12 @@ func (l linear) Check(ctx context.Context, h *history.History) checking.Result {
 		return checking.Unknownf("no value that was written was ever read back, so %s proved nothing: let clients read the "+
 			"keys that they write", prose.Count(ops, "operation")).Because(checking.TestedTooLittle)
 	}
-	return withRemarks(tally.Passf("%s on %s are linearizable (%s); the order was verified by replay",
-		prose.Count(ops, "operation"), prose.Count(len(keys), "key"), describeEngines(decisions)), h)
+	r := tally.Passf("%s on %s are linearizable (%s); the order was verified by replay",
+		prose.Count(ops, "operation"), prose.Count(len(keys), "key"), describeEngines(decisions))
+	if l.CrossCheck && !l.Live {
+		r = l.crossCheck(timed, r, w, keys, decisions)
+	}
+	return withRemarks(r, h)
 }
 
 // withRemarks appends the history's remarks, which name input that sunder may have misinterpreted.
@@ -128,12 +132,12 @@ func withRemarks(r checking.Result, h *history.History) checking.Result {
 }
 
 // decide checks keys in parallel: first all of them with a small limit, and then the remaining ones, the smallest
-// first.
+// first. Workers share the memory, so a key that exceeds its share is finally checked alone.
 func (l linear) decide(ctx context.Context, keys []*keyHistory, w *witness) []register.Decision {
 	decisions := make([]register.Decision, len(keys))
 	var done atomic.Int64
-	round := func(which []int, configs int) {
-		workers := min(runtime.GOMAXPROCS(0), len(which))
+	round := func(which []int, configs, workers int) {
+		last := configs == 0 && workers == 1
 		limits := register.Limits{Configs: configs, Memory: max(1, int64(l.Memory)/int64(workers))}
 		var next atomic.Int64
 		var wait sync.WaitGroup
@@ -142,10 +146,12 @@ func (l linear) decide(ctx context.Context, keys []*keyHistory, w *witness) []re
 				for n := next.Add(1); int(n) <= len(which); n = next.Add(1) {
 					i := which[n-1]
 					decisions[i] = decideSafely(ctx, keys[i], l.Engine, limits, w)
-					if d := &decisions[i]; configs == 0 || !d.Limited {
-						if l.Progress != nil {
-							l.Progress("linear", int(done.Add(1)), len(keys))
-						}
+					if !l.CrossCheck {
+						decisions[i].Order = nil // it may be long, and is no longer needed
+					}
+					settled := last || !decisions[i].Limited
+					if settled && l.Progress != nil {
+						l.Progress("linear", int(done.Add(1)), len(keys))
 					}
 				}
 			})
@@ -156,11 +162,17 @@ func (l linear) decide(ctx context.Context, keys []*keyHistory, w *witness) []re
 	for i := range all {
 		all[i] = i
 	}
-	round(all, firstConfigs)
-	hard := slices.DeleteFunc(all, func(i int) bool { return !decisions[i].Limited })
-	if len(hard) > 0 && ctx.Err() == nil {
-		slices.SortStableFunc(hard, func(a, b int) int { return cmp.Compare(len(keys[a].ops), len(keys[b].ops)) })
-		round(hard, 0)
+	round(all, firstConfigs, min(runtime.GOMAXPROCS(0), len(all)))
+
+	settled := func(i int) bool { return !decisions[i].Limited }
+	hard := slices.DeleteFunc(all, settled)
+	slices.SortStableFunc(hard, func(a, b int) int { return cmp.Compare(len(keys[a].ops), len(keys[b].ops)) })
+	if workers := min(runtime.GOMAXPROCS(0), len(hard)); workers > 1 && ctx.Err() == nil {
+		round(hard, 0, workers)
+		hard = slices.DeleteFunc(hard, settled)
+	}
+	if ctx.Err() == nil {
+		round(hard, 0, 1)
 	}
 	return decisions
 }
@@ -181,7 +193,6 @@ func decideSafely(
 			why := fmt.Sprintf("the order that was found is not legal (%v): %s", err, pleaseReport)
 			return register.Decision{Result: porcupine.Unknown, Engine: d.Engine, Why: why}
 		}
-		d.Order = nil // it may be long, and is no longer needed
 	}
 	return d
 }

@@ -31,7 +31,7 @@ type Claim struct {
 const KindClaims = "claims"
 
 func (c leader) Check(ctx context.Context, h *history.History) checking.Result {
-	return checkutil.Limited(ctx, c.Options, h, c.check)
+	return checkutil.UnlessLost(checkutil.Limited(ctx, c.Options, h, c.check), h.Notes(), history.GapInLog)
 }
 
 // termChanged reports whether nodes reported more than one term.
@@ -55,7 +55,8 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 	if len(terms) == 0 && notes.Test != nil && notes.Test.Attached && !termChanged(notes.Statuses) {
 		return checking.Uncheckedf("there was no election during the run")
 	}
-	if len(terms) == 0 {
+	missing := unclaimed(b, notes, terms)
+	if len(terms) == 0 && len(missing) == 0 {
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no node ever claimed to lead, so there is nothing to " +
 				"check: use a longer run, or check that the claims are read as the nodes log them"}
@@ -66,6 +67,9 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		if len(nodes) > 1 {
 			split = append(split, term)
 		}
+	}
+	if len(split) == 0 && len(missing) > 0 {
+		return undecidedTerms(terms, missing)
 	}
 	if len(split) == 0 {
 		why := prose.Count(len(terms), "term") + " had a leader, and none had two"
@@ -93,6 +97,24 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		Verdict: checking.Invalid, Why: why, Ops: ops, Attach: checking.Attach(KindClaims, evidence),
 		Findings: []checking.Finding{doubleLeader(sortedClaims(terms[split[0]]))},
 	}
+}
+
+// undecidedTerms returns the result of a run whose claims are incomplete; see [unclaimed].
+func undecidedTerms(claims map[uint64][]Claim, missing []statusNote) checking.Result {
+	total := len(claims)
+	for _, s := range missing {
+		if claims[s.What.Term] == nil {
+			total++
+		}
+	}
+
+	first := missing[0]
+	r := checking.NewTally(total, "term", nil).WithUndecided(len(missing)).Unknownf(
+		"%s reported from %s on that it led term %d, but its log has no such claim, so a second leader could go "+
+			"unnoticed: check that the logs are complete, and that the claims are read as the nodes log them",
+		prose.Quote(first.Node), prose.Seconds(first.At), first.What.Term)
+	r.Ops = []int{first.Index}
+	return r.Because(checking.Undecided)
 }
 
 // transfers counts the confirmed leadership transfers: those of faults, and those of the final rotation, which begins

@@ -70,16 +70,25 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 			if find == nil {
 				continue
 			}
-			var known *leaseViolation
-			if find.early && find.attribute(l, excuses) {
-				known = find
-				find = cmp.Or(l.readAfterEnd(), l.renewedAfterEnd(), find) // a known bug must not hide those
+			known := find.early && find.attribute(l, excuses)
+			violations := []*leaseViolation{find}
+			// Any finding may be tolerated or accepted, and must not hide that the key came back.
+			for _, later := range []*leaseViolation{l.readAfterEnd(), l.renewedAfterEnd()} {
+				if later != nil && later.variant != find.variant {
+					violations = append(violations, later)
+				}
 			}
-			if find != known { // it may hide another violation of this lease
+			if !known || len(violations) > 1 { // they may hide another violation of this lease
 				partial = checking.StoppedAtFinding
 			}
+			if known && len(violations) > 1 { // the known bug does not explain a key that comes back
+				violations = violations[1:]
+			}
+
 			broken[l.key] = true
-			found = checkutil.Group(found, checking.Violation{Result: checkutil.WithCaveat(h, l.invalid(find)), Continued: true})
+			for _, v := range violations {
+				found = checkutil.Group(found, checking.Violation{Result: checkutil.WithCaveat(h, l.invalid(v)), Continued: true})
+			}
 		}
 	}
 	rest := leaseCoverage(all, excuses, len(found) == 0)

@@ -41,15 +41,14 @@ func failoversOf(h *history.History, writes writeTimes) (all []Failover) {
 		return []Failover{{Downtime: withPercentiles([]interval{longestGap(writes.done, interval{0, history.Never})})}}
 	}
 	faults, downtimes := map[string]int{}, map[string][]interval{}
-	for i, f := range notes.Faults {
-		if !f.Confirmed {
-			continue
-		}
+	// Only these faults divide the time, or the part of another one would not be counted.
+	confirmed := slices.DeleteFunc(slices.Clone(notes.Faults), func(f history.Fault) bool { return !f.Confirmed })
+	for i, f := range confirmed {
 		family, _, _ := strings.Cut(f.F, ":")
 		for _, name := range []string{"", family} {
 			faults[name]++
 			if writes.done != nil {
-				downtimes[name] = append(downtimes[name], writes.downtime(f, notes.Faults[i+1:]))
+				downtimes[name] = append(downtimes[name], writes.downtime(f, confirmed[i+1:]))
 			}
 		}
 	}

@@ -37,12 +37,16 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 	if t := notes.Test; len(notes.Alarms) == 0 && (t == nil || t.Attached && !slices.Contains(t.Checkers, "leader")) {
 		return checking.Uncheckedf("the members' logs were not read")
 	}
+	pass := func(why string) checking.Result {
+		return checkutil.UnlessLost(tally.Passf("%s%s", why, expectedGaps(notes)), notes,
+			history.GapInLog, history.GapInAlarms)
+	}
 	if len(bad) == 0 {
 		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
 			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "line"))
 		}
-		return tally.Passf("%s", why)
+		return pass(why)
 	}
 	first := bad[0]
 	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
@@ -50,7 +54,7 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 			Why: fmt.Sprintf("%s logged a %s during launch, and the "+
 				"cluster never served: %s; check the node's arguments "+
 				"and configuration", prose.Quote(first.Node), prose.Quote(first.What.What),
-				prose.Quote(first.What.Line))}
+				prose.LogLine(first.What.Line))}
 	}
 	var lines []Exit
 	for _, a := range bad[:min(len(bad), 3)] {
@@ -61,7 +65,7 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		r := checking.Result{Verdict: checking.Invalid, Ops: []int{a.Index}, Attach: checking.Attach(KindAlarms, lines),
 			Why: fmt.Sprintf(
 				"%s logged a %s at %s: %s", prose.Quote(a.Node), prose.Quote(a.What.What), prose.Seconds(a.At),
-				prose.Quote(a.What.Line))}
+				prose.LogLine(a.What.Line))}
 		if more := len(bad) - 1; more > 0 {
 			r.Why += fmt.Sprintf("; and %s more", prose.Count(more, "line"))
 		}
@@ -70,7 +74,21 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		r.Findings[0].Variant = variantOf(a, excuses)
 		found = checkutil.Group(found, checking.Violation{Result: r, Continued: true})
 	}
-	return checking.Combine(tally.Passf("no other panics or corruption alarms in the logs"), found...)
+	return checking.Combine(pass("no other panics or corruption alarms in the logs"), found...)
+}
+
+// expectedGaps returns a clause for each of the first few reasons why parts of the logs were left out.
+func expectedGaps(notes *history.Notes) string {
+	const maxClauses = 5
+	var clauses []string
+	for _, g := range notes.Gaps {
+		clause := "; " + prose.Printable(g.What.Why)
+		inLog := g.What.Expected && g.What.In != history.GapInDisk
+		if inLog && len(clauses) < maxClauses && !slices.Contains(clauses, clause) {
+			clauses = append(clauses, clause)
+		}
+	}
+	return strings.Join(clauses, "")
 }
 
 // dataRace is the alarm for the first line of a race report. A second alarm follows, with the functions in parentheses,

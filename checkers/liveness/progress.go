@@ -202,7 +202,7 @@ func vetoExits(exits []history.Said[history.Exit]) string {
 	e := exits[0]
 	why := fmt.Sprintf("%s exited unexpectedly at %s", prose.Quote(e.Node), prose.Seconds(e.At))
 	if n := len(e.What.Log); n > 0 {
-		return why + ": its last log line is " + prose.Quote(e.What.Log[n-1])
+		return why + ": its last log line is " + prose.LogLine(e.What.Log[n-1])
 	}
 	return why + ": look at its log"
 }

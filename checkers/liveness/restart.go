@@ -45,16 +45,22 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		}) {
 			r.Why += ", with the version of the upgrade"
 		}
+		shown := exits[:minStarts]
+		first := firstFailure(h, exits[0])
+		if first.Index != exits[0].Index {
+			r.Why += ", and has been failing since " + prose.Seconds(first.At)
+			shown = slices.Concat([]history.Said[history.Exit]{first}, shown)
+		}
 		line := exitReason(notes, exits[len(exits)-2], last)
 		if line != "" {
-			r.Why += "; it logged " + prose.Quote(line)
+			r.Why += "; it logged " + prose.LogLine(line)
 		}
 		if doubt := excuseExit(h, last); doubt != "" {
 			// Other members may exit because this one is missing.
 			return checking.Unknownf("%s; but %s", r.Why, doubt).Because(checking.NodeExited)
 		}
 		var proof []checking.Evidence
-		for _, e := range exits[:minStarts] {
+		for _, e := range shown {
 			proof = append(proof, checkutil.Observation(e.Index, node, e.At, "exited"))
 		}
 		proof[0].Culprit = true
@@ -63,6 +69,31 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		r.Verdict, r.Ops, r.Findings = checking.Invalid, f.Events(), []checking.Finding{f}
 	}
 	return r
+}
+
+// firstFailure returns the first of the unbroken series of exits that leads to the given one: the node answered neither
+// a client nor the observer in between.
+func firstFailure(h *history.History, exit history.Said[history.Exit]) history.Said[history.Exit] {
+	notes := h.Notes()
+	var alive time.Duration
+	for _, s := range notes.Statuses {
+		if s.Node == exit.Node && s.At < exit.At {
+			alive = s.At
+		}
+	}
+	for c := range h.Calls() {
+		answered := c.Kind() == history.OK && c.Node() == exit.Node && !notes.Lasts(c.F())
+		if answered && c.Begin() < exit.At {
+			alive = max(alive, c.Begin())
+		}
+	}
+
+	for _, e := range notes.Exits {
+		if e.Node == exit.Node && e.At > alive {
+			return e
+		}
+	}
+	return exit
 }
 
 // exitReason returns the log line that best explains an exit: the first alarm since the previous exit, because a stack

@@ -66,7 +66,7 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	rest := tally.Passf("in %s of disks, no term decreased and no vote changed; the winner's votes were on disk in %s; "+
 		"logs matched in %s%s", prose.Count(votes.readings, "reading"), prose.Count(len(votes.confirmed), "election"),
-		prose.Count(entries.compared, "comparison"), reloads)
+		prose.Count(entries.compared, "comparison"), sampledRestarts(notes)+reloads)
 	switch n := len(unread); {
 	case n > 0:
 		rest = tally.WithUndecided(n).Unknownf("the disk of %s was not read: %s", prose.Quote(unread[n-1]),
@@ -74,7 +74,34 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	case votes.readings == 0:
 		rest = checking.Unknownf("no disk was read")
 	}
-	return checking.Combine(rest, found...)
+	return checking.Combine(checkutil.UnlessLost(rest, notes, history.GapInDisk), found...)
+}
+
+// sampledRestarts returns a clause with the share of the restarts before which the disk was read, unless none is known
+// to be left out.
+func sampledRestarts(notes *history.Notes) string {
+	var read, missed int
+	for _, g := range notes.Gaps {
+		if g.What.In == history.GapInDisk && g.What.Expected {
+			missed++
+		}
+	}
+
+	final, finished := notes.Phase(history.PhaseFinal)
+	for _, s := range notes.Stored {
+		switch {
+		case finished && s.At >= final.From: // no restart follows
+		case s.What.Err != "":
+			missed++
+		case len(s.What.States) > 0:
+			read++
+		}
+	}
+
+	if missed == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the disk was read before %d of %s", read, prose.Count(read+missed, "restart"))
 }
 
 // blockEntries is the number of entries in an entryBlock.

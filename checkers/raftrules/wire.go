@@ -67,7 +67,7 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 	for m := range checkutil.Budgeted(b, 2*checkutil.NoteBytes, slices.Values(notes.Messages)) {
 		r.checkMessage(m)
 	}
-	tally := checking.NewTally(len(notes.Messages), "message", r.excuses.Take())
+	tally := checking.NewTally(len(notes.Messages), "recorded message", r.excuses.Take())
 	return checking.Combine(tally.Passf("%s", r.coverage()), r.found...)
 }
 
@@ -77,7 +77,8 @@ func (r *raftRules) coverage() string {
 	why := fmt.Sprintf("%s and %s follow Raft's rules",
 		prose.Count(len(r.leaders), "leader"), prose.Count(r.granted, "vote"))
 	if t.Messages > 0 { // the counters are recorded at the end of a run
-		why += fmt.Sprintf(" (%d messages; %d copies of entries compared", t.Messages, t.Entries)
+		why += fmt.Sprintf(" (%d of %d messages recorded; %d copies of entries compared",
+			len(r.notes.Messages), t.Messages, t.Entries)
 		if t.Timed > 0 {
 			why += fmt.Sprintf("; %d answers sent after a sync", t.Timed)
 		}

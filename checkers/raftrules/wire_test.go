@@ -393,3 +393,25 @@ func TestNeglectedFollower(t *testing.T) {
 		}
 	}
 }
+
+func TestHalfOfTheMembersAreNoQuorum(t *testing.T) {
+	nodes := []string{"n1", "n2", "n3", "n4"}
+	for removed, want := range map[bool]checking.Verdict{false: checking.Invalid, true: checking.Valid} {
+		w := &tapHistory{t: t}
+		w.add(history.Controller, history.Note, history.FTest, "",
+			history.Test{Version: 1, Nodes: nodes, Checkers: []string{"wire"}})
+		w.add(history.Controller, history.Note, history.FTap, "", fullTap)
+		if removed {
+			w.add(history.Controller, history.Note, history.FMembers, "", history.Members{Nodes: nodes[:3]})
+		}
+		w.elect("n1", "n2", 2, 3, 1)
+
+		h := &history.History{}
+		for _, e := range w.events {
+			require.NoError(t, h.Append(e))
+		}
+		r := Check(t, "wire", h)
+		require.Equal(t, want, r.Verdict, r.Why)
+		require.Equal(t, removed, r.Tally.Excused["missing-voter"] == 1)
+	}
+}

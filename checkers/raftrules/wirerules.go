@@ -136,18 +136,20 @@ func (r *raftRules) keptState(a, b wireNote) bool {
 	return from == to || !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
 }
 
-// quorum returns the least size of a quorum at a message, or 0 if it is unknown. One member may be missing because it
-// is being replaced, and a member that lost its disk may have formed a cluster of its own.
-//
-// The result is a majority of all members but one. That is exact for an odd number of members, and one too low for an
-// even number. A low bound can hide a violation, but cannot invent one.
-func (r *raftRules) quorum(m wireNote) int {
+// quorum returns the number of members that a message needs behind it, or 0 if that is unknown: a member that lost its
+// disk may have formed a cluster of its own. has is the number that it has.
+func (r *raftRules) quorum(m wireNote, has int) int {
 	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.OwnCluster) }
 	if r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.UnknownVoters) || !r.tapComplete(m) ||
 		slices.ContainsFunc(r.notes.Test.Nodes, erased) {
 		return 0
 	}
-	return (len(r.notes.Test.Nodes)-1)/2 + 1
+
+	members := len(r.notes.Test.Nodes)
+	if 2*has == members && r.excuses.Excuses(m.Index, m.Node, m.At, m.At, excuse.MissingVoter) {
+		return has
+	}
+	return members/2 + 1
 }
 
 // candidacy returns a request for votes by the process that sent a message as leader.
@@ -192,7 +194,7 @@ func (r *raftRules) checkLeader(m wireNote) {
 			prose.Quote(first.Node), prose.Quote(m.Node), term, prose.Seconds(first.What.Sent), prose.Seconds(m.What.Sent)),
 			m, slices.Concat(r.grants[nodeTerm{first.Node, term}], grants, others[:1])...)
 	}
-	if need := r.quorum(m); len(grants)+1 < need {
+	if need := r.quorum(m, len(grants)+1); len(grants)+1 < need {
 		r.report(checking.MissingQuorum, "election",
 			fmt.Sprintf("%s acted as leader of term %d at %s with %s including its own, "+
 				"but needed %d", prose.Quote(m.Node), term, prose.Seconds(m.What.Sent), prose.Count(len(grants)+1, "vote"), need),
@@ -260,7 +262,7 @@ func (r *raftRules) checkTerm(m wireNote) {
 			variant := ""
 			switch led := r.leaderOf[m.What.Term]; {
 			case len(led) == 0:
-			case excuse.HeartbeatRaced(high.What, m.What, r.entered[key], led[0].What.Sent):
+			case r.excuses.HeartbeatRaced(m.Node, high.What, m.What, r.entered[key], led[0].What.Sent):
 				variant = "skipped-term" // it adopted two new terms in the wrong order
 			case excuse.CandidacyRaced(high.What, m.What, led[0].What.Sent):
 				variant = "new-candidate"
@@ -321,7 +323,8 @@ func (r *raftRules) checkCommit(m wireNote) {
 	}
 	key, commit := nodeTerm{m.Node, m.What.Term}, m.What.Commit
 	if commit > request.What.Index {
-		if holders, need := m.What.Holders, r.quorum(m); len(holders) > 0 && len(holders) < need {
+		holders := m.What.Holders
+		if need := r.quorum(m, len(holders)); len(holders) > 0 && len(holders) < need {
 			r.report(checking.MissingQuorum, "commit",
 				fmt.Sprintf("%s committed entry %d in term %d at %s, when only %s had it, "+
 					"but %d nodes must", prose.Quote(m.Node), commit, m.What.Term, prose.Seconds(m.What.Sent),

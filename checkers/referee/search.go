@@ -2,6 +2,7 @@ package referee
 
 import (
 	"context"
+	"math"
 	"math/big"
 
 	"github.com/anishathalye/porcupine"
@@ -12,6 +13,16 @@ import (
 // Porcupine must place every operation, even an indeterminate one that had no effect. Such a write can go last, and
 // such a compare-and-set is modelled as a no-op where it finds another value.
 func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.CheckResult {
+	return r.SearchWithin(ctx, steps, math.MaxInt)
+}
+
+// SearchWithin is like [Register.Search], but also gives up after it has reached the given number of states.
+func (r *Register[V]) SearchWithin(ctx context.Context, steps []Step[V], states int) porcupine.CheckResult {
+	exhausted := func() bool { return states < 0 || ctx.Err() != nil }
+	if exhausted() {
+		return porcupine.Unknown
+	}
+
 	calls := make([]porcupine.Operation, len(steps))
 	previous := map[int]int{} // by step: the one before it of the same client
 	last := map[uint32]int{}
@@ -30,7 +41,7 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 		Init: func() any { return progress{state[V]{value: r.Initial}, new(big.Int)} },
 		Step: func(from, input, _ any) (bool, any) {
 			now, i := from.(progress), input.(int)
-			if ctx.Err() != nil {
+			if exhausted() {
 				return false, now // aborts the search; the result is discarded below
 			}
 			if before, waits := previous[i]; waits && now.placed.Bit(before) == 0 {
@@ -41,7 +52,11 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 			}
 			after, ok := r.after(now.state, &steps[i])
 			if !ok && steps[i].Action == Swap && steps[i].Return == Never {
+				states--
 				return true, now
+			}
+			if ok {
+				states--
 			}
 			return ok, progress{after, now.placed}
 		},
@@ -51,7 +66,7 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 		},
 	}
 	result := porcupine.CheckOperationsTimeout(model, calls, 0)
-	if ctx.Err() != nil {
+	if exhausted() {
 		return porcupine.Unknown
 	}
 	return result

@@ -131,7 +131,9 @@ search that was killed gets its final result, which includes its last run.`,
 			if err := check.AppliesTo(names); err != nil {
 				return cmdline.Usage(cmd, err)
 			}
-			results, err := a.recheck(cmd, h, names, check.Options(cmd.ErrOrStderr()), &check.Accept)
+			options := check.Options(cmd.ErrOrStderr())
+			options.CrossCheck = true // as in the run whose results are replaced
+			results, err := a.recheck(cmd, h, names, options, &check.Accept)
 			if err != nil {
 				return err
 			}

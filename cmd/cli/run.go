@@ -123,7 +123,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	options := f.check.Options(cmd.ErrOrStderr())
 	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
 	runner := f.runner(options, cmd.ErrOrStderr())
-	runner.NotLive = f.spec.Expect.Ignores()
+	runner.NotLive = f.spec.Expect.IgnoresAmong(f.Checkers)
 	runner.Judged = func(o sunder.Outcome) {
 		show.End()
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {

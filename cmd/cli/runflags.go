@@ -73,7 +73,7 @@ func (f *runFlags) checkExpectation(p *spec.Plan, e reports.Expectation) error {
 	if err != nil {
 		return err
 	}
-	return f.check.CheckExpectation(e, p.Test.About, names)
+	return f.check.CheckExpectation(e, p.Test.About, names, f.Checkers)
 }
 
 // try validates the arguments of a run without running it.

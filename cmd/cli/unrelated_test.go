@@ -23,7 +23,8 @@ func TestUnrelatedCheckers(t *testing.T) {
 		"etcd-watch-silent":    "leader monotonic recovery wire stored",
 		"stale-read two-votes": "monotonic recovery",
 	} {
-		require.Equal(t, want, strings.Join(Default().targets().UnrelatedTo(strings.Fields(bugs)), " "), bugs)
+		got := Default().targets().UnrelatedTo(strings.Fields(bugs), Default().Checkers)
+		require.ElementsMatch(t, strings.Fields(want), got, bugs)
 	}
 }
 
@@ -39,7 +40,7 @@ func TestNoTrueFindingIsUnrelated(t *testing.T) {
 			require.Contains(t, checkerOf, property)
 			related = append(related, checkerOf[property])
 		}
-		for _, checker := range Default().targets().UnrelatedTo([]string{b.Name}) {
+		for _, checker := range Default().targets().UnrelatedTo([]string{b.Name}, Default().Checkers) {
 			require.False(t, slices.Contains(related, checker), "%s can cause a violation of %s", b.Name, checker)
 		}
 	}

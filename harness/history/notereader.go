@@ -196,6 +196,8 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		return r.members(&r.Voters, i, rec.at, node, value.Text())
 	case FStored:
 		return r.stored(i, rec, node)
+	case FGap:
+		return r.gap(i, rec, node)
 	case FReload:
 		return r.reload(i, rec, node)
 	case FLeadership:

@@ -29,6 +29,8 @@ type Notes struct {
 	Hangs []Said[Hang]
 	// Reloads has what restarted members loaded from their disks.
 	Reloads []Said[Reload]
+	// Gaps say which evidence is missing.
+	Gaps []Said[Gap]
 	// Lost has the lock losses that holders noticed, and Guarded all writes to guarded resources.
 	Lost    []Said[Lost]
 	Guarded []Said[Guarded]

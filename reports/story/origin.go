@@ -19,6 +19,13 @@ func (s *Story) addOrigin(h *history.History, f checking.Finding, p period) peri
 	switch {
 	case is(checking.NoRecovery):
 		return s.addOutage(h, f, p)
+	case is(checking.NoRestart):
+		for _, crash := range slices.Backward(h.Notes().Faults) {
+			if len(f.Nodes) > 0 && crash.Since() <= f.From && slices.Contains(crash.Took.Killed, f.Nodes[0]) {
+				s.add(faultFact(crash)) // it left the files from which the node cannot start
+				break
+			}
+		}
 	case is(checking.LostWrite, checking.LostElement, checking.StaleOrLost, checking.RevertedValue):
 		return s.addLoss(h, f, p)
 	case is(checking.UnsavedVote, checking.DoubleVote, checking.ForgottenTerm, checking.ForgottenEntry):

@@ -172,7 +172,7 @@ func (s *Story) quoteAlarm(notes *history.Notes) {
 		if i < 0 {
 			continue
 		}
-		line := strings.TrimRight(foreign.Printable(a.What.Line, mostOfALine), ".…")
+		line := strings.TrimRight(foreign.Printable(foreign.LogMessage(a.What.Line), mostOfALine), ".…")
 		s.Facts[i].Text = fmt.Sprintf("%s logged at %s: %s.", quoted(a.Node), prose.Seconds(a.At), line)
 		s.Facts[i].Label = quoted(a.What.What)
 		s.Headline = fmt.Sprintf("%s: at %s, %s logged \"%s\".", prose.Capital(quoted(a.What.What)), prose.Seconds(a.At),

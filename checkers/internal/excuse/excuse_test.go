@@ -102,6 +102,10 @@ func needs(evidence, lookalike event, common ...event) boundary {
 	}
 }
 
+func raced(l *Ledger, high, low history.Message, entered, led time.Duration) bool {
+	return l.HeartbeatRaced("n1", high, low, entered, led)
+}
+
 func decides(inside, outside bool) boundary {
 	return func(*Rule) (bool, bool) { return inside, outside }
 }
@@ -302,10 +306,17 @@ func TestBoundaries(t *testing.T) {
 			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(request, answer(1, 5*s), s)),
 			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
 		},
+		MissingVoter: {
+			begins(10*s, fault(history.Impact{Erased: n1})),
+			needs(fault(history.Impact{Stopped: n1}), fault(history.Impact{Killed: n1})),
+		},
 		RacingHeartbeat: {
-			decides(HeartbeatRaced(high, low, 5*s+1, s), HeartbeatRaced(high, low, 5*s, s)),
-			decides(HeartbeatRaced(high, low, 6*s, 6*s), HeartbeatRaced(high, low, 6*s, 6*s+1)),
-			decides(HeartbeatRaced(high, low, 6*s, s), HeartbeatRaced(high, history.Message{Sent: 6 * s, Started: 1}, 6*s, s)),
+			decides(raced(run(), high, low, high.Sent+3*s, s), raced(run(), high, low, high.Sent+3*s+1, s)),
+			decides(raced(run(faultAt(6*s, 59*s, history.Impact{Frozen: n1})), high, low, 60*s, s),
+				raced(run(faultAt(6*s, 59*s, history.Impact{Clock: n1})), high, low, 60*s, s)),
+			decides(raced(run(), high, low, 5*s+1, s), raced(run(), high, low, 5*s, s)),
+			decides(raced(run(), high, low, 6*s, 6*s), raced(run(), high, low, 6*s, 6*s+1)),
+			decides(raced(run(), high, low, 6*s, s), raced(run(), high, history.Message{Sent: 6 * s, Started: 1}, 6*s, s)),
 		},
 	}
 	for _, r := range Table {

@@ -197,12 +197,46 @@ func secondSnapshots(l *Ledger) (all []Window) {
 
 // HeartbeatRaced decides [RacingHeartbeat]. high is a node's first message in some term, and low is its later message
 // in a lower term. The node sent nothing in the lower term before entered, and that term's leader nothing before led.
-func HeartbeatRaced(high, low history.Message, entered, led time.Duration) bool {
-	return low.Started == high.Started && entered > cmp.Or(high.Asked, high.Sent) && led <= low.Sent
+func (l *Ledger) HeartbeatRaced(node string, high, low history.Message, entered, led time.Duration) bool {
+	const soon = 3 * time.Second
+	skipped := low.Started == high.Started && entered > cmp.Or(high.Asked, high.Sent) && led <= low.Sent
+	return skipped && l.Uncovered(RacingHeartbeat, high.Sent, entered, node) <= soon
 }
 
-// CandidacyRaced decides [RacingCandidacy], with the arguments of [HeartbeatRaced]. The heartbeat was accepted before
-// the new term was stored, so the node is back in the old one at once.
+// delayedNodes returns the periods in which a fault may hold back a node's work or its messages.
+func delayedNodes(l *Ledger) (all []Window) {
+	for _, f := range l.notes.Faults {
+		nodes := slices.Concat(f.Took.Down, f.Took.Frozen, f.Took.Disk)
+		for _, link := range slices.Concat(f.Took.Cut, f.Took.Lossy, f.Took.Slow) {
+			nodes = append(nodes, link.From, link.To)
+		}
+		for _, node := range nodes {
+			all = append(all, Window{Node: node, From: f.Began, To: f.Healed})
+		}
+	}
+	return all
+}
+
+// changedVoters returns the time from which the cluster may have had a voter fewer. A change is recorded only after it
+// took effect, so the fault that may lead to it counts too.
+func changedVoters(l *Ledger) (all []Window) {
+	from := func(at time.Duration) { all = append(all, Window{From: at, To: history.Never}) }
+	for _, f := range l.notes.Faults {
+		if len(f.Took.Erased)+len(f.Took.Stopped) > 0 {
+			from(f.Began)
+		}
+	}
+	for _, m := range l.notes.Memberships {
+		from(m.At)
+	}
+	if len(l.notes.Voters) > 0 { // the server changed them at an unknown time
+		from(0)
+	}
+	return all
+}
+
+// CandidacyRaced decides [RacingCandidacy], with the arguments of [Ledger.HeartbeatRaced]. The heartbeat was accepted
+// before the new term was stored, so the node is back in the old one at once.
 func CandidacyRaced(high, low history.Message, led time.Duration) bool {
 	const soon = 100 * time.Millisecond
 	return high.Type == history.MessageRequestVote && low.Started == high.Started && low.Term+1 == high.Term &&

@@ -106,6 +106,15 @@ var (
 		Period:   "the whole run",
 		Why:      "The size of a quorum is not known.",
 	})
+	MissingVoter = rule(Rule{
+		Name: "missing-voter", windows: changedVoters,
+		Checkers: []string{"wire"},
+		Event:    "a member is replaced, is stopped gracefully, or loses its vote",
+		Anomaly:  "exactly half of the members elect a leader or commit an entry",
+		Node:     "any",
+		Period:   "the rest of the run; all of it if the server changed the voters by itself",
+		Why:      "Half of the members are a majority while one is not a voter.",
+	})
 	TapLoss = rule(Rule{
 		Name:     "tap-loss",
 		Checkers: []string{"wire"},
@@ -492,12 +501,12 @@ var (
 		Why:      "The member has applied its own removal, and was about to exit.",
 	})
 	RacingHeartbeat = rule(Rule{
-		Name: "racing-heartbeat", Effect: Attributed,
+		Name: "racing-heartbeat", Effect: Attributed, windows: delayedNodes,
 		Checkers: []string{"wire"},
 		Event:    "a process enters a term that has a leader only after it has entered a higher one",
 		Anomaly:  "its term falls (variant skipped-term)",
 		Node:     "that node",
-		Period:   "until the process ends",
+		Period:   "3 s, not counting faults that delay the node or its messages",
 		Why:      "hashicorp/raft handles heartbeats outside its main goroutine.",
 	})
 	RacingCandidacy = rule(Rule{

@@ -156,6 +156,15 @@ func TestPlantedViolations(t *testing.T) {
 			sites[s.checker] = append(sites[s.checker], s)
 		}
 	}
+	t.Run("removed evidence", func(t *testing.T) {
+		r := rand.New(rand.NewPCG(*seed, 0))
+		for _, checker := range slices.Sorted(maps.Keys(needs)) {
+			require.NotEmpty(t, sites[checker])
+			for _, s := range sites[checker] {
+				s.removeEvidence(t, r)
+			}
+		}
+	})
 	for _, checker := range slices.Sorted(maps.Keys(planters)) {
 		t.Run(checker, func(t *testing.T) {
 			require.NotEmpty(t, sites[checker], "no recorded run has this checker")

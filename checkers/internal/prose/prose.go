@@ -109,3 +109,6 @@ func IfSet[T comparable](format string, value T) string {
 	}
 	return fmt.Sprintf(format, value)
 }
+
+// LogLine quotes a log line: of a line in JSON, only its message and its error.
+func LogLine(line string) string { return Quote(foreign.LogMessage(line)) }

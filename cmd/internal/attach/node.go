@@ -198,8 +198,30 @@ func (n *attachedNode) follow(ctx context.Context, args []string, log io.Writer)
 			return
 		}
 		fmt.Fprintf(log, "sunder: the command for logs has ended (%v), and is started again\n", err)
+		if gaps, ok := log.(gapRecorder); ok {
+			n.recordGap(ctx, gaps)
+		}
 		if !wait.Sleep(ctx, time.Second) {
 			return
 		}
 	}
+}
+
+// gapRecorder is the log that the harness gives to a fleet. It notes in the history that output was not read.
+type gapRecorder interface {
+	Missed(why string, expected bool)
+}
+
+// recordGap notes that the command for logs has ended. That is expected only of a node that is faulty, be it by an
+// external fault.
+func (n *attachedNode) recordGap(ctx context.Context, gaps gapRecorder) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+
+	hit := slices.ContainsFunc(n.fleet.active(), func(e entry) bool { return e.Node == n.name })
+	if hit || n.fleet.checkVoter(ctx, n) != nil {
+		gaps.Missed("the command for logs ended while its member was faulty", true)
+		return
+	}
+	gaps.Missed("the command for logs ended although the member was serving; its output is in the node's log", false)
 }

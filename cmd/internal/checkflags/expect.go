@@ -5,12 +5,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // CheckExpectation returns an error if no run of a test with these checkers could meet an expectation.
-func (f *Flags) CheckExpectation(e reports.Expectation, about history.Test, checkers []string) error {
+func (f *Flags) CheckExpectation(
+	e reports.Expectation, about history.Test, used []string, all checkers.Registry,
+) error {
 	if e == reports.ExpectValid && about.Bug != "" {
 		return fmt.Errorf("a run with a planted bug is never %s; expect %s", e, reports.ExpectInvalid)
 	}
@@ -19,7 +23,7 @@ func (f *Flags) CheckExpectation(e reports.Expectation, about history.Test, chec
 		return nil
 	}
 	if len(f.thresholds) > 0 {
-		checkers = append(slices.Clip(checkers), "threshold")
+		used = append(slices.Clip(used), "threshold")
 	}
 
 	names := strings.Split(list, ",")
@@ -28,9 +32,9 @@ func (f *Flags) CheckExpectation(e reports.Expectation, about history.Test, chec
 		checker, _, _ := strings.Cut(name, "/")
 		accepted := slices.ContainsFunc(f.Accept.findings, func(b history.KnownBug) bool { return b.Causes(name) })
 		switch {
-		case !slices.Contains(checkers, checker):
-			obstacles = append(obstacles, describeAbsent(checker, about, checkers))
-		case checker == "progress" || checker == "stats":
+		case !slices.Contains(used, checker):
+			obstacles = append(obstacles, describeAbsent(checker, about, used))
+		case all[checker].Facts.Subject == checking.Thoroughness:
 			obstacles = append(obstacles, checker+" never finds a violation")
 		case checker == "wire" && about.Options["no-tap"] == "true":
 			obstacles = append(obstacles, "--no-tap turns the checker wire off")
@@ -46,8 +50,8 @@ func (f *Flags) CheckExpectation(e reports.Expectation, about history.Test, chec
 	return fmt.Errorf("%s cannot be met: %s", e, obstacles[0])
 }
 
-func describeAbsent(checker string, about history.Test, checkers []string) string {
-	why := fmt.Sprintf("this run has no checker %s, only %s", checker, strings.Join(checkers, ", "))
+func describeAbsent(checker string, about history.Test, used []string) string {
+	why := fmt.Sprintf("this run has no checker %s, only %s", checker, strings.Join(used, ", "))
 	if slices.Contains(about.Drawn, "workload") {
 		why += "; its workload depends on the seed, so name one"
 	}

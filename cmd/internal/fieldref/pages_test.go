@@ -108,6 +108,7 @@ timestamp is in the format of RFC 3339. A field that is empty, zero or false may
 		{"### Message", "history.Message", fields},
 		{"### Phase", "history.Phase", nil},
 		{"### Recovery", "history.Recovery", fields},
+		{"### Gap", "history.Gap", fields},
 		{"### Reload", "history.Reload", fields},
 		{"### Restore", "history.Restore", fields},
 		{"### Status", "history.Status", fields},

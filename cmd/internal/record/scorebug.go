@@ -2,18 +2,14 @@ package record
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// ofInternals are the checkers that judge what nodes send, store, report or log. All others judge what clients saw.
-var ofInternals = []string{"wire", "stored", "leader", "monotonic", "state", "log"}
-
 // explain records whether the planted bug of a run was triggered, and which kinds of checkers found it.
-func explain(run *score.Run, c score.Planned, violated []string, h *history.History) {
+func explain(run *score.Run, c score.Planned, results []checking.Result, h *history.History) {
 	if c.Reports {
 		triggered := slices.ContainsFunc(h.Notes().Told, func(t history.Said[history.Told]) bool {
 			return t.What.What == history.ToldBugTriggered && t.What.Bug == c.Bug
@@ -25,10 +21,10 @@ func explain(run *score.Run, c score.Planned, violated []string, h *history.Hist
 		}
 	}
 	test, _ := h.Test()
-	for _, checker := range violated {
-		switch name, _, _ := strings.Cut(checker, ":"); {
-		case (checking.Result{Checker: checker, Verdict: checking.Invalid}).Unrelated(test):
-		case slices.Contains(ofInternals, name):
+	for _, r := range results {
+		switch {
+		case r.Verdict != checking.Invalid || r.Unrelated(test):
+		case r.Internal:
 			run.RuleBroken = true
 		default:
 			run.ClientHarmed = true

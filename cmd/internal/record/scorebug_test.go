@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -42,13 +44,23 @@ func TestExplain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var run score.Run
-			explain(&run, tt.cell, strings.Fields(tt.violated), h)
+			explain(&run, tt.cell, violationsOf(t, tt.violated), h)
 			require.Equal(t, tt.want, run)
 		})
 	}
 	for bug, want := range map[string]score.Status{"forget": score.Found, "repeat": score.Alarm} {
 		run := score.Run{Status: score.Found}
-		explain(&run, score.Planned{Bug: bug, Reports: true}, []string{"linear"}, h)
+		explain(&run, score.Planned{Bug: bug, Reports: true}, violationsOf(t, "linear"), h)
 		require.Equal(t, want, run.Status, "a bug that was never triggered is not found")
 	}
+}
+
+func violationsOf(t *testing.T, names string) []checking.Result {
+	results := []checking.Result{{Checker: "own", Verdict: checking.Valid}}
+	for name := range strings.FieldsSeq(names) {
+		facts, err := checkers.Default().Facts(name)
+		require.NoError(t, err)
+		results = append(results, checking.Result{Checker: name, Verdict: checking.Invalid, Internal: facts.Internal})
+	}
+	return results
 }

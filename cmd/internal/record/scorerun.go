@@ -140,7 +140,7 @@ func (s Scores) judge(p score.Planned, dir string, e evidence, seen *process) sc
 
 	switch h, _, err := history.ReadDir(filepath.Join(s.Path, dir)); {
 	case err == nil:
-		explain(&run, p, summary.Violated, h)
+		explain(&run, p, e.results.Results, h)
 	case run.Status != score.Alarm:
 		run.Status = score.Broken
 		run.Why = fmt.Sprintf("read the history: %v", err)

@@ -106,7 +106,8 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 	about.Started, about.Command = time.Now(), s.command()
 	about.Options, about.Drawn = optionsOf(flags), slices.Sorted(maps.Keys(random))
 	about.Build, about.Lesson = sunder.BuildInfo(), s.Lesson
-	about.Hunt, about.Unrelated = s.Parts.Targets.ReproCommand(s.Bugs), s.Parts.Targets.UnrelatedTo(s.Bugs)
+	about.Hunt = s.Parts.Targets.ReproCommand(s.Bugs)
+	about.Unrelated = s.Parts.Targets.UnrelatedTo(s.Bugs, s.Parts.Checkers)
 	test, where, err := s.build(system, about)
 	if err != nil {
 		return nil, err

@@ -144,7 +144,7 @@ func checkOneLeader(statuses map[string]history.Status) error {
 func (c *Cluster) lastOutput(node string) string {
 	var quoted string
 	for _, line := range c.LastWords(node) {
-		quoted += "\n  | " + foreign.Printable(line, nodelog.MaxQuoted)
+		quoted += "\n  | " + foreign.Printable(foreign.LogMessage(line), nodelog.MaxQuoted)
 	}
 	if quoted == "" {
 		return node + " wrote nothing"

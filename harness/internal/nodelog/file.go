@@ -51,7 +51,7 @@ func Create(dir string, nodes []string) (Files, error) {
 // Close closes all files.
 func (files Files) Close() (err error) {
 	for _, f := range files {
-		err = errors.Join(err, f.file.Close())
+		err = errors.Join(err, f.close())
 	}
 	if err != nil {
 		return fmt.Errorf("close node logs: %w", err)
@@ -68,6 +68,13 @@ type File struct {
 	midLine bool // the last line is unfinished
 	// flagError is the line in which the program refused a flag. Its usage text follows, and would fill the tail.
 	flagError string
+	writeErr  error // the error that ended the writing
+}
+
+func (f *File) close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return errors.Join(f.writeErr, f.file.Close())
 }
 
 // flagError matches the errors of Go's flag package at the start of a program's output.
@@ -85,13 +92,14 @@ func (f *File) Last() (lines []string) {
 	for line := range strings.Lines(strings.ToValidUTF8(string(f.tail), "\ufffd")) {
 		line = strings.TrimRight(line, " \t\r\n")
 		if line != "" {
-			lines = append(lines, foreign.Clip(line, MaxQuoted))
+			lines = append(lines, foreign.ClipLogLine(line, MaxQuoted))
 		}
 	}
 	return lines[max(0, len(lines)-tailLines):]
 }
 
-// Write implements [io.Writer]. Output beyond the size limit is dropped, and the file says so.
+// Write implements [io.Writer]. Output beyond the size limit is dropped, and the file says so. An error is
+// left to [Files.Close], because a fleet would stop reading the output.
 func (f *File) Write(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -100,7 +108,7 @@ func (f *File) Write(p []byte) (int, error) {
 	}
 	f.tail = append(f.tail, p[max(0, len(p)-tailSize):]...)
 	f.tail = slices.Delete(f.tail, 0, max(0, len(f.tail)-tailSize))
-	if f.room <= 0 {
+	if f.room <= 0 || f.writeErr != nil {
 		return len(p), nil
 	}
 	keep := f.timestamped(p)
@@ -109,9 +117,7 @@ func (f *File) Write(p []byte) (int, error) {
 	if f.room <= 0 {
 		keep = fmt.Appendf(keep, "\n(sunder keeps no more than %d bytes of a node's log)\n", maxSize)
 	}
-	if _, err := f.file.Write(keep); err != nil {
-		return 0, err
-	}
+	_, f.writeErr = f.file.Write(keep)
 	return len(p), nil
 }
 

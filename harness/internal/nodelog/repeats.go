@@ -25,16 +25,7 @@ type Repeats struct {
 
 // Add counts a line. If there are too many different ones, it forgets the rarer half.
 func (r *Repeats) Add(line []byte) {
-	r.pattern = r.pattern[:0]
-	separates := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }
-	for word := range bytes.FieldsFuncSeq(line, separates) {
-		if len(r.pattern) >= MaxQuoted {
-			break
-		}
-		if !bytes.ContainsFunc(word, unicode.IsDigit) {
-			r.pattern = append(r.pattern, word[:min(len(word), MaxQuoted)]...)
-		}
-	}
+	r.pattern = appendPattern(r.pattern[:0], line)
 	switch seen := r.byPattern[string(r.pattern)]; {
 	case len(r.pattern) == 0:
 		return
@@ -48,7 +39,21 @@ func (r *Repeats) Add(line []byte) {
 			delete(r.byPattern, pattern)
 		}
 	}
-	r.byPattern[string(r.pattern)] = &history.RepeatedLine{Count: 1, Line: foreign.Clip(string(line), MaxQuoted)}
+	r.byPattern[string(r.pattern)] = &history.RepeatedLine{Count: 1, Line: foreign.ClipLogLine(string(line), MaxQuoted)}
+}
+
+// appendPattern appends the first words of a line that have no digits.
+func appendPattern(pattern, line []byte) []byte {
+	separates := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }
+	for word := range bytes.FieldsFuncSeq(line, separates) {
+		if len(pattern) >= MaxQuoted {
+			break
+		}
+		if !bytes.ContainsFunc(word, unicode.IsDigit) {
+			pattern = append(pattern, word[:min(len(word), MaxQuoted)]...)
+		}
+	}
+	return pattern
 }
 
 func (r *Repeats) ranked() []string {

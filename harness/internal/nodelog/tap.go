@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"sync"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // maxTappedLine limits the part of a line that a [Tap] passes to OnLine.
@@ -14,7 +16,8 @@ const maxTappedLine = 64 << 10
 type Tap struct {
 	io.Writer
 	OnLine  func(line []byte)
-	OnReset func() // may be nil
+	OnReset func()            // may be nil
+	OnGap   func(history.Gap) // may be nil
 
 	mu   sync.Mutex
 	line []byte
@@ -32,6 +35,9 @@ func (t *Tap) split(p []byte) {
 	defer t.mu.Unlock()
 	for len(p) > 0 {
 		line, rest, complete := bytes.Cut(p, []byte{'\n'})
+		if len(t.line)+len(line) > maxTappedLine {
+			t.Missed("only the first 64 KiB of a line were read", true)
+		}
 		t.line = append(t.line, line[:min(maxTappedLine-len(t.line), len(line))]...)
 		if complete {
 			t.OnLine(t.line)
@@ -47,6 +53,9 @@ func (t *Tap) split(p []byte) {
 // Reset drops the unfinished line of a process that has exited, here and in a Writer that is also a Tap.
 func (t *Tap) Reset() {
 	t.mu.Lock()
+	if len(t.line) > 0 {
+		t.Missed("a process ended within a line", true)
+	}
 	t.line, t.race = t.line[:0], raceReport{}
 	t.mu.Unlock()
 	if t.OnReset != nil {
@@ -54,5 +63,16 @@ func (t *Tap) Reset() {
 	}
 	if inner, ok := t.Writer.(*Tap); ok {
 		inner.Reset()
+	}
+}
+
+// Missed reports output that was not parsed, here and to a Writer that is also a Tap; see [history.Gap]. A fleet calls
+// it if it fails to read a node's output.
+func (t *Tap) Missed(why string, expected bool) {
+	if t.OnGap != nil {
+		t.OnGap(history.Gap{In: history.GapInLog, Why: why, Expected: expected})
+	}
+	if inner, ok := t.Writer.(*Tap); ok {
+		inner.Missed(why, expected)
 	}
 }

@@ -23,12 +23,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
-const (
-	// maxAlarms limits the alarms that are recorded for one node, because a broken program may log them without end.
-	maxAlarms = 20
-	// statusLifetime is how long a node's last status counts as current.
-	statusLifetime = time.Second
-)
+// statusLifetime is how long a node's last status counts as current.
+const statusLifetime = time.Second
 
 // Observer records what nodes say about themselves, in their logs and in their status.
 type Observer struct {
@@ -54,7 +50,8 @@ type observedNode struct {
 	// current is last, updated by later claims. It is nil while the node does not answer.
 	current *history.Status
 	claims  map[history.Claim]bool
-	alarms  int
+	alarms  nodelog.AlarmLimit // of the current process
+	gaps    []history.Gap      // those that were recorded
 	alias   string
 	// reload has what was read from the disk before the current process started, until that logs what it has loaded.
 	reload *history.Reload
@@ -227,8 +224,10 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 	restarting := func() {
 		o.silent(node)
 		o.expectReload(node, nil)
+		o.update(node, func(n *observedNode) { n.alarms = nodelog.AlarmLimit{} })
 	}
-	return &nodelog.Tap{Writer: w, OnReset: restarting, OnLine: func(line []byte) {
+	missed := func(gap history.Gap) { o.gap(node, gap) }
+	return &nodelog.Tap{Writer: w, OnReset: restarting, OnGap: missed, OnLine: func(line []byte) {
 		defer o.guard.Catch("the log parser of " + node)
 		if o.retired.Load() {
 			return
@@ -275,11 +274,23 @@ func (o *Observer) alarm(node string, line []byte) {
 			return
 		}
 	}
+
+	var gap *history.Gap
+	o.update(node, func(n *observedNode) { gap = n.alarms.Admit(kind, line, time.Now()) })
+	if gap != nil {
+		o.gap(node, *gap)
+		return
+	}
+	text := foreign.ClipLogLine(string(line), nodelog.MaxQuoted)
+	o.record.Observed(node, history.FAlarm, Encode(history.Alarm{What: kind, Line: text}))
+}
+
+// gap records a gap in a node's log or alarms, once for each cause.
+func (o *Observer) gap(node string, gap history.Gap) {
 	o.update(node, func(n *observedNode) {
-		n.alarms++
-		if n.alarms <= maxAlarms {
-			text := foreign.Clip(string(line), nodelog.MaxQuoted)
-			o.record.Observed(node, history.FAlarm, Encode(history.Alarm{What: kind, Line: text}))
+		if !o.retired.Load() && !slices.Contains(n.gaps, gap) {
+			n.gaps = append(n.gaps, gap)
+			o.record.Observed(node, history.FGap, Encode(gap))
 		}
 	})
 }

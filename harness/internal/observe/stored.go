@@ -12,11 +12,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Reading a disk delays the node's restart. Readings therefore take at most one part in readingShare of a node's time,
-// and those before restarts end once one has taken longer than longestReading.
+// Reading a disk delays the node's restart. Readings therefore take at most one part in readingShare of a node's time.
 const (
-	readingShare   = 50
-	longestReading = 250 * time.Millisecond
+	readingShare = 50
 	// readingTimeout keeps a copy over a slow network from using up the time of a heal.
 	readingTimeout = 2 * time.Second
 )
@@ -39,7 +37,6 @@ type diskReader struct {
 	copier    node.DiskCopier // nil if dir is the disk itself
 
 	next     time.Time                      // the earliest reading before a restart
-	slow     bool                           // a reading took longer than longestReading
 	recorded map[uint64][]history.EntrySums // by term
 }
 
@@ -60,13 +57,8 @@ func (o *Observer) WatchDisks(cluster *control.Cluster, origin time.Time) DiskRe
 		d.copier, _ = cluster.Node(name).(node.DiskCopier)
 		all.byName[name] = d
 		cluster.BeforeRestart(name, func(ctx context.Context) {
-			if d.slow || !time.Now().After(d.next) {
-				return
-			}
-			ctx, cancel := context.WithTimeout(ctx, readingTimeout)
-			defer cancel()
 			read := time.Since(origin)
-			if stored := d.read(ctx); len(stored.States) > 0 { // otherwise the files may be elsewhere
+			if stored := d.sample(ctx); len(stored.States) > 0 { // otherwise the files may be elsewhere
 				o.expectReload(name, &history.Reload{Read: read, Stored: endOf(stored)})
 			}
 		})
@@ -105,7 +97,7 @@ func (all DiskReaders) ReadAll(ctx context.Context) error {
 	if all.cluster == nil {
 		return nil
 	}
-	return all.cluster.KillMembers(ctx, func(name string) { all.byName[name].read(ctx) })
+	return all.cluster.KillMembers(ctx, func(name string) { all.byName[name].read(ctx, false) })
 }
 
 func (d *diskReader) decode(ctx context.Context) (history.Stored, error) {
@@ -117,15 +109,31 @@ func (d *diskReader) decode(ctx context.Context) (history.Stored, error) {
 	return d.target.Stored(ctx, d.dir)
 }
 
+// sample reads the disk before a restart, if the node's share of time allows that.
+func (d *diskReader) sample(ctx context.Context) history.Stored {
+	if time.Now().Before(d.next) {
+		d.missed("the last reading was too recent", true)
+		return history.Stored{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, readingTimeout)
+	defer cancel()
+	return d.read(ctx, true)
+}
+
+func (d *diskReader) missed(why string, expected bool) {
+	d.record.Observed(d.node, history.FGap, Encode(history.Gap{In: history.GapInDisk, Why: why, Expected: expected}))
+}
+
 // read records a reading and returns it. The result is empty if it failed.
-func (d *diskReader) read(ctx context.Context) history.Stored {
+func (d *diskReader) read(ctx context.Context, optional bool) history.Stored {
 	began := time.Now()
 	stored, err := d.decode(ctx)
 	took := time.Since(began)
-	d.next, d.slow = began.Add(readingShare*took), took > longestReading
+	d.next = began.Add(readingShare * took)
 	note := func(s history.Stored) { d.record.Observed(d.node, history.FStored, Encode(s)) }
 	switch {
 	case ctx.Err() != nil:
+		d.missed("the reading did not finish in time", optional)
 		return history.Stored{}
 	case err != nil:
 		note(history.Stored{Err: err.Error()})
