@@ -125,3 +125,10 @@ func TestLacksNeedsACompleteCheck(t *testing.T) {
 		require.Equal(t, want, status, "%s: %s", expect, why)
 	}
 }
+
+func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
+	s := Summary{Verdict: checking.Invalid, Violated: []string{"linear", "own"}}
+	require.NotEmpty(t, Expectation("invalid:linear").Unmet(s))
+	s.Subjects = Run{Results: []checking.Result{{Checker: "own", Subject: checking.RaftRules}}}.subjects()
+	require.Empty(t, Expectation("invalid:linear").Unmet(s))
+}

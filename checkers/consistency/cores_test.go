@@ -8,18 +8,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	. "github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 )
 
 func TestTheVerdictDoesNotDependOnTheCores(t *testing.T) {
-	var calls []Call
+	var calls []checktest.Call
 	for k := range 8 {
 		key := strconv.Itoa(k)
 		for i := range 200 { // repeated values need a search
-			calls = append(calls, Write(key, i%7, 10*i, 10*i+65), Read(key, strconv.Itoa(i%7), 10*i+50, 10*i+60))
+			calls = append(calls, checktest.Write(key, i%7, 10*i, 10*i+65),
+				checktest.Read(key, strconv.Itoa(i%7), 10*i+50, 10*i+60))
 		}
 	}
-	h := HistoryOf(t, calls...)
+	h := checktest.HistoryOf(t, calls...)
 	verdict := func(cores int, memory uint64) checking.Verdict {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
 		return linear{Options: checking.Options{Memory: memory}.WithDefaults()}.Check(t.Context(), h).Verdict

@@ -7,24 +7,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	. "github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 func TestCrossCheck(t *testing.T) {
-	var crowd []Call // indeterminate writes, half of which are read in reverse order
+	var crowd []checktest.Call // indeterminate writes, half of which are read in reverse order
 	for i := 1; i <= 100; i++ {
-		crowd = append(crowd, Indeterminate(Write("k", i, i, 200)))
+		crowd = append(crowd, checktest.Indeterminate(checktest.Write("k", i, i, 200)))
 		if i%2 == 0 {
-			crowd = append(crowd, Read("k", strconv.Itoa(i), 1000-2*i, 1001-2*i))
+			crowd = append(crowd, checktest.Read("k", strconv.Itoa(i), 1000-2*i, 1001-2*i))
 		}
 	}
-	plain := []Call{Write("k", 1, 0, 1), Read("k", "1", 2, 3)}
+	plain := []checktest.Call{checktest.Write("k", 1, 0, 1), checktest.Read("k", "1", 2, 3)}
 
 	for _, tt := range []struct {
 		name    string
-		calls   []Call
+		calls   []checktest.Call
 		options checking.Options
 		want    *checking.CrossCheck
 	}{
@@ -34,14 +34,14 @@ func TestCrossCheck(t *testing.T) {
 		{"hard", crowd, checking.Options{CrossCheck: true}, &checking.CrossCheck{Keys: 1, Confirmed: 1, Hinted: 1}},
 		{"out of budget", plain, checking.Options{CrossCheck: true, Memory: 1}, &checking.CrossCheck{Keys: 1}},
 	} {
-		r := linear{Options: tt.options.WithDefaults()}.Check(t.Context(), HistoryOf(t, tt.calls...))
+		r := linear{Options: tt.options.WithDefaults()}.Check(t.Context(), checktest.HistoryOf(t, tt.calls...))
 		require.Equal(t, checking.Valid, r.Verdict, tt.name)
 		require.Equal(t, tt.want, r.Porcupine, tt.name)
 	}
 }
 
 func TestCrossCheckContradictsAWrongEngine(t *testing.T) {
-	h := HistoryOf(t, Write("k", 1, 0, 1), Write("k", 2, 2, 3), Read("k", "1", 4, 5))
+	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("k", 2, 2, 3), checktest.Read("k", "1", 4, 5))
 	keys, err := registers(h, nil, "")
 	require.NoError(t, err)
 	w := newWitness(h, history.Value{})

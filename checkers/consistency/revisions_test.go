@@ -168,6 +168,6 @@ func TestKeysOnlyWithoutLeases(t *testing.T) {
 		require.Equal(t, c.named, named, "%s: %s", name, r.Why)
 	}
 	running := checktest.HistoryOf(t, append(leased, omitted)...)
-	checktest.AddNote(t, running, 6, history.Controller, history.FPhase, "", history.PhaseLoad)
-	require.Equal(t, checking.Unknown, checktest.Check(t, "kv", running).Verdict, "it must not end a run that may find worse")
+	live := revisions{checking.Options{Live: true}.WithDefaults(), &replayCache{}}
+	require.Equal(t, checking.Unknown, live.Check(t.Context(), running).Verdict, "it must not end a run that may find worse")
 }

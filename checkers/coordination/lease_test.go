@@ -484,3 +484,11 @@ func TestElectionsPostponeAnExpiry(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlyExpiryDoesNotHideThatTheKeyCameBack(t *testing.T) {
+	h := leaseHistory(t, 0, grantOf(1, 0, 10, 2000), readOf(0, 500, 510), readOf(1, 9000, 9010))
+	r := checktest.Check(t, "lease", h)
+	require.Len(t, r.Findings, 2)
+	require.Equal(t, "early-expiry", r.Findings[0].Variant)
+	require.Equal(t, checktest.Millis(9010), r.Findings[1].At)
+}

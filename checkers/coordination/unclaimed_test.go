@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	. "github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -29,12 +29,12 @@ func TestATermWithoutAClaim(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			h := &history.History{}
-			AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Attached: tt.attached})
-			AddNote(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
-			AddNote(t, h, 1000, history.Observer, history.FStatus, "n2", leads)
-			AddNote(t, h, 1100, history.Observer, tt.f, tt.node, tt.note)
-			AddNote(t, h, 5000, history.Observer, history.FStatus, "n1", follows)
-			r := Check(t, "leader", h)
+			checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Attached: tt.attached})
+			checktest.AddNote(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+			checktest.AddNote(t, h, 1000, history.Observer, history.FStatus, "n2", leads)
+			checktest.AddNote(t, h, 1100, history.Observer, tt.f, tt.node, tt.note)
+			checktest.AddNote(t, h, 5000, history.Observer, history.FStatus, "n1", follows)
+			r := checktest.Check(t, "leader", h)
 			require.Equal(t, tt.want, r.Verdict, r.Why)
 		})
 	}

@@ -293,3 +293,9 @@ func TestDowntimeAfterAHeal(t *testing.T) {
 	writes.lastTry = 180
 	require.Equal(t, interval{91, 180}, writes.downtime(fault, nil))
 }
+
+func TestAnUnconfirmedFaultHidesNoOutage(t *testing.T) {
+	h := outagesOf(t, history.Test{}, follower, outage{family: "move-leader", down: "[]", served: 8000}, follower)
+	h.Notes().Faults[1].Confirmed = false
+	require.Equal(t, checktest.Millis(8000), Failovers(h)[0].Downtime.Most)
+}

@@ -224,3 +224,22 @@ func TestEveryMemberAnswersOrRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRestartBeginsAtTheFirstFailureOfItsSeries(t *testing.T) {
+	h := &history.History{}
+	observe := func(at int, f string, value any) { checktest.AddNote(t, h, at, history.Observer, f, "n1", value) }
+	exit := history.Exit{Log: []string{`{"level":"fatal","msg":"bad WAL","error":"a gap","stack…`}}
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1"}})
+	observe(1000, history.FExit, exit)
+	observe(2000, history.FStatus, history.Status{Role: "follower"})
+	for _, at := range []int{5000, 6000, 31_000, 32_000, 33_000} {
+		observe(at, history.FExit, exit)
+	}
+	checktest.AddNote(t, h, 34_000, history.Controller, history.FPhase, "", history.PhaseRecover)
+	checktest.AddNote(t, h, 90_000, history.Controller, history.FRecovery, "", history.Recovery{})
+
+	r := judgeExits(h, 30*time.Second)
+	require.Contains(t, r.Why, "it logged bad WAL: a gap")
+	require.Equal(t, 5*time.Second, r.Findings[0].From)
+	require.Equal(t, "bad-wal", r.Findings[0].Variant)
+}

@@ -410,7 +410,7 @@ func TestHalfOfTheMembersAreNoQuorum(t *testing.T) {
 		for _, e := range w.events {
 			require.NoError(t, h.Append(e))
 		}
-		r := Check(t, "wire", h)
+		r := checktest.Check(t, "wire", h)
 		require.Equal(t, want, r.Verdict, r.Why)
 		require.Equal(t, removed, r.Tally.Excused["missing-voter"] == 1)
 	}
