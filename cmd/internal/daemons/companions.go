@@ -62,7 +62,7 @@ The lock and election workloads start this command themselves. CONFIG is JSON.`,
 			options := flag.NewFlagSet("", flag.ContinueOnError)
 			newTarget := entry.New(options)
 			options.VisitAll(func(f *flag.Flag) {
-				if value, ok := c.Options[f.Name]; ok {
+				if value, ok := c.Options[f.Name]; ok && value != f.DefValue { // a flag may refuse its default
 					err = errors.Join(err, options.Set(f.Name, value))
 				}
 			})
