@@ -59,33 +59,74 @@ func diskFailed(f history.Fault) bool {
 	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Failed) == len(f.Took.Down)
 }
 
-// failpoint names the failpoint at which a fault killed a single node.
+// failpoint names the failpoints at which a fault killed nodes.
 func failpoint(f history.Fault) string {
 	var seen struct {
 		At map[string]string `json:"stood_at"`
 	}
-	if json.Unmarshal(f.Evidence, &seen) != nil || len(seen.At) != 1 || len(f.Took.Down) != 1 {
-		return ""
-	}
-	at := seen.At[f.Took.Down[0]]
-	if at == "" || len(at) > mostOfAName {
-		return ""
-	}
-	return fmt.Sprintf(" at the failpoint %q", at)
-}
-
-// heldAt names the failpoint at which a fault held a single goroutine, or returns "".
-func heldAt(f history.Fault) string {
-	var seen struct {
-		At map[string][]string `json:"held_at"`
-	}
 	if json.Unmarshal(f.Evidence, &seen) != nil {
 		return ""
 	}
-	if at := seen.At[f.Took.Frozen[0]]; len(at) == 1 && len(at[0]) <= mostOfAName {
-		return at[0]
+
+	var caught, points []string
+	for _, node := range f.Took.Down {
+		if seen.At[node] != "" {
+			caught = append(caught, node)
+			points = append(points, seen.At[node])
+		}
 	}
-	return ""
+	at := atFailpoints(points)
+	if at == "" || len(caught) == len(f.Took.Down) {
+		return at
+	}
+	return " (" + prose.List(caught) + at + ")"
+}
+
+// heldGoroutines describes a fault that held goroutines, with their failpoints if they are known.
+func heldGoroutines(f history.Fault) string {
+	var seen struct {
+		At map[string][]string `json:"held_at"`
+	}
+	_ = json.Unmarshal(f.Evidence, &seen) // without evidence, the sentence names no place
+
+	var caught, points []string
+	for _, node := range f.Took.Frozen {
+		if len(seen.At[node]) > 0 {
+			caught = append(caught, node)
+			points = append(points, seen.At[node]...)
+		}
+	}
+	switch len(points) {
+	case 0:
+		caught = f.Took.Frozen
+	case 1:
+		return "A goroutine of " + caught[0] + " was held" + atFailpoints(points)
+	}
+	return "Some goroutines of " + prose.List(caught) + " were held" + atFailpoints(points)
+}
+
+// mostFailpoints is how many failpoints a sentence names.
+const mostFailpoints = 5
+
+// atFailpoints continues a sentence with the names of failpoints, or returns "" if none can be quoted.
+func atFailpoints(points []string) string {
+	var names []string
+	for _, point := range slices.Compact(slices.Sorted(slices.Values(points))) {
+		if len(point) <= mostOfAName {
+			names = append(names, fmt.Sprintf("%q", point))
+		}
+	}
+	if more := len(names) - mostFailpoints; more > 0 {
+		names = append(names[:mostFailpoints], fmt.Sprintf("%d more", more))
+	}
+
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return " at the failpoint " + names[0]
+	}
+	return " at the failpoints " + prose.List(names)
 }
 
 // mostOfAName is the longest failpoint name that a sentence quotes.
@@ -112,10 +153,8 @@ func what(f history.Fault) string {
 		return "Links were slow (" + links(took.Slow) + ")"
 	case len(took.Clock) > 0:
 		return prose.List(took.Clock) + " had a wrong clock"
-	case len(took.Frozen) == 1 && heldAt(f) != "":
-		return fmt.Sprintf("A goroutine of %s was held at the failpoint %q", took.Frozen[0], heldAt(f))
 	case len(took.Frozen) > 0:
-		return "Some goroutines of " + prose.List(took.Frozen) + " were held"
+		return heldGoroutines(f)
 	case len(took.Disk) > 0:
 		return prose.List(took.Disk) + " had a slow disk"
 	case len(took.Garbled) > 0:
