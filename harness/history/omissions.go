@@ -11,9 +11,9 @@ type PlannedFailover struct {
 
 // RuledOut is a kind of fault that the nemesis would have used, but that the fleet could not provide.
 type RuledOut struct {
-	Faults       string   `json:"faults"`       // such as "power failures or disk faults"
-	Capabilities []string `json:"capabilities"` // those that are missing, such as "node.disk"
-	Why          string   `json:"why"`          // the cause
+	Faults       string   `json:"faults"`                 // such as "power failures or disk faults"
+	Capabilities []string `json:"capabilities,omitempty"` // those that are missing, such as "node.disk"
+	Why          string   `json:"why"`                    // the cause
 }
 
 // String returns a sentence.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -238,11 +239,16 @@ func (o *options) offer(
 	ctx context.Context, f *Fleet, c provider.Config, images map[string]serverImage,
 ) (limits []string, err error) {
 	wanted, required := slices.Concat(c.Faults, c.Required), c.Required
+	ruleOut := func(why string, lacking ...capability.Name) {
+		for _, r := range nodehost.RuleOut(wanted, why, lacking...) {
+			f.ruledOut = append(f.ruledOut, r)
+			limits = append(limits, r.String())
+		}
+	}
 	for _, version := range versionsOf(c) {
 		image := images[version]
 		if lost := instrumentation(c.Target, version, wanted); image.plain && len(lost) > 0 {
-			limits = append(limits, fmt.Sprintf("%s rules out %s, because this sunder did not build it.", image.ref,
-				features(lost)))
+			ruleOut("this sunder did not build "+image.ref, lost...)
 		}
 		if image.plain && strings.HasSuffix(version, "+"+target.BugsEdition) {
 			limits = append(limits, image.ref+" may lack the planted bugs, because this sunder did not build it.")
@@ -256,8 +262,8 @@ func (o *options) offer(
 	case o.diskFaults:
 		required = append(slices.Clip(required), capability.NodeDisk)
 	default:
+		ruleOut("containers have them only with --disk-faults", capability.NodeDisk)
 		wanted = capability.Missing(wanted, []capability.Name{capability.NodeDisk, capability.NodeFileNames})
-		limits = append(limits, "There are no power failures or disk faults; --disk-faults allows them.")
 	}
 	f.Offer(wanted...)
 	if err := f.prepare(ctx); err != nil {
@@ -270,7 +276,7 @@ func (o *options) offer(
 			return nil, fmt.Errorf("the container engine lacks %s (%s): %w; %s", name, lack, capability.ErrUnsupported,
 				remedy(name))
 		default:
-			limits = append(limits, fmt.Sprintf("The engine lacks %s; 'sunder doctor' says why.", name))
+			ruleOut("the container engine does not allow them ("+lack+")", name)
 		}
 	}
 	return limits, nil

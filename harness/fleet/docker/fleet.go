@@ -19,6 +19,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -44,6 +45,8 @@ type Fleet struct {
 	engine   *Engine
 	wanted   []capability.Name // see [Fleet.Offer]
 	noTap    bool
+	ruledOut []history.RuledOut
+	keepIn   string                  // see [Fleet.KeepData]
 	versions map[string]imageProgram // by the result of [Fleet.ProgramOf]
 	speed    int
 	origin   time.Time
@@ -148,6 +151,9 @@ func (f *Fleet) Can() []capability.Name {
 	})
 }
 
+// RuledOut returns the kinds of fault that the run wanted, but that its options, images or engine do not allow.
+func (f *Fleet) RuledOut() []history.RuledOut { return f.ruledOut }
+
 func (f *Fleet) can(c capability.Name) bool { return slices.Contains(f.Can(), c) }
 
 // Plan implements [node.Fleet]. It cleans up after dead runs, creates the network, and starts the nodes' containers
@@ -237,6 +243,7 @@ func (f *Fleet) release() error {
 		killing.Go(func() { _ = n.Kill(ending) }) // the removal kills it otherwise
 	}
 	killing.Wait()
+	f.keep(nodes)
 	for _, a := range agents {
 		a.disconnect()
 	}

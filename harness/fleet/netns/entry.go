@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -151,7 +152,9 @@ func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[
 		}
 		facts["program_"+version], facts["program_from_"+version] = others[version], from
 	}
-	return newStocked(dir, program, others, wanted(c, facts), !o.noTap), facts, nil
+	offered := wanted(c, facts)
+	ruledOut := nodehost.RuleOut(c.Faults, "sunder did not build the server", capability.Missing(c.Faults, offered)...)
+	return newStocked(dir, program, others, offered, ruledOut, !o.noTap), facts, nil
 }
 
 // The origins of programs that sunder did not build.

@@ -36,6 +36,7 @@ type Fleet struct {
 	offered      []capability.Name // see [Fleet.Offer]
 	noTap        bool
 	can          func() []capability.Name
+	ruledOut     []history.RuledOut // complete once can has been called
 	speed        int
 	origin       time.Time // see [Fleet.SetSpeed]
 
@@ -77,19 +78,43 @@ func New(dir, program string) *Fleet {
 		dir: dir, program: program, places: map[string]*place{}, links: map[node.Link]node.Impairment{},
 		probes: probes{waiting: map[uint64]func(time.Time){}},
 	}
-	f.can = sync.OnceValue(func() []capability.Name {
-		noDisk := slices.Contains(f.offered, capability.NodeDisk) && disk.Try() != nil
-		return slices.DeleteFunc(can(), func(c capability.Name) bool {
-			return slices.Contains(nodehost.Costly, c) && !slices.Contains(f.offered, c) ||
-				noDisk && (c == capability.NodeDisk || c == capability.NodeFileNames) || f.noTap && c == capability.LinkTap
-		})
-	})
+	f.can = sync.OnceValue(f.probe)
 	return f
 }
 
+// probe returns the fleet's capabilities, and notes why this machine lacks others.
+func (f *Fleet) probe() []capability.Name {
+	have := can()
+	ruleOut := func(why string, lacking ...capability.Name) {
+		f.ruledOut = append(f.ruledOut, nodehost.RuleOut(f.offered, why, lacking...)...)
+		have = slices.DeleteFunc(have, func(c capability.Name) bool { return slices.Contains(lacking, c) })
+	}
+
+	ruleOut("the kernel refuses their packet rules; see 'sunder doctor'", capability.Missing(Can(), have)...)
+	if slices.Contains(f.offered, capability.NodeDisk) {
+		if err := disk.Try(); err != nil {
+			ruleOut(fmt.Sprintf("/dev/fuse cannot be used (%v)", err), capability.NodeDisk, capability.NodeFileNames)
+		}
+	}
+
+	return slices.DeleteFunc(have, func(c capability.Name) bool {
+		unwanted := slices.Contains(nodehost.Costly, c) && !slices.Contains(f.offered, c)
+		return unwanted || f.noTap && c == capability.LinkTap
+	})
+}
+
+// RuledOut returns the kinds of fault that the run wanted, but that this machine or the server does not allow.
+func (f *Fleet) RuledOut() []history.RuledOut {
+	f.can()
+	return f.ruledOut
+}
+
 // newStocked is [New] followed by [Fleet.Stock] and [Fleet.Offer], for code that is also compiled where [Fleet] is not.
-func newStocked(dir, program string, others map[string]string, wanted []capability.Name, tap bool) node.Fleet {
+func newStocked(
+	dir, program string, others map[string]string, wanted []capability.Name, ruledOut []history.RuledOut, tap bool,
+) node.Fleet {
 	f := New(dir, program)
+	f.ruledOut = ruledOut
 	f.Stock(others)
 	f.Offer(wanted...)
 	if !tap {

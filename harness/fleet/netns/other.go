@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -31,7 +32,9 @@ func Door() string { return "" }
 // New returns nil: no process is ever inside namespaces on this system.
 func New(string, string) node.Fleet { return nil }
 
-func newStocked(dir, program string, _ map[string]string, _ []capability.Name, _ bool) node.Fleet {
+func newStocked(
+	dir, program string, _ map[string]string, _ []capability.Name, _ []history.RuledOut, _ bool,
+) node.Fleet {
 	return New(dir, program)
 }
 

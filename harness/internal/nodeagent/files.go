@@ -2,11 +2,14 @@ package nodeagent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -44,6 +47,10 @@ func copyTree(to, from tree) error {
 	if err != nil {
 		return err
 	}
+	return copyEntries(to, from, entries)
+}
+
+func copyEntries(to, from tree, entries []Entry) (err error) {
 	for _, e := range entries {
 		for offset, more := int64(0), true; more; {
 			c := Chunk{Entry: e, Offset: offset}
@@ -142,10 +149,32 @@ func (t remoteTree) write(c Chunk) error         { return Do(t.ctx, t.conn, "Nod
 
 // Download implements [node.DiskCopier].
 func (n *Node) Download(ctx context.Context, dir string) error {
+	_, err := n.DownloadUpTo(ctx, dir, math.MaxInt64)
+	return err
+}
+
+// DownloadUpTo is like Download, but leaves out the largest files until the others fit into limit bytes.
+func (n *Node) DownloadUpTo(ctx context.Context, dir string, limit int64) (omitted []Entry, err error) {
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)); err != nil {
-		return err
+		return nil, err
 	}
-	return inTree(dir, false, func(t localTree) error { return copyTree(t, remoteTree{ctx, n.agent()}) })
+	from := remoteTree{ctx, n.agent()}
+	if from.conn == nil {
+		return nil, errors.New("the node was never set up")
+	}
+	entries, err := from.list()
+	if err != nil {
+		return nil, err
+	}
+
+	// Directories have no size, so they stay ahead of their content.
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Size, b.Size) })
+	fit := 0
+	for fit < len(entries) && entries[fit].Size <= limit {
+		limit -= entries[fit].Size
+		fit++
+	}
+	return entries[fit:], inTree(dir, false, func(t localTree) error { return copyEntries(t, from, entries[:fit]) })
 }
 
 // Upload implements [node.DiskCopier].

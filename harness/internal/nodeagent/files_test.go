@@ -84,3 +84,16 @@ func TestNothingLeadsOutOfTheDataDirectory(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "kept", string(kept))
 }
+
+func TestALimitedDownloadLeavesOutTheLargestFiles(t *testing.T) {
+	n, to := newShellNode(t), t.TempDir()
+	n.run(node.Spec{}, "mkdir wal; printf 123456 >big; printf 1234 >wal/log; printf 1 >vote")
+
+	omitted, err := n.DownloadUpTo(t.Context(), to, 7)
+	require.NoError(t, err)
+	require.Len(t, omitted, 1)
+	require.Equal(t, "big", omitted[0].Name)
+	require.NoFileExists(t, to+"/big")
+	require.FileExists(t, to+"/wal/log")
+	require.FileExists(t, to+"/vote")
+}
