@@ -1,8 +1,9 @@
 package harness
 
 import (
+	"context"
 	"encoding/json"
-	"os"
+	"errors"
 	"path/filepath"
 	"slices"
 	"time"
@@ -16,13 +17,34 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// describe writes the description of a run to test.json, and as the first event of the history.
-func describe(t *Test, known []history.KnownBug, pool *clients.Pool, record observe.Recorder, started time.Time) error {
+// describePlan writes the description of a run to test.json, and as the first event of the history.
+func (r *runner) describePlan() error {
+	// A workload cannot stop avoiding a bug, so it avoids none before the version is certain.
+	known := r.test.knownBugs(serverVersions{}, func(string) bool { return false })
+	about := describe(r.test, known, r.clients, r.started)
+	r.record.Note(history.FTest, observe.Encode(about))
+	return writeDescription(r.test.Dir, about)
+}
+
+// describeLaunched revises the description with the version that the servers report. It fails if the test requires
+// another.
+func (r *runner) describeLaunched(ctx context.Context) error {
+	t := r.test
+	versions := askVersions(ctx, r.cluster)
+	r.known = t.knownBugs(versions, t.avoid)
+	about := describe(t, r.known, r.clients, r.started)
+	versions.describe(t, &about)
+	return errors.Join(r.file.revise(about), writeDescription(t.Dir, about), versions.require(t.RequiredVersion))
+}
+
+func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started time.Time) history.Test {
 	about := t.About
 	about.Version, about.Started, about.Timing = 1, started.UTC(), features.Timing(t.Target)
 	about.Seed, about.Nodes, about.Clients = t.Seed, node.Names(t.Nodes), t.Clients
 	about.MinRate, about.RecoverWithin, about.FailFast = t.MinRate, t.RecoverTimeout, t.FailFast
 	about.OpTimeout = t.OpTimeout
+	about.Failovers = t.plannedFailovers()
+	about.RuledOut = slices.Concat(about.RuledOut, t.ruledOut())
 	if t.Speed > 1 {
 		about.Speed = t.Speed
 	}
@@ -61,10 +83,17 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, record obse
 	if about.Sites != nil {
 		about.SitesApart = t.Sites.Apart
 	}
+	return about
+}
+
+func writeDescription(dir string, about history.Test) error {
 	pretty, err := json.MarshalIndent(about, "", "  ")
 	if err != nil {
 		return err
 	}
-	record.Note(history.FTest, observe.Encode(about))
-	return os.WriteFile(filepath.Join(t.Dir, history.TestFile), append(pretty, '\n'), 0o644)
+	file, err := replaceFile(filepath.Join(dir, history.TestFile), append(pretty, '\n'))
+	if err != nil {
+		return err
+	}
+	return file.Close()
 }

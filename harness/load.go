@@ -9,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/clients"
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/features"
@@ -28,11 +29,12 @@ const (
 
 // loadPhase runs the clients and the fault streams of a test.
 type loadPhase struct {
-	test    *Test
-	status  *runStatus
-	clients *clients.Pool
-	faults  streams.Env
-	avoid   []string // see [fault.View].Avoid
+	test      *Test
+	status    *runStatus
+	clients   *clients.Pool
+	faults    streams.Env
+	avoid     []string              // see [fault.View].Avoid
+	failovers []history.FailureKind // see [fault.View].Failovers
 	// tolerant says that some known bug does not make the run invalid.
 	tolerant bool
 	// overtime is how long faults went on beyond their time.
@@ -69,6 +71,7 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 func (p *loadPhase) completeView(v *fault.View) {
 	t := p.test
 	v.Timing, v.Speed, v.Avoid, v.Adapt = features.Timing(t.Target), t.Speed, p.avoid, target.Adapts(t.Target)
+	v.Failovers = p.failovers
 	v.Left = max(0, t.faultTime()-v.Elapsed)
 	if needs := t.workloadNeeds(); slices.Contains(needs, capability.Lease) || slices.Contains(needs, capability.Lock) {
 		// Leases and locks are safe only if clocks agree, so clock faults must be asked for explicitly.

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -50,7 +48,7 @@ func Run(ctx context.Context, t *Test) (err error) {
 	if t.Fleet == nil || t.Dir == "" {
 		return errors.New("a test needs a fleet and a directory to run")
 	}
-	file, err := createHistory(t.Dir)
+	file, err := createHistory(t.Dir, t.Judge)
 	if err != nil {
 		return err
 	}
@@ -59,9 +57,11 @@ func Run(ctx context.Context, t *Test) (err error) {
 	defer abort(nil)
 	r := newRunner(t, file, panics.NewGuard(abort))
 	t.accelerate(r.started)
-	r.known = t.knownBugs()
-	if err := describe(t, r.known, r.clients, r.record, r.started); err != nil {
+	if err := r.describePlan(); err != nil {
 		return err
+	}
+	if f, ok := t.Fleet.(dataKeeper); ok {
+		f.KeepData(filepath.Join(t.Dir, history.DataDir))
 	}
 	names := slices.Concat(r.cluster.Nodes(), control.CompanionNames(r.cluster.Companions))
 	if r.logs, err = nodelog.Create(filepath.Join(t.Dir, history.LogDir), names); err != nil {
@@ -81,16 +81,9 @@ func Run(ctx context.Context, t *Test) (err error) {
 	return err
 }
 
-// createHistory creates the history file. It refuses a directory that already has a history, because the files of the
-// two runs could not be told apart.
-func createHistory(dir string) (*os.File, error) {
-	for _, name := range history.Files() {
-		if _, err := os.Stat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			err = errors.Join(fmt.Errorf("%s already has a history; each run needs its own directory", dir), err)
-			return nil, fmt.Errorf("%w: %w", ErrNotBegun, err)
-		}
-	}
-	return os.OpenFile(filepath.Join(dir, history.File), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+// dataKeeper is a fleet whose nodes' data is outside the run directory, and would be lost when it is closed.
+type dataKeeper interface {
+	KeepData(dir string)
 }
 
 // runner connects the parts of a test that is under way, and takes them through its phases.
@@ -99,6 +92,7 @@ type runner struct {
 	started   time.Time
 	monotonic int64 // [node.Monotonic] at the start
 	guard     *panics.Guard
+	file      *historyFile
 	record    observe.Recorder
 	logs      nodelog.Files
 	status    *runStatus
@@ -114,11 +108,12 @@ type runner struct {
 	interfered sync.Once
 }
 
-func newRunner(t *Test, historyFile io.Writer, guard *panics.Guard) *runner {
+func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	r := &runner{test: t, started: time.Now(), monotonic: node.Monotonic(), guard: guard, events: observe.NewEvents()}
-	log := history.NewLog(historyFile, func() time.Duration { return time.Since(r.started) })
+	r.file = file
+	log := history.NewLog(file, func() time.Duration { return time.Since(r.started) })
 	if t.Judge != nil {
-		log.Tell(t.Judge.See)
+		log.Tell(file.tellJudge)
 	}
 	r.record = observe.Recorder{Log: log}
 	r.status = &runStatus{test: t, record: r.record}
@@ -183,6 +178,9 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	defer stopComparing()
 	if err := r.cluster.Serving(launch); err != nil {
 		return errors.Join(err, r.inspect(ctx))
+	}
+	if err := r.describeLaunched(ctx); err != nil {
+		return err
 	}
 
 	stopSurvey := func() {}
@@ -277,6 +275,11 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 		Upgrading: r.test.Upgrades(), Slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(capability.NodeStop),
 	}}
 	phase.avoid = avoidedTriggers(r.known)
+	for _, planned := range r.test.plannedFailovers() {
+		if planned.Obstacle == "" {
+			phase.failovers = append(phase.failovers, planned.Kind)
+		}
+	}
 	phase.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
 	processes := r.cluster.Processes()
 	stopWatching := machine.Watch(processes)

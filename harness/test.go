@@ -32,6 +32,9 @@ type Test struct {
 	Deeds    fault.ActionKinds
 	Hands    *Interactive
 
+	// RequiredVersion, if set, ends the run with an error if the launched members of a [target.VersionReporter] report
+	// another release.
+	RequiredVersion string
 	// OtherVersions are the versions that nodes can be restarted with, besides the one that is launched.
 	OtherVersions []string
 	// Sites divides the nodes into data centres. The zero value is one site.
@@ -98,7 +101,7 @@ type Progress struct {
 // LiveChecker checks the history while it grows. Its findings are reported at once, but the verdict comes from the
 // whole history.
 type LiveChecker interface {
-	// See is called with each recorded event, in order. It must not block.
+	// See is called with each recorded event, in order, once the cluster serves. It must not block.
 	See(e history.Event)
 	// Findings delivers violations as soon as they are found.
 	Findings() <-chan history.Finding

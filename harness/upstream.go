@@ -28,16 +28,17 @@ func affects(b target.UpstreamBug, version string) (affected bool, fixedIn strin
 	return later, ""
 }
 
-// knownBugs returns the upstream bugs of a test's versions, and has its workloads avoid those that are tolerated.
+// knownBugs returns the upstream bugs of a test's versions, and calls avoid with the triggers of tolerated ones.
 //
 // A bug is tolerated if an upgrade within the series does not help. A run with a planted bug is about that bug alone,
 // and tolerates fixed ones too.
-func (t *Test) knownBugs() (known []history.KnownBug) {
+func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool) (known []history.KnownBug) {
 	tracked, ok := t.Target.(target.UpstreamBugLister)
 	if !ok {
 		return nil
 	}
 	bugs, versions := tracked.UpstreamBugs()
+	versions = running.correct(versions)
 	planted := strings.FieldsFunc(t.About.Bug, func(r rune) bool { return r == ',' })
 	for _, b := range bugs {
 		k, affected, unfixed := history.KnownBug{Ref: b.Ref, About: b.About, Signatures: b.Signatures}, false, false
@@ -54,7 +55,7 @@ func (t *Test) knownBugs() (known []history.KnownBug) {
 		}
 		if !t.FailOnKnownBugs && (unfixed || len(planted) > 0) {
 			k.Tolerated = b.Narrow
-			if b.Trigger != "" && t.avoid(b.Trigger) {
+			if b.Trigger != "" && avoid(b.Trigger) {
 				k.Avoided, k.Tolerated = b.Trigger, false // if it shows all the same, it is another bug
 			}
 		}

@@ -64,11 +64,11 @@ func TestKnownBugs(t *testing.T) {
 			}
 			test.Target = trackedTarget{bug: b, versions: tt.versions}
 			if tt.want == nil {
-				require.Empty(t, test.knownBugs())
+				require.Empty(t, test.knownBugs(serverVersions{}, test.avoid))
 				return
 			}
 			tt.want.Ref = bug.Ref
-			require.Equal(t, []history.KnownBug{*tt.want}, test.knownBugs())
+			require.Equal(t, []history.KnownBug{*tt.want}, test.knownBugs(serverVersions{}, test.avoid))
 		})
 	}
 }

@@ -133,7 +133,7 @@ func (t *Test) validateCapabilities() error {
 		errs = append(errs, d.FitTarget("the target", t.Target))
 	}
 	if t.Fleet != nil {
-		errs = append(errs, FitFleet(demands, "the target", t.Target, "the fleet", t.Fleet.Can()))
+		errs = append(errs, t.withCause(FitFleet(demands, "the target", t.Target, "the fleet", t.Fleet.Can())))
 	}
 	return errors.Join(errs...)
 }

@@ -174,7 +174,8 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream
 			if own {
 				return nil, fmt.Errorf("nemesis %q: %s chooses its own timing", spec, name)
 			}
-			streams = append(streams, fault.Stream{Name: name, Direct: direct, Deeds: all.Deeds()})
+			failovers := name == watchSpec && all["partition"].New != nil && all["kill"].New != nil
+			streams = append(streams, fault.Stream{Name: name, Direct: direct, Deeds: all.Deeds(), Failovers: failovers})
 			continue
 		}
 		stream, err := all.parseStream(name)

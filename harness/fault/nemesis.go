@@ -28,7 +28,7 @@ type Director interface {
 type Move struct {
 	Start *Fault // may be nil
 	Heal  []int  // IDs of active faults
-	// Rush, if set, is a node at which most clients make a write as soon as Start has taken effect.
+	// Rush, if set, is a node at which most clients make a write as soon as Start, if any, has taken effect.
 	Rush string
 	// Wait is how long to wait before the director is asked again. It is asked earlier if one of the events in Until
 	// happens, or if one of its faults takes effect or is healed. Events that happened while it was deciding count too.
@@ -50,6 +50,8 @@ type Stream struct {
 	Deeds ActionKinds
 	// Direct, if set, creates a director for each run. It replaces Nemesis, Hold, Rest and When.
 	Direct func() Director
+	// Failovers says that the director carries out [View].Failovers.
+	Failovers bool
 	// Series, if set, chooses one fault after the other in place of Nemesis, Hold, Rest and When. Each must remove the
 	// leader, and lasts until another node leads. The run goes on beyond its time limit until all are done.
 	Series []Nemesis

@@ -51,6 +51,8 @@ type View struct {
 	Lease time.Duration
 	// Avoid lists the triggers of upstream bugs that a director must not provoke, such as [target.StalledGoroutines].
 	Avoid []string
+	// Failovers are the failures of the leader that a [Director] must include in the run.
+	Failovers []history.FailureKind
 	// Events says how often each event has happened so far. In the keys, only Event and What are set.
 	Events map[Trigger]uint64
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/mod/semver"
+
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 )
@@ -18,9 +20,14 @@ var _ target.TraitReporter = (*Target)(nil)
 // PriorityRequest and the two corruption checks only change which calls end with an error.
 // TxnModeWriteWithSharedBuffer and SetMemberLocalAddr are invisible to clients.
 func (t *Target) Traits() map[history.Trait]bool {
-	hasGate := slices.ContainsFunc(append([]string{t.Version}, t.Others...), func(text string) bool {
-		v, err := parse(text)
-		return err == nil && v.minor >= 7
+	return t.TraitsOf(append([]string{t.Version}, t.Others...))
+}
+
+// TraitsOf is like [Target.Traits], for the versions that the members turn out to run.
+func (t *Target) TraitsOf(versions []string) map[history.Trait]bool {
+	hasGate := slices.ContainsFunc(versions, func(text string) bool {
+		release, _, _ := strings.Cut(text, "+")
+		return semver.Compare(semver.MajorMinor(release), "v3.7") >= 0
 	})
 	return map[history.Trait]bool{history.FastKeepAlive: hasGate && !t.turnsOff("FastLeaseKeepAlive")}
 }

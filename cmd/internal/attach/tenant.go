@@ -60,6 +60,7 @@ var _ interface {
 	target.Operator
 	target.StatusReporter
 	target.UncheckedReporter
+	target.VersionReporter
 } = (*tenant)(nil)
 
 func (t *tenant) Ports() []string { return t.system.Ports() }
@@ -71,6 +72,11 @@ func (*tenant) Spec(p node.Placement) node.Spec { return node.Spec{Name: p.Node}
 
 func (t *tenant) Ready(ctx context.Context, n node.Node) error {
 	return target.KnowsLeader(ctx, t, n)
+}
+
+func (t *tenant) VersionOf(ctx context.Context, n node.Node) (string, error) {
+	version, err := t.system.VersionOf(ctx, n)
+	return version, t.redacted(err)
 }
 
 func (t *tenant) Status(ctx context.Context, n node.Node) (history.Status, error) {

@@ -18,6 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -112,6 +113,9 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if strings.Contains(s.Target, "@") {
+		test.RequiredVersion = system.Versions[0]
+	}
 	if c, ok := test.Target.(target.SettingsReporter); ok {
 		test.About.Settings = c.Settings()
 	}
@@ -194,9 +198,20 @@ func (p *Plan) Settle(ctx context.Context, options map[string]provider.Options, 
 			return nil
 		}
 		lacks = append(lacks, fmt.Sprintf("%s is not available: %v", name, err))
+		p.ruleOut(name, err)
 	}
 	return fmt.Errorf("no fleet on this machine can run this test:\n  %s\n'sunder doctor' shows what is missing",
 		strings.Join(lacks, "\n  "))
+}
+
+// ruleOut records that a nemesis which uses all available faults must do without those of a preferred fleet.
+func (p *Plan) ruleOut(fleet string, unavailable error) {
+	if !slices.ContainsFunc(p.Test.Lanes, func(l fault.Stream) bool { return l.Direct != nil }) {
+		return
+	}
+	why, _, _ := strings.Cut(unavailable.Error(), "\n")
+	about := &p.Test.About
+	about.RuledOut = append(about.RuledOut, history.RuledOut{Faults: "faults that only fleet " + fleet + " has", Why: why})
 }
 
 // FitSpeed handles an opened fleet whose servers lack fast clocks or settable limits: a randomized speed or limit is

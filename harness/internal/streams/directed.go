@@ -60,9 +60,9 @@ func (d *directedDriver) start(ctx context.Context, m fault.Move) {
 	s.env.Guard.Spawn(&d.acting, "the nemesis", func() {
 		if starting != nil {
 			s.inject(ctx, starting, d.spec.Deeds)
-			if m.Rush != "" {
-				s.env.Rush(m.Rush)
-			}
+		}
+		if m.Rush != "" {
+			s.env.Rush(m.Rush)
 		}
 		for _, f := range ending {
 			_ = s.heal(f) // a failure ends ctx, and the account keeps the error

@@ -42,6 +42,8 @@ const (
 	shutDown                  // stop them gracefully
 	idle                      // pause all clients
 	holdInside                // hold a goroutine of one in the code of an operation; see [overlaps]
+	isolate                   // like cutAway for one node, but always a plain partition
+	kill                      // like crash, but never a power failure
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -75,7 +77,11 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		if r.IntN(2) == 0 && c.supports(v, "power") {
 			return inject("power", "")
 		}
+		fallthrough
+	case kill:
 		return plainFault("kill", selector.Up(v, nodes))
+	case isolate:
+		return isolation(v, nodes[0])
 	case checkpoint:
 		return plainFault("snapshot", selector.Up(v, nodes))
 	case hang:

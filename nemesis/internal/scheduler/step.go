@@ -15,12 +15,13 @@ type step func(p *play, r *rand.Rand, v fault.View) (m fault.Move, done bool)
 // play is a scenario in progress.
 type play struct {
 	Catalogue
-	steps    []step      // the remaining steps
-	began    *fault.View // the view when steps[0] began, or nil before that
-	roles    roles
-	term     uint64             // the term of the last election that a step waited for
-	faults   map[faultKey][]int // the IDs of the active faults, oldest first
-	starting *faultKey          // the fault that the last move started; its ID appears in the next view
+	steps     []step      // the remaining steps
+	began     *fault.View // the view when steps[0] began, or nil before that
+	roles     roles
+	firstTerm uint64             // the leader's term when the roles were assigned
+	term      uint64             // the term of the last election that a step waited for
+	faults    map[faultKey][]int // the IDs of the active faults, oldest first
+	starting  *faultKey          // the fault that the last move started; its ID appears in the next view
 	// Steps do not see the faults in the background, so they neither wait for those nor avoid them.
 	background map[faultKey]bool
 	hidden     []fault.Active // the faults in the background, as of the current view
@@ -59,13 +60,16 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 		if done {
 			p.steps, p.began = p.steps[1:], nil
 		}
-		if !done || m.Start != nil || len(m.Heal) > 0 {
+		if !done || m.Start != nil || len(m.Heal) > 0 || m.Rush != "" {
 			m.Wait = max(m.Wait, time.Millisecond)
 			return m, false
 		}
 	}
 	return m, true
 }
+
+// abandon drops the steps after the current one.
+func (p *play) abandon() { p.steps = []step{p.steps[0], healAll} }
 
 // left returns the time until the current step has lasted the given number of election timeouts.
 func (p *play) left(v fault.View, timeouts float64) time.Duration {
@@ -263,6 +267,7 @@ func awaitLeader(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		return p.awaitRoles(v)
 	}
 	p.roles = assignRoles(r, v)
+	p.firstTerm = v.Statuses[v.Leaders[0]].Term
 	return fault.Move{}, true
 }
 
@@ -292,7 +297,7 @@ func awaitTerm(role string) step {
 func (p *play) awaitRoles(v fault.View) (fault.Move, bool) {
 	left := p.left(v, patience)
 	if left <= 0 {
-		p.steps = []step{p.steps[0], healAll}
+		p.abandon()
 	}
 	news := []fault.Trigger{{Event: fault.LeaderElected}, {Event: fault.RoleChanged}}
 	return fault.Move{Wait: left, Until: news}, left <= 0

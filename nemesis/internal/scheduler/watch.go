@@ -16,7 +16,8 @@ type watch struct {
 	search     bool // the scenarios include those that pay only over many runs
 	sawLeader  bool
 	candidates []candidate
-	candidate  *candidate // the scenario chosen last
+	required   requiredFailovers
+	candidate  *candidate // the scenario chosen last; nil for a required failover
 	playing    *play      // nil during an episode
 	since      time.Duration
 	played     time.Duration // how long all finished scenarios took
@@ -30,26 +31,62 @@ const minNodes = 3
 
 func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
-	for w.playing != nil || w.scenarioIsDue(v) {
+	w.required.plan(r, v)
+	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
+		w.endPlay(v) // the next play heals its faults
+	}
+
+	for {
 		if w.playing == nil {
-			w.candidate, w.since = w.nextScenario(r, v), v.Elapsed
-			if w.candidate == nil {
-				break
-			}
-			c := w.swarm.Catalogue
-			if w.search {
-				c = c.withExplicit()
-			}
-			w.playing = newPlay(c, r, w.candidate.scenario)
-			w.playing.leaderless = w.leaderless(v)
+			w.beginPlay(r, v)
+		}
+		if w.playing == nil {
+			return w.swarm.Next(r, v)
 		}
 		if m, over := w.playing.next(r, v); !over {
 			return m
 		}
-		took := v.Elapsed - w.since
-		w.playing, w.played, w.candidate.spent = nil, w.played+took, w.candidate.spent+took
+		w.endPlay(v)
 	}
-	return w.swarm.Next(r, v)
+}
+
+// beginPlay starts a required failover or another scenario, if one is due.
+func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
+	var next scenario
+	switch {
+	case w.required.urgent(v), w.required.due(v) && w.swarm.betweenEpisodes(v):
+		w.candidate = nil
+		next = w.required.attempt
+	case w.scenarioIsDue(v):
+		w.candidate = w.nextScenario(r, v)
+		if w.candidate == nil {
+			return
+		}
+		next = w.candidate.scenario
+	default:
+		return
+	}
+
+	c := w.swarm.Catalogue
+	if w.search {
+		c = c.withExplicit()
+	}
+	w.since = v.Elapsed
+	w.playing = newPlay(c, r, next)
+	w.playing.leaderless = w.leaderless(v)
+}
+
+// endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
+func (w *watch) endPlay(v fault.View) {
+	took := v.Elapsed - w.since
+	w.playing = nil
+	if w.candidate == nil {
+		w.required.finish(v, took)
+		w.skip(took)
+		return
+	}
+	w.played += took
+	w.candidate.spent += took
 }
 
 // scenarioIsDue reports whether an episode is over, and scenarios have had less than their share.

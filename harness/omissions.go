@@ -1,0 +1,60 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// plannedFailovers returns the failovers of a test whose only source of faults guarantees them.
+func (t *Test) plannedFailovers() []history.PlannedFailover {
+	oneStream := len(t.Lanes) == 1 && t.Schedule == nil && t.Hands == nil
+	if !oneStream || !t.Lanes[0].Failovers {
+		return nil
+	}
+	return []history.PlannedFailover{
+		{Kind: history.LeaderPartition, Obstacle: t.failoverObstacle(capability.LinkCut)},
+		{Kind: history.LeaderCrash, Obstacle: t.failoverObstacle(capability.NodeKill)},
+	}
+}
+
+// failoverObstacle says what rules out a failover whose fault needs a capability, or returns "".
+func (t *Test) failoverObstacle(need capability.Name) string {
+	switch can := t.Fleet.Can(); {
+	case t.Nodes < 3:
+		return "it needs three nodes"
+	case !slices.Contains(can, need):
+		return fmt.Sprintf("the fleet lacks %s", need)
+	case !slices.Contains(target.CapabilitiesOn(can, t.Target), need):
+		return fmt.Sprintf("the target excludes %s", need)
+	case t.TimeLimit < history.FailoverTimeLimit:
+		return fmt.Sprintf("it is guaranteed only with a time limit of %v or more", history.FailoverTimeLimit)
+	}
+	return ""
+}
+
+// limitedFleet is a fleet that knows why it cannot provide some of the faults that it was asked for.
+type limitedFleet interface {
+	RuledOut() []history.RuledOut
+}
+
+func (t *Test) ruledOut() []history.RuledOut {
+	if f, ok := t.Fleet.(limitedFleet); ok {
+		return f.RuledOut()
+	}
+	return nil
+}
+
+// withCause adds to the error about a missing capability why the fleet lacks it.
+func (t *Test) withCause(err error) error {
+	demanded := func(name string) bool { return t.demands(capability.Name(name)) }
+	for _, r := range t.ruledOut() {
+		if err != nil && slices.ContainsFunc(r.Capabilities, demanded) {
+			err = fmt.Errorf("%w: %s", err, r.Why)
+		}
+	}
+	return err
+}

@@ -1,0 +1,132 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+)
+
+// requiredFailovers are the scenarios that a run plays whatever its seed; see [fault.View].Failovers. They wait for a
+// gap between other scenarios and episodes, and interrupt those only if time is getting short.
+type requiredFailovers struct {
+	planned bool
+	pending []requiredFailover // the next one first
+	current requiredFailover
+	settled bool          // the current one needs no further attempt
+	spent   time.Duration // on spoilt attempts
+}
+
+type requiredFailover struct {
+	action action
+	due    time.Duration
+}
+
+const (
+	// latestDue leaves the shortest run more than half of its time for the attempts.
+	latestDue = history.FailoverTimeLimit * 2 / 5
+	// minElectionWait allows for a busy machine, which does not get faster with a short election timeout.
+	minElectionWait = 3 * time.Second
+)
+
+// plan chooses the order and the times, once.
+func (q *requiredFailovers) plan(r *rand.Rand, v fault.View) {
+	if q.planned {
+		return
+	}
+	q.planned = true
+
+	latest := max(1, min(latestDue, v.Left-timeFor(len(v.Failovers), v)/2))
+	actions := map[history.FailureKind]action{history.LeaderPartition: isolate, history.LeaderCrash: kill}
+	for _, kind := range random.Shuffled(r, v.Failovers) {
+		q.pending = append(q.pending, requiredFailover{actions[kind], time.Duration(r.Int64N(int64(latest)))})
+	}
+}
+
+func (q *requiredFailovers) due(v fault.View) bool {
+	return len(q.pending) > 0 && v.Elapsed >= q.pending[0].due
+}
+
+// urgent reports whether the next failover can no longer wait for a gap.
+func (q *requiredFailovers) urgent(v fault.View) bool {
+	return q.due(v) && v.Left < max(v.Elapsed, timeFor(len(q.pending), v))
+}
+
+// timeFor returns the time that some failovers take if each needs a second attempt.
+func timeFor(failovers int, v fault.View) time.Duration {
+	return time.Duration(failovers) * 2 * patience * electionTimeout(v)
+}
+
+// attempt is the scenario of the next failover. The fault hits a steady leader amid a rush of writes, and lasts until
+// its successor has served.
+func (q *requiredFailovers) attempt(r *rand.Rand) []step {
+	q.current = q.pending[0]
+	q.pending = q.pending[1:]
+	q.settled = false
+
+	return []step{
+		awaitAgreement, awaitLeader, rush(leader), awaitWrite,
+		awaitLeader, begin(q.current.action, leader), awaitEffect, q.awaitSuccessor,
+		rush(leader), awaitWrite, wait(r, 0.5, 1.5),
+	}
+}
+
+// finish ends an attempt. A spoilt one is repeated, unless such attempts have already taken half of the run.
+func (q *requiredFailovers) finish(v fault.View, took time.Duration) {
+	if q.settled {
+		return
+	}
+	q.spent += took
+	if q.spent < (v.Elapsed+v.Left)/2 {
+		q.pending = append(q.pending, q.current)
+	}
+}
+
+// awaitSuccessor waits until another member leads. It abandons the attempt if the fault had no effect, or on timeout.
+func (q *requiredFailovers) awaitSuccessor(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	if len(v.Standing) == 0 || v.Standing[0].Unconfirmed {
+		p.abandon()
+		return fault.Move{}, true
+	}
+	if p.leaderless { // the node may lead all the same, so the others get time for an election
+		q.settled = true
+		left := p.left(v, 2)
+		return fault.Move{Wait: left}, left <= 0
+	}
+
+	for _, node := range v.Leaders {
+		if node != p.roles[oldLeader][0] && v.Statuses[node].Term >= p.firstTerm {
+			p.roles[leader] = []string{node}
+			q.settled = true
+			return fault.Move{}, true
+		}
+	}
+
+	limit := max(2*patience*electionTimeout(v), minElectionWait)
+	if v.Adapt {
+		limit = min(limit, (v.Elapsed+v.Left)/5)
+	}
+	if v.Elapsed < p.began.Elapsed+limit {
+		return fault.Move{Wait: probeInterval}, false
+	}
+	q.settled = v.Adapt // an unknown system may never replace its leader
+	p.abandon()
+	return fault.Move{}, true
+}
+
+// awaitAgreement waits until one node leads and no other is in a later term, which would soon depose it.
+func awaitAgreement(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	ahead := func(node string) bool { return v.Statuses[node].Term > v.Statuses[v.Leaders[0]].Term }
+	agreed := len(v.Leaders) == 1 && !slices.ContainsFunc(v.Nodes, ahead)
+	return fault.Move{Wait: probeInterval}, agreed || p.leaderless || p.left(v, patience/2) <= 0
+}
+
+// rush makes most clients write at the node of a role, even those that the load leaves idle.
+func rush(role string) step {
+	return func(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
+		return fault.Move{Rush: p.roles[role][0]}, true
+	}
+}

@@ -1,0 +1,117 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// An electingCluster exists only as a view. It replaces a leader that has been down or cut off for two timeouts.
+type electingCluster struct {
+	election    time.Duration
+	leaderless  bool
+	unconfirmed int           // how many of the required faults have no effect
+	noElections time.Duration // until when the leader is never replaced
+}
+
+// run plays 28 seconds of faults. It returns when each required fault that led to a failover began, by family.
+func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration {
+	w := &watch{swarm: newSwarm(builtIn())}
+	r := rand.New(rand.NewPCG(seed, 1))
+	v := ledByN1(3 + int(seed%3))
+	v.Timing = &history.Timing{Election: c.election}
+	v.LogKept = 100
+	v.Lease = 2 * time.Second
+	v.Failovers = []history.FailureKind{history.LeaderPartition, history.LeaderCrash}
+	if c.leaderless {
+		v.Can = capability.Missing(v.Can, []capability.Name{capability.Leader})
+	}
+
+	completed := map[string]time.Duration{}
+	required := map[int]bool{}
+	lead := "n1"
+	var writes uint64
+	var heard time.Duration
+	var rushed string
+	for id := 0; v.Elapsed < 28*time.Second; id++ {
+		var impact history.Impact
+		for _, f := range v.Standing {
+			if !f.Unconfirmed {
+				impact = impact.And(w.swarm.impact(f.Fault.Deeds...))
+			}
+		}
+		down := func(n string) bool { return slices.Contains(impact.Down, n) }
+		v.Up = slices.DeleteFunc(slices.Clone(v.Nodes), down)
+		able := slices.DeleteFunc(slices.Clone(v.Up), func(n string) bool { return impact.CutOff(n, v.Nodes) })
+		if slices.Contains(able, lead) {
+			heard = v.Elapsed
+			writes++
+		} else if len(able) > len(v.Nodes)/2 && v.Elapsed > max(heard+2*c.election, c.noElections) {
+			lead = able[0]
+		}
+
+		v.Leaders = nil
+		if !c.leaderless && !down(lead) {
+			v.Leaders = []string{lead}
+		}
+		v.Statuses = map[string]history.Status{}
+		for _, n := range v.Up {
+			v.Statuses[n] = history.Status{}
+		}
+		v.Events = map[fault.Trigger]uint64{acknowledged: writes}
+		v.Left = 28*time.Second - v.Elapsed
+
+		m := w.Next(r, v)
+		for _, f := range v.Standing {
+			if required[f.ID] && slices.Contains(m.Heal, f.ID) && (c.leaderless || f.Fault.Nodes[0] != lead) {
+				require.NotContains(t, completed, f.Fault.Family, "once is enough")
+				completed[f.Fault.Family] = f.Since
+			}
+		}
+		v = afterHealing(v, m.Heal)
+		if m.Rush != "" {
+			rushed = m.Rush
+		}
+		if m.Start != nil {
+			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
+			if w.playing != nil && w.candidate == nil {
+				require.Empty(t, v.Standing)
+				require.True(t, c.leaderless || f.Fault.Nodes[0] == lead && rushed == lead)
+				required[id] = true
+				f.Unconfirmed = len(required) <= c.unconfirmed
+			}
+			v.Standing = append(v.Standing, f)
+		}
+		v.Elapsed += min(m.Wait, 100*time.Millisecond)
+	}
+	return completed
+}
+
+func TestEverySeedHasBothFailovers(t *testing.T) {
+	for name, c := range map[string]electingCluster{
+		"fast":        {election: 100 * time.Millisecond},
+		"medium":      {election: 400 * time.Millisecond},
+		"slow":        {election: time.Second},
+		"very slow":   {election: 2 * time.Second},
+		"leaderless":  {election: defaultElection, leaderless: true},
+		"unconfirmed": {election: 300 * time.Millisecond, unconfirmed: 3},
+		"no election": {election: 150 * time.Millisecond, noElections: 15 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			crashFirst := map[bool]bool{}
+			for seed := range uint64(15) {
+				began := c.run(t, seed)
+				require.Len(t, began, 2, "seed %d", seed)
+				crashFirst[began["kill"] < began["partition"]] = true
+			}
+			require.Len(t, crashFirst, 2, "the seed decides the order")
+		})
+	}
+}
