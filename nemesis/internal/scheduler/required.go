@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// requiredFailovers are the scenarios that a run plays whatever its seed; see [fault.View].Failovers. They wait for a
-// gap between other scenarios and episodes, and interrupt those only if time is getting short.
+// requiredFailovers are the scenarios that a run plays whatever its seed; see [fault.View].Failovers. They interrupt
+// an episode, but wait for the end of a scenario or of a forced snapshot unless time is getting short.
 type requiredFailovers struct {
 	planned bool
 	pending []requiredFailover // the next one first
@@ -50,7 +50,7 @@ func (q *requiredFailovers) due(v fault.View) bool {
 	return len(q.pending) > 0 && v.Elapsed >= q.pending[0].due
 }
 
-// urgent reports whether the next failover can no longer wait for a gap.
+// urgent reports whether the next failover can no longer wait.
 func (q *requiredFailovers) urgent(v fault.View) bool {
 	return q.due(v) && v.Left < max(v.Elapsed, timeFor(len(q.pending), v))
 }

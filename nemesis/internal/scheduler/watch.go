@@ -54,7 +54,7 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	var next scenario
 	switch {
-	case w.required.urgent(v), w.required.due(v) && w.swarm.betweenEpisodes(v):
+	case w.required.urgent(v), w.required.due(v) && len(w.swarm.starved) == 0:
 		w.candidate = nil
 		next = w.required.attempt
 	case w.scenarioIsDue(v):
