@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -96,23 +98,30 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 }
 
 func printOutcomes(w io.Writer, dir string, s reports.Suite) {
-	page := reports.IndexFile
+	const mostNotRun = 3 // with more, their commands would bury the cause
+	var reasons []string
+	page, heading := reports.IndexFile, s.Name
 	for _, o := range s.Outcomes {
-		if o.Class == record.RunsClass {
-			page = record.SearchPageFile
-		}
 		switch {
-		case o.Status != reports.Passed:
+		case o.Class == record.RunsClass: // beside invalid runs, its status "passed" would mislead
+			page = record.SearchPageFile
+			heading = fmt.Sprintf("%s: %s; as JUnit tests", s.Name, prose.Count(s.Count(reports.Failed), "finding"))
+			fmt.Fprintf(w, "%-8s %s\n", o.Name, console.OneLine(o.Why))
+		case o.Status == reports.Passed:
+		case o.Status == reports.NotRun && s.Count(reports.NotRun) > mostNotRun:
+			if !slices.Contains(reasons, o.Why) {
+				reasons = append(reasons, o.Why)
+				fmt.Fprintf(w, "%-8s %s\n", o.Status, console.OneLine(o.Why))
+			}
+		default:
 			fmt.Fprintf(w, "%-8s %s\n         %s\n", o.Status, console.OneLine(o.Name), console.OneLine(o.Why))
 			if o.Command != "" {
 				fmt.Fprintf(w, "         %s\n", console.EscapeLine(o.Command))
 			}
-		case o.Class == record.RunsClass:
-			fmt.Fprintf(w, "%-8s %s: %s\n", o.Status, o.Name, console.OneLine(o.Why))
 		}
 	}
 	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
-		s.Name, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),
+		heading, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),
 		s.Count(reports.NotRun), s.Took.Round(time.Second))
 	fmt.Fprintln(w, filepath.Join(dir, page))
 }

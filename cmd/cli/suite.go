@@ -69,6 +69,8 @@ func (a app) bugSuiteText() ([]byte, error) {
 type suiteFlags struct {
 	app
 	out, only, shard string
+	fleet            string
+	timeLimit        time.Duration
 	format           cmdline.Format
 	seed             uint64
 	jobs             int
@@ -94,7 +96,7 @@ summary.md as the job summary.
 
 Exit codes: 1 if a test failed; else 255 if one had an error; else 2 if one is
 unknown or did not run; else 0.`,
-		Example: `  sunder suite smoke
+		Example: `  sunder suite containers               # etcd, Consul and Raft in Docker
   sunder suite smoke --only /local/     # the tests that need no containers
   sunder suite nightly --seed 2026112200 --shard 1/4 --time-budget 40m
   sunder suite nightly -o tonight --resume
@@ -107,6 +109,8 @@ unknown or did not run; else 0.`,
 	flags.StringVar(&f.only, "only", "", "run only the tests whose names match this regular expression")
 	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
 	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test")
+	flags.StringVar(&f.fleet, "fleet", "", "run all tests on this fleet, whatever the file says")
+	flags.DurationVar(&f.timeLimit, "time-limit", 0, "give all tests this duration of load, whatever the file says")
 	flags.IntVar(&f.jobs, "jobs", 1, "tests to run at once; clusters that compete for CPU may look broken")
 	flags.DurationVar(&f.budget, "time-budget", 0, "do not start tests that would end after this time (default no limit)")
 	flags.BoolVar(&f.resume, "resume", false,
@@ -120,11 +124,14 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	s, err := f.readSuite(name)
 	var all []suite.Cell // of all shards
 	if err == nil {
-		all = slices.Clone(s.Cells)
+		all = s.Cells
 		s.Cells, err = f.choose(s.Cells)
 	}
 	if err == nil && f.resume && f.out == "" {
 		err = errors.New("--resume needs the suite's directory; name it with --out")
+	}
+	if err == nil && cmd.Flags().Changed("time-limit") && f.timeLimit <= 0 {
+		err = fmt.Errorf("--time-limit must be above 0, got %s", f.timeLimit)
 	}
 	if err == nil && f.jobs < 1 {
 		err = fmt.Errorf("--jobs must be at least 1, got %d", f.jobs)

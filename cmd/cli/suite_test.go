@@ -21,7 +21,7 @@ import (
 
 // The built-in suites contain only valid runs, and the bugs suite has every bug's reproduction command.
 func TestEmbeddedSuites(t *testing.T) {
-	require.ElementsMatch(t, []string{"smoke", "nightly", "gallery", "deep", "bugs", "pairwise", "track-record"}, app{Catalogue: Default()}.suiteNames())
+	require.ElementsMatch(t, []string{"containers", "smoke", "nightly", "gallery", "deep", "bugs", "pairwise", "track-record"}, app{Catalogue: Default()}.suiteNames())
 	for _, name := range (app{Catalogue: Default()}).suiteNames() {
 		s, err := app{Catalogue: Default()}.readSuite(name)
 		require.NoError(t, err)
@@ -173,7 +173,7 @@ func TestSuiteBudget(t *testing.T) {
 	require.Equal(t, len(s.Outcomes), s.Count(reports.NotRun))
 
 	for want, args := range map[string][]string{
-		"the built-in suites are bugs, deep, gallery, nightly, pairwise, smoke, track-record": {"suite", "dayly"}, "--shard must be i/n": {"suite", "smoke", "--shard", "3/2"},
+		"the built-in suites are bugs, containers, deep, gallery, nightly, pairwise, smoke, track-record": {"suite", "dayly"}, "--shard must be i/n": {"suite", "smoke", "--shard", "3/2"},
 		"no test matches": {"suite", "smoke", "--only", "mysql"}, "--jobs must be at least 1": {"suite", "smoke", "--jobs", "0"},
 		"mine.yaml:2:13: sunder run has no flag --bugg": {"suite", writeFile(t, "mine.yaml", "flags:\n  bugg:     x\nruns: [{seed: 1}]")},
 		"unknown target \"mysql\"":                      {"suite", writeFile(t, "mine.yaml", "runs: [{target: mysql}]")},
@@ -188,4 +188,25 @@ func TestSuiteBudget(t *testing.T) {
 	code, stdout, _ = typed(t, "suite", "smoke", "--list", "--seed", "41", "--only", "stale-read")
 	require.Equal(t, child.Valid, code)
 	require.Equal(t, "invalid  raft/local/(default)/none bug=stale-read time-limit=5s seed 42\n", stdout)
+}
+
+func TestTheFleetOfASuite(t *testing.T) {
+	t.Setenv("GITHUB_ACTIONS", "")
+	t.Chdir(t.TempDir())
+	file := writeFile(t, "s.yaml", "fleet: docker\nruns: [{seed: 1}, {fleet: local, flags: {time-limit: 9s}}]")
+	require.Equal(t, "valid    raft/docker/register/mix seed 1\nvalid    raft/local/register/mix time-limit=9s seed 1\n",
+		requireExit(t, child.Valid, "suite", file, "--list"))
+
+	stdout := requireExit(t, child.Unknown, "suite", file, "--fleet", "local", "--time-limit", "7s", "--time-budget", "1s")
+	require.Contains(t, stdout, "--fleet=local --workload=register --nemesis=mix --seed=1 --time-limit=7s")
+	require.Contains(t, stdout, " 1 not run")
+	requireExit(t, child.Usage, "suite", file, "--fleet", "cloud")
+}
+
+func TestASuiteInContainersStopsWithoutAnEngine(t *testing.T) {
+	t.Setenv("GITHUB_ACTIONS", "")
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none"))
+	stdout := requireExit(t, child.Error, "suite", "containers", "-o", t.TempDir())
+	require.Contains(t, stdout, "Start Docker")
+	require.Contains(t, stdout, "1 errors, 9 not run")
 }

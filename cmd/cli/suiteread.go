@@ -1,11 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
@@ -16,15 +17,17 @@ import (
 )
 
 // readSuite reads a suite from a file, or one that comes with sunder.
-func (a app) readSuite(name string) (*suite.Suite, error) { return a.readSuiteFor(name, 0) }
-
-// readSuite validates the tests with the seeds that they will have, since those decide their randomized settings.
-func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
-	return f.readSuiteFor(name, f.seed)
+func (a app) readSuite(name string) (*suite.Suite, error) {
+	return (&suiteFlags{app: a}).readSuite(name)
 }
 
-// readSuiteFor reads a suite to whose seeds [suiteFlags.choose] will add an offset.
-func (a app) readSuiteFor(name string, seedOffset uint64) (*suite.Suite, error) {
+// readSuite validates the tests as the flags will change them. Even a seed matters, since it decides other settings.
+func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
+	a := f.app
+	selected, err := f.selector()
+	if err != nil {
+		return nil, err
+	}
 	text, err := embeddedSuites.ReadFile(path.Join("suites", name+".yaml"))
 	file := name + ".yaml"
 	if name == bugSuite {
@@ -55,7 +58,10 @@ func (a app) readSuiteFor(name string, seedOffset uint64) (*suite.Suite, error) 
 			if err := resolveExamples(c); err != nil {
 				return err
 			}
-			c.Seed += seedOffset
+			c = f.override(c)
+			if f.fleet != "" && !selected(c) { // it need not suit that fleet
+				return nil
+			}
 			if !c.Expect.AllowsViolation() {
 				return a.try(c.Args())
 			}
@@ -70,16 +76,43 @@ func (a app) readSuiteFor(name string, seedOffset uint64) (*suite.Suite, error) 
 	return s, nil
 }
 
-// choose returns the test cases that the flags select.
-func (f *suiteFlags) choose(cells []suite.Cell) ([]suite.Cell, error) {
+// override returns a test case as the flags change it.
+func (f *suiteFlags) override(c suite.Cell) suite.Cell {
+	c.Seed += f.seed
+	c.Fleet = cmp.Or(f.fleet, c.Fleet)
+	if f.timeLimit > 0 {
+		c.Flags = maps.Clone(c.Flags)
+		c.Flags["time-limit"] = f.timeLimit.String()
+		c.Own = maps.Clone(c.Own)
+		delete(c.Own, "time-limit")
+	}
+	return c
+}
+
+// selector returns the condition of --only.
+func (f *suiteFlags) selector() (func(suite.Cell) bool, error) {
 	only, err := regexp.Compile(f.only)
 	if err != nil {
 		return nil, fmt.Errorf("--only: %w", err)
 	}
-	for i := range cells {
-		cells[i].Seed += f.seed
+	return func(c suite.Cell) bool { return only.MatchString(c.Name()) }, nil
+}
+
+// choose returns the test cases that the flags select. Those that the flags make equal run once.
+func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
+	selected, err := f.selector()
+	if err != nil {
+		return nil, err
 	}
-	cells = slices.DeleteFunc(cells, func(c suite.Cell) bool { return !only.MatchString(c.Name()) })
+	seen := map[string]bool{}
+	for _, c := range all {
+		c = f.override(c)
+		key := fmt.Sprint(c.Args(), c.Expect)
+		if selected(c) && !seen[key] {
+			seen[key] = true
+			cells = append(cells, c)
+		}
+	}
 	if len(cells) == 0 {
 		return nil, fmt.Errorf("--only: no test matches %q; --list shows the names", f.only)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/harness/fleet/docker"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -102,6 +104,7 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 		Args:    func(i int) []string { return cells[i].Args() },
 		AtLeast: func(i int) time.Duration { return f.atLeast(cells[i]) },
 		AtMost:  func(i int) time.Duration { return f.atMost(cells[i]) },
+		Ready:   func(ctx context.Context) error { return checkEngine(ctx, cells) },
 		Prepare: func(ctx context.Context, i int) error { return f.prepare(ctx, cells[i].Args(), say) },
 		Warn:    func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
 		Began: func(i int, o reports.Outcome) {
@@ -117,6 +120,19 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 				o.Took.Seconds(), o.Name, asExpected(o))
 		},
 	}
+}
+
+// checkEngine returns an error if all test cases need a container engine, and none answers.
+func checkEngine(ctx context.Context, cells []suite.Cell) error {
+	if slices.ContainsFunc(cells, func(c suite.Cell) bool { return c.Fleet != "docker" }) {
+		return nil
+	}
+	engine, err := docker.Connect(ctx)
+	if err != nil {
+		return fmt.Errorf("%w. Start Docker or set DOCKER_HOST; on Linux, --fleet netns needs no containers", err)
+	}
+	_ = engine.Close() // an idle connection
+	return nil
 }
 
 func asExpected(o reports.Outcome) string {

@@ -95,6 +95,8 @@ type file struct {
 	// Defaults can only be "run". Entries without a workload or nemesis then get those of "sunder run", instead of
 	// "register" and "mix".
 	Defaults string `yaml:"defaults"`
+	// Fleet is the fleet of the entries that neither name nor imply one.
+	Fleet many `yaml:"fleet"`
 	// Flags are flags of "sunder run" for all entries, without their dashes. They cannot be "out", "format", or a field
 	// of an entry.
 	Flags map[string]string `yaml:"flags"`
@@ -106,7 +108,8 @@ type file struct {
 type entry struct {
 	// Target is the system to test, as for --target. The default is "raft".
 	Target many `yaml:"target"`
-	// Fleet is where the nodes run. The default is "auto", or the fleet that the flag "hosts" or "attach" implies.
+	// Fleet is where the nodes run. The default is the one that the flag "hosts" or "attach" implies, or else that of
+	// the suite, or "auto".
 	Fleet many `yaml:"fleet"`
 	// Workload and Nemesis are as for --workload and --nemesis. The suite's field "defaults" decides their defaults.
 	Workload many `yaml:"workload"`
@@ -177,7 +180,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		if f.Defaults != "" && e.Nemesis == nil {
 			e.Nemesis = many{asRun}
 		}
-		cells, field, err := e.cells(f.Flags, rules.Expect)
+		cells, field, err := e.cells(f.Flags, f.Fleet, rules.Expect)
 		if err != nil {
 			return nil, wrong(path+field, err)
 		}
@@ -201,13 +204,16 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 
 // cells returns all combinations of the values of an entry. If there is an error, field says where it is.
 func (e entry) cells(
-	common map[string]string, expect func(reports.Expectation) error,
+	common map[string]string, fleets many, expect func(reports.Expectation) error,
 ) (cells []Cell, field string, err error) {
 	or := func(m many, otherwise string) many {
 		if m == nil {
 			return many{otherwise}
 		}
 		return m
+	}
+	if e.Fleet == nil && impliedFleet(common) == "auto" && impliedFleet(e.Flags) == "auto" {
+		e.Fleet = fleets
 	}
 	product := 1
 	for _, l := range []struct {

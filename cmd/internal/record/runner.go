@@ -18,6 +18,8 @@ type Runner struct {
 	Args func(i int) []string
 	// AtLeast and AtMost return the expected and the worst-case duration of a run.
 	AtLeast, AtMost func(i int) time.Duration
+	// Ready returns an error if no run could be made. It may be nil.
+	Ready func(context.Context) error
 	// Prepare builds what a run needs, before its time limit begins. It may be nil.
 	Prepare func(ctx context.Context, i int) error
 
@@ -59,6 +61,11 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 	}
 	p.done = len(cases) - len(missing)
 	p.publish()
+	if r.Ready != nil && len(missing) > 0 {
+		if err := r.Ready(ctx); err != nil {
+			return err
+		}
+	}
 
 	slots := make(chan struct{}, r.Jobs)
 	var wait sync.WaitGroup
