@@ -16,15 +16,15 @@ import (
 // A Line is a labelled statement for people. Its wording may change between releases.
 type Line struct{ Label, Text string }
 
-// Brief returns the four lines with which the page and the terminal begin: what was broken, whether acknowledged writes
-// survived, the longest outage, and whose settings were used. It is nil unless sunder recorded the run and it is valid.
+// Brief returns four lines: what was broken, whether acknowledged writes survived, the longest outage, and whose
+// settings were used. It is nil unless sunder recorded the run and it is valid.
 func (r Run) Brief() []Line {
 	t, recorded := r.History.Test()
 	if !recorded || checking.Worst(r.Results) != checking.Valid {
 		return nil
 	}
 	return []Line{
-		{"faults", briefFaults(t, r.History.Notes().Faults)}, {"writes", r.briefWrites(t)},
+		{"faults", briefFaults(t, r.History.Notes().Faults)}, {"writes", r.briefWrites()},
 		{"outage", r.briefOutage(t)}, {"settings", briefSettings(t)},
 	}
 }
@@ -33,10 +33,21 @@ func (r Run) Brief() []Line {
 const maxFamilies = 5
 
 func briefFaults(t history.Test, faults []history.Fault) string {
+	switch total, families := countFaults(faults, false); {
+	case total > 0:
+		return fmt.Sprintf("%d confirmed: %s", total, families)
+	case t.ExternalFaults:
+		return "left to another tool; sunder did not confirm any"
+	}
+	return "none, so the run says nothing about failures"
+}
+
+// countFaults counts the confirmed faults that are maintenance, or the others, and lists their most frequent families.
+func countFaults(faults []history.Fault, maintenance bool) (total int, list string) {
 	var families []string
-	total, counts := 0, map[string]int{}
+	counts := map[string]int{}
 	for _, f := range faults {
-		if !f.Confirmed {
+		if !f.Confirmed || f.Maintenance() != maintenance {
 			continue
 		}
 		family, _, _ := strings.Cut(f.F, ":")
@@ -46,12 +57,7 @@ func briefFaults(t history.Test, faults []history.Fault) string {
 		counts[family]++
 		total++
 	}
-	switch {
-	case total == 0 && t.ExternalFaults:
-		return "left to another tool; sunder did not confirm any"
-	case total == 0:
-		return "none, so the run says nothing about failures"
-	}
+
 	slices.SortStableFunc(families, func(a, b string) int { return counts[b] - counts[a] })
 	var words []string
 	others := total
@@ -62,27 +68,15 @@ func briefFaults(t history.Test, faults []history.Fault) string {
 	if others > 0 {
 		words = append(words, fmt.Sprintf("%d more", others))
 	}
-	return fmt.Sprintf("%d in a cluster of %d: %s", total, len(t.Nodes), strings.Join(words, ", "))
+	return total, strings.Join(words, ", ")
 }
 
-// findsLostWrites reports whether a checker rejects a final read that misses an acknowledged write. Models without real
-// time do not: they can order that read first.
-func findsLostWrites(checker string, t history.Test) bool {
-	switch name, _, _ := strings.Cut(checker, ":"); name {
-	case "linear", "kv", "tree", "set", "counter", "bank", "eventual":
-		return true
-	case "cycles":
-		return t.ConsistencyModel == "" || t.ConsistencyModel == "strict-serializable"
-	}
-	return false
-}
-
-func (r Run) briefWrites(t history.Test) string {
+func (r Run) briefWrites() string {
 	var by []string
 	var readBack, exceptions bool
 	for _, result := range r.Results {
 		readBack = readBack || result.Checker == "progress" && !result.Unchecked // it requires the final reads
-		if result.Unchecked || !findsLostWrites(result.Checker, t) {
+		if result.Unchecked || !result.FindsLostWrites {
 			continue
 		}
 		for _, f := range result.Tolerated {

@@ -21,22 +21,19 @@ func oneWrite(t *testing.T) *history.History {
 func TestWritesSurviveOnlyIfThatWasChecked(t *testing.T) {
 	accepted := []checking.Finding{{Anomaly: checking.Anomaly{Name: checking.LostWrite}, Known: &history.KnownBug{}}}
 	for _, c := range []struct {
-		result      checking.Result
-		model, want string
+		result checking.Result
+		want   string
 	}{
-		{checking.Result{Checker: "linear"}, "", "no acknowledged write lost (checked by linear)"},
-		{checking.Result{Checker: "cycles"}, "strict-serializable", "no acknowledged write lost"},
-		{checking.Result{Checker: "cycles"}, "serializable", "not checked"},
-		{checking.Result{Checker: "sequential"}, "", "not checked"},
-		{checking.Result{Checker: "mutex"}, "", "not checked"},
-		{checking.Result{Checker: "linear", Unchecked: true}, "", "not checked"},
-		{checking.Result{Checker: "set", Tolerated: accepted}, "", "may have been lost"},
-		{checking.Result{Checker: "set", Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "", "except as excused"},
+		{checking.Result{Checker: "linear", FindsLostWrites: true}, "no acknowledged write lost (checked by linear)"},
+		{checking.Result{Checker: "mutex"}, "not checked"},
+		{checking.Result{Checker: "linear", FindsLostWrites: true, Unchecked: true}, "not checked"},
+		{checking.Result{Checker: "set", FindsLostWrites: true, Tolerated: accepted}, "may have been lost"},
+		{checking.Result{Checker: "set", FindsLostWrites: true, Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "except as excused"},
 	} {
-		r, test := Run{History: oneWrite(t), Results: []checking.Result{c.result}}, history.Test{ConsistencyModel: c.model}
-		require.NotContains(t, r.briefWrites(test), "no acknowledged write lost", "without final reads")
+		r := Run{History: oneWrite(t), Results: []checking.Result{c.result}}
+		require.NotContains(t, r.briefWrites(), "no acknowledged write lost", "without final reads")
 		r.Results = append(r.Results, checking.Result{Checker: "progress"})
-		require.Contains(t, r.briefWrites(test), c.want)
+		require.Contains(t, r.briefWrites(), c.want)
 	}
 }
 

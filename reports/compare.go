@@ -53,6 +53,7 @@ var figures = []struct {
 	{"a success after a heal", "s", func(s Summary) float64 { return s.Availability.AfterHeal.Median.Seconds() }},
 	{"longest time without a success", "s", func(s Summary) float64 { return s.Availability.Longest.Seconds() }},
 	{"checking", "s", func(s Summary) float64 { return s.Check.Seconds() }},
+	{"faults that were maintenance", "", func(s Summary) float64 { return float64(s.Maintenance) }},
 }
 
 // Compare compares the runs in two directories. Sibling directories with runs of the same test cases show how much each

@@ -11,7 +11,9 @@ import (
 
 func TestExpectationsOfSignatures(t *testing.T) {
 	const stale, other = "linear/stale-read", "leader:single/leaders-at-once"
-	found := func(signatures ...string) Summary { return Summary{Verdict: checking.Invalid, Signatures: signatures} }
+	found := func(signatures ...string) Summary {
+		return Summary{Verdict: checking.Invalid, Signatures: signatures, Complete: []string{"linear"}}
+	}
 	for _, tt := range []struct {
 		expect Expectation
 		run    Summary
@@ -27,7 +29,8 @@ func TestExpectationsOfSignatures(t *testing.T) {
 		{"lacks:" + stale, Summary{Why: "too few calls"}, Unknown},
 	} {
 		require.NoError(t, tt.expect.Check(checkers.Default()))
-		require.Equal(t, tt.want, statusOf(tt.run, false, tt.expect), "%s of %v", tt.expect, tt.run.Signatures)
+		status, _, _ := tt.expect.Judge(tt.run, "")
+		require.Equal(t, tt.want, status, "%s of %v", tt.expect, tt.run.Signatures)
 		require.Equal(t, tt.want == Passed, tt.expect.Unmet(tt.run) == "", "%s of %v", tt.expect, tt.run.Signatures)
 	}
 }

@@ -76,6 +76,9 @@ type Summary struct {
 	Info int `json:"info"`
 	// Faults is the number of faults.
 	Faults int `json:"faults"`
+	// Failures and Maintenance count those that were confirmed. Maintenance is orderly, as a transfer of leadership is.
+	Failures    int `json:"failures,omitempty"`
+	Maintenance int `json:"maintenance,omitempty"`
 	// Rate is the number of successful operations per second of load.
 	Rate float64 `json:"rate"`
 	// P99 is the 99th percentile of the latency of successful calls.
@@ -246,6 +249,8 @@ func (r Run) Summarize() Summary {
 	}
 	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
 	s.Starved, s.Missed = liveness.Starved(r.History), checkers.Missed(r.Results)
+	s.Failures, _ = countFaults(notes.Faults, false)
+	s.Maintenance, _ = countFaults(notes.Faults, true)
 	s.Availability = r.availability()
 	s.Failovers = liveness.Failovers(r.History)
 	s.FailoverSamples, s.TimingCaveat = liveness.FailoverSamples(r.History), liveness.TimingCaveat(t)

@@ -19,14 +19,19 @@ func TestSummaryOfAValidRun(t *testing.T) {
 	parts := strings.Split(summary, "\n\n")
 	require.Len(t, parts, 4)
 	brief, rest, checkers := parts[0], parts[1]+"\n\n"+parts[3], parts[2]
-	require.Regexp(t, `^faults 5 in a cluster of \d: .* writes reads found no acknowledged write lost \(checked by linear\) `+
+	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* failures 5 confirmed: .* on the fleet local `+
+		`writes reads found no acknowledged write lost \(checked by linear\) `+
 		`outage longest 371ms without a successful write.* settings the target's test settings`, unwrapped(brief))
-	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){8}$`, checkers+"\n", "one aligned line per checker")
+	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){2}`, checkers+"\n")
+	require.Contains(t, checkers, "others    valid    linear, ")
 	// The history has 681 ok and 35 fail, of which 11 are mismatches.
 	require.Contains(t, checkers, "692 calls completed, 24 without effect, 1 indeterminate")
 	require.Contains(t, rest, "failover  median 237ms, max 255ms (2 failovers in 5 faults)\n")
 	require.Regexp(t, `downtime  median \d+ms, max 371ms \(5 faults\)`, rest)
 	require.Contains(t, rest, "coverage  9 of 30 goals reached\n\nVALID  raft/register/mix seed 1")
+
+	t.Setenv("COLUMNS", "200")
+	requireFits(t, requireExit(t, child.Valid, "check", dir), 21, 100)
 
 	verbose := requireExit(t, child.Valid, "check", dir, "--verbose")
 	require.NotContains(t, verbose, "…")

@@ -5,6 +5,7 @@ package page
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -82,7 +83,16 @@ func TestLayoutInABrowser(t *testing.T) {
 	}
 }
 
-// Control for the test above: the script does detect layout defects.
+func TestTheChartIsLegibleOnAPhone(t *testing.T) {
+	p := reportstest.Open(t, pageOf(t, reportstest.AViolation(t, "k", "2", "n2")))
+	as(t, p, 400, "screen", "light")
+	heights := reportstest.Eval[[]float64](t, p,
+		`[...document.querySelectorAll('#run text')].filter(t => t.checkVisibility()).map(t => t.getBoundingClientRect().height)`)
+	require.NotEmpty(t, heights)
+	require.GreaterOrEqual(t, slices.Min(heights), 10.0)
+}
+
+// Control for the test of the layout: the script does detect layout defects.
 func TestMisplacedTextIsNoticed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "page.html")
 	require.NoError(t, os.WriteFile(path, []byte(`<!doctype html><body style="margin:0"><svg width="200" height="40"><text x="5" y="15">one text</text><text x="20" y="17">another</text>

@@ -17,6 +17,7 @@ func reigns(h *history.History) []leadership.Reign {
 	all := leadership.Reigns(h.Notes())
 	for i := range all {
 		all[i].To = min(all[i].To, h.End())
+		all[i].Claimed = min(all[i].Claimed, h.End())
 	}
 	return all
 }
@@ -67,16 +68,31 @@ func leaderLanes(d *drawing, a axis, y float64, l leaders) float64 {
 			d.text(4, lane[n]+13, "tick", "start", fmt.Sprintf("site %d", site))
 		}
 	}
+	drawn := make(map[string]float64) // by node: the right edge of its last bar
 	for _, r := range l.reigns {
 		top, known := lane[r.Node]
 		if !known || !a.shows(r.From, r.To) {
 			continue
 		}
-		class, title := "", fmt.Sprintf("%s %s, %s to %s", r.Node, r.Label(), view.At(r.From), view.At(r.To))
+		// A bar within a pixel of the previous one is invisible, unless the picture can be zoomed.
+		hidden := a.x(r.To) < drawn[r.Node]+1 && (d.To == 0 || len(l.reigns) > maxBars)
+		if hidden && !l.split[r.Term] {
+			continue
+		}
+		drawn[r.Node] = a.x(r.To)
+
+		class, title := "", fmt.Sprintf("%s %s, %s to %s", r.Node, r.Label(), view.At(r.From), view.At(r.Claimed))
 		if l.split[r.Term] {
 			class, title = " split", title+" — and so does another node"
 		}
-		x, end := a.x(r.From), a.x(r.To)
+		x, end := a.x(r.From), a.x(r.Claimed)
+		if a.x(r.To) > end+1 {
+			d.box(end, top+laneHeight/2-1, a.x(r.To)-end, 2, "dead",
+				fmt.Sprintf("%s has a successor, and was not seen to step down until %s", r.Node, view.At(r.To)))
+		}
+		if !a.shows(r.From, r.Claimed) {
+			continue
+		}
 		d.box(x, top+2, end-x, laneHeight-4, "leader"+class, title)
 		if text := fmt.Sprint(r.Term); end-x > 7*float64(len(text))+4 {
 			d.text(x+3, top+13, "onleader"+class, "start", text)

@@ -16,8 +16,10 @@ import (
 // Dimensions of the overview. All its panels share one time axis.
 const (
 	overviewWidth = 1100.0
-	gutter        = 100.0              // for names on the left
-	overviewRight = overviewWidth - 22 // leaves room for half of the last tick label
+	gutter        = 100.0 // for names on the left
+	narrowWidth   = 376.0 // a phone of 400 px, without its margins
+	rightMargin   = 22.0  // leaves room for half of the last tick label
+	overviewRight = overviewWidth - rightMargin
 	laneHeight    = 18.0
 	panelHeight   = 110.0
 	panelGap      = 34.0
@@ -31,32 +33,39 @@ func overview(
 	h *history.History, faults []history.Fault, l leaders, seen time.Duration, totals ...consistency.Totals,
 ) (drawing, figures) {
 	a := axis{0, max(h.End(), time.Millisecond), gutter, overviewRight}
-	d := drawing{
-		W:     overviewWidth,
-		Label: "Faults, leaders, throughput and latency over time",
-		To:    a.to.Seconds(),
-		Left:  a.left,
-		Right: a.right,
-	}
-	y := 24.0
-	y = faultLanes(&d, a, y, faults)
-	top := y
-	y = leaderLanes(&d, a, y, l)
-	if y > top {
-		snapshots(&d, a, top, l.nodes, h.Notes().Told)
-	}
-	y = removalLanes(&d, a, y, impact.Removals(h.Notes()))
-	for _, t := range totals {
-		y = totalsPanel(&d, a, y, t)
-	}
 	buckets := fill(h, a)
+	const label = "Faults, leaders, throughput and latency over time"
+	d := drawing{W: overviewWidth, Label: label, To: a.to.Seconds(), Left: a.left, Right: a.right}
+	d.Narrow = &drawing{W: narrowWidth, Label: label}
+	for _, d := range []*drawing{&d, d.Narrow} {
+		a.right = d.W - rightMargin
+		drawOverview(d, a, h, faults, l, seen, totals, buckets)
+	}
+	return d, figuresOf(buckets)
+}
+
+func drawOverview(
+	d *drawing, a axis, h *history.History, faults []history.Fault, l leaders, seen time.Duration,
+	totals []consistency.Totals, buckets []bucket,
+) {
+	y := 24.0
+	y = faultLanes(d, a, y, faults)
+	top := y
+	y = leaderLanes(d, a, y, l)
+	if y > top {
+		snapshots(d, a, top, l.nodes, h.Notes().Told)
+	}
+	y = removalLanes(d, a, y, impact.Removals(h.Notes()))
+	for _, t := range totals {
+		y = totalsPanel(d, a, y, t)
+	}
 	load := h.End()
 	if final, ok := h.Notes().Phase(history.PhaseFinal); ok {
 		load = final.From // the burst of final reads would flatten the rest of the curve
 	}
-	y = throughput(&d, a, y, buckets, load)
-	y = latency(&d, a, y, buckets)
-	timeScale(&d, a, y)
+	y = throughput(d, a, y, buckets, load)
+	y = latency(d, a, y, buckets)
+	timeScale(d, a, y)
 	for _, p := range h.Notes().Phases {
 		if p.From > 0 && p.Phase != history.PhaseEnd {
 			d.line(a.x(p.From), 10, a.x(p.From), y, "phase")
@@ -66,7 +75,6 @@ func overview(
 		d.line(a.x(seen), 10, a.x(seen), y, "seen")
 	}
 	d.H = y + 24
-	return d, figuresOf(buckets)
 }
 
 // removalLanes draws a row for each node whose vote the servers took away.
@@ -120,6 +128,7 @@ func moment(faults []history.Fault, l leaders, from, to time.Duration) drawing {
 	}
 	a := axis{max(from-margin, 0), to + margin, gutter, overviewRight}
 	d := drawing{W: overviewWidth, Label: fmt.Sprintf("Faults and leaders from %s to %s", view.At(a.from), view.At(a.to))}
+	d.Wide = overviewWidth * 0.8
 	d.box(a.x(from), 8, a.x(to)-a.x(from), 0, "range", "the violation, "+view.At(from)+" to "+view.At(to))
 	y := faultLanes(&d, a, 24, faults)
 	y = leaderLanes(&d, a, y, l) - panelGap + 6
@@ -158,14 +167,21 @@ func figuresOf(buckets []bucket) (f figures) {
 
 func heading(d *drawing, y float64, text string) { d.text(4, y-9, "heading", "start", text) }
 
-// legend labels the curves of a chart. Each curve is given as a CSS class and a name.
-func legend(d *drawing, y float64, curves [][2]string) {
+// legend labels the curves of a chart, and returns where the chart begins. Each curve is given as a CSS class and a
+// name. Labels that do not fit beside the heading go below it.
+func legend(d *drawing, y float64, curves [][2]string) float64 {
 	x := 240.0
 	for _, c := range curves {
+		width := 44 + letterWidth*float64(len(c[1]))
+		if x+width > d.W {
+			x = 4
+			y += laneHeight
+		}
 		d.curve([]float64{x, x + 24}, []float64{y - 13, y - 13}, "key "+c[0])
 		d.text(x+30, y-9, "tick", "start", c[1])
-		x += 44 + letterWidth*float64(len(c[1]))
+		x += width
 	}
+	return y
 }
 
 // laneName returns the family of a fault, such as "partition" for "partition:halves".
@@ -259,7 +275,7 @@ func throughput(d *drawing, a axis, y float64, buckets []bucket, load time.Durat
 	}
 	most = niceCeiling(most)
 	heading(d, y, "Operations per second")
-	legend(d, y, [][2]string{{"ok", "ok"}, {"fail", "fail: refused or mismatch"},
+	y = legend(d, y, [][2]string{{"ok", "ok"}, {"fail", "fail: refused or mismatch"},
 		{"info", "info: indeterminate"}})
 	bottom := y + panelHeight
 	for _, share := range []float64{0, 0.5, 1} {
@@ -293,7 +309,7 @@ func latency(d *drawing, a axis, y float64, buckets []bucket) float64 {
 		}
 	}
 	heading(d, y, "Latency of ok operations")
-	legend(d, y, [][2]string{{"p50", "median"}, {"p99", "99th percentile"}, {"max", "slowest"}})
+	y = legend(d, y, [][2]string{{"p50", "median"}, {"p99", "99th percentile"}, {"max", "slowest"}})
 	bottom := y + panelHeight
 	if high == 0 {
 		d.text(a.left+8, y+panelHeight/2, "tick", "start", "no operation succeeded")

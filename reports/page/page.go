@@ -39,34 +39,34 @@ var script, scriptHash = view.Script(templates, "templates/report.js")
 
 // Page is the data of the report's template.
 type Page struct {
-	Title, Sentence, Trouble string
-	Verdict                  checking.Verdict
-	Test                     history.Test
-	Known                    bool // whether the history has a description of its run
-	Results                  []checking.Result
-	Summary                  reports.Summary
-	Brief, KnownBugs         []reports.Line
-	Shown                    map[string]bool // checkers that have evidence on the page
-	AllFaults, Unconfirmed   int             // numbers of faults
-	Story                    []told          // the sentences of the explanation
-	Scene                    *drawing        // the picture of the explanation
-	Steps                    []step
-	Asked                    string // options that differ from the defaults
-	Evidence                 []Evidence
-	Hang                     *hangSection
-	Counts                   []counted
-	Overview                 drawing
-	Faults                   []fault
-	NotesError               string
-	Longest                  *answer // the review's entry on the longest outage
-	Facts                    []fact
-	Files                    []file
-	Duration                 time.Duration
-	Review                   []answer
-	Series                   reports.Series
-	Buckets                  figures
-	Script                   template.JS
-	ScriptHash               template.HTMLAttr
+	Title, Sentence, Trouble  string
+	Verdict                   checking.Verdict
+	Test                      history.Test
+	Known                     bool // whether the history has a description of its run
+	Results                   []checking.Result
+	Summary                   reports.Summary
+	Answers, Brief, KnownBugs []reports.Line
+	Shown                     map[string]bool // checkers that have evidence on the page
+	AllFaults, Unconfirmed    int             // numbers of faults
+	Story                     []told          // the sentences of the explanation
+	Scene                     *drawing        // the picture of the explanation
+	Steps                     []step
+	Asked                     string // options that differ from the defaults
+	Evidence                  []Evidence
+	Hang                      *hangSection
+	Counts                    []counted
+	Overview                  drawing
+	Faults                    []fault
+	NotesError                string
+	Longest                   *answer // the review's entry on the longest outage
+	Facts                     []fact
+	Files                     []file
+	Duration                  time.Duration
+	Review                    []answer
+	Series                    reports.Series
+	Buckets                   figures
+	Script                    template.JS
+	ScriptHash                template.HTMLAttr
 
 	leaders leaders
 	served  liveness.Availability
@@ -130,6 +130,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 		Verdict: checking.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
 		Summary: s, Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
 		leaders: leadersOf(r.History), faults: faults, Brief: r.Brief(), KnownBugs: r.KnownBugs(),
+		Answers: r.Overview(),
 	}
 	if err := notes.Err(); err != nil {
 		p.NotesError = err.Error()
@@ -231,6 +232,16 @@ func detail(f history.Fault) string {
 		add("cut off from clients")
 	}
 	return strings.Join(words, " ")
+}
+
+// Calls counts the calls as the terminal does: a compare-and-set that found another value got a correct answer.
+func (p Page) Calls() string {
+	mismatches := 0
+	for _, c := range p.Counts {
+		mismatches += c.Mismatch
+	}
+	return fmt.Sprintf("%s completed, %d without effect, %d indeterminate",
+		view.Count(p.Summary.OK+mismatches, "call"), p.Summary.Fail-mismatches, p.Summary.Info)
 }
 
 // Sites describes the sites of the cluster; it is empty if there is only one.

@@ -211,7 +211,7 @@ func TestLeadershipPeriods(t *testing.T) {
 	b.Note(history.Controller, history.FPhase, "", history.PhaseEnd)
 	ms := time.Millisecond
 	require.Equal(t, []leadership.Reign{
-		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 50 * ms},
+		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms, Claimed: 30 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 50 * ms, Claimed: 50 * ms},
 	}, reigns(&b.History))
 }
 
@@ -315,7 +315,7 @@ func TestMarksOfTheRun(t *testing.T) {
 			At: 100 * time.Millisecond, Node: node, What: history.Told{What: history.ToldInstalledSnapshot},
 		})
 	}
-	text := render(t, h, "")
+	text, _, _ := strings.Cut(render(t, h, ""), `<div class="narrow">`)
 	require.Equal(t, 1, strings.Count(text, `class="snapshot"`), "of a member")
 	require.Equal(t, 1, strings.Count(text, `class="seen"`))
 }

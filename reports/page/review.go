@@ -41,16 +41,14 @@ func review(h *history.History, test history.Test, served liveness.Availability,
 			answers = append(answers, a)
 		}
 	}
-	for _, r := range results {
-		if slices.Contains(contents, r.Checker) {
-			return append(answers, v.survival(r))
-		}
+	results = slices.DeleteFunc(slices.Clone(results), func(r checking.Result) bool {
+		return r.Unchecked || !r.FindsLostWrites
+	})
+	if len(results) > 0 {
+		answers = append(answers, v.survival(results))
 	}
 	return answers
 }
-
-// contents are the checkers that compare reads with writes.
-var contents = []string{"linear", "kv", "set", "counter", "bank", "cycles", "eventual"}
 
 // observed is the input of a review.
 type observed struct {
@@ -153,7 +151,7 @@ func (v observed) stability() (answer, bool) {
 	case elections == 0:
 		a.Answer += "."
 	case len(calm) == 0 && rejoined == 0:
-		a.Answer += "; all during faults."
+		a.Answer += "; all during faults or transfers."
 	case len(calm) == 0:
 		a.Answer += fmt.Sprintf("; %d of them within a second after a heal, and the others during faults.", rejoined)
 	default:
@@ -330,14 +328,15 @@ func (v observed) recovery() (answer, bool) {
 func longestOutage(a liveness.Availability) *answer {
 	text := fmt.Sprintf("%s, starting at %s.", milli(a.Longest), view.At(a.From))
 	if s := a.AfterFault; s.N > 0 {
-		text += fmt.Sprintf(" Over %s, the next success came %s (median) after the fault began, %s at most.",
+		text += fmt.Sprintf(
+			" Over %s, maintenance included, the next success came %s (median) after the fault began, %s at most.",
 			view.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
 	}
 	return &answer{Question: "How long was the longest outage?", Answer: text, From: a.From, To: a.From + a.Longest}
 }
 
-// survival reports whether acknowledged writes survived, according to a checker of contents.
-func (v observed) survival(r checking.Result) answer {
+// survival reports whether acknowledged writes survived, according to the checkers that find lost ones.
+func (v observed) survival(results []checking.Result) answer {
 	writes, reads := 0, 0
 	at := make(map[string]bool) // nodes
 	final := history.Never
@@ -359,16 +358,21 @@ func (v observed) survival(r checking.Result) answer {
 		Look:     true,
 		Answer:   view.Count(writes, "write") + " acknowledged. ",
 	}
-	if reads == 0 {
+	verdict := checking.Worst(results)
+	if reads == 0 && verdict != checking.Invalid {
 		a.Answer += "There were no final reads, so the last writes were not checked."
 		return a
 	}
 	a.Answer += fmt.Sprintf("%s at the end, from %d of %s. ",
 		view.Count(reads, "read"), len(at), view.Count(len(v.test.Nodes), "node"))
-	switch r.Verdict {
+	switch verdict {
 	case checking.Valid:
-		a.Look = false
-		a.Answer += "All reads are consistent with the writes."
+		a.Look = slices.ContainsFunc(results, func(r checking.Result) bool { return len(r.Tolerated) > 0 })
+		if a.Look {
+			a.Answer += "Apart from known bugs, the reads are consistent with the writes."
+		} else {
+			a.Answer += "All reads are consistent with the writes."
+		}
 	case checking.Invalid:
 		a.Answer += "Some reads contradict the writes: see the violation."
 	default:

@@ -38,7 +38,7 @@ func TestReview(t *testing.T) {
 	require.NoError(t, b.History.Notes().Err())
 	var text []string
 	looks := 0
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{Checker: "linear", Verdict: checking.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
 		text = append(text, a.Question+" "+a.Answer)
 		if a.Look {
 			looks++
@@ -49,7 +49,7 @@ func TestReview(t *testing.T) {
 	require.Contains(t, all, "Heartbeats are sent every 4ms. The election timeout is 10ms, or 2.5 heartbeats. The median write took 10ms, which fits 1 times")
 	require.Contains(t, all, "20ms at most (2.0 election timeouts).", "from the start of the fault")
 	require.Contains(t, all, "1 election under load")
-	require.Contains(t, all, "; all during faults.")
+	require.Contains(t, all, "; all during faults or transfers.")
 	require.Contains(t, all, "1 failover took 20ms (median)")
 	require.Contains(t, all, "Nodes were cut off from a majority 1 time; 1 call to them succeeded in that time: 1 read.")
 	require.Contains(t, all, "After 1 heal the first call succeeded within 20ms")
@@ -67,7 +67,7 @@ func reviewed(t *testing.T, nodes int, run func(b *reportstest.Builder)) map[str
 	run(b)
 	require.NoError(t, b.History.Notes().Err())
 	answers := make(map[string]answer)
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{Checker: "linear", Verdict: checking.Valid}}) {
+	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
 		answers[a.Question] = a
 	}
 	return answers
@@ -126,7 +126,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 			b.Op(0, f, "n1", "k", "1", "1", history.OK)
 		}
 		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, liveness.Availability{}, []checking.Result{
-			{Checker: "stats", Verdict: checking.Valid}, {Checker: checker, Verdict: checking.Valid},
+			{Checker: "stats", Verdict: checking.Valid}, {FindsLostWrites: checkers.Default()[checker].FactsFor("", "").FindsLostWrites, Verdict: checking.Valid},
 		})
 		last := answers[len(answers)-1]
 		if f == "" {
@@ -136,6 +136,13 @@ func TestSurvivalByWorkload(t *testing.T) {
 		want := "1 write acknowledged. 1 read at the end, from 1 of 1 node. All reads are consistent with the writes."
 		require.Equal(t, answer{Question: askSurvival, Answer: want}, last, checker)
 	}
+}
+
+func TestOneCheckerOfSeveralFindsALostWrite(t *testing.T) {
+	answers := review(&reportstest.NewBuilder(t).History, history.Test{}, liveness.Availability{}, []checking.Result{
+		{FindsLostWrites: true, Verdict: checking.Valid}, {FindsLostWrites: true, Verdict: checking.Invalid},
+	})
+	require.Contains(t, answers[len(answers)-1].Answer, "Some reads contradict the writes")
 }
 
 func served1(b *reportstest.Builder) { b.Op(0, "write", "n1", "k", "1", "1", history.OK) }
@@ -149,7 +156,7 @@ func TestVagueStatusesStartNoLeadership(t *testing.T) {
 	b.Note(history.Observer, history.FStatus, "n1", history.Status{Role: "follower", Term: 2, Vague: true})
 	ms := time.Millisecond
 	require.Equal(t, []leadership.Reign{
-		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 40 * ms},
+		{Node: "n1", Term: 1, From: 10 * ms, To: 40 * ms, Claimed: 30 * ms}, {Node: "n2", Term: 2, From: 30 * ms, To: 40 * ms, Claimed: 40 * ms},
 	}, reigns(&b.History))
 }
 

@@ -21,6 +21,8 @@ type drawing struct {
 	To, Left, Right float64
 	// Wide is the minimum width in CSS pixels; narrower screens scroll.
 	Wide float64
+	// Narrow, if set, replaces the picture on a narrow screen.
+	Narrow *drawing
 }
 
 type rect struct {
@@ -93,11 +95,12 @@ func (a axis) x(t time.Duration) float64 {
 // shows reports whether a period overlaps the axis.
 func (a axis) shows(from, to time.Duration) bool { return to >= a.from && from <= a.to }
 
-// ticks returns round times that divide the axis into about ten parts.
+// ticks returns round times that divide the axis into parts that are wide enough for a label.
 func (a axis) ticks() []time.Duration {
 	span := a.to - a.from
 	step := time.Millisecond
-	for i := 0; span/step > 12; i++ { // 1, 2, 5, 10, 20, ...
+	most := time.Duration(min(12, max(1, (a.right-a.left)/50)))
+	for i := 0; span/step > most; i++ { // 1, 2, 5, 10, 20, ...
 		if i%3 == 1 {
 			step = step * 5 / 2
 		} else {

@@ -31,7 +31,7 @@ func totalsPanel(d *drawing, a axis, y float64, t consistency.Totals) float64 {
 	}
 	place := func(amount int64) float64 { return y + panelHeight*float64(high-amount)/float64(high-low) }
 	heading(d, y, view.Clip(t.Of, 40))
-	legend(d, y, [][2]string{{"p50", "legal reads"}, {"wrong", "wrong reads"}})
+	y = legend(d, y, [][2]string{{"p50", "legal reads"}, {"wrong", "wrong reads"}})
 	ticks := []int64{low, high}
 	// A counter's level is 0, and a bank's is its legal total, which comes first.
 	for _, level := range []int64{0, t.Ranges[0].Min} {

@@ -46,7 +46,7 @@ func (s Summary) failover() []Row {
 		if t := f.Downtime; f.Faults == 0 {
 			downtime = append(downtime, Row{"downtime", fmt.Sprintf("max %s (external faults)", rounded(t.Most))})
 		} else if t.N > 0 {
-			downtime = append(downtime, Row{"downtime", kind + spread(t) + " (" + prose.Count(t.N, "fault") + ")" + caveat})
+			downtime = append(downtime, Row{"downtime", kind + spread(t) + " (" + s.faults(f, t.N) + ")" + caveat})
 		}
 	}
 	if failover == nil {
@@ -55,13 +55,21 @@ func (s Summary) failover() []Row {
 	return append(failover, downtime...)
 }
 
+// faults returns the size of a sample of faults. That of all families may have more maintenance than failures.
+func (s Summary) faults(of liveness.Failover, n int) string {
+	if of.Fault == "" && slices.ContainsFunc(s.History.Notes().Faults, history.Fault.Maintenance) {
+		return prose.Count(n, "fault") + ", maintenance included"
+	}
+	return prose.Count(n, "fault")
+}
+
 // fewSamples is the size below which the 90th percentile is the maximum.
 const fewSamples = 10
 
 // failoverTimes returns the statistics of one kind of fault, and each of its times if they are few.
 func (s Summary) failoverTimes(f liveness.Failover, samples []liveness.FailoverSample) string {
 	text := fmt.Sprintf("%s (%s in %s",
-		spread(f.NewLeader), prose.Count(f.NewLeader.N, "failover"), prose.Count(f.Faults, "fault"))
+		spread(f.NewLeader), prose.Count(f.NewLeader.N, "failover"), s.faults(f, f.Faults))
 	var times []string
 	for _, sample := range samples {
 		if sample.Fault == f.Fault && sample.Outcome == liveness.Elected {

@@ -28,11 +28,24 @@ type Summary struct {
 
 func (s Summary) run() reports.Run { return reports.Run{History: s.History, Results: s.Results} }
 
-// Summary prints the brief of a valid run, the thresholds and measurements, a line for each checker, the explanation of
+// compactWidth limits the width of a compact summary.
+const compactWidth = 100
+
+// Summary prints the overview of a run, the thresholds and measurements, a line for each checker, the explanation of
 // a violation, and the findings. Print the verdict next, so that known bugs and its reason stand beside it.
+//
+// On a terminal, the summary of a valid run is compact unless it is verbose: checkers with nothing to add share a line.
 func (p Printer) Summary(s Summary) {
+	overview := s.run().Overview()
+	listed := s.Results
+	var plain []string
+	if p.Width > 0 && !s.Verbose && overview != nil && checking.Worst(s.Results) == checking.Valid {
+		p.Width = min(p.Width, compactWidth)
+		listed, plain = splitPlain(s.Results)
+	}
+
 	width, statusWidth := len("monotonic"), 8 // so that most runs have the same layout
-	for _, r := range s.Results {
+	for _, r := range listed {
 		width, statusWidth = max(width, len(r.Name())), max(statusWidth, len(s.status(r)))
 	}
 	paragraph := func(rows []Row) {
@@ -44,16 +57,25 @@ func (p Printer) Summary(s Summary) {
 		}
 	}
 	results := func(thresholds bool) {
-		for _, r := range s.Results {
+		for _, r := range listed {
 			if (r.Checker == "threshold") == thresholds {
 				p.result(s, r, width, statusWidth)
 			}
 		}
 	}
-	paragraph(s.brief())
+	for _, line := range overview {
+		p.Item(fmt.Sprintf("%-13s", line.Label), line.Text)
+	}
+	if overview != nil {
+		fmt.Fprintln(p)
+	}
 	results(true)
 	paragraph(slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked()))
 	results(false)
+	if plain != nil {
+		p.Item(fmt.Sprintf("%-*s %-*s ", width, "others", statusWidth, checking.Valid),
+			strings.Join(plain, ", ")+"; --verbose has the details")
+	}
 	p.timelines(s)
 	if suspects := story.Suspects(s.History, s.Results); suspects != "" {
 		fmt.Fprintln(p)
@@ -76,11 +98,17 @@ func (p Printer) Summary(s Summary) {
 	}
 }
 
-func (s Summary) brief() (rows []Row) {
-	for _, line := range s.run().Brief() {
-		rows = append(rows, Row{line.Label, line.Text})
+// splitPlain separates the names of the checkers that passed everything without an excuse, and measured nothing.
+func splitPlain(results []checking.Result) (others []checking.Result, plain []string) {
+	for _, r := range results {
+		excused := r.Tally != nil && len(r.Tally.Excused) > 0
+		if excused || r.Unchecked || r.Checker == "threshold" || r.Checker == "stats" {
+			others = append(others, r)
+		} else {
+			plain = append(plain, r.Name())
+		}
 	}
-	return rows
+	return others, plain
 }
 
 // result prints the line of a checker. Its excused shares are never shortened: they get a second line if need be.
@@ -114,6 +142,7 @@ func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	if starved := liveness.Starved(h); starved != "" {
 		about += "; " + starved
 	}
+	p.Width = min(p.Width, compactWidth)
 	p.item(p.colour(v, word)+"  ", len(word)+2, about)
 }
 

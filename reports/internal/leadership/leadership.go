@@ -16,6 +16,9 @@ type Reign struct {
 	Node     string
 	Term     uint64
 	From, To time.Duration // To is history.Never if it never ended
+	// Claimed is To, unless another node won a later term first. It is then that moment, or the last one at which this
+	// node said that it led. Between Claimed and To, nothing is known of it.
+	Claimed time.Duration
 }
 
 // Label returns "leads term 5", or "leads" for systems without terms.
@@ -37,16 +40,33 @@ func Reigns(notes *history.Notes) []Reign {
 	current := make(map[string]int) // node -> index of its open reign
 	for _, o := range observations(notes) {
 		if i, open := current[o.node]; open {
-			if o.leads && all[i].Term >= o.term {
-				continue // a repeated or outdated report
+			r := &all[i]
+			if o.leads && o.term == r.Term {
+				r.Claimed = max(r.Claimed, o.at)
 			}
-			all[i].To = o.at
+			outdated := o.step && o.term > 0 && o.term < r.Term
+			repeated := o.leads && (o.term <= r.Term || o.vague)
+			if outdated || repeated {
+				continue
+			}
+			r.To = o.at
+			r.Claimed = min(r.Claimed, o.at)
 			delete(current, o.node)
 		}
-		if o.leads {
-			current[o.node] = len(all)
-			all = append(all, Reign{o.node, o.term, o.at, history.Never})
+		if !o.leads || o.vague {
+			continue
 		}
+
+		next := Reign{Node: o.node, Term: o.term, From: o.at, To: history.Never, Claimed: history.Never}
+		for _, i := range current {
+			if all[i].Term < o.term {
+				all[i].Claimed = min(all[i].Claimed, o.at)
+			} else if all[i].Term > o.term {
+				next.Claimed = o.at
+			}
+		}
+		current[o.node] = len(all)
+		all = append(all, next)
 	}
 	return all
 }
@@ -58,17 +78,25 @@ type observation struct {
 	node  string
 	term  uint64
 	leads bool
+	// vague says that it starts no reign. step says that it is a line of the log, which may be read late.
+	vague, step bool
 }
 
-// observations returns the claims, statuses, exits and kills of a history in the order of time.
+// observations returns the claims, statuses, steps down, exits and kills of a history in the order of time.
 func observations(notes *history.Notes) (all []observation) {
 	for _, c := range notes.Claims {
-		all = append(all, observation{c.Index, c.At, c.Node, c.What.Term, true})
+		all = append(all, observation{index: c.Index, at: c.At, node: c.Node, term: c.What.Term, leads: true})
 	}
 	for _, s := range notes.Statuses {
 		// A vague status may have the wrong term. It starts a reign only if the history has no claims.
-		if leads := s.What.Role == "leader"; !leads || !s.What.Vague || len(notes.Claims) == 0 {
-			all = append(all, observation{s.Index, s.At, s.Node, s.What.Term, leads})
+		all = append(all, observation{
+			index: s.Index, at: s.At, node: s.Node, term: s.What.Term, leads: s.What.Role == "leader",
+			vague: s.What.Vague && len(notes.Claims) > 0,
+		})
+	}
+	for _, t := range notes.Told {
+		if t.What.What == history.ToldFollower {
+			all = append(all, observation{index: t.Index, at: t.At, node: t.Node, term: t.What.Term, step: true})
 		}
 	}
 	for _, e := range notes.Exits {

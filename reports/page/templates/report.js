@@ -178,7 +178,7 @@
       show(...span, false);
       return true;
     };
-    addEventListener('hashchange', () => { if (fromHash()) svg.scrollIntoView({ block: 'center' }); });
+    addEventListener('hashchange', () => { if (fromHash()) svg.closest('figure').scrollIntoView({ block: 'center' }); });
     draw();
     fromHash();
   }

@@ -1,0 +1,144 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
+)
+
+// Overview returns the lines with which the page and the terminal begin: whether the run was linearizable and had one
+// leader per term, under which failures, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
+// unless sunder recorded the run.
+func (r Run) Overview() []Line {
+	t, recorded := r.History.Test()
+	if !recorded {
+		return nil
+	}
+	notes := r.History.Notes()
+	lines := []Line{
+		{"linearizable", r.linearizable()},
+		{"one leader", r.oneLeader()},
+		{"failures", briefFaults(t, notes.Faults) + leaderFailures(notes)},
+	}
+	if n, families := countFaults(notes.Faults, true); n > 0 {
+		lines = append(lines, Line{"maintenance", fmt.Sprintf("%s: %s", prose.Count(n, "orderly operation"), families)})
+	}
+	if omitted := notes.Omissions(); len(omitted) > 0 {
+		lines = append(lines, Line{"not done", strings.Join(omitted, " ")})
+	}
+	lines = append(lines, Line{"cluster", cluster(t)})
+	if brief := r.Brief(); brief != nil {
+		lines = append(lines, brief[1:]...)
+	}
+	return lines
+}
+
+// about returns the results on a subject that have checked something.
+func (r Run) about(subjects ...checking.Subject) []checking.Result {
+	return slices.DeleteFunc(slices.Clone(r.Results), func(result checking.Result) bool {
+		return result.Unchecked || !slices.Contains(subjects, result.Subject)
+	})
+}
+
+// checkersWith names the checkers of the results with a verdict.
+func checkersWith(results []checking.Result, v checking.Verdict) string {
+	var names []string
+	for _, result := range results {
+		if result.Verdict == v && !slices.Contains(names, result.Checker) {
+			names = append(names, result.Checker)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// yes returns the answer of valid results, with the qualifications that it needs.
+func (r Run) yes(results []checking.Result) string {
+	text := "yes"
+	if slices.ContainsFunc(results, func(result checking.Result) bool { return len(result.Tolerated) > 0 }) {
+		text += ", apart from known bugs"
+	}
+	if thorough := r.about(checking.Thoroughness); len(thorough) > 0 && checking.Worst(thorough) != checking.Valid {
+		text += ", as far as the run went"
+	}
+	return text
+}
+
+func (r Run) linearizable() string {
+	results := r.about(checking.Linearizability)
+	verdict := checking.Worst(results)
+	by := checkersWith(results, verdict)
+	switch {
+	case len(results) == 0:
+		return "not checked in this run"
+	case verdict == checking.Invalid:
+		return "NO (found by " + by + ")"
+	case verdict == checking.Unknown:
+		return "unknown (not decided by " + by + ")"
+	}
+
+	var all checking.CrossCheck
+	for _, result := range results {
+		if result.Porcupine != nil {
+			all.Keys += result.Porcupine.Keys
+			all.Confirmed += result.Porcupine.Confirmed
+		}
+	}
+	text := r.yes(results) + " (checked by " + by + ")"
+	if all.Keys > 0 {
+		text += fmt.Sprintf("; Porcupine confirmed %d of %s", all.Confirmed, prose.Count(all.Keys, "register key"))
+	}
+	return text
+}
+
+func (r Run) oneLeader() string {
+	for _, result := range r.Results { // the messages may show two leaders although the logs do not
+		for _, f := range result.Findings {
+			if f.Anomaly.Name == checking.DoubleLeader {
+				return "NO: " + f.Anomaly.Why
+			}
+		}
+	}
+
+	results := r.about(checking.OneLeaderPerTerm, checking.OneLeaderAtATime)
+	if len(results) == 0 {
+		return "not checked in this run"
+	}
+	verdict := checking.Worst(results)
+	why := results[slices.IndexFunc(results, func(result checking.Result) bool { return result.Verdict == verdict })].Why
+	switch {
+	case verdict == checking.Invalid:
+		return "NO: " + why
+	case verdict == checking.Unknown:
+		return "unknown: " + why
+	case len(r.about(checking.RaftRules)) == 0:
+		why += "; the members' messages and disks were not checked"
+	}
+	return r.yes(results) + ": " + why
+}
+
+// leaderFailures returns the end of a sentence about the failures after which another member was elected.
+func leaderFailures(notes *history.Notes) string {
+	var failures []string
+	for _, f := range notes.LeaderFailures() {
+		if f.WasLeader {
+			failures = append(failures, fmt.Sprintf("a %s (%s to %s)", f.Kind, f.Node, f.Successor))
+		}
+	}
+	if failures == nil {
+		return ""
+	}
+	return "; the leader was replaced after " + prose.List(failures)
+}
+
+func cluster(t history.Test) string {
+	text := prose.Count(len(t.Nodes), "node") + " of " + t.Target
+	if t.ServerVersion != "" && !strings.Contains(t.Target, t.ServerVersion) {
+		text += " (reported as " + t.ServerVersion + ")"
+	}
+	return text + ", on the fleet " + cmp.Or(t.Fleet, "of a Go test")
+}
