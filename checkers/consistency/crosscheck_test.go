@@ -41,7 +41,8 @@ func TestCrossCheck(t *testing.T) {
 }
 
 func TestCrossCheckContradictsAWrongEngine(t *testing.T) {
-	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("k", 2, 2, 3), checktest.Read("k", "1", 4, 5))
+	h := checktest.HistoryOf(t,
+		checktest.Write("k", 1, 0, 1), checktest.Write("k", 2, 2, 3), checktest.Read("k", "1", 4, 5))
 	keys, err := registers(h, nil, "")
 	require.NoError(t, err)
 	w := newWitness(h, history.Value{})

@@ -169,5 +169,6 @@ func TestKeysOnlyWithoutLeases(t *testing.T) {
 	}
 	running := checktest.HistoryOf(t, append(leased, omitted)...)
 	live := revisions{checking.Options{Live: true}.WithDefaults(), &replayCache{}}
-	require.Equal(t, checking.Unknown, live.Check(t.Context(), running).Verdict, "it must not end a run that may find worse")
+	require.Equal(t, checking.Unknown, live.Check(t.Context(), running).Verdict,
+		"it must not end a run that may find worse")
 }
