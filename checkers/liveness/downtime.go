@@ -47,6 +47,9 @@ func writesOf(h *history.History, counts func(*history.Notes, history.Call) bool
 	if p, ok := notes.Phase(history.PhaseRecover); ok {
 		end = p.From
 	}
+	if loadCutShort(notes) { // the clients may have stopped long before the last event
+		end = lastCalled(h, end)
+	}
 	end = min(end, limitReached(h))
 	for c := range h.Calls() {
 		if c.Begin() > end || !counts(notes, c) {

@@ -160,6 +160,37 @@ func TestThresholds(t *testing.T) {
 	}
 }
 
+func TestThresholdsOfARunThatWasCutShort(t *testing.T) {
+	// Writes fail from 1 s until an interrupt at 3 s. The heal then takes long.
+	h := &history.History{}
+	add := func(at, process int, kind history.Kind, f, value string) {
+		e := history.Event{At: checktest.Millis(at), Process: process, Kind: kind, F: f, Value: []byte(value)}
+		require.NoError(t, h.Append(e))
+	}
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2", "n3"}})
+	checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLaunch)
+	checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+	add(1000, 0, history.Invoke, "write", "1")
+	add(1000, 0, history.OK, "write", "1")
+	add(1000, history.Nemesis, history.Invoke, "kill", `{"id":0,"fault":{},"takes":{"down":["n1"]}}`)
+	add(1001, history.Nemesis, history.OK, "kill", `{"id":0,"evidence":{"it":"acts"}}`)
+	for at := 1100; at <= 3000; at += 100 {
+		add(at, 0, history.Invoke, "write", "2")
+		add(at, 0, history.Fail, "write", "2")
+	}
+	add(3000, history.Nemesis, history.Invoke, history.FHeal, `{"id":0}`)
+	add(9000, history.Nemesis, history.OK, history.FHeal, `{"id":0}`)
+
+	for text, want := range map[string]checking.Verdict{
+		"downtime.max<1.5s":    checking.Invalid,
+		"downtime.median<1.5s": checking.Unknown,
+		"downtime.max<3s":      checking.Valid,
+	} {
+		r := thresholds{text}.Check(t.Context(), h)
+		require.Equal(t, want, r.Verdict, r.Why)
+	}
+}
+
 func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 	for name, c := range map[string]struct {
 		f, node, value string

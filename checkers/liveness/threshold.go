@@ -104,7 +104,7 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	test, _ := h.Test()
 	said += prose.IfSet(", %s", TimingCaveat(test))
 	switch exceeded := t.exceeds(value); {
-	case exceeded && loadCutShort(h.Notes()):
+	case exceeded && t.statistic != "max" && loadCutShort(h.Notes()):
 		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, said).
 			Because(checking.CutShort)
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
@@ -137,8 +137,7 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, said)
 }
 
-// loadCutShort reports whether a run ended under load. Its percentiles are then not final, and it may not have recorded
-// that the machine was starved.
+// loadCutShort reports whether a run ended under load. Its percentiles are then not final, but a maximum can only grow.
 func loadCutShort(notes *history.Notes) bool {
 	_, launched := notes.Phase(history.PhaseLaunch)
 	_, recovering := notes.Phase(history.PhaseRecover)
