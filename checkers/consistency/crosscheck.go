@@ -3,6 +3,7 @@ package consistency
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -78,6 +79,13 @@ func (w *witness) stepsOf(k *keyHistory, order []uint32) (recorded, hinted []ref
 		begins[int(i)] = latest
 	}
 
+	// With a coarse clock, the steps of one nanosecond could push a call past the end of one that follows it.
+	firstEnd := int64(history.Never)
+	for _, i := range slices.Backward(order) {
+		firstEnd = min(firstEnd, int64(w.h.Call(int(k.ops[i].ID)).End()))
+		begins[int(i)] = min(begins[int(i)], firstEnd)
+	}
+
 	for i, o := range k.ops {
 		s := w.step(w.h.Call(int(o.ID)))
 		begin, ordered := begins[i]
@@ -86,7 +94,7 @@ func (w *witness) stepsOf(k *keyHistory, order []uint32) (recorded, hinted []ref
 		}
 		recorded = append(recorded, s)
 		if ordered {
-			s.Call = min(begin, s.Return)
+			s.Call = max(s.Call, begin)
 		}
 		hinted = append(hinted, s)
 	}

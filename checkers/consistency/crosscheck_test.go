@@ -58,3 +58,16 @@ func TestCrossCheckContradictsAWrongEngine(t *testing.T) {
 		require.EqualValues(t, "Illegal", w.register.Search(t.Context(), hinted))
 	}
 }
+
+func TestHintsKeepALegalOrderWithEqualTimes(t *testing.T) {
+	h := checktest.HistoryOf(t,
+		checktest.Read("k", "2", 0, 5), checktest.Write("k", 1, 5, 9), checktest.Write("k", 2, 5, 9))
+	keys, err := registers(h, nil, "")
+	require.NoError(t, err)
+	w := newWitness(h, history.Value{})
+	order := []uint32{1, 2, 0}
+	require.NoError(t, w.replays(keys[0], order))
+
+	_, hinted := w.stepsOf(keys[0], order)
+	require.EqualValues(t, "Ok", w.register.Search(t.Context(), hinted))
+}
