@@ -73,8 +73,10 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	if len(split) == 0 {
 		why := prose.Count(len(terms), "term") + " had a leader, and none had two"
-		if n := min(transfers(notes), len(terms)-1); n > 0 {
+		injected, final := transfers(notes)
+		if n := min(injected+final, len(terms)-1); n > 0 {
 			why += fmt.Sprintf("; %d of them began with a leadership transfer", n)
+			why += prose.IfSet(" (%d in the final check)", min(final, n))
 		}
 		return checking.NewTally(len(terms), "term", nil).Passf("%s", why)
 	}
@@ -119,18 +121,18 @@ func undecidedTerms(claims map[uint64][]Claim, missing []statusNote) checking.Re
 
 // transfers counts the confirmed leadership transfers: those of faults, and those of the final rotation, which begins
 // with the member that leads. Their elections have one candidate and no timeout, so they test less than others.
-func transfers(notes *history.Notes) (n int) {
+func transfers(notes *history.Notes) (injected, final int) {
 	for _, f := range notes.Faults {
 		if f.Confirmed && f.Took.Transfer {
-			n++
+			injected++
 		}
 	}
 	for i, turn := range notes.Leaderships {
 		if i > 0 && turn.What.Led {
-			n++
+			final++
 		}
 	}
-	return n
+	return injected, final
 }
 
 // doubleLeader returns the finding for the first two claims to a term.

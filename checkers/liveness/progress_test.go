@@ -388,3 +388,9 @@ func TestAnUnconfirmedFaultHidesNoOtherReason(t *testing.T) {
 		require.Equal(t, tt.want, r.Reason, "case %d: %s", i, r.Why)
 	}
 }
+
+func TestMaintenanceIsCountedApart(t *testing.T) {
+	transfer := history.Fault{F: "move-leader", Confirmed: true}
+	require.Equal(t, "4 faults, of which 1 did nothing and did not count (1 failure and 2 orderly operations took effect)",
+		describeFaults([]history.Fault{transfer, transfer, {F: "move-leader"}, {F: "kill", Confirmed: true}}))
+}

@@ -56,20 +56,37 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
 			return why, ""
 		}
 	}
-	acted := 0
-	for _, f := range notes.Faults {
-		if f.Confirmed {
-			acted++
-		}
-	}
-	faults := fmt.Sprintf("%s, all confirmed", prose.Count(len(notes.Faults), "fault"))
-	if acted < len(notes.Faults) {
-		faults = fmt.Sprintf("%s, of which %d did nothing and did not count",
-			prose.Count(len(notes.Faults), "fault"), len(notes.Faults)-acted)
-	}
+	faults := describeFaults(notes.Faults)
 	return "", fmt.Sprintf(
 		"%s; %d operations succeeded before, %d during and %d after them, %s a second while a quorum could be reached",
 		faults, n.before, n.during, n.after, formatRate(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
+}
+
+// describeFaults counts the faults of a run that has passed.
+func describeFaults(faults []history.Fault) string {
+	var failures, orderly, idle int
+	for _, f := range faults {
+		switch {
+		case !f.Confirmed:
+			idle++
+		case f.Maintenance():
+			orderly++
+		default:
+			failures++
+		}
+	}
+
+	text := prose.Count(len(faults), "fault")
+	if idle == 0 {
+		text += ", all confirmed"
+	} else {
+		text += fmt.Sprintf(", of which %d did nothing and did not count", idle)
+	}
+	if orderly > 0 {
+		text += fmt.Sprintf(" (%s and %s took effect)",
+			prose.Count(failures, "failure"), prose.Count(orderly, "orderly operation"))
+	}
+	return text
 }
 
 // lastCalled returns the start of the last call before the given time. The load ends soon after that, but the run then
