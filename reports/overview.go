@@ -9,6 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports/internal/migrate"
 )
 
 // Overview returns the lines with which the page and the terminal begin: whether the run was linearizable and had one
@@ -19,6 +20,7 @@ func (r Run) Overview() []Line {
 	if !recorded {
 		return nil
 	}
+	r.Results = migrate.Results(t, r.Results)
 	notes := r.History.Notes()
 	lines := []Line{
 		{"linearizable", r.linearizable()},
