@@ -122,7 +122,7 @@ release: ## archives and checksums, in dist/
 
 bench: ## benchmarks of the performance-critical packages
 	$(GO) test -run '^$$' -bench . -benchmem -tags integration ./harness/history ./checkers/consistency ./checkers/coordination ./reports/page \
-		./cmd/internal/record
+		./cmd/internal/record ./cmd/internal/memory
 
 bench-process: ## sunder check end to end, against references; BASELINE=path to the earlier sunder skips building it
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 60m ./cmd/internal/checkbench \

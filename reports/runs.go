@@ -215,7 +215,7 @@ func readRun(dir, name string, s foundSuite) (Found, error) {
 		run.Status, _, _ = cmp.Or(Expectation(said.Expect), r.Summary.Expect).Judge(r.Summary, r.Trouble)
 	}
 
-	foundSince := said.Status == Passed && run.Status == Failed
+	foundSince := said.Status == Passed && said.Signatures == "" && run.Status == Failed
 	if listed && !foundSince {
 		run.Status = said.Status
 		run.Why = cmp.Or(said.Why, run.Why)

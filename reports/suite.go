@@ -54,6 +54,9 @@ type Outcome struct {
 	Reason checking.Reason `json:"reason,omitempty"`
 	// Server is the target that the run tested, with its version.
 	Server string `json:"server,omitempty"`
+	// Signatures are those of the run's unexpected violations, separated by spaces. A run that has some passes only if
+	// --pass-despite lists them.
+	Signatures string `json:"signatures,omitempty"`
 }
 
 // Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
@@ -68,6 +71,10 @@ type Suite struct {
 	Done     bool          `json:"done"`
 	Took     time.Duration `json:"took_ns"`  // its duration
 	Outcomes []Outcome     `json:"outcomes"` // one entry for each run
+	// Findings are tonight's, and those of earlier nights that were still open. The most urgent come first.
+	Findings []SuiteFinding `json:"findings,omitempty"`
+	// Caveats counts the runs by the known bugs that they tolerated or avoided, and by what they did not check.
+	Caveats map[string]int `json:"caveats,omitempty"`
 	// Tested identifies the plan, the servers and the files that affect a verdict. Its keys may change between releases.
 	Tested map[string]string `json:"tested,omitempty"`
 	// Warnings name damaged files and earlier attempts that do not affect the result.

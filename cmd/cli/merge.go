@@ -12,7 +12,8 @@ import (
 )
 
 func newMergeCommand(a app) *cobra.Command {
-	return &cobra.Command{
+	var nights nightFlags
+	cmd := &cobra.Command{
 		Use:   "merge OUT DIR...",
 		Short: "Merge the shards of a suite or search into one directory",
 		Long: `Copy the runs of several shards into the new directory OUT, and write its
@@ -31,15 +32,22 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 			if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
 				return cmdline.Usage(cmd, fmt.Errorf("%s is not empty; the first argument must be a new directory", out))
 			}
+			if err := nights.check(out); err != nil {
+				return cmdline.Usage(cmd, err)
+			}
 			parts, err := record.LoadParts(cmd.Context(), a.system(), dirs)
 			if err != nil {
 				return usageUnlessInterrupted(cmd, err)
 			}
-			result, err := search.Merge(cmd.Context(), a.system(), out, parts, display(cmd, out, cmdline.Text))
+			earlier := nights.open(cmd, a, false)
+			defer nights.close()
+			result, err := search.Merge(cmd.Context(), a.system(), earlier, out, parts, display(cmd, out, cmdline.Text))
 			if err != nil {
 				return cmdline.Usage(cmd, err)
 			}
 			return exitOf(cmd.Context(), result)
 		},
 	}
+	nights.declare(cmd.Flags(), false)
+	return cmd
 }

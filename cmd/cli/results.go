@@ -34,17 +34,20 @@ import (
 // system returns the machine on which jobs make their runs.
 func (a app) system() record.System {
 	return record.Machine{
-		Runner:  sunder.Runner{Checkers: a.Checkers, Renderers: a.Renderers},
-		Sweeper: a.sweep,
-		Describe: func(args []string) (harness.Test, bool) {
-			p, err := a.planOf(args)
-			if err != nil {
-				return harness.Test{}, false
-			}
-			_ = targetset.Close(p.Test.Target) // idle connections
-			return *p.Test, true
-		},
+		Runner:   sunder.Runner{Checkers: a.Checkers, Renderers: a.Renderers},
+		Sweeper:  a.sweep,
+		Describe: a.describe,
 	}
+}
+
+// describe returns the test with these arguments, if they are valid.
+func (a app) describe(args []string) (harness.Test, bool) {
+	p, err := a.planOf(args)
+	if err != nil {
+		return harness.Test{}, false
+	}
+	_ = targetset.Close(p.Test.Target) // idle connections
+	return *p.Test, true
 }
 
 // directories matches the directories of a path that begins at the root or at the working directory.
@@ -105,7 +108,7 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 		switch {
 		case o.Class == record.RunsClass: // beside invalid runs, its status "passed" would mislead
 			page = record.SearchPageFile
-			heading = fmt.Sprintf("%s: %s; as JUnit tests", s.Name, prose.Count(s.Count(reports.Failed), "finding"))
+			heading = fmt.Sprintf("%s: %s; as JUnit tests", s.Name, prose.Count(len(s.Findings), "finding"))
 			fmt.Fprintf(w, "%-8s %s\n", o.Name, console.OneLine(o.Why))
 		case o.Status == reports.Passed:
 		case o.Status == reports.NotRun && s.Count(reports.NotRun) > mostNotRun:
@@ -119,6 +122,10 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 				fmt.Fprintf(w, "         %s\n", console.EscapeLine(o.Command))
 			}
 		}
+	}
+	for _, f := range s.Findings {
+		line := fmt.Sprintf("%s: %s in %s: %s. %s", f.State, f.Signature, f.Target, f.Progress(), f.Unchecked)
+		fmt.Fprintln(w, console.OneLine(line))
 	}
 	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
 		heading, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),

@@ -30,6 +30,7 @@ import (
 
 type searchFlags struct {
 	app
+	nights             nightFlags
 	out, ledger, shard string
 	base               string
 	seed               uint64
@@ -75,6 +76,7 @@ is unknown; else 0. One run in ten may be unknown because it tested too little.`
 	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not replay it")
 	flags.StringVar(&f.base, "base", "", "git `revision` before your change, or its ./directory: prefer the failpoints "+
 		"in changed files, and leave out findings that it has too")
+	f.nights.declare(flags, true)
 	f.format.Add(flags)
 	newRunCommand(a).Flags().VisitAll(func(flag *pflag.Flag) {
 		if flags.Lookup(flag.Name) == nil && !slices.Contains(notForSearch, flag.Name) {
@@ -125,6 +127,16 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 	}
 	if s.Tested, err = f.identify(ctx, s, say); err != nil {
 		return result, err
+	}
+
+	s.Nights = f.nights.open(cmd, f.app, s.Shards > 0)
+	defer f.nights.close()
+	if f.nights.memory != nil {
+		s.Repeater = f.repeater(say, slices.Concat(s.Args, s.Pin))
+		s.Earlier = cmp.Or(s.Earlier, ledger.New(s.Target))
+		if err := s.Earlier.Merge(f.nights.memory.Ledger(s.Target)); err != nil {
+			return result, cmdline.Usage(cmd, fmt.Errorf("--ledger: %w", err))
+		}
 	}
 
 	s.Prepare = func(ctx context.Context) ([]string, error) { return f.prepareServers(ctx, s, say) }
@@ -227,7 +239,7 @@ func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
 		return s, err
 	}
 	f.out = f.outOf(s.Target) // a target file has a name of its own
-	if err := f.checkBase(args); err != nil {
+	if err := cmp.Or(f.checkBase(args), f.nights.check(f.out)); err != nil {
 		return s, err
 	}
 	s.Out = f.out
@@ -263,11 +275,10 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 	if p.Mode != nil {
 		return s, errors.New("a search needs clusters of its own, and cannot use one that already runs")
 	}
-	const slack = 10 * time.Minute // for the checkers, and the harness's own timeouts
 	t := p.Test
 	s = search.Search{
 		System: a.system(), Args: args, Budget: budget, Flags: a.changed, TimeLimit: t.TimeLimit,
-		Longest: t.TimeLimit + t.LaunchTimeout + t.RecoverTimeout + spec.Overtime(t) + slack,
+		Longest: longest(t),
 		Settings: func(args []string) (map[string]string, error) {
 			p, err := a.planOf(args)
 			if err != nil {

@@ -68,6 +68,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 
 type suiteFlags struct {
 	app
+	nights           nightFlags
 	out, only, shard string
 	fleet            string
 	timeLimit        time.Duration
@@ -116,6 +117,7 @@ unknown or did not run; else 0.`,
 	flags.BoolVar(&f.resume, "resume", false,
 		"continue the suite in --out, if there is one; finished tests keep their results")
 	flags.BoolVar(&f.list, "list", false, "list the tests without running them")
+	f.nights.declare(flags, true)
 	f.format.Add(flags)
 	return cmd
 }
@@ -153,5 +155,5 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	return f.execute(cmd, plan, s.Cells)
+	return f.execute(cmd, plan, s.Cells, all)
 }

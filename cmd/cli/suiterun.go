@@ -70,10 +70,13 @@ func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) record.Ide
 }
 
 // execute runs a suite, or the rest of it, and returns the error for its exit code.
-func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells []suite.Cell) error {
+func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []suite.Cell) error {
 	ctx := cmd.Context()
 	if f.out == "" {
 		f.out = filepath.Join(sunder.DefaultOut, "suite-"+plan.Started.UTC().Format("20060102T150405.000")+"-"+plan.Name)
+	}
+	if err := f.nights.check(f.out); err != nil {
+		return cmdline.Usage(cmd, err)
 	}
 	d, err := record.Open(ctx, f.system(), f.out)
 	if err != nil {
@@ -88,7 +91,14 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells []suite
 	if err := d.CheckResume(plan); err != nil {
 		return cmdline.Usage(cmd, fmt.Errorf("cannot resume %s: %w", f.out, err))
 	}
-	err = f.suiteRunner(cmd.ErrOrStderr(), cells).Run(ctx, d, plan)
+	d.Nights = f.nights.open(cmd, f.app, plan.Shards > 0)
+	defer f.nights.close()
+
+	runner := f.suiteRunner(cmd.ErrOrStderr(), cells)
+	err = runner.Run(ctx, d, plan)
+	if err == nil && d.Nights.Memory != nil {
+		err = f.repeatFindings(cmd, d, runner.Deadline, cells, all)
+	}
 	return exitOf(ctx, d.Finish(ctx, err, display(cmd, f.out, f.format)).Suite)
 }
 
@@ -136,6 +146,9 @@ func checkEngine(ctx context.Context, cells []suite.Cell) error {
 }
 
 func asExpected(o reports.Outcome) string {
+	if o.Status == reports.Passed && o.Signatures != "" {
+		return " (invalid, but accepted)"
+	}
 	if o.Status == reports.Passed && reports.Expectation(o.Expect).Violation() {
 		return " (invalid, as expected)"
 	}

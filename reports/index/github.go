@@ -2,6 +2,8 @@ package index
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,6 +37,7 @@ func Markdown(s reports.Suite) string {
 		s.Count(reports.NotRun),
 		s.Took.Round(time.Second),
 	)
+	writeFindings(&b, s)
 	const maxWarnings = 20
 	left := max(0, len(s.Warnings)-maxWarnings)
 	for _, warning := range s.Warnings[:len(s.Warnings)-left] {
@@ -83,6 +86,24 @@ func Markdown(s reports.Suite) string {
 		fmt.Fprintf(&b, "\n%d more entries are in the artifacts.\n", left)
 	}
 	return b.String()
+}
+
+// writeFindings writes the table of findings, and the known bugs.
+func writeFindings(b *strings.Builder, s reports.Suite) {
+	const most = 50
+	if len(s.Findings) > 0 {
+		b.WriteString("\n| state | finding | seen | |\n| --- | --- | --- | --- |\n")
+	}
+	for _, f := range s.Findings[:min(len(s.Findings), most)] {
+		fmt.Fprintf(b, "| %s | %s in %s | %s | %s |\n", markdown(string(f.State)), markdown(f.Signature),
+			markdown(f.Target), f.Progress(), markdown(strings.Join([]string{f.Sentence, f.Accepted, f.Unchecked}, " ")))
+	}
+	if len(s.Findings) > most {
+		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(s.Findings)-most)
+	}
+	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
+		fmt.Fprintf(b, "\nIn %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))
+	}
 }
 
 // markdown escapes text for Markdown and puts it on one line.

@@ -35,9 +35,7 @@ type index struct {
 	Listed []reports.Found // newest first
 	More   int             // runs that are not listed
 	Bad    []red           // test cases whose latest runs did not pass
-	// NotPassed replaces Bad and Lost on the page of a suite.
-	NotPassed []outcomeRow
-	Counts    map[reports.Status]int
+	Counts map[reports.Status]int
 	// Expected counts the passed runs that found an expected violation. Only the Counts of a suite include them.
 	Expected int
 	Newest   time.Time
@@ -131,6 +129,9 @@ func Draw(dir string, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if found.Suite != nil {
+		unlink(dir, found.Suite)
+	}
 	return indexPage.Execute(w, newIndex(found))
 }
 
@@ -203,27 +204,31 @@ func newIndex(found reports.Runs) index {
 	return x
 }
 
-// outcomeRow is an outcome of a suite, and the URL of its report if it has one.
-type outcomeRow struct {
-	reports.Outcome
-	Link string
-}
-
-// showSuite takes the counts and the failures from the result of the directory's suite.
+// showSuite takes the counts from the result of the directory's suite, which also replaces the lists of failures.
 func (x *index) showSuite() {
-	links := map[string]string{}
-	for _, r := range x.List {
-		links[r.Dir] = r.Link()
-	}
 	x.Bad = nil
 	x.Lost = nil
 	for _, status := range reports.Statuses() {
 		x.Counts[status] = x.Suite.Count(status)
-		for _, o := range x.Suite.Outcomes {
-			if o.Status == status && status != reports.Passed {
-				x.NotPassed = append(x.NotPassed, outcomeRow{o, links[o.Dir]})
-			}
+	}
+}
+
+// NotPassed counts the outcomes of a suite that did not pass.
+func (x index) NotPassed() int { return x.Total() - x.Counts[reports.Passed] }
+
+// unlink clears the directories of a suite's runs that have no report.
+func unlink(dir string, s *reports.Suite) {
+	linked := func(run string) string {
+		if _, err := os.Stat(filepath.Join(dir, run, reports.HTMLFile)); err != nil {
+			return ""
 		}
+		return run
+	}
+	for i, o := range s.Outcomes {
+		s.Outcomes[i].Dir = linked(o.Dir)
+	}
+	for i, f := range s.Findings {
+		s.Findings[i].Dir = linked(f.Dir)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -32,6 +34,7 @@ type (
 		Time      float64     `xml:"time,attr"`
 		Timestamp string      `xml:"timestamp,attr"`
 		Cases     []junitCase `xml:"testcase"`
+		Findings  string      `xml:"system-out,omitempty"`
 		Warnings  string      `xml:"system-err,omitempty"`
 	}
 	junitCase struct {
@@ -59,6 +62,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		Errors:    s.Count(reports.Broken) + s.Count(reports.Unknown) + s.Count(reports.NotRun),
 		Time:      junitTime(s.Took),
 		Timestamp: s.Started.UTC().Format("2006-01-02T15:04:05"),
+		Findings:  printable(findingLines(s)),
 		Warnings:  printable(strings.Join(s.Warnings, "\n")),
 	}
 	for _, o := range s.Outcomes {
@@ -74,6 +78,11 @@ func JUnit(w io.Writer, s reports.Suite) error {
 			Text: printable(
 				fmt.Sprintf("%s\n\nexpected: %s\nrun it again: %s\nreport: %s\n", o.Why, o.Expect, o.Command, o.Dir),
 			),
+		}
+		if o.Signatures != "" {
+			labels := printable(labelsOf(s, o))
+			message.Message = labels + ": " + message.Message
+			c.Out = "invalid: " + labels + "\n" + c.Out
 		}
 		switch o.Status {
 		case reports.Failed:
@@ -101,6 +110,30 @@ func JUnit(w io.Writer, s reports.Suite) error {
 	}
 	_, err := io.WriteString(w, "\n")
 	return err
+}
+
+// findingLines lists the findings of a suite, also those that no test case has shown tonight, and its known bugs.
+func findingLines(s reports.Suite) string {
+	var b strings.Builder
+	for _, f := range s.Findings {
+		fmt.Fprintf(&b, "%s: %s in %s: %s\n", f.State, f.Signature, f.Target, f.Progress())
+	}
+	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
+		fmt.Fprintf(&b, "in %s: %s\n", view.Count(s.Caveats[caveat], "run"), caveat)
+	}
+	return b.String()
+}
+
+// labelsOf returns the signatures of an outcome with their states.
+func labelsOf(s reports.Suite, o reports.Outcome) string {
+	labels := strings.Fields(o.Signatures)
+	target, _, _ := strings.Cut(o.Server, "@")
+	for _, f := range s.Findings {
+		if i := slices.Index(labels, f.Signature); i >= 0 && f.Target == target {
+			labels[i] += " (" + string(f.State) + ")"
+		}
+	}
+	return strings.Join(labels, ", ")
 }
 
 // junitTime returns seconds with at most three decimals, which is all that Jenkins' schema allows.

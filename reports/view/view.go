@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-//go:embed style.css.tmpl
+//go:embed *.tmpl
 var style embed.FS
 
 // Parse returns the template of a page, with the shared functions and style sheet.
@@ -49,9 +49,13 @@ var functions = template.FuncMap{
 			reports.Passed: "✓", reports.Failed: "✗", reports.Broken: "!", reports.Unknown: "?", reports.NotRun: "–",
 		}[s]
 	},
-	"window": Window,
-	"count":  Count,
-	"class":  func(s reports.Status) string { return strings.ReplaceAll(string(s), " ", "-") },
+	"capital":  Capital,
+	"states":   states,
+	"rows":     rows,
+	"troubles": troubles,
+	"window":   Window,
+	"count":    Count,
+	"class":    func(s reports.Status) string { return strings.ReplaceAll(string(s), " ", "-") },
 }
 
 // Window formats a period as a URL fragment, or returns "" for an empty period.

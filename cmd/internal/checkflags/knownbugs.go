@@ -48,6 +48,15 @@ type Accept struct {
 func (a *Accept) String() string { return a.path }
 func (a *Accept) Type() string   { return "file" }
 
+// Reasons returns the reasons by signature.
+func (a *Accept) Reasons() map[string]string {
+	reasons := map[string]string{}
+	for _, f := range a.findings {
+		reasons[f.Signatures[0]] = f.About
+	}
+	return reasons
+}
+
 func (a *Accept) Set(path string) error {
 	*a = (Accept{path: path})
 	if path == "" { // the default, which a run records like any other value

@@ -57,7 +57,7 @@ func (e End) mustBeReported(role Role) bool {
 		return true
 	}
 	harmless := []checking.Reason{"", checking.TestedTooLittle, checking.BugMissed}
-	return role != Replay && e.Status == reports.Unknown && !slices.Contains(harmless, e.Reason)
+	return role != Replay && role != Repeat && e.Status == reports.Unknown && !slices.Contains(harmless, e.Reason)
 }
 
 func (e End) brief() string {
@@ -69,7 +69,7 @@ func (e End) brief() string {
 
 func (j *Job) carry(a Attempt) {
 	a.Carried = true
-	if a.Role == Unplanned {
+	if a.Role == Unplanned || a.Role == Repeat {
 		a.Role = OfSearch
 	}
 	j.add(a)

@@ -16,10 +16,25 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
+// A Memory keeps findings from night to night.
+type Memory interface {
+	// Recall returns what was known before the night in dir, which began at started.
+	Recall(dir string, started time.Time) Background
+	// Keep adds a night, or replaces an earlier state of it. complete says that it has ended.
+	Keep(dir string, r Result, complete bool) error
+}
+
+// Nights connects a job to those of other nights. Both fields may be nil.
+type Nights struct {
+	Memory   Memory
+	Accepted Accepted
+}
+
 // A Dir is the locked directory of a job. Once the job has started, its methods may be called concurrently.
 type Dir struct {
 	Path   string
 	System System
+	Nights Nights
 	// SearchPage, if set, renders the page of a search. It must not call methods of the Dir.
 	SearchPage func(io.Writer, Result) error
 
@@ -92,8 +107,17 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 	}
 
 	d.record = next
+	d.record.Background = d.recall(p.Started)
 	d.began = time.Now()
 	return errors.Join(err, listErr, d.save())
+}
+
+func (d *Dir) recall(started time.Time) (b Background) {
+	if d.Nights.Memory != nil {
+		b = d.Nights.Memory.Recall(d.Path, started)
+	}
+	b.Accepted = d.Nights.Accepted
+	return b
 }
 
 // CheckResume returns an error if the directory has a job with another plan.
@@ -123,6 +147,7 @@ func (d *Dir) CheckResume(p Plan) error {
 func (d *Dir) resume(ctx context.Context) error {
 	d.record.Warnings = append(d.record.Warnings, d.tidy(ctx)...)
 	d.record.Reported = false
+	d.record.Background = d.recall(d.job().Started)
 	d.job().State = Running
 	d.began = time.Now().Add(-d.job().Took)
 	return d.save()

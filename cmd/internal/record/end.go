@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -127,6 +129,9 @@ func (r Results) judge(expect reports.Expectation) End {
 	} else {
 		end.Reason = ""
 	}
+	for i, v := range end.Violations {
+		end.Violations[i].Expected = end.Status != reports.Failed || allows(expect, s, v.Signature)
+	}
 	for _, what := range s.Unchecked {
 		end.Caveats = append(end.Caveats, "not checked: "+what)
 	}
@@ -138,6 +143,33 @@ func (r Results) judge(expect reports.Expectation) End {
 	}
 	end.Exits = strings.Join(lines, "\n")
 	return end
+}
+
+// allows reports whether a run could still meet an expectation after a violation with this signature alone.
+func allows(expect reports.Expectation, s reports.Summary, signature string) bool {
+	checker, _, _ := strings.Cut(signature, "/")
+	s.Signatures = []string{signature}
+	s.Violated = []string{checker}
+	s.Tolerated = nil
+	s.CutShort = true
+	status, _, _ := expect.Judge(s, "")
+	return status != reports.Failed
+}
+
+// lacks returns those of the signatures that a run rules out.
+func (r Results) lacks(signatures []string) []string {
+	return slices.DeleteFunc(slices.Clone(signatures), func(signature string) bool {
+		status, _, _ := reports.Expectation("lacks:"+signature).Judge(r.Summary, r.Trouble)
+		return status != reports.Passed
+	})
+}
+
+// settingsOf returns the values of [RepeatedFlags] in the run in a directory, as far as they can be read.
+func settingsOf(dir string) map[string]string {
+	text, _ := os.ReadFile(filepath.Join(dir, history.TestFile))
+	test, _ := checking.Decode[history.Test](text)
+	maps.DeleteFunc(test.Options, func(flag, _ string) bool { return !slices.Contains(RepeatedFlags, flag) })
+	return test.Options
 }
 
 // violations returns at least one violation for an invalid run. A checker without signatures stands for its own.
@@ -161,7 +193,8 @@ func (r Results) violations() (all []Violation) {
 		}
 	}
 	for _, signature := range signatures {
-		all = append(all, Violation{signature, foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)})
+		why := foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)
+		all = append(all, Violation{Signature: signature, Why: why})
 	}
 
 	if s.Found != nil {
@@ -179,17 +212,26 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 	if e.results != nil {
 		a.Command = cmp.Or(e.results.Summary.Command, a.Command)
 	}
-	if p.HasBase && len(end.Violations) > 0 {
-		end.excuse(ctx, sys, filepath.Join(root, a.Dir), e.results.Trouble)
+	if e.results != nil && end.Status != reports.Broken {
+		end.Lacks = e.results.lacks(a.Sought)
 	}
+	if dir := filepath.Join(root, a.Dir); end.Status == reports.Failed && len(end.Violations) > 0 {
+		end.Settings = settingsOf(dir)
+		if !p.expectation(a).AllowsViolation() {
+			end.excuse(ctx, sys, dir, e.results.Trouble)
+		}
+	}
+
 	ignored := history.KnownBug{Signatures: a.Ignored}
-	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool { return ignored.Causes(v.Signature) })
+	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
+		return ignored.Causes(v.Signature) || v.Expected && a.Role == Repeat
+	})
 	a.End = &end
 	return a
 }
 
 // excuse sets Excused, by checking the run again with its violations accepted. A checker may then find further ones,
-// which the base must show too.
+// which count too.
 func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 	for {
 		accepted := e.Signatures()
@@ -201,6 +243,12 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 		results.Trouble = trouble
 		rest := results.judge(reports.ExpectValid)
 		if rest.Status != reports.Failed {
+			rest.Calls = results.Summary.OK + results.Summary.Fail + results.Summary.Info
+			for _, result := range results.Results {
+				if cmp.Or(result.Reason, result.Partial) == checking.StoppedAtFinding {
+					rest.Stopped = append(rest.Stopped, result.Checker)
+				}
+			}
 			e.Excused = &rest
 			return
 		}

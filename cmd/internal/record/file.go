@@ -26,9 +26,10 @@ type entry struct {
 	Lines   int  `json:"lines,omitempty"`
 	Merged  bool `json:"merged,omitempty"`
 
-	Problem  *reports.Outcome `json:"problem,omitempty"`
-	Warning  string           `json:"warning,omitempty"`
-	Reported bool             `json:"reported,omitempty"`
+	Background *Background      `json:"background,omitempty"`
+	Problem    *reports.Outcome `json:"problem,omitempty"`
+	Warning    string           `json:"warning,omitempty"`
+	Reported   bool             `json:"reported,omitempty"`
 
 	// Job is the number, from 1, of the job that the remaining fields are about.
 	Job  int   `json:"job,omitempty"`
@@ -42,7 +43,7 @@ type entry struct {
 
 // encode writes the whole record.
 func (r Record) encode(w io.Writer) error {
-	entries := []entry{{Version: version, Merged: r.Merged}}
+	entries := []entry{{Version: version, Merged: r.Merged}, {Background: &r.Background}}
 	for _, p := range r.Problems {
 		entries = append(entries, entry{Problem: &p})
 	}
@@ -111,6 +112,8 @@ func (r *Record) apply(e entry) error {
 	switch {
 	case e.Version > 0:
 		r.Merged = e.Merged
+	case e.Background != nil:
+		r.Background = *e.Background
 	case e.Problem != nil:
 		e.Problem.Status = reports.Broken
 		r.Problems = append(r.Problems, *e.Problem)
@@ -170,9 +173,9 @@ func (p Plan) validate() error {
 
 func (a Attempt) validate(p Plan) error {
 	switch {
-	case !slices.Contains([]Role{OfCase, Unplanned, OfSearch, Replay, OfBase}, a.Role):
+	case !slices.Contains([]Role{OfCase, Unplanned, OfSearch, Replay, Repeat, OfBase}, a.Role):
 		return fmt.Errorf("unknown role %q", a.Role)
-	case a.Role == OfCase && (a.Case < 0 || a.Case >= len(p.Cases)):
+	case a.hasCase() && (a.Case < 0 || a.Case >= len(p.Cases)):
 		return fmt.Errorf("the plan has no test case %d", a.Case)
 	case a.Dir != "" && !filepath.IsLocal(a.Dir):
 		return fmt.Errorf("%q is outside the directory", a.Dir)

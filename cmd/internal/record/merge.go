@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kballard/go-shellquote"
 
@@ -102,6 +103,11 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 		merged.Problems = append(merged.Problems, p.Problems...)
 		merged.Warnings = append(merged.Warnings, p.Warnings...)
 	}
+
+	if merged.Result().Started.IsZero() && len(merged.Jobs) > 0 { // no shard has left anything, but it is a night
+		merged.Jobs[0].Started = time.Now()
+	}
+	merged.Background = d.recall(merged.Result().Started)
 
 	// The results come first, because copying takes long and may fill the disk. Only their second write must succeed.
 	d.record = merged

@@ -72,7 +72,15 @@ func (d *Dir) result() Result {
 func (d *Dir) Publish() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	_ = d.remember(false) // it must not end the night; the last call reports what is still wrong
 	return d.publish()
+}
+
+func (d *Dir) remember(complete bool) error {
+	if d.Nights.Memory == nil {
+		return nil
+	}
+	return d.Nights.Memory.Keep(d.Path, d.result(), complete)
 }
 
 func (d *Dir) publish() error {
@@ -149,6 +157,11 @@ func (d *Dir) report(failure error, show func(Result)) Result {
 	if err != nil {
 		d.failures = append(d.failures, Problem("outputs", err))
 		err = d.publish() // those that can be written say that others cannot
+	}
+
+	if memoryErr := d.remember(true); memoryErr != nil {
+		d.failures = append(d.failures, Problem("memory", memoryErr))
+		err = d.publish()
 	}
 
 	result := d.result()

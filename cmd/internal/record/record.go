@@ -30,7 +30,8 @@ import (
 
 // A Record is all that is known about the jobs in one directory.
 type Record struct {
-	Jobs []Job
+	Jobs       []Job
+	Background Background
 	// Problems are errors that belong to no run, such as a damaged file.
 	Problems []reports.Outcome
 	// Warnings do not affect the result.
@@ -82,8 +83,6 @@ type Plan struct {
 	Tested Identity `json:"tested,omitempty"`
 	// Cases are the test cases of this shard. A search has one, which stands for all its runs.
 	Cases []reports.Outcome `json:"cases"`
-	// HasBase says that a search leaves out the findings that a base revision has too.
-	HasBase bool `json:"has_base,omitempty"`
 	// Earlier names the directories of the searches that this one follows. Foreign names all others that were there
 	// before it. Neither count.
 	Earlier []string `json:"earlier,omitempty"`
@@ -120,8 +119,10 @@ const (
 	Unplanned Role = "unplanned"
 	// OfSearch is one of the runs that a search counts.
 	OfSearch Role = "search"
-	// Replay repeats a finding. It counts only if it finds something else.
+	// Replay looks for a smaller run with a finding. It counts only if it finds something else.
 	Replay Role = "replay"
+	// Repeat repeats an open finding, to learn whether it is fixed. Its violations count.
+	Repeat Role = "repeat"
 	// OfBase tests the base revision. Its findings excuse those of other attempts.
 	OfBase Role = "base"
 )
@@ -131,7 +132,7 @@ type Attempt struct {
 	// Number identifies it within its job, and counts from 1.
 	Number int  `json:"number"`
 	Role   Role `json:"role"`
-	// Case is the index of its test case, if its role is [OfCase].
+	// Case is the index of its test case, if its role is [OfCase] or [Repeat].
 	Case    int       `json:"case,omitempty"`
 	Started time.Time `json:"started"`
 	Command string    `json:"command,omitempty"`
@@ -139,6 +140,9 @@ type Attempt struct {
 	Dir string `json:"dir,omitempty"`
 	// Ignored has the signatures of known bugs that the attempt's faults may trigger, and that the job avoids.
 	Ignored []string `json:"ignored,omitempty"`
+	// Example is the ID of the run that a [Repeat] repeats, and Sought has the signatures of its findings.
+	Example string   `json:"example,omitempty"`
+	Sought  []string `json:"sought,omitempty"`
 	// Carried says that it was made by an earlier search, which never reported it.
 	Carried bool `json:"carried,omitempty"`
 	// End is nil while it runs, and after the job was killed.
@@ -162,19 +166,30 @@ type End struct {
 	Exits string `json:"exits,omitempty"`
 	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.
 	Caveats []string `json:"caveats,omitempty"`
-	// Excused is the end that the run has if the base shows all its violations. It is computed at once, because the
-	// base may show them only after the run's directory is gone.
+	// Lacks has the sought signatures that the run has ruled out.
+	Lacks []string `json:"lacks,omitempty"`
+	// Settings are the values of [RepeatedFlags] in a run with violations.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
+	Stopped []string `json:"stopped,omitempty"`
+	Calls   int      `json:"calls,omitempty"`
+	// Excused is the end that the run has without its violations. It is computed at once, because the base may show
+	// them, or a merge accept them, only after the run's directory is gone.
 	Excused *End `json:"excused,omitempty"`
 	// Unfinished marks an error of a run that showed nothing about the server. A resumed job repeats it.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Recovered says that the job did not see the attempt end.
 	Recovered bool `json:"recovered,omitempty"`
+
+	accepted bool // see [Accepted.apply]
 }
 
 // A Violation is one kind of violation in a run.
 type Violation struct {
 	Signature string `json:"signature"`
 	Why       string `json:"why"`
+	// Expected says that the test case allows it, so that it is no finding.
+	Expected bool `json:"expected,omitempty"`
 }
 
 // A Remark is what further attempts have shown about a finding.
@@ -216,9 +231,11 @@ func (j *Job) nextNumber() int {
 	return j.Attempts[len(j.Attempts)-1].Number + 1
 }
 
+func (a Attempt) hasCase() bool { return a.Role == OfCase || a.Role == Repeat }
+
 // expectation returns the result with which an attempt passes.
 func (p Plan) expectation(a Attempt) reports.Expectation {
-	if a.Role == OfCase {
+	if a.hasCase() {
 		return reports.Expectation(p.Cases[a.Case].Expect)
 	}
 	return reports.ExpectValid

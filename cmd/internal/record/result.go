@@ -14,8 +14,10 @@ import (
 // A Result is the result of all jobs of a record.
 type Result struct {
 	reports.Suite
-	// Findings are those of the searches. Each has an outcome too.
-	Findings []Finding
+	// Tracked has the findings as a memory keeps them.
+	Tracked []Tracked
+	// Searched has the findings of searches and repeats. Each has an outcome of its own.
+	Searched []Finding
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
 	Inconclusive []reports.Outcome
 	// Tally counts the runs of the last search and its shards.
@@ -26,18 +28,25 @@ type Result struct {
 func (r Record) Result() Result {
 	var result Result
 	result.Done = true
-	result.Warnings = slices.Clone(r.Warnings)
+	result.Warnings = slices.Concat(r.Background.Warnings, r.Warnings)
 	result.Outcomes = slices.Clone(r.Problems)
 
+	tonight := newNight()
+	var jobs []Job
+	for _, j := range r.Jobs {
+		jobs = append(jobs, r.Background.Accepted.applyTo(j))
+		tonight.jobs[j.Name] = true
+	}
+
 	var names []string
-	for _, g := range groupsOf(r.Jobs) {
+	for _, g := range groupsOf(jobs) {
 		if name := g.plan().Name; name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 		if r.Merged {
 			result.Outcomes = append(result.Outcomes, g.missingShards()...)
 		}
-		result.addGroup(g)
+		result.addGroup(g, newSearches(g, r.Background.Accepted, tonight))
 	}
 	result.Name = strings.Join(names, "+")
 
@@ -52,6 +61,17 @@ func (r Record) Result() Result {
 			result.Done = j.State != Running
 		}
 	}
+
+	tonight.started = result.Started
+	tonight.done = result.Done
+	result.Tracked = tonight.track(r.Background)
+	result.Findings = Listing(result.Tracked, r.Background.Evidence)
+	if repeats := r.Background.Evidence != "" && len(result.Tracked) > 0; repeats && !result.Done && r.Has(Suite) {
+		result.Outcomes = append(result.Outcomes, reports.Outcome{
+			Name: "repeats of findings", Class: "repeats", Part: true, Status: reports.NotRun, Why: whyNotRun[Running],
+		})
+	}
+	result.Caveats = tonight.caveats.Caveats
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
 	return result
@@ -108,8 +128,7 @@ func (g group) missingShards() (missing []reports.Outcome) {
 }
 
 // addGroup adds the outcomes of a group: its test cases, and then what else its runs have shown.
-func (r *Result) addGroup(g group) {
-	searched := newSearches(g)
+func (r *Result) addGroup(g group, searched *searches) {
 	var unplanned []reports.Outcome
 	for _, s := range g {
 		cases := s[0].cases()
@@ -226,6 +245,12 @@ func (a Attempt) outcome(o reports.Outcome) reports.Outcome {
 	o.Server = a.End.Server
 	o.Command = cmp.Or(a.Command, o.Command)
 	o.Dir = a.Dir
+	o.Signatures = ""
+	for _, v := range a.End.Violations {
+		if !v.Expected {
+			o.Signatures = strings.TrimSpace(o.Signatures + " " + v.Signature)
+		}
+	}
 	return o
 }
 

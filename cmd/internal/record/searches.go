@@ -34,11 +34,16 @@ type Finding struct {
 	// Attempt is the first one that had it. With is the first signature that was new in that, if it is another one.
 	Attempt Attempt
 	With    string
+	// fails says that some run with it does not pass despite it.
+	fails bool
 }
 
-// searches computes the part of a result that comes from the runs of a search and its shards.
+// searches computes the part of a result that comes from the runs of a search and its shards, and from repeats.
 type searches struct {
-	plan Plan
+	plan     Plan
+	accepted Accepted
+	// tonight receives every attempt, with the end that counts.
+	tonight *night
 	// inBase has the signatures that the base has shown, at any time and in any shard.
 	inBase   map[string]bool
 	remarks  []Remark
@@ -49,9 +54,10 @@ type searches struct {
 	tally                 Tally
 }
 
-func newSearches(g group) *searches {
+func newSearches(g group, accepted Accepted, tonight *night) *searches {
 	s := &searches{
-		plan: g.plan(), inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
+		plan: g.plan(), accepted: accepted, tonight: tonight,
+		inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
 	}
 	for _, j := range slices.Concat(g...) {
 		maps.Copy(s.inBase, j.InBase())
@@ -109,10 +115,14 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 			runs.Took = j.Took
 		}
 		for _, a := range j.Attempts {
-			if a.End != nil && (a.Role == OfSearch || a.Role == Replay) {
-				a.End = new(a.End.Without(s.inBase))
+			if a.End == nil || a.Role == OfBase {
+				continue
+			}
+			if a.Role != OfCase && a.Role != Unplanned {
+				a.End = new(s.accepted.apply(a.End.Without(s.inBase)))
 				s.addAttempt(a, &tally)
 			}
+			s.tonight.add(j.Plan, a)
 		}
 	}
 
@@ -158,7 +168,7 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 		o.Why = a.End.Exits
 	case a.End.Exits != "":
 		o.Reason = checking.NodeExited
-	case !inconclusive || a.Role == Replay:
+	case !inconclusive || a.Role != OfSearch:
 		return
 	}
 	if a.Carried {
@@ -174,12 +184,14 @@ func (s *searches) addViolations(a Attempt) {
 	with := ""
 	for _, v := range a.End.Violations {
 		f := s.findings[v.Signature]
-		switch {
-		case f == nil:
+		replayed := f != nil && a.Role == Replay
+		if f == nil {
 			f = &Finding{Violation: v, First: a.Started, Attempt: a, With: with}
 			s.findings[v.Signature] = f
 			with = cmp.Or(with, v.Signature)
-		case a.Role == Replay:
+		}
+		f.fails = f.fails || s.accepted[v.Signature] == "" || a.End.Excused == nil
+		if replayed {
 			continue
 		}
 		f.Runs++
@@ -199,7 +211,7 @@ func (s *searches) addTo(r *Result) {
 		if remark, ok := s.remark(signature, OfBase); ok {
 			f.Why = strings.TrimSuffix(f.Why, ".") + ". " + remark.Text
 		}
-		r.Findings = append(r.Findings, f)
+		r.Searched = append(r.Searched, f)
 		r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
 	}
 
@@ -229,9 +241,15 @@ func (s *searches) remark(signature string, role Role) (Remark, bool) {
 func (s *searches) outcomeOf(f Finding) reports.Outcome {
 	o := f.Attempt.outcome(s.plan.extraCase(f.Signature, FindingsClass))
 	o.Status = reports.Failed
+	o.Reason = ""
+	o.Signatures = f.Signature
 	o.Why = fmt.Sprintf("In %s: %s", prose.Count(f.Runs, "run"), f.Why)
 	if f.With != "" {
 		o.Why = fmt.Sprintf("In %s, first together with %s.", prose.Count(f.Runs, "run"), f.With)
+	}
+	if !f.fails {
+		o.Status = reports.Passed
+		o.Why = "Invalid, but accepted. " + o.Why
 	}
 	if f.Carried == f.Runs {
 		o.Why = carriedLabel + o.Why

@@ -32,11 +32,11 @@ func (r *Record) importSuite(s reports.Suite) {
 		a := j.attemptOf(o)
 		switch {
 		case o.Part:
-			if !slices.Contains(r.Problems, o) {
+			if o.Status != reports.NotRun && !slices.Contains(r.Problems, o) {
 				r.Problems = append(r.Problems, o)
 			}
 			continue
-		case o.Class == unplannedClass:
+		case o.Class == unplannedClass, o.Class == FindingsClass:
 		case j.Kind == Suite || isRuns(o):
 			a.Role = OfCase
 			a.Case = len(j.Cases)
@@ -58,8 +58,12 @@ func (p Plan) attemptOf(o reports.Outcome) Attempt {
 	a.End = &End{
 		Status: o.Status, Reason: o.Reason, Why: o.Why, Took: o.Took, Name: o.Name, Class: o.Class, Server: o.Server,
 	}
+	signatures := strings.Fields(o.Signatures)
 	if o.Class == FindingsClass {
-		a.End.Violations = []Violation{{o.Name, o.Why}}
+		signatures = []string{o.Name}
+	}
+	for _, signature := range signatures {
+		a.End.Violations = append(a.End.Violations, Violation{Signature: signature, Why: o.Why})
 	}
 	return a
 }

@@ -119,7 +119,7 @@ func (m Machine) Check(ctx context.Context, dir string, accepted []string) (Resu
 	}
 	var options checking.Options
 	if accepted != nil {
-		options.Accepted = []history.KnownBug{{About: "the base has it", Signatures: accepted, Tolerated: true}}
+		options.Accepted = []history.KnownBug{{About: "the job leaves it out", Signatures: accepted, Tolerated: true}}
 	}
 	results, err := registry.Run(ctx, h, checkers.ForHistory(h), options)
 	if err != nil {

@@ -34,7 +34,11 @@ func (t *Tally) add(e End) {
 	case reports.NotRun:
 		return
 	case reports.Passed:
-		t.Valid++
+		if e.accepted {
+			t.Invalid++
+		} else {
+			t.Valid++
+		}
 	case reports.Failed:
 		t.Invalid++
 	case reports.Unknown:

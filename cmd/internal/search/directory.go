@@ -39,6 +39,7 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 		return nil, nil, errors.Join(err, d.Close())
 	}
 
+	d.Nights = s.Nights
 	st := &state{
 		Search: s, dir: d, ledger: l, replays: map[string]*ledger.Replay{},
 		seen: map[string]bool{}, examples: map[checking.Reason]int{},
@@ -46,7 +47,7 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 		rand: rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
 	}
 	// The ledger remembers what a killed search found, even if this one tests something else.
-	addFindings(l, d.Result().Findings)
+	addFindings(l, d.Result().Searched)
 	st.earlier = maps.Clone(l.Findings)
 	d.SearchPage = func(w io.Writer, result record.Result) error {
 		st.updateLedger(result)
@@ -90,7 +91,7 @@ func (s *state) start(ctx context.Context, damage error) error {
 	}
 	err := s.dir.Start(ctx, record.Plan{
 		Kind: record.Search, Name: name, Started: s.this.Started, Shard: s.Shard, Shards: s.Shards, Tested: s.Tested,
-		Cases: []reports.Outcome{runs}, HasBase: s.Base != nil,
+		Cases: []reports.Outcome{runs},
 	})
 	if err == nil && damage != nil {
 		path := filepath.Join(s.Out, ledger.File)
@@ -122,7 +123,7 @@ func Refresh(ctx context.Context, d *record.Dir) error {
 			if err != nil {
 				result.Warnings = append(result.Warnings, err.Error())
 			}
-			addFindings(l, result.Findings)
+			addFindings(l, result.Searched)
 			return writePage(w, d.Path, l, result)
 		}
 	}

@@ -12,10 +12,10 @@ import (
 // findings, because a finding disappears once the base has shown it.
 func (s *state) updateLedger(result record.Result) {
 	s.ledger.Findings = maps.Clone(s.earlier)
-	addFindings(s.ledger, result.Findings)
+	addFindings(s.ledger, result.Searched)
 
 	s.this.Found = map[string]int{}
-	for _, f := range result.Findings {
+	for _, f := range result.Searched {
 		if own := f.Runs - f.Carried; own > 0 {
 			s.this.Found[f.Signature] = own
 		}

@@ -17,7 +17,8 @@ import (
 // Merge merges suites or searches into the directory out, and passes the result to show. Searches also get a ledger and
 // a page. An error means that nothing was merged.
 func Merge(
-	ctx context.Context, sys record.System, out string, parts []record.Part, show func(record.Result),
+	ctx context.Context, sys record.System, nights record.Nights, out string, parts []record.Part,
+	show func(record.Result),
 ) (reports.Suite, error) {
 	l, err := mergeLedgers(parts)
 	if err != nil {
@@ -28,13 +29,14 @@ func Merge(
 		return reports.Suite{}, err
 	}
 	defer d.Close()
+	d.Nights = nights
 	if l == nil {
 		return d.Merge(ctx, parts, nil, show).Suite, nil
 	}
 
 	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, result) }
 	writeLedger := func(result record.Result) error {
-		addFindings(l, result.Findings)
+		addFindings(l, result.Searched)
 		relocate(out, l)
 		return sys.Replace(filepath.Join(out, ledger.File), l.Encode)
 	}

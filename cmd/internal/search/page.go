@@ -77,6 +77,12 @@ func writePage(w io.Writer, dir string, l *ledger.Ledger, result record.Result) 
 	p.Latest = slices.Clone(l.Searches[max(0, len(l.Searches)-mostSearches):])
 	slices.Reverse(p.Latest)
 	p.addFindings()
+	p.Result.Findings = slices.Clone(result.Findings)
+	for i, f := range result.Findings {
+		if p.Link(f.Dir) == "" {
+			p.Result.Findings[i].Dir = ""
+		}
+	}
 	p.Seconds, p.Pairs = pairs(l)
 	for _, name := range slices.Sorted(maps.Keys(l.Features)) {
 		p.Groups = append(p.Groups, groupOf(name, l.Features[name]))
@@ -97,7 +103,7 @@ func (p *page) addFindings() {
 		}
 		f.Dir = o.Dir
 		row := p.row(o.Name, f)
-		row.Carried = slices.ContainsFunc(p.Result.Findings, func(f record.Finding) bool {
+		row.Carried = slices.ContainsFunc(p.Result.Searched, func(f record.Finding) bool {
 			return f.Signature == o.Name && f.Carried == f.Runs
 		})
 		p.Current = append(p.Current, row)

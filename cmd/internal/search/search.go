@@ -27,7 +27,10 @@ type Search struct {
 	Args   []string
 	Tested record.Identity
 	// Pin are further arguments, which select the snapshot of a working tree and are no part of any command.
-	Pin []string
+	Pin    []string
+	Nights record.Nights
+	// Repeater, if set, repeats the open findings of earlier nights first.
+	Repeater *record.Repeater
 	// Base may be nil.
 	Base *Base
 	// Target is the name under which the ledger knows the target.
@@ -140,6 +143,11 @@ func (s *state) search(ctx context.Context) (err error) {
 		}
 	}
 	s.began = time.Now()
+	if s.Repeater != nil {
+		if err := s.Repeater.Run(ctx, s.dir); err != nil {
+			return err
+		}
+	}
 
 	errorsInARow := 0
 	for errorsInARow < maxErrorsInARow && ctx.Err() == nil && s.hasTimeToRun() {
@@ -156,7 +164,7 @@ func (s *state) search(ctx context.Context) (err error) {
 		} else {
 			errorsInARow = 0
 		}
-		failedFast := s.FailFast && run.End.Status == reports.Failed
+		failedFast := s.FailFast && run.End.Status == reports.Failed && s.dir.Result().Worst() == reports.Failed
 		if failedFast || s.Enough != nil && s.Enough(run) {
 			break
 		}
@@ -256,7 +264,7 @@ func (s *state) isExample(end record.End) bool {
 
 func (s *state) argsOf(seed uint64) []string {
 	args := append(slices.Clone(s.Args), "--seed="+strconv.FormatUint(seed, 10))
-	if s.FailFast && s.Base == nil { // a bug of the base must not cut the runs short
+	if s.FailFast && s.Base == nil && len(s.Nights.Accepted) == 0 { // a bug that does not count must not cut the runs short
 		args = append(args, "--fail-fast")
 	}
 	return args

@@ -318,7 +318,7 @@ func finish(t *testing.T, s Search) reports.Suite {
 func merge(t *testing.T, out string, dirs ...string) reports.Suite {
 	parts, err := record.LoadParts(t.Context(), &recordtest.System{}, dirs)
 	require.NoError(t, err)
-	result, err := Merge(t.Context(), &recordtest.System{}, out, parts, nil)
+	result, err := Merge(t.Context(), &recordtest.System{}, record.Nights{}, out, parts, nil)
 	require.NoError(t, err)
 	return result
 }

@@ -302,7 +302,7 @@ func (s *simulation) merge(dirs []string, f fault) (out string, shown *reports.S
 	shown, hit = s.execute(out, f, func(ctx context.Context, sys record.System, show func(record.Result)) error {
 		parts, err := record.LoadParts(ctx, sys, dirs)
 		if err == nil {
-			_, err = Merge(ctx, sys, out, parts, show)
+			_, err = Merge(ctx, sys, record.Nights{}, out, parts, show)
 		}
 		return err
 	})

@@ -148,6 +148,7 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		s.Reason = r.Reason
 	default:
 		s.Verdict = checking.Valid
+		s.Complete = []string{"log"}
 	}
 
 	var findings []checking.Finding
@@ -155,7 +156,7 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		anomaly := checking.Anomaly{Why: "<b>" + signature + "</b> happened."}
 		findings = append(findings, checking.Finding{Signature: signature, Anomaly: anomaly})
 	}
-	return record.Results{Summary: s, Results: []checking.Result{{Findings: findings}}}
+	return record.Results{Summary: s, Results: []checking.Result{{Checker: "log", Reason: s.Reason, Findings: findings}}}
 }
 
 // Check implements [record.System]. A run without results was cut short.

@@ -1,0 +1,390 @@
+// Package memory is the directory that outlives a night. It has the findings of all nights with their evidence, the
+// reports of the latest nights, the ledgers of searches, and the page that shows them.
+//
+// Package record decides the state of a finding. This package only stores it, in plain files that survive a CI cache.
+package memory
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// The contents of the directory. The state is written twice, so that one damaged file costs nothing.
+const (
+	File        = "memory.json"
+	backupFile  = "memory.backup.json"
+	nightsDir   = "nights"
+	findingsDir = "findings"
+	ledgersDir  = "ledgers"
+)
+
+const version = 1
+
+// These bound the state. Open findings are never forgotten.
+const (
+	maxNights      = 1000
+	detailedNights = 30 // of each job, with the status of each test case
+	maxClosed      = 300
+)
+
+// state is the content of [File].
+type state struct {
+	Version  int       `json:"version"`
+	Findings []finding `json:"findings"`
+	Nights   []night   `json:"nights"` // oldest first
+	// Latest has, by the name of its job, the last result without its findings and its passed outcomes.
+	Latest map[string]reports.Suite `json:"latest"`
+	// Sizes has the bytes of each stored run or night, by its directory.
+	Sizes map[string]int64 `json:"sizes"`
+}
+
+type finding struct {
+	record.Tracked
+	// Added is the start of the night that last changed it. Before is what it was until then, or nil if it did not
+	// exist. With them, a night that is added again replaces itself.
+	Added  time.Time       `json:"added"`
+	Before *record.Tracked `json:"before,omitempty"`
+}
+
+type night struct {
+	Name    string                 `json:"name"`
+	Started time.Time              `json:"started"`
+	Status  reports.Status         `json:"status"`
+	Counts  map[reports.Status]int `json:"counts"`
+	// Cases has the worst status of each class of test cases.
+	Cases map[string]reports.Status `json:"cases,omitempty"`
+	// Pending is the job's directory, relative to the memory, until the night is complete.
+	Pending string `json:"pending,omitempty"`
+}
+
+// unsafe matches what a name of a file must not contain.
+var unsafe = regexp.MustCompile(`[^A-Za-z0-9._+-]+|^\.+`)
+
+// dir returns the directory of the night's reports.
+func (n night) dir() string {
+	name := unsafe.ReplaceAllString(n.Name, "-")
+	return filepath.Join(nightsDir, fmt.Sprintf("%s-%.100s", n.Started.UTC().Format("20060102T150405.000"), name))
+}
+
+func evidenceOf(t record.Tracked) string { return filepath.Join(findingsDir, t.Example.ID) }
+
+// Options say how a job uses a memory.
+type Options struct {
+	// Limit is the size of the directory, in bytes.
+	Limit int64
+	// ReadOnly is set for a shard, whose merge adds the night.
+	ReadOnly bool
+}
+
+// A Memory implements [record.Memory].
+type Memory struct {
+	Options
+	state
+	path string
+	sys  record.System
+	// unusable says why nothing may be written.
+	unusable error
+	unlock   func() error
+	warnings []string
+}
+
+// Open reads and locks a memory. It does not fail, because no fault of the memory may keep a night from running:
+// [Memory.Recall] has its warnings, and [Memory.Keep] its error.
+func Open(ctx context.Context, sys record.System, path string, o Options) *Memory {
+	m := &Memory{Options: o, path: path, sys: sys, unlock: func() error { return nil }}
+	if !o.ReadOnly {
+		m.unusable = m.lock()
+	}
+	m.read()
+	if m.Latest == nil {
+		m.Latest = map[string]reports.Suite{}
+	}
+	if m.writable() {
+		m.takeStock()
+		m.completeNights(ctx)
+	}
+	return m
+}
+
+func (m *Memory) writable() bool { return !m.ReadOnly && m.unusable == nil }
+
+func (m *Memory) lock() error {
+	if err := os.MkdirAll(m.path, 0o755); err != nil {
+		return err
+	}
+	page, _ := os.ReadFile(filepath.Join(m.path, reports.IndexFile)) // there may be none
+	if !bytes.HasPrefix(page, []byte(pageStart)) && !strings.HasPrefix(pageStart, string(page)) {
+		return fmt.Errorf("its %s is not the page of a memory; give --memory a directory of its own", reports.IndexFile)
+	}
+	unlock, err := dirlock.Try(m.path)
+	if err == nil {
+		m.unlock = unlock
+	}
+	return err
+}
+
+// Close unlocks the directory.
+func (m *Memory) Close() error { return m.unlock() }
+
+func (m *Memory) warn(format string, args ...any) {
+	m.warnings = append(m.warnings, fmt.Sprintf(format, args...))
+}
+
+// read reads the first copy of the state that is whole, and sets damaged ones aside.
+func (m *Memory) read() {
+	for _, name := range []string{File, backupFile} {
+		path := filepath.Join(m.path, name)
+		switch s, err := readState(path); {
+		case s.Version > version:
+			m.unusable = fmt.Errorf("%s has version %d, but this sunder reads only version %d", path, s.Version, version)
+			m.warn("%v", m.unusable)
+			return
+		case err == nil:
+			m.state = s
+			return
+		case !errors.Is(err, fs.ErrNotExist):
+			m.warn("%s is damaged: %v", path, err)
+			if m.writable() {
+				m.unusable = m.sys.Copy(path+".damaged", path)
+			}
+		}
+	}
+	m.warn("%s has no memory of earlier nights, so every finding is new. Unless this is the first night, make sure "+
+		"that the job keeps that directory", m.path)
+}
+
+func readState(path string) (s state, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return s, err
+	}
+	if err := json.Unmarshal(text, &s); err != nil {
+		return s, err
+	}
+	if s.Version < 1 {
+		return s, errors.New("it has no version")
+	}
+	for _, f := range s.Findings {
+		for _, t := range []*record.Tracked{&f.Tracked, f.Before} {
+			if t != nil && (t.Example.ID == "" || unsafe.MatchString(t.Example.ID)) {
+				return s, fmt.Errorf("%q is not the name of a run", t.Example.ID)
+			}
+		}
+	}
+	return s, nil
+}
+
+// completeNights adds the last runs of the nights that were killed, if their directories are still there.
+func (m *Memory) completeNights(ctx context.Context) {
+	for _, n := range slices.Clone(m.Nights) {
+		dir := filepath.Join(m.path, n.Pending)
+		if n.Pending == "" || !record.Exists(dir) {
+			continue
+		}
+		r, err := record.Load(ctx, m.sys, dir)
+		if err == nil && r.Result().Started.Equal(n.Started) {
+			accepted := r.Background.Accepted
+			r.Background = m.Recall(dir, n.Started)
+			r.Background.Accepted = accepted
+			err = m.Keep(dir, r.Result(), true)
+		}
+		if err != nil {
+			m.warn("the unfinished night in %s could not be completed: %v", dir, err)
+		}
+	}
+}
+
+// Recall implements [record.Memory].
+func (m *Memory) Recall(dir string, started time.Time) record.Background {
+	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
+	for _, f := range m.before(started) {
+		b.Findings = append(b.Findings, f.Tracked)
+	}
+	return b
+}
+
+// before returns the findings without what a night has added to them.
+func (m *Memory) before(started time.Time) (all []finding) {
+	for _, f := range m.Findings {
+		switch {
+		case !f.Added.Equal(started):
+			all = append(all, f)
+		case f.Before != nil:
+			all = append(all, finding{Tracked: *f.Before})
+		}
+	}
+	return all
+}
+
+// relative returns the path from one directory to another.
+func relative(from, to string) string {
+	absFrom, fromErr := filepath.Abs(from)
+	absTo, toErr := filepath.Abs(to)
+	path, err := filepath.Rel(absFrom, absTo)
+	if errors.Join(fromErr, toErr, err) != nil {
+		return to
+	}
+	return path
+}
+
+// Keep implements [record.Memory].
+func (m *Memory) Keep(dir string, r record.Result, complete bool) (err error) {
+	if m.ReadOnly {
+		return nil
+	}
+	if m.unusable != nil {
+		return fmt.Errorf("the night was not added to %s: %w", m.path, m.unusable)
+	}
+
+	n := nightOf(r.Suite)
+	if !complete {
+		n.Pending = relative(m.path, dir)
+	}
+	m.addNight(n, r.Suite)
+	m.addFindings(r)
+
+	// The state comes first, because the copies may fill the disk.
+	err = errors.Join(m.save(File), m.storeEvidence(dir, r.Tracked), m.storeLedger(dir))
+	if complete {
+		err = errors.Join(err, m.storeNight(n, dir, r))
+	}
+	err = errors.Join(err, m.prune(), m.save(File), m.save(backupFile))
+
+	page := filepath.Join(m.path, reports.IndexFile)
+	if pageErr := m.sys.Replace(page, m.writePage); pageErr != nil {
+		return errors.Join(err, pageErr, m.sys.Remove(page))
+	}
+	return err
+}
+
+func (m *Memory) save(name string) error {
+	m.Version = version
+	return m.sys.Replace(filepath.Join(m.path, name), func(w io.Writer) error { return json.NewEncoder(w).Encode(m.state) })
+}
+
+func nightOf(s reports.Suite) night {
+	n := night{
+		Name: s.Name, Started: s.Started, Status: s.Worst(), Counts: map[reports.Status]int{},
+		Cases: map[string]reports.Status{},
+	}
+	for _, status := range slices.Backward(reports.Statuses()) {
+		for _, o := range s.Outcomes {
+			if o.Status != status {
+				continue
+			}
+			n.Counts[status]++
+			if !o.Part && o.Class != record.FindingsClass && o.Class != string(status) && o.Class != record.RunsClass {
+				n.Cases[o.Class] = status
+			}
+		}
+	}
+	return n
+}
+
+// addNight adds a night, or replaces an earlier state of it.
+func (m *Memory) addNight(n night, s reports.Suite) {
+	m.Nights = slices.DeleteFunc(m.Nights, func(other night) bool { return other.Started.Equal(n.Started) })
+	m.Nights = append(m.Nights, n)
+	slices.SortStableFunc(m.Nights, func(a, b night) int { return a.Started.Compare(b.Started) })
+	m.Nights = m.Nights[max(0, len(m.Nights)-maxNights):]
+
+	later := map[string]int{}
+	for i, other := range slices.Backward(m.Nights) {
+		if later[other.Name] >= detailedNights {
+			m.Nights[i].Cases = nil
+		}
+		later[other.Name]++
+	}
+
+	delete(m.Latest, "") // a merge without any shard has no name, so no night would follow it
+	if !s.Started.Before(m.Latest[s.Name].Started) {
+		s.Findings = nil
+		s.OtherDirs = nil
+		s.Outcomes = slices.DeleteFunc(slices.Clone(s.Outcomes), func(o reports.Outcome) bool {
+			return o.Status == reports.Passed
+		})
+		m.Latest[s.Name] = s
+	}
+	const retired = 8 * 24 * time.Hour // a job may run weekly
+	maps.DeleteFunc(m.Latest, func(_ string, last reports.Suite) bool { return n.Started.Sub(last.Started) > retired })
+}
+
+func (m *Memory) addFindings(r record.Result) {
+	m.Findings = m.before(r.Started)
+	for _, t := range r.Tracked {
+		f := finding{Tracked: t, Added: r.Started}
+		f.Dir = ""
+		if i := slices.IndexFunc(m.Findings, func(old finding) bool { return old.Key() == t.Key() }); i >= 0 {
+			f.Before = new(m.Findings[i].Tracked)
+			m.Findings[i] = f
+		} else {
+			m.Findings = append(m.Findings, f)
+		}
+	}
+
+	slices.SortStableFunc(m.Findings, func(a, b finding) int { return b.Night.Compare(a.Night) })
+	closed := 0
+	m.Findings = slices.DeleteFunc(m.Findings, func(f finding) bool {
+		if f.State != reports.StateClosed {
+			return false
+		}
+		closed++
+		return closed > maxClosed
+	})
+}
+
+func (m *Memory) ledgerPath(target string) string {
+	return filepath.Join(m.path, ledgersDir, unsafe.ReplaceAllString(target, "-")+".json")
+}
+
+// Ledger returns the ledger of a target's searches, which is empty if there is none.
+func (m *Memory) Ledger(target string) *ledger.Ledger {
+	l := ledger.New(target)
+	stored, err := ledger.Read(m.ledgerPath(target))
+	if err == nil {
+		err = l.Merge(stored)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		m.warn("the search does not know what earlier nights have tried: %v", err)
+	}
+	return l
+}
+
+// storeLedger merges the ledger of a search into that of its target.
+func (m *Memory) storeLedger(dir string) error {
+	own, err := ledger.Read(dir)
+	if err != nil {
+		return nil //nolint:nilerr // a suite has none, and a search reports a damaged one
+	}
+	l := m.Ledger(own.Target)
+	if err := errors.Join(l.Merge(own), os.MkdirAll(filepath.Join(m.path, ledgersDir), 0o755)); err != nil {
+		return err
+	}
+	return m.sys.Replace(m.ledgerPath(own.Target), l.Encode)
+}
+
+// LedgerInput returns the path of the ledger that the example of a finding had, or "" if there is none.
+func (m *Memory) LedgerInput(t record.Tracked) string {
+	path := filepath.Join(m.path, evidenceOf(t), ledger.InputFile)
+	if _, err := ledger.Read(path); err != nil {
+		return ""
+	}
+	return path
+}

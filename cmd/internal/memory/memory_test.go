@@ -1,0 +1,279 @@
+package memory
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+var (
+	valid = recordtest.Run{}
+	slow  = recordtest.Run{Reason: checking.TestedTooLittle}
+	bugA  = recordtest.Run{Signatures: []string{"log/a"}}
+	bugAB = recordtest.Run{Signatures: []string{"log/a", "log/b"}}
+)
+
+// A nightly job has one test case for each run that a night is given.
+type nightly struct {
+	*testing.T
+	Options
+	path, out string
+	accepted  record.Accepted
+	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
+	repeat *recordtest.Run
+	killed bool
+}
+
+func newNightly(t *testing.T) *nightly {
+	return &nightly{T: t, Options: Options{Limit: 100 << 20}, path: filepath.Join(t.TempDir(), "memory")}
+}
+
+func (n *nightly) night(runs ...recordtest.Run) record.Result {
+	n.out = n.TempDir()
+	return n.resume(runs...)
+}
+
+func (n *nightly) resume(runs ...recordtest.Run) record.Result {
+	sys := &recordtest.System{}
+	sys.Next = func(args []string) recordtest.Run {
+		if args != nil {
+			return *n.repeat
+		}
+		return runs[len(sys.Calls)-1]
+	}
+	sys.Recorded = func(recordtest.Run) {
+		if n.killed && len(sys.Calls) == len(runs) {
+			sys.BeforeWrite = func(bool) error { return os.ErrProcessDone }
+		}
+	}
+	plan := record.Plan{Kind: record.Suite, Name: "night", Started: time.Now(), Tested: record.Identity{"target": "v1"}}
+	for i := range runs {
+		plan.Cases = append(plan.Cases, reports.Outcome{Name: fmt.Sprint("seed ", i), Class: "store", Expect: "valid"})
+	}
+
+	m := Open(n.Context(), sys, n.path, n.Options)
+	defer m.Close()
+	d, err := record.Open(n.Context(), sys, n.out)
+	require.NoError(n, err)
+	defer d.Close()
+	d.Nights = record.Nights{Memory: m, Accepted: n.accepted}
+	runner := record.Runner{Jobs: 1, Args: func(int) []string { return nil }, AtMost: func(int) time.Duration { return time.Hour }}
+	err = runner.Run(n.Context(), d, plan)
+	if err == nil && n.repeat != nil {
+		err = record.Repeater{Budget: time.Hour, Plan: func(context.Context, record.Tracked) (record.RepeatRun, error) {
+			require.NotEqual(n, reports.Passed, d.Result().Worst(), "a repeat may still fail")
+			return record.RepeatRun{Args: []string{"repeat"}, AtMost: time.Hour}, nil
+		}}.Run(n.Context(), d)
+	}
+	return d.Finish(n.Context(), err, nil)
+}
+
+func (n *nightly) page() string {
+	text, err := os.ReadFile(filepath.Join(n.path, reports.IndexFile))
+	require.NoError(n, err)
+	_, body, _ := strings.Cut(string(text), "<body>")
+	return body
+}
+
+func morning(r record.Result) string {
+	text := string(r.Worst())
+	for _, f := range r.Findings {
+		text += fmt.Sprintf("; %s %s %d/%d", f.State, f.Signature, f.Hits, f.Runs)
+	}
+	return text
+}
+
+func TestTheLifeOfAFinding(t *testing.T) {
+	n := newNightly(t)
+	require.Equal(t, "unknown", morning(n.night(slow, valid)))
+	require.Equal(t, "failed; new log/a 1/2", morning(n.night(bugA, valid)))
+	require.Equal(t, "failed; new log/a 1/2", morning(n.resume(valid, valid)), "a night counts once")
+	require.Equal(t, "passed; ongoing log/a 1/4", morning(n.night(valid, valid)))
+	require.NotContains(t, n.page(), `<header class="valid"`)
+
+	for _, inconclusive := range []recordtest.Run{slow, {CannotStart: true}} {
+		n.repeat = &inconclusive
+		result := n.night(valid)
+		require.Zero(t, result.Findings[0].CleanRepeats)
+		require.Contains(t, result.Warnings[0], "log/a was not tested again")
+	}
+
+	n.repeat = &valid // the one hit lies among the first 2 of 40 runs with a probability of 5 %
+	require.Equal(t, "passed; no longer reproduced log/a 1/45", morning(n.night(valid)))
+	require.Contains(t, n.page(), "38 clean repeats; at its rate of 1 in 2")
+	require.Contains(t, n.page(), `<header class="valid"`)
+	require.Equal(t, "passed", morning(n.night(valid)))
+
+	require.Equal(t, "failed; returned log/a 1/11", morning(n.night(bugA)), "clean repeats do not close it at once")
+	n.repeat = &bugA
+	require.Equal(t, "failed; ongoing log/a 4/15", morning(n.night(valid)), "a repeat can fail the night")
+}
+
+func TestSignaturesOfTheSameRunsShareARow(t *testing.T) {
+	n := newNightly(t)
+	require.Equal(t, "log/a", n.night(bugAB, bugA).Findings[1].With)
+	require.Contains(t, n.page(), "Findings: 1 new")
+	n.night(recordtest.Run{Signatures: []string{"log/b"}})
+	require.Contains(t, n.page(), "Findings: 2 ongoing")
+}
+
+func TestTheNextNightCompletesAKilledOne(t *testing.T) {
+	n := newNightly(t)
+	n.night(valid)
+	n.killed = true
+	n.night(valid, bugA)
+	require.Contains(t, n.page(), "did not finish")
+
+	n.killed = false
+	result := n.night(valid)
+	require.Equal(t, "passed; new log/a 1/3", morning(result))
+	require.FileExists(t, filepath.Join(n.out, result.Findings[0].Dir, reports.ResultsFile))
+}
+
+func TestPassDespite(t *testing.T) {
+	for want, run := range map[string]recordtest.Run{
+		"passed; accepted log/a 1/1":                {Signatures: bugA.Signatures, Reason: checking.StoppedAtFinding},
+		"unknown; accepted log/a 1/1":               {Signatures: bugA.Signatures, Reason: checking.NodeExited},
+		"not run; accepted log/a 1/1":               {Signatures: bugA.Signatures, Dies: true},
+		"failed; new log/b 1/1; accepted log/a 1/1": bugAB,
+		"failed; new log/c 1/1; accepted log/a 1/1": {Signatures: bugA.Signatures, Behind: []string{"log/c"}},
+	} {
+		n := newNightly(t)
+		n.accepted = record.Accepted{"log/a": "ticket 7"}
+		require.Equal(t, want, morning(n.night(run)))
+		require.Contains(t, n.page(), "ticket 7")
+		require.Equal(t, run.Reason == checking.StoppedAtFinding, strings.Contains(n.page(), "log stopped early"), want)
+	}
+}
+
+func TestADamagedMemoryHidesNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		files       map[string]string
+		state, says string
+		kept        bool
+	}{
+		"one copy":        {map[string]string{File: "{"}, "ongoing", "is damaged", false},
+		"both copies":     {map[string]string{File: "{", backupFile: ""}, "new", "no memory of earlier nights", false},
+		"a path":          {map[string]string{File: `{"version":1,"findings":[{"example":{"id":"../x"}}]}`}, "ongoing", "is damaged", false},
+		"a later release": {map[string]string{File: `{"version":2}`}, "new", "was not added", true},
+		"a foreign page":  {map[string]string{reports.IndexFile: "<h1>mine</h1>"}, "ongoing", "was not added", true},
+	} {
+		n := newNightly(t)
+		n.night(bugA)
+		for file, text := range c.files {
+			require.NoError(t, os.WriteFile(filepath.Join(n.path, file), []byte(text), 0o644))
+		}
+		result := n.night(bugA)
+		require.Contains(t, morning(result), "failed; "+c.state, name)
+		require.Contains(t, fmt.Sprint(result.Warnings, result.Outcomes), c.says, name)
+		for file, text := range c.files {
+			if !c.kept {
+				file += ".damaged"
+			}
+			stored, err := os.ReadFile(filepath.Join(n.path, file))
+			require.NoError(t, err)
+			require.Equal(t, text, string(stored), name)
+		}
+	}
+}
+
+func TestAShardOnlyReads(t *testing.T) {
+	n := newNightly(t)
+	n.ReadOnly = true
+	require.Equal(t, "failed; new log/a 1/1", morning(n.night(bugA)))
+	require.NoDirExists(t, n.path)
+}
+
+func TestTheLimitSparesEvidenceAndForeignFiles(t *testing.T) {
+	n := newNightly(t)
+	n.Limit = 200 << 10
+	first := filepath.Join(n.path, nightOf(n.night(bugA).Suite).dir())
+	foreign := []string{filepath.Join(first, "notes"), filepath.Join(n.path, nightsDir, "1-mine", "notes")}
+	for _, path := range foreign {
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		require.NoError(t, os.WriteFile(path, nil, 0o644))
+	}
+
+	var last record.Result
+	for range 15 {
+		last = n.night(valid)
+	}
+	require.NoFileExists(t, filepath.Join(first, reports.SuiteFile))
+	require.FileExists(t, filepath.Join(n.path, nightOf(last.Suite).dir(), reports.SuiteFile))
+	require.FileExists(t, filepath.Join(n.out, last.Findings[0].Dir, "history.jsonl"))
+	for _, path := range foreign {
+		require.FileExists(t, path)
+	}
+	var size int64
+	require.NoError(t, filepath.Walk(n.path, func(_ string, info fs.FileInfo, err error) error {
+		if info.Mode().IsRegular() {
+			size += info.Size()
+		}
+		return err
+	}))
+	require.LessOrEqual(t, size, n.Limit)
+}
+
+// Each night has 200 test cases with a report each. Every week brings a finding that stays open. The limit holds about
+// 25 nights, so that both cases remove one.
+func BenchmarkAddANight(b *testing.B) {
+	const runs = 200
+	out, path := b.TempDir(), b.TempDir()
+	sys := &recordtest.System{Next: func([]string) recordtest.Run { return valid }}
+	for i := range runs {
+		dir := filepath.Join(out, fmt.Sprint(i))
+		require.NoError(b, os.Mkdir(dir, 0o755))
+		_, err := sys.Run(b.Context(), dir, nil)
+		require.NoError(b, err)
+	}
+
+	nights := 0
+	add := func() {
+		nights++
+		j := record.Job{State: record.Finished}
+		j.Name = "night"
+		j.Started = time.Unix(0, 0).AddDate(0, 0, nights)
+		for i := range runs {
+			name := fmt.Sprint("etcd@v3.7.5/docker/kv,register/partition,kill ", i)
+			j.Cases = append(j.Cases, reports.Outcome{Name: name, Class: name})
+			end := &record.End{Status: reports.Passed, Server: "etcd@v3.7.5"}
+			if i == 0 {
+				end.Status = reports.Failed
+				end.Violations = []record.Violation{{Signature: fmt.Sprint("log/", nights/7), Why: strings.Repeat("word ", 50)}}
+			}
+			j.Attempts = append(j.Attempts, record.Attempt{Role: record.OfCase, Case: i, Dir: fmt.Sprint(i), Started: j.Started, End: end})
+		}
+		m := Open(b.Context(), record.Machine{}, path, Options{Limit: 10 << 20})
+		defer m.Close()
+		r := record.Record{Jobs: []record.Job{j}, Background: m.Recall(out, j.Started)}
+		require.NoError(b, m.Keep(out, r.Result(), true))
+	}
+
+	for _, after := range []int{30, 365} {
+		b.Run(fmt.Sprint("after=", after), func(b *testing.B) {
+			for nights < after {
+				add()
+			}
+			for b.Loop() {
+				add()
+			}
+			var usage syscall.Rusage
+			require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+			b.ReportMetric(float64(usage.Maxrss)/1024, "peak-MiB") // Linux counts in KiB
+			b.ReportMetric(float64(sizeOf(path, []string{reports.IndexFile}))/1024, "page-KiB")
+		})
+	}
+}

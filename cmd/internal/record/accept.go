@@ -1,0 +1,47 @@
+package record
+
+import (
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// Accepted has, by signature, the reasons for the findings despite which a job passes.
+type Accepted map[string]string
+
+// apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
+// without them, except that a checker may have stopped at one. The violations remain, so the run still shows as invalid.
+func (reasons Accepted) apply(e End) End {
+	counts := func(v Violation) bool { return reasons[v.Signature] == "" }
+	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
+		return e
+	}
+
+	rest := *e.Excused
+	e.accepted = true
+	if rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding {
+		e.Status = reports.Passed
+		e.Why = "Invalid, but accepted: " + e.Why
+		return e
+	}
+	e.Status = rest.Status
+	e.Reason = rest.Reason
+	e.Exits = rest.Exits
+	e.Why = "Apart from its accepted violations: " + rest.Why
+	return e
+}
+
+// applyTo returns a job whose attempts of test cases have the ends that count. Those of a search depend on its base.
+func (reasons Accepted) applyTo(j Job) Job {
+	if len(reasons) == 0 {
+		return j
+	}
+	j.Attempts = slices.Clone(j.Attempts)
+	for i, a := range j.Attempts {
+		if a.Role == OfCase && a.End != nil {
+			j.Attempts[i].End = new(reasons.apply(*a.End))
+		}
+	}
+	return j
+}
