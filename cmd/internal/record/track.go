@@ -79,7 +79,7 @@ const (
 //
 // This is Fisher's exact test. If nothing has changed, the hits are equally likely to lie anywhere among the runs and
 // the repeats. The probability that all lie among the runs is C(runs, hits) / C(runs+repeats, hits). Unlike the plain
-// rate, that allows for how little a few hits say: a single one in 8 runs needs 152 repeats, and four need 7.
+// rate, that allows for how little a few hits say: a single one in 8 runs needs 152 repeats, and four need 8.
 func neededRepeats(hits, runs int) (repeats int) {
 	const rounding = 1e-9
 	for p := 1.0; p > luck+rounding && repeats < maxCleanRepeats; {
