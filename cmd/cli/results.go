@@ -125,7 +125,7 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	}
 	for _, f := range s.Findings {
 		line := fmt.Sprintf("%s: %s in %s: %s. %s", f.State, f.Signature, f.Target, f.Progress(), f.Unchecked)
-		fmt.Fprintln(w, console.OneLine(line))
+		fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line)))
 	}
 	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
 		heading, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),

@@ -331,6 +331,9 @@ func (m *Memory) addFindings(r record.Result) {
 	for _, t := range r.Tracked {
 		f := finding{Tracked: t, Added: r.Started}
 		f.Dir = ""
+		if t.Dir != "" {
+			f.Command = record.Relocate(t.Command, m.path, map[string]string{t.Dir: evidenceOf(t)})
+		}
 		if i := slices.IndexFunc(m.Findings, func(old finding) bool { return old.Key() == t.Key() }); i >= 0 {
 			f.Before = new(m.Findings[i].Tracked)
 			m.Findings[i] = f

@@ -16,7 +16,7 @@ type Result struct {
 	reports.Suite
 	// Tracked has the findings as a memory keeps them.
 	Tracked []Tracked
-	// Searched has the findings of searches and repeats. Each has an outcome of its own.
+	// Searched has the findings of searches and repeats.
 	Searched []Finding
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
 	Inconclusive []reports.Outcome

@@ -212,7 +212,14 @@ func (s *searches) addTo(r *Result) {
 			f.Why = strings.TrimSuffix(f.Why, ".") + ". " + remark.Text
 		}
 		r.Searched = append(r.Searched, f)
-		r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
+
+		// A suite's repeat gets an outcome only if it fails the suite for a further reason.
+		hasFailed := func(o reports.Outcome) bool {
+			return o.Status == reports.Failed && slices.Contains(strings.Fields(o.Signatures), signature)
+		}
+		if s.plan.Kind == Search || f.fails && !slices.ContainsFunc(r.Outcomes, hasFailed) {
+			r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
+		}
 	}
 
 	examples := map[checking.Reason]int{}

@@ -105,6 +105,8 @@ type night struct {
 	hits  map[string][]hit
 	clean map[string][]string
 	keys  []string // of hits, in order
+	// repeats counts the repeats with a verdict, by the ID of their example.
+	repeats map[string]int
 	// runs counts the attempts with a verdict, other than repeats, by job and class.
 	runs    map[[2]string]int
 	caveats Tally
@@ -113,6 +115,7 @@ type night struct {
 func newNight() *night {
 	return &night{
 		jobs: map[string]bool{}, hits: map[string][]hit{}, clean: map[string][]string{}, runs: map[[2]string]int{},
+		repeats: map[string]int{},
 	}
 }
 
@@ -129,6 +132,9 @@ func (n *night) add(p Plan, a Attempt) {
 		if a.End.Status == reports.Passed || len(a.End.Violations) > 0 {
 			n.runs[[2]string{p.Name, class}]++
 		}
+	}
+	if a.Role == Repeat && len(a.End.Lacks)+len(a.End.Violations) > 0 {
+		n.repeats[a.Example]++
 	}
 	for _, signature := range a.End.Lacks {
 		key := target + " " + signature
@@ -214,9 +220,11 @@ func (n *night) update(t *Tracked) {
 		t.Night = n.started
 	}
 
-	t.Repeats += clean + repeatsOf(t.Example, hits)
-	t.RepeatHits += repeatsOf(t.Example, hits)
-	t.Runs += n.runsFor(t.Example, hits) + clean
+	// A repeat that found something else may not be clean, but it lowers the rate.
+	repeats, repeatHits := n.repeats[t.Example.ID], repeatsOf(t.Example, hits)
+	t.Repeats += repeats
+	t.RepeatHits += repeatHits
+	t.Runs += n.runsFor(t.Example, hits) + repeats - repeatHits
 	if len(hits) > 0 {
 		t.addHits(hits)
 		return
@@ -261,7 +269,7 @@ func (t *Tracked) choose(h hit) {
 	id := h.Started.UTC().Format("20060102T150405.000000")
 	t.Example = Example{ID: fmt.Sprintf("%s-%d", id, h.Number), Job: h.job, Class: h.class, Settings: h.End.Settings}
 	t.Repeats = 0
-	t.Sentence = prose.Capital(foreign.Clip(h.Why, maxSentence))
+	t.Sentence = foreign.Clip(strings.TrimSuffix(h.Why, ".")+".", maxSentence)
 	t.Command = h.Command
 	t.Dir = h.Dir
 }
