@@ -203,7 +203,7 @@ func (f *listFlags) printOverview(p console.Printer) error {
 		case "matrix":
 			text = "the combinations of target, workload, fleet and fault that work"
 		case "features":
-			text = "the optional interfaces of package harness/target that each target implements"
+			text = "the optional Go interfaces that each target implements"
 		}
 		rows = append(rows, console.Row{Name: part, Text: text})
 	}

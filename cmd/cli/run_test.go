@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -35,14 +36,17 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, filepath.Base(dir), latest)
 
-	// Checking the saved history gives the same results as the run.
+	// Checking the saved history gives the same results as the run. Only report asks Porcupine again.
 	judged, _, _ := strings.Cut(stdout, "VALID")
 	code, again, _ := typed(t, "check", dir)
 	require.Equal(t, child.Valid, code)
-	require.Contains(t, again, judged)
+	porcupine := regexp.MustCompile(`; Porcupine confirmed \d+ of \d+ (register )?keys`)
+	require.Regexp(t, porcupine, judged)
+	require.Contains(t, again, porcupine.ReplaceAllString(judged, ""))
 	require.NoError(t, os.Remove(report))
 	code, again, _ = typed(t, "report", dir)
 	require.Equal(t, child.Valid, code)
+	require.Regexp(t, porcupine, again)
 	require.Equal(t, report, lastLine(again))
 	require.FileExists(t, report)
 }
