@@ -2,10 +2,10 @@ package reports
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -18,8 +18,8 @@ type Figure struct {
 	B    float64 `json:"b"`    // its value in the second run
 	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
-	// Noise is the standard deviation of the figure across similar runs: all runs of the same test cases in the same
-	// directories. Runs is their number. Noise is 0 if there are fewer than three.
+	// Noise is the standard deviation of the figure within each side: among the runs of the same test case in the same
+	// directory. Runs is their number, without a side that has only one. Noise is 0 if there are fewer than three.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
 	// Caveat qualifies the values. Incomparable says that they were not measured alike, or that one is missing.
@@ -32,8 +32,11 @@ type Figure struct {
 // leastNoise is the number of runs needed to estimate the noise.
 const leastNoise = 3
 
+// HasNoise reports whether there were enough runs to estimate the noise.
+func (f Figure) HasNoise() bool { return f.Runs >= leastNoise }
+
 // Beyond reports whether the two runs differ by more than two standard deviations.
-func (f Figure) Beyond() bool { return f.Runs >= leastNoise && math.Abs(f.B-f.A) > 2*f.Noise }
+func (f Figure) Beyond() bool { return f.HasNoise() && math.Abs(f.B-f.A) > 2*f.Noise }
 
 // supersededFigure leaves out the slowest failovers.
 const supersededFigure = "a new leader after a fault"
@@ -70,65 +73,114 @@ func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 			return x, y, nil, err
 		}
 	}
-	others := map[string]Summary{}
-	for _, one := range []struct {
-		dir string
-		of  Summary
-	}{{a, x}, {b, y}} {
-		parent := filepath.Dir(one.dir)
-		entries, _ := os.ReadDir(parent) // without siblings, the noise is unknown
-		for _, e := range entries {
-			dir := filepath.Join(parent, e.Name())
-			if s, err := ReadSummary(dir); e.IsDir() && err == nil &&
-				(Found{Summary: s}).Cell() == (Found{Summary: one.of}).Cell() {
-				others[dir] = s
-			}
+
+	sides := [][]Summary{siblings(a, x)}
+	if !sameFile(filepath.Dir(a), filepath.Dir(b)) || !sameCase(x, y) {
+		sides = append(sides, siblings(b, y))
+	}
+	return x, y, compareRuns([]Summary{x}, []Summary{y}, sides), nil
+}
+
+func sameCase(x, y Summary) bool {
+	return x.Workload == y.Workload && Found{Summary: x}.Cell() == Found{Summary: y}.Cell()
+}
+
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
+}
+
+// siblings returns the runs of the same test case in the parent of a run's directory, including that run.
+func siblings(dir string, run Summary) (all []Summary) {
+	parent := filepath.Dir(dir)
+	entries, _ := os.ReadDir(parent) // without siblings, the noise is unknown
+	for _, e := range entries {
+		if s, err := ReadSummary(filepath.Join(parent, e.Name())); e.IsDir() && err == nil && sameCase(s, run) {
+			all = append(all, s)
 		}
 	}
+	return all
+}
+
+// compareRuns compares the means of two nonempty groups of runs. sides has the runs that show the noise.
+func compareRuns(a, b []Summary, sides [][]Summary) (all []Figure) {
 	for _, f := range figures {
-		figure := Figure{Name: f.name, Unit: f.unit, A: f.of(x), B: f.of(y), Runs: len(others)}
-		if len(others) >= leastNoise {
-			figure.Noise = deviation(others, f.of)
-		}
+		figure := Figure{Name: f.name, Unit: f.unit, A: mean(a, f.of), B: mean(b, f.of)}
+		figure.Noise, figure.Runs = pooledDeviation(sides, f.of)
 		figure.Superseded = f.name == supersededFigure
 		all = append(all, figure)
 	}
-	return x, y, append(all,
-		compareFailover("failover, median", x, y, others, func(s Summary) float64 { return s.Failover().Median.Seconds() }),
-		compareFailover("failover, max", x, y, others, func(s Summary) float64 { return s.Failover().Most.Seconds() }),
-	), nil
+	return append(all,
+		compareFailover("failover, median", a, b, sides, func(s Summary) float64 { return s.Failover().Median.Seconds() }),
+		compareFailover("failover, max", a, b, sides, func(s Summary) float64 { return s.Failover().Most.Seconds() }),
+	)
 }
 
 // compareFailover compares a statistic of the failover time. Only runs with the same clocks and timeouts are alike.
-func compareFailover(name string, x, y Summary, others map[string]Summary, of func(Summary) float64) Figure {
-	f := Figure{Name: name, Unit: "s", A: of(x), B: of(y), Caveat: x.TimingCaveat}
-	measured := func(s Summary) string {
-		if s.Failover().N == 0 {
-			return "not measured"
+func compareFailover(name string, a, b []Summary, sides [][]Summary, of func(Summary) float64) Figure {
+	i := slices.IndexFunc(a, func(s Summary) bool { return s.Failover().N > 0 && len(timedLike(s, b)) > 0 })
+	if i < 0 {
+		return Figure{
+			Name: name, Unit: "s", A: of(a[0]), B: of(b[0]),
+			Incomparable: true, Caveat: "A " + failoverTiming(a[0]) + ", B " + failoverTiming(b[0]),
 		}
-		return cmp.Or(s.TimingCaveat, "with real timing")
 	}
-	if x.Failover().N == 0 || measured(x) != measured(y) {
-		f.Incomparable, f.Caveat = true, "A "+measured(x)+", B "+measured(y)
-		return f
+
+	model := a[i]
+	f := Figure{Name: name, Unit: "s", Caveat: model.TimingCaveat}
+	f.A = mean(timedLike(model, a), of)
+	f.B = mean(timedLike(model, b), of)
+
+	var alike [][]Summary
+	for _, side := range sides {
+		alike = append(alike, timedLike(model, side))
 	}
-	alike := maps.Clone(others)
-	maps.DeleteFunc(alike, func(_ string, s Summary) bool { return measured(s) != measured(x) })
-	f.Runs = len(alike)
-	if f.Runs >= leastNoise {
-		f.Noise = deviation(alike, of)
-	}
+	f.Noise, f.Runs = pooledDeviation(alike, of)
 	return f
 }
 
-func deviation(runs map[string]Summary, of func(Summary) float64) float64 {
-	sum, squares, n := 0.0, 0.0, float64(len(runs))
-	for _, s := range runs {
-		v := of(s)
-		sum += v
-		squares += v * v
+func failoverTiming(s Summary) string {
+	if s.Failover().N == 0 {
+		return "not measured"
 	}
-	return math.Sqrt(max(0, (squares-sum*sum/n)/(n-1)))
+	return cmp.Or(s.TimingCaveat, "with real timing")
+}
+
+func timedLike(model Summary, runs []Summary) []Summary {
+	return slices.DeleteFunc(slices.Clone(runs), func(s Summary) bool { return failoverTiming(s) != failoverTiming(model) })
+}
+
+func mean(runs []Summary, of func(Summary) float64) float64 {
+	m := 0.0
+	for i, s := range runs {
+		m += (of(s) - m) / float64(i+1) // unlike a sum, this is exact for equal values
+	}
+	return m
+}
+
+// pooledDeviation returns the standard deviation of runs from the mean of their own side, so that a difference between
+// the sides does not count as noise. It also returns the number of runs that show a deviation.
+func pooledDeviation(sides [][]Summary, of func(Summary) float64) (deviation float64, runs int) {
+	squares := 0.0
+	freedom := 0
+	for _, side := range sides {
+		if len(side) < 2 {
+			continue
+		}
+		runs += len(side)
+		freedom += len(side) - 1
+
+		m := mean(side, of)
+		for _, s := range side {
+			d := of(s) - m
+			squares += d * d
+		}
+	}
+	if runs < leastNoise {
+		return 0, runs
+	}
+	return math.Sqrt(squares / float64(freedom)), runs
 }
 
 // Text formats a value of the figure with its unit.

@@ -32,17 +32,27 @@ type Found struct {
 	Batch string
 	// Superseded marks a run that its suite does not count; see [Suite].OtherDirs.
 	Superseded bool
-	ofSuite    bool
+	// Name is the class of the run's test case, if its entry in a suite has a name.
+	Name    string
+	ofSuite bool
 }
 
 // Cell returns the key of the run's test case: its target, fleet, number of nodes, workload, nemesis and variant.
-// Settings that were chosen at random are not part of it.
+// Settings that were chosen at random are not part of it. A test case with a name is identified by that alone.
 func (r Found) Cell() string {
+	if r.Name != "" {
+		return fmt.Sprintf("%q", r.Name)
+	}
+
+	workload := r.Workload
+	if r.AnyWorkload {
+		workload = ""
+	}
 	nodes := r.Nodes
 	if r.AnySize {
 		nodes = 0
 	}
-	return fmt.Sprintf("%q", []any{r.Target, r.Fleet, nodes, r.Workload, r.Nemesis, r.Variant})
+	return fmt.Sprintf("%q", []any{r.Target, r.Fleet, nodes, workload, r.Nemesis, r.Variant})
 }
 
 // Link returns the relative URL of the run's report, or of its directory if it has none.
@@ -207,6 +217,9 @@ func lost(suites []foundSuite) (list []Outcome) {
 func readRun(dir, name string, s foundSuite) (Found, error) {
 	said, listed := s.outcomes[name]
 	run := Found{Dir: name, Superseded: s.others[name], ofSuite: listed}
+	if said.Entry != "" {
+		run.Name = said.Class
+	}
 	r, err := readResults(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		run, err = deadRun(filepath.Join(dir, name), run)

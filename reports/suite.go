@@ -48,6 +48,10 @@ type Outcome struct {
 	Command string        `json:"command"`         // the command that repeats the run
 	Dir     string        `json:"dir,omitempty"`   // the run directory, relative to this file
 	Took    time.Duration `json:"took_ns"`         // the duration of the run
+	// ID is the name that a suite's test case has without --seed. It is the same every night, and JUnit uses it.
+	ID string `json:"id,omitempty"`
+	// Entry is the name of its entry in the suite's file, if that has one.
+	Entry string `json:"entry,omitempty"`
 	// Part is set if the outcome does not stand for a run, but for a missing shard, a damaged file or a failed write.
 	Part bool `json:"part,omitempty"`
 	// Reason says why the status is unknown, as in a run's summary. An error may have the reason "damaged-file".

@@ -31,6 +31,8 @@ type Summary struct {
 	Unrelated bool `json:"unrelated,omitempty"`
 	// Variant lists the options that change the system under test, such as planted bugs and weaker reads.
 	Variant string `json:"variant,omitempty"`
+	// AnyWorkload is set if the workload was chosen at random.
+	AnyWorkload bool `json:"any_workload,omitempty"`
 	// AnySize is set if the number of nodes was chosen at random.
 	AnySize  bool             `json:"any_size,omitempty"`
 	Seed     uint64           `json:"seed"`        // the seed of the run's random choices
@@ -161,6 +163,7 @@ func describe(t history.Test) Summary {
 		Expect:    Expectation(t.Options["expect"]),
 		AnySize:   slices.Contains(t.Drawn, "nodes"),
 	}
+	s.AnyWorkload = slices.Contains(t.Drawn, "workload")
 	for _, name := range variants {
 		if v := t.Options[name]; v != "" && v != "false" && v != "0s" && !slices.Contains(t.Drawn, name) {
 			if s.Variant != "" {

@@ -44,7 +44,13 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		}
 	}()
 	runDir, declared := cutRunDir(args)
-	root := app{Catalogue: c, args: args, runDir: runDir}.newRoot()
+	a := app{Catalogue: c, args: args, runDir: runDir}
+	root := a.newRoot()
+	if !startedBySunder() {
+		for _, warning := range cmdline.Surprises(root, a.newRoot, declared) {
+			fmt.Fprintln(stderr, "warning:", warning)
+		}
+	}
 	root.SetArgs(declared)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -82,6 +88,11 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		printError(stderr, err)
 		return child.Error
 	}
+}
+
+// startedBySunder reports whether sunder wrote this command line. It overrides a flag by repeating it.
+func startedBySunder() bool {
+	return os.Getenv(child.OwnFlagsEnv) != "" || os.Getenv(detachedEnv) != "" || netns.Inside()
 }
 
 // printError keeps the line breaks of an error, which may quote a log or a YAML file.

@@ -78,7 +78,9 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	config := p.Config
 	config.Say = cmd.ErrOrStderr()
 	enclosed, isEnclosed := fleet.(provider.Sandboxed)
-	if !isEnclosed || !enclosed.Inside() { // the outer process has already printed this
+	inner := isEnclosed && enclosed.Inside() // the outer process has already printed this
+	ofJob := f.runDir != ""                  // a job quotes this output as the reason of an error
+	if !inner && !ofJob {
 		introducePlan(console.New(cmd.ErrOrStderr()), p, f.verbose)
 		f.check.Accept.WarnOfMistakes(cmd.ErrOrStderr(), f.Checkers)
 		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Doubts(f.Checkers))
@@ -319,7 +321,10 @@ func (a app) noRunArguments(cmd *cobra.Command, args []string) error {
 	_, isTarget := a.Targets[name]
 	_, isWorkload := a.Workloads[name]
 	switch {
-	case isTarget || a.targets().IsFile(value):
+	case isTarget:
+	case a.isSuite(value):
+		return cmdline.Usage(cmd, fmt.Errorf("%[1]s is a suite; did you mean 'sunder suite %[1]s'?", value))
+	case a.targets().IsFile(value):
 	case isWorkload:
 		flag = "workload"
 	case slices.Contains(spec.NemesisNames(a.Nemeses), name):

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
@@ -107,7 +108,7 @@ unknown or did not run; else 0.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/suite-<time>-<name>)")
-	flags.StringVar(&f.only, "only", "", "run only the tests whose names match this regular expression")
+	flags.StringVar(&f.only, "only", "", "run only the tests with this name, or that match this regular expression")
 	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
 	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test")
 	flags.StringVar(&f.fleet, "fleet", "", "run all tests on this fleet, whatever the file says")
@@ -146,6 +147,9 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	}
 	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.Cells)
 	if f.list {
+		if console.IsTerminal(cmd.OutOrStdout()) {
+			fmt.Fprintln(cmd.OutOrStdout(), "EXPECTS  NAME")
+		}
 		for _, c := range s.Cells {
 			fmt.Fprintf(cmd.OutOrStdout(), "%-7s  %s\n", c.Expect, c.Name())
 		}

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
@@ -24,10 +25,7 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 // readSuite validates the tests as the flags will change them. Even a seed matters, since it decides other settings.
 func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
 	a := f.app
-	selected, err := f.selector()
-	if err != nil {
-		return nil, err
-	}
+	selected := f.selector()
 	text, err := embeddedSuites.ReadFile(path.Join("suites", name+".yaml"))
 	file := name + ".yaml"
 	if name == bugSuite {
@@ -89,21 +87,23 @@ func (f *suiteFlags) override(c suite.Cell) suite.Cell {
 	return c
 }
 
-// selector returns the condition of --only.
-func (f *suiteFlags) selector() (func(suite.Cell) bool, error) {
+// selector returns the condition of --only, which is a name, with or without its seed, or a regular expression.
+func (f *suiteFlags) selector() func(suite.Cell) bool {
 	only, err := regexp.Compile(f.only)
-	if err != nil {
-		return nil, fmt.Errorf("--only: %w", err)
+	return func(c suite.Cell) bool {
+		named := f.only == c.Name() || f.only == c.Class()
+		matches := err == nil && only.MatchString(c.Name())
+		return named || matches
 	}
-	return func(c suite.Cell) bool { return only.MatchString(c.Name()) }, nil
 }
 
 // choose returns the test cases that the flags select. Those that the flags make equal run once.
 func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
-	selected, err := f.selector()
-	if err != nil {
-		return nil, err
+	selected := f.selector()
+	if slices.ContainsFunc(all, func(c suite.Cell) bool { return f.override(c).Name() == f.only }) {
+		selected = func(c suite.Cell) bool { return c.Name() == f.only } // "seed 1" does not mean "seed 10"
 	}
+
 	seen := map[string]bool{}
 	for _, c := range all {
 		c = f.override(c)
@@ -114,6 +114,9 @@ func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
 		}
 	}
 	if len(cells) == 0 {
+		if _, err := regexp.Compile(f.only); err != nil {
+			return nil, fmt.Errorf("--only: %w; no test has that name either", err)
+		}
 		return nil, fmt.Errorf("--only: no test matches %q; --list shows the names", f.only)
 	}
 	i, n, err := cmdline.ParseShard(f.shard)
@@ -131,4 +134,18 @@ func resolveExamples(c suite.Cell) (err error) {
 		}
 	}
 	return nil
+}
+
+// isSuite reports whether an argument names a built-in suite, or a file that is meant as a suite.
+func (a app) isSuite(name string) bool {
+	if slices.Contains(a.suiteNames(), name) {
+		return true
+	}
+	if !a.targets().IsFile(name) {
+		return false
+	}
+
+	var fields map[string]any
+	_, err := yamlfile.Load(name, &fields)
+	return err == nil && fields["runs"] != nil
 }

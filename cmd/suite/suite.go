@@ -9,8 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
@@ -31,14 +33,31 @@ type Cell struct {
 	Flags                            map[string]string // of sunder run, without dashes
 	Own                              map[string]string // the flags that are not common to the whole suite
 	Expect                           reports.Expectation
+	// Entry is the name of its entry, if that has one.
+	Entry string
+
+	// varies says for which of its [Cell.parts] a named entry has several values.
+	varies [4]bool
 }
+
+func (c Cell) parts() []string { return []string{c.Target, c.Fleet, c.Workload, c.Nemesis} }
 
 // Name returns the test case's name, which is unique in its suite.
 func (c Cell) Name() string { return fmt.Sprintf("%s seed %d", c.Class(), c.Seed) }
 
-// Class returns the name without the seed.
+// Class returns the name without the seed. For a named entry, that is its name and the values that vary within it.
 func (c Cell) Class() string {
-	name := fmt.Sprintf("%s/%s/%s/%s", c.Target, c.Fleet, c.Workload, c.Nemesis)
+	if c.Entry != "" {
+		name := c.Entry
+		for i, part := range c.parts() {
+			if c.varies[i] {
+				name += "/" + part
+			}
+		}
+		return name
+	}
+
+	name := strings.Join(c.parts(), "/")
 	for _, flag := range slices.Sorted(maps.Keys(c.Own)) {
 		name += fmt.Sprintf(" %s=%s", flag, c.Own[flag])
 	}
@@ -106,6 +125,9 @@ type file struct {
 
 // entry is a group of runs, one for each combination of its values.
 type entry struct {
+	// Name identifies the entry's test cases in all outputs, even if its other fields change. The values of its lists
+	// are appended, as in "upgrade/kill seed 1". It must be unique. The default consists of the other fields.
+	Name string `yaml:"name"`
 	// Target is the system to test, as for --target. The default is "raft".
 	Target many `yaml:"target"`
 	// Fleet is where the nodes run. The default is the one that the flag "hosts" or "attach" implies, or else that of
@@ -141,6 +163,9 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	}
 	var f file
 	if err := cmp.Or(doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
+		if errors.Is(err, yamlfile.ErrUnknownField) {
+			err = fmt.Errorf("%w; a flag of 'sunder run' goes under flags, and needs an entry for each value", err)
+		}
 		return nil, err
 	}
 	s := &Suite{Name: name, About: f.About}
@@ -169,10 +194,14 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		return nil, fmt.Errorf("%s: there are no runs", name)
 	}
 	seen := make(map[string]bool)
+	entryOf := make(map[string]string) // by class
 	for i, e := range f.Runs {
 		path := fmt.Sprintf("runs[%d]", i)
 		if err := flags(path+".flags", e.Flags); err != nil {
 			return nil, err
+		}
+		if err := e.checkName(f.Runs[:i]); err != nil {
+			return nil, wrong(path+".name", err)
 		}
 		if f.Defaults != "" && e.Workload == nil {
 			e.Workload = many{asRun}
@@ -190,6 +219,12 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 				return nil, wrong(path, fmt.Errorf("%s is there twice", c.Name()))
 			}
 			seen[key] = true
+
+			if other, taken := entryOf[c.Class()]; taken && other != e.Name {
+				return nil, wrong(path, fmt.Errorf("an earlier entry also has a test case named %q", c.Class()))
+			}
+			entryOf[c.Class()] = e.Name
+
 			if err := rules.Cell(c); err != nil {
 				return nil, wrong(path, fmt.Errorf("%s: %w", c.Name(), err))
 			}
@@ -200,6 +235,21 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 	}
 	return s, nil
+}
+
+// entryName matches a name that can be copied from a terminal.
+var entryName = regexp.MustCompile(`^[^\pC\pZ](\PC{0,98}[^\pC\pZ])?$`)
+
+func (e entry) checkName(earlier []entry) error {
+	switch {
+	case e.Name == "":
+		return nil
+	case !entryName.MatchString(e.Name):
+		return errors.New("a name must be one line of at most 100 characters, without spaces at its ends")
+	case slices.ContainsFunc(earlier, func(other entry) bool { return other.Name == e.Name }):
+		return fmt.Errorf("an earlier entry is also named %q", e.Name)
+	}
+	return nil
 }
 
 // cells returns all combinations of the values of an entry. If there is an error, field says where it is.
@@ -253,6 +303,11 @@ func (e entry) cells(
 				"%s is not allowed among the flags of a suite: it is a separate field, or the suite sets it", reserved)
 		}
 	}
+
+	var varies [4]bool
+	for i, values := range []many{e.Target, e.Fleet, e.Workload, e.Nemesis} {
+		varies[i] = e.Name != "" && len(values) > 1
+	}
 	for _, target := range or(e.Target, "raft") {
 		for _, fleet := range or(e.Fleet, impliedFleet(flags)) {
 			for _, workload := range or(e.Workload, "register") {
@@ -262,7 +317,7 @@ func (e entry) cells(
 						if err != nil {
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
-						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, e.Flags, e.Expect})
+						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, e.Flags, e.Expect, e.Name, varies})
 					}
 				}
 			}

@@ -44,7 +44,10 @@ runs:
 	require.NoError(t, err)
 	require.Equal(t, "what runs at night", s.About)
 	require.Len(t, s.Cells, 9)
-	require.Equal(t, Cell{"etcd@v3.6.16", "docker", "register", "partition", 1, map[string]string{"time-limit": "20s"}, nil, reports.ExpectValid}, s.Cells[0])
+	require.Equal(t, Cell{
+		Target: "etcd@v3.6.16", Fleet: "docker", Workload: "register", Nemesis: "partition", Seed: 1,
+		Flags: map[string]string{"time-limit": "20s"}, Expect: reports.ExpectValid,
+	}, s.Cells[0])
 	require.Equal(t, "consul/docker/register/kill,pause seed 2", s.Cells[7].Name())
 	last := s.Cells[8]
 	require.Equal(t, reports.ExpectInvalid, last.Expect)

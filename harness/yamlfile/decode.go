@@ -172,7 +172,7 @@ func (d *Document) decodeStruct(n ast.Node, v reflect.Value) error {
 				return d.decode(pair.Value, value)
 			}
 		}
-		return errorAt(pair.Key, "unknown field %.60q", key)
+		return errorAt(pair.Key, "%w %.60q", ErrUnknownField, key)
 	})
 }
 

@@ -23,6 +23,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
+// ErrUnknownField is wrapped by the error for a key that a struct has no field for.
+var ErrUnknownField = errors.New("unknown field")
+
 // Read returns the content of a file, or an error if it is too large for any use.
 func Read(path string) ([]byte, error) {
 	f, err := os.Open(path)
@@ -96,7 +99,7 @@ func (e placedError) Unwrap() error { return e.error }
 
 func errorAt(n ast.Node, format string, args ...any) error {
 	at := n.GetToken().Position
-	return placedError{fmt.Errorf("%d:%d: %s", at.Line, at.Column, fmt.Sprintf(format, args...))}
+	return placedError{fmt.Errorf("%d:%d: %w", at.Line, at.Column, fmt.Errorf(format, args...))}
 }
 
 // normalize returns text as UTF-8 with Unix line ends. Windows PowerShell writes UTF-16.

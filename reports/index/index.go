@@ -170,6 +170,12 @@ func newIndex(found reports.Runs) index {
 				target += ", " + view.Count(r.Nodes, "node")
 			}
 			row = &indexRow{Target: target, Workload: r.Workload, Nemesis: r.Nemesis, Variant: r.Variant}
+			if r.AnyWorkload {
+				row.Workload = "random workload"
+			}
+			if r.Name != "" {
+				row.Target = r.Name + ": " + target
+			}
 			rows[r.Cell()] = row
 			order = append(order, row)
 		}

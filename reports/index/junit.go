@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -67,7 +68,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 	}
 	for _, o := range s.Outcomes {
 		c := junitCase{
-			Name:  printable(o.Name),
+			Name:  printable(cmp.Or(o.ID, o.Name)),
 			Class: printable(o.Class),
 			Time:  junitTime(o.Took),
 			Out:   printable("run it again: " + o.Command),

@@ -16,6 +16,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -112,6 +113,9 @@ type progress struct {
 	Fail   int     `json:"fail"`
 	Info   int     `json:"info"`
 	Faults int     `json:"faults"`
+	// Number is the place of the run among the Total runs of its suite, from 1. Both are 0 for other runs.
+	Number int `json:"number,omitempty"`
+	Total  int `json:"total,omitempty"`
 	// ByHand is set if the cluster accepts manual faults.
 	ByHand bool `json:"by_hand,omitempty"`
 	// Found describes the first violation, if any.
@@ -156,6 +160,7 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 	var look func(below string, suites bool)
 	look = func(below string, suites bool) {
 		entries, _ := os.ReadDir(filepath.Join(s.Dir, below)) // skip unreadable directories
+		var here []*progress
 		for _, e := range entries {
 			name := filepath.Join(below, e.Name())
 			switch dir := filepath.Join(s.Dir, name); {
@@ -171,13 +176,34 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 					_, err := s.Hands(known[name].Run).State(asking)
 					done()
 					known[name].ByHand = err == nil
-					list = append(list, known[name])
+					here = append(here, known[name])
 				}
 			}
 		}
+		if len(here) > 0 {
+			suite, _ := reports.ReadSuite(filepath.Join(s.Dir, below)) // without one, the runs get no numbers
+			numberRuns(here, suite)
+		}
+		list = append(list, here...)
 	}
 	look("", true)
 	return list
+}
+
+// numberRuns gives the runs in progress the places after the finished test cases of their suite.
+func numberRuns(runs []*progress, s reports.Suite) {
+	s.Outcomes = slices.DeleteFunc(s.Outcomes, func(o reports.Outcome) bool { return o.ID == "" })
+	total := len(s.Outcomes)
+	next := total - s.Count(reports.NotRun) + 1
+
+	for _, p := range runs {
+		abandoned := s.Done || slices.Contains(s.OtherDirs, path.Base(p.Run))
+		if !abandoned && next <= total {
+			p.Number = next
+			p.Total = total
+			next++
+		}
+	}
 }
 
 // liveStateTimeout limits the wait for a live cluster's state, so that it does not delay the other runs' progress.

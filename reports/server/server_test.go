@@ -211,6 +211,14 @@ func TestServerLive(t *testing.T) {
 	_, err = f.WriteString(eventLines[half:])
 	require.NoError(t, err)
 	until(`[{"run":"run","at":3,"phase":"load","ok":1,"fail":0,"info":0,"faults":1}]`)
+
+	suite := reports.Suite{Outcomes: []reports.Outcome{
+		{ID: "a", Status: reports.Failed}, {ID: "b", Status: reports.NotRun}, {ID: "c", Status: reports.NotRun},
+		{Part: true, Status: reports.Broken},
+	}}
+	require.NoError(t, suite.Save(dir))
+	until(`[{"run":"run","at":3,"phase":"load","ok":1,"fail":0,"info":0,"faults":1,"number":2,"total":3}]`)
+
 	_, err = f.WriteString(`{"index":9,"at":3100000000,"process":-3,"kind":"note","f":"finding",` +
 		`"value":{"checker":"linear","why":"it is <stale>","at_ns":2900000000}}` + "\n")
 	require.NoError(t, err)

@@ -232,6 +232,8 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 // checkVersion returns an error if a version cannot be tested.
 func checkVersion(version string) error {
 	switch {
+	case semver.Canonical("v"+version) == "v"+version:
+		return fmt.Errorf("versions begin with v; did you mean consul@v%s?", version)
 	case semver.Canonical(version) != strings.TrimSuffix(version, target.SourceSuffix) || !semver.IsValid(version):
 		return fmt.Errorf("consul has no version %q; use a version such as %s", version, DefaultVersion)
 	case semver.Compare(version, oldest) < 0:

@@ -250,6 +250,9 @@ var versionForm = regexp.MustCompile(`^v3\.(\d{1,2})\.(\d{1,4})(-[0-9A-Za-z.-]+)
 
 func parse(text string) (v version, err error) {
 	m := versionForm.FindStringSubmatch(text)
+	if versionForm.MatchString("v" + text) {
+		return v, fmt.Errorf("versions begin with v; did you mean etcd@v%s?", text)
+	}
 	if m == nil {
 		return v, fmt.Errorf("etcd has no version %q; use a version such as %s", text, DefaultVersion)
 	}

@@ -91,10 +91,10 @@ func classify(expect reports.Expectation, e evidence, p *process) End {
 	case p.err != nil:
 		why = p.err.Error()
 	case e.rechecked:
-		why = fmt.Sprintf("exit code %d and no verdict: %s", p.Code, p.Stderr)
+		why = fmt.Sprintf("exit code %d and no verdict: %s", p.Code, p.cause())
 	case !p.agrees() || end.Status == reports.NotRun:
 		why = fmt.Sprintf("%s (exit code %d, and its results say %s: %s)",
-			e.results.Summary.Why, p.Code, e.results.Summary.Verdict, p.Stderr)
+			e.results.Summary.Why, p.Code, e.results.Summary.Verdict, p.cause())
 	default:
 		return end
 	}
@@ -111,6 +111,14 @@ func classify(expect reports.Expectation, e evidence, p *process) End {
 // stopped reports whether the process ended because the job was told to stop.
 func (p process) stopped() bool {
 	return p.interrupted && (p.Code == child.Interrupted || p.err != nil)
+}
+
+// cause returns the error that the process printed, without the progress of builds before it.
+func (p process) cause() string {
+	if _, message, ok := strings.Cut("\n"+p.Stderr, "\nsunder: "); ok {
+		return message
+	}
+	return p.Stderr
 }
 
 func (p process) agrees() bool {

@@ -11,14 +11,40 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// synonyms maps the words of other tools to sunder's commands, flags and faults.
+var synonyms = map[string][]string{
+	"test":          {"run"},
+	"diff":          {"compare"},
+	"crash":         {"kill"},
+	"freeze":        {"pause"},
+	"netsplit":      {"partition"},
+	"--duration":    {"--time-budget", "--time-limit"},
+	"--faults":      {"--nemesis"},
+	"--concurrency": {"--clients", "--jobs"},
+	"--output":      {"--out"},
+	"--docker":      {"--fleet docker"},
+	"--containers":  {"--fleet docker"},
+	"--netns":       {"--fleet netns"},
+	"--local":       {"--fleet local"},
+	"--ssh":         {"--fleet ssh"},
+	"--json":        {"--format json"},
+}
+
 // DidYouMean returns the end of an error message that suggests the names close to a mistyped one:
-// "; did you mean etcd?". It is empty if no name is close.
+// "; did you mean etcd?". It is empty if no name is close in meaning or in spelling.
 func DidYouMean(typed string, names []string) string {
 	among := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra exports its edit distance only for commands
 	for _, name := range names {
 		among.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
 	}
-	near := among.SuggestionsFor(typed)
+
+	near := slices.DeleteFunc(slices.Clone(synonyms[typed]), func(synonym string) bool {
+		name, _, _ := strings.Cut(synonym, " ")
+		return !slices.Contains(names, name)
+	})
+	if len(near) == 0 {
+		near = among.SuggestionsFor(typed)
+	}
 	if len(near) == 0 || typed == "" {
 		return ""
 	}
