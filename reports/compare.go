@@ -19,7 +19,7 @@ type Figure struct {
 	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
 	// Noise is the standard deviation of the figure within each side: among the runs of the same test case in the same
-	// directory. Runs is their number, without a side that has only one. Noise is 0 if there are fewer than three.
+	// directory. Runs is their number. Noise is 0 if there are fewer than three.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
 	// Caveat qualifies the values. Incomparable says that they were not measured alike, or that one is missing.
@@ -160,16 +160,13 @@ func mean(runs []Summary, of func(Summary) float64) float64 {
 }
 
 // pooledDeviation returns the standard deviation of runs from the mean of their own side, so that a difference between
-// the sides does not count as noise. It also returns the number of runs that show a deviation.
+// the sides does not count as noise. It also returns the number of runs.
 func pooledDeviation(sides [][]Summary, of func(Summary) float64) (deviation float64, runs int) {
 	squares := 0.0
 	freedom := 0
 	for _, side := range sides {
-		if len(side) < 2 {
-			continue
-		}
 		runs += len(side)
-		freedom += len(side) - 1
+		freedom += max(len(side)-1, 0)
 
 		m := mean(side, of)
 		for _, s := range side {

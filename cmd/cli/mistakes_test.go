@@ -42,7 +42,7 @@ func TestSurprisingFlagsWarn(t *testing.T) {
 		"--keys 2 --keys 3":                       `"2" is ignored`,
 		"--target-flag a=1,b=2 --target-flag a=3": `"a=1" is ignored`,
 		"--seed 0100":                             "--seed 0100 means 64",
-		"--seed 07 --out 0100":                    "",
+		"--seed 07 --check-memory 0100":           "",
 		"--nodes 3 --nodes 3":                     "",
 		"--target-flag a=1 --target-flag b=2":     "",
 		"--bug stale-read --bug cas-unchecked":    "",

@@ -223,7 +223,7 @@ func TestServerLive(t *testing.T) {
 		`"value":{"checker":"linear","why":"it is <stale>","at_ns":2900000000}}` + "\n")
 	require.NoError(t, err)
 	require.NoError(t, f.Close())
-	until(`[{"run":"run","at":3.1,"phase":"load","ok":1,"fail":0,"info":0,"faults":1,` +
+	until(`[{"run":"run","at":3.1,"phase":"load","ok":1,"fail":0,"info":0,"faults":1,"number":2,"total":3,` +
 		`"found":"a violation at 2.9 s (linear): it is \u003cstale\u003e"}]`)
 	require.NoError(t, os.WriteFile(filepath.Join(run, reports.ResultsFile), []byte("{}"), 0o644))
 	until("[]")

@@ -43,7 +43,7 @@ func WrongFlag(cmd *cobra.Command, err error) error {
 		}
 		err = fmt.Errorf("%w%s", err, suggest.DidYouMean(typed, names))
 	}
-	if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok && readAsOctal(bad.GetFlag(), bad.GetValue()) {
+	if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok && isPadded(bad.GetFlag(), bad.GetValue()) {
 		err = fmt.Errorf("--%s %s: a leading zero makes a number octal; write %s",
 			bad.GetFlag().Name, bad.GetValue(), strings.TrimLeft(bad.GetValue(), "0"))
 	}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,9 +36,12 @@ func Surprises(root *cobra.Command, newRoot func() *cobra.Command, args []string
 		}
 
 		last := values[len(values)-1]
-		if n, err := strconv.ParseUint(last, 8, 64); err == nil && readAsOctal(cmd.Flags().Lookup(name), last) {
+		if !isPadded(cmd.Flags().Lookup(name), last) {
+			continue
+		}
+		if n := valueOf(newValue(), last); n != "" && n != strings.TrimLeft(last, "0") {
 			warnings = append(warnings,
-				fmt.Sprintf("--%s %s means %d, because a leading zero makes a number octal", name, last, n))
+				fmt.Sprintf("--%s %s means %s, because a leading zero makes a number octal", name, last, n))
 		}
 	}
 	return warnings
@@ -75,29 +77,29 @@ var plainPairs = regexp.MustCompile(`^[^=,"]+=[^,"]*(,[^=,"]+=[^,"]*)*$`)
 
 // discarded returns the values without which a flag ends up the same. Only the flag knows whether it collects them.
 func discarded(values []string, newValue func() pflag.Value) (lost []string) {
-	// result is empty if the flag refuses the values, or does not show them.
-	result := func(values []string) string {
-		v := newValue()
-		for _, text := range values {
-			if v.Set(text) != nil {
-				return ""
-			}
-		}
-		items := strings.Split(strings.Trim(v.String(), "[]"), ",")
-		slices.Sort(items) // a map has no order
-		return strings.Join(items, ",")
-	}
-
 	for i, value := range values[:len(values)-1] {
 		later := values[i+1:]
 		if slices.Contains(later, value) {
 			continue
 		}
-		if all := result(values); all != "" && all == result(slices.Concat(values[:i], later)) {
+		all := valueOf(newValue(), values...)
+		if all != "" && all == valueOf(newValue(), slices.Concat(values[:i], later)...) {
 			lost = append(lost, value)
 		}
 	}
 	return lost
+}
+
+// valueOf sets a flag to each text, and returns its value. That is empty if the flag refuses one, or shows nothing.
+func valueOf(v pflag.Value, texts ...string) string {
+	for _, text := range texts {
+		if v.Set(text) != nil {
+			return ""
+		}
+	}
+	items := strings.Split(strings.Trim(v.String(), "[]"), ",")
+	slices.Sort(items) // a map has no order
+	return strings.Join(items, ",")
 }
 
 var (
@@ -105,7 +107,7 @@ var (
 	paddedNumber = regexp.MustCompile(`^0+([89]|[1-9]\d+)$`) // smaller numbers are the same in both bases
 )
 
-// readAsOctal reports whether a flag takes what looks like a decimal number for an octal one.
-func readAsOctal(f *pflag.Flag, value string) bool {
+// isPadded reports whether the value of an integer flag has leading zeros that may change its meaning.
+func isPadded(f *pflag.Flag, value string) bool {
 	return integerType.MatchString(f.Value.Type()) && paddedNumber.MatchString(value)
 }

@@ -82,6 +82,7 @@ timestamp is in the format of RFC 3339. A field that is empty, zero or false may
 		{"## score.json", "score.Score", fields},
 		{"## ledger.json", "ledger.Ledger", fields},
 		{"## Compared figure", "reports.Figure", fields},
+		{"## Compared test case", "reports.Comparison", fields},
 		{"## Undo journal", "attach.journal", fields},
 		{"## History event", "history.Event", eventFields},
 		{"### Fault event", "history.FaultEvent", fields},
