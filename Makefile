@@ -108,7 +108,7 @@ lint: ## format, go vet for every supported platform and for the examples, the l
 	done
 	for example in $(EXAMPLES); do $(GO) -C $$example vet ./... || exit; done
 	$(LINT) run
-	$(ACTIONLINT) .github/workflows/*.yml docs/examples/pull-request/sunder.yml
+	$(ACTIONLINT) .github/workflows/*.yml docs/examples/*/sunder.yml
 
 api: ## rewrites the listings of the compatibility gate; review the diff
 	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update

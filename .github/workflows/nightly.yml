@@ -81,13 +81,19 @@ jobs:
           sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends redis-server redis-sentinel
           libzookeeper-java default-jre-headless patroni postgresql etcd-server python3-etcd python3-psycopg2
       - run: make build images
+      - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with: # to repeat open findings; only the merge adds to it
+          path: memory
+          key: memory-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: memory-
       - name: Run this part of the suite
         env:
           SUITE: ${{ inputs.suite || 'nightly' }}
           SEED: ${{ inputs.seed || format('{0}00', github.run_number) }} # so that no two nights share a seed
         run: |
           seed=$(.github/seed "$SEED")
-          bin/sunder suite "$SUITE" --seed "$seed" --shard '${{ matrix.shard }}/4' --time-budget 90m -o 'shard-${{ matrix.shard }}'
+          bin/sunder suite "$SUITE" --seed "$seed" --shard '${{ matrix.shard }}/4' --time-budget 90m \
+            --memory memory -o 'shard-${{ matrix.shard }}'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
@@ -158,6 +164,9 @@ jobs:
         target: [etcd, consul, raft]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
+    permissions:
+      contents: read
+      issues: write # one for each finding
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -167,6 +176,8 @@ jobs:
           search: ${{ matrix.target }}
           flags: --time-budget 2h
           name: search
+          memory: true
+          issues: true
   score:
     strategy:
       fail-fast: false
@@ -236,7 +247,7 @@ jobs:
     timeout-minutes: 20
     permissions:
       contents: read
-      issues: write # one for each failing test case
+      issues: write # one for each finding
       pages: write
       id-token: write
     environment:
@@ -260,30 +271,37 @@ jobs:
           name: gallery
           path: gallery
       - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
-        with: # earlier nights, to show when a failure began
-          path: nights
-          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: nights-
-      - run: make build
-      - name: Merge the shards, and add the night to the site
-        id: night
-        run: .github/night shards nights gallery
-      - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
-        if: always() && steps.night.outputs.dir # whatever happens to the issues and the deployment
         with:
-          path: nights
-          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
-      - name: Open an issue for each test case that failed
-        if: always() && steps.night.outputs.dir
+          path: memory
+          key: memory-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: memory-
+      - run: make build
+      - name: Merge the shards, and add the night to the memory
+        id: night
+        run: |
+          mkdir -p shards # if no shard left anything, that is tonight's error
+          bin/sunder merge --memory memory night shards
+      - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        if: always() && steps.night.outcome != 'skipped'
+        with:
+          path: memory
+          key: memory-${{ github.run_id }}-${{ github.run_attempt }}
+      - name: Open an issue for each finding
+        if: always() && steps.night.outcome != 'skipped'
         env:
-          NIGHT: ${{ steps.night.outputs.dir }}
           GH_TOKEN: ${{ github.token }}
           RUN: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
-        run: .github/issues "$NIGHT" "$RUN"
+        run: .github/actions/suite/issues night "$RUN"
+      - name: Make a site of the memory and the gallery
+        id: site
+        if: always() && steps.night.outcome != 'skipped'
+        run: |
+          mv memory pages
+          if [ -d gallery ]; then mv gallery pages; fi
       - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
-        if: always() && steps.night.outcome == 'success'
+        if: always() && steps.site.outcome == 'success'
         with:
-          path: nights
+          path: pages
       - uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
-        if: always() && steps.night.outcome == 'success'
+        if: always() && steps.site.outcome == 'success'
         id: pages

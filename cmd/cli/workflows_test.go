@@ -4,6 +4,7 @@ package cli
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -20,7 +21,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/reports"
-	"github.com/sunder-dev/sunder/reports/index"
 )
 
 // step is a step of a workflow or of a composite action.
@@ -164,112 +164,85 @@ runs:
 		uploaded, _ := r.files("shards/" + name)
 		require.NotRegexp(t, `data/|latest/`, uploaded)
 	}
-	r.run(step{Run: "cp -RL shard-1 gallery"}) // the script must not rely on the exclusions
+	r.run(step{Run: "cp -R shards/shard-1 gallery"})
 
 	report := jobs["report"].Steps
-	r.run(findStep(t, report, ".github/night"))
-	r.program("gh", "echo []")
-	maps.Copy(r.values, map[string]string{"github.token": "", "github.server_url": "", "github.repository": "", "github.run_id": ""})
-	r.run(findStep(t, report, ".github/issues"))
+	out, err := r.try(findStep(t, report, "sunder merge"))
+	require.EqualError(t, err, "exit status 2", out)
+	r.program("gh", "exit 1") // unknown runs get no issue
+	maps.Copy(r.values, githubValues)
+	r.run(findStep(t, report, "suite/issues"))
+	r.run(findStep(t, report, "mv memory"))
 	r.upload(findStep(t, report, "upload-pages-artifact"), "site")
 
 	paths, size := r.files("site")
 	require.Less(t, size, int64(1<<20), paths)
 	require.NotContains(t, paths, "data/")
-	require.Equal(t, 5, strings.Count(paths, "report.html"), "four runs and the gallery:\n%s", paths)
-	require.Equal(t, 5, strings.Count(paths, "history.jsonl.zst"), paths)
-	night := filepath.Base(r.values["steps.night.outputs.dir"])
-	require.Contains(t, string(storedBytes(t, r.path("site/latest/index.html"))), "url=../"+night+"/index.html")
+	require.Equal(t, 5, strings.Count(paths, "results.json"), "four runs and the gallery:\n%s", paths)
+	require.FileExists(t, r.path("site/gallery/index.html"))
 	require.NotContains(t, string(storedBytes(t, r.path("site/index.html"))), `href="gallery/`)
-	runs, err := reports.ReadRuns(r.path("site", night))
-	require.NoError(t, err)
-	require.Len(t, runs.List, 4)
 
 	save := slices.IndexFunc(report, func(s step) bool { return strings.HasPrefix(s.Uses, "actions/cache/save@") })
 	require.Equal(t, "night", report[save-1].ID, "no step that can fail comes between")
 	require.Contains(t, report[save].If, "always()")
 }
 
-// night runs .github/night at a date, on shards with these statuses.
-func (r *hostedRunner) night(date, limit string, parts ...reports.Status) (string, error) {
-	require.NoError(r.t, os.RemoveAll(r.path("shards")))
-	for i, status := range parts {
-		part := leave(r.t, i+1, 2, status)
-		verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[status]
-		for name, content := range map[string][]byte{
-			"results.json":      fmt.Appendf(nil, `{"summary":{"target":"etcd","nemesis":"part %d","verdict":%q}}`, i+1, verdict),
-			"report.html":       make([]byte, 1<<20),
-			"history.jsonl.zst": make([]byte, (i+1)<<20),
-		} {
-			require.NoError(r.t, os.WriteFile(filepath.Join(part, "run", name), content, 0o644))
-		}
-		to := r.path("shards", fmt.Sprint("shard-", i+1))
-		if len(parts) == 1 { // as download-artifact does
-			to = r.path("shards")
-		}
-		require.NoError(r.t, os.CopyFS(to, os.DirFS(part)))
-	}
-	r.program("date", "echo "+date)
-	return r.try(step{Run: ".github/night shards nights gallery " + limit})
+var githubValues = map[string]string{
+	"github.token": "", "github.server_url": "", "github.repository": "", "github.run_id": "",
+	"github.workflow": "sunder", "github.job": "sunder",
 }
 
-// The index shows since when a test case has been failing. Missing shards are errors.
-func TestNightlyIndexAcrossNights(t *testing.T) {
+// download-artifact unpacks a single shard without a directory of its own, and makes no directory if there is none.
+func TestNightlyMissingShards(t *testing.T) {
+	merge := findStep(t, readWorkflow(t, "workflows/nightly.yml").Jobs["report"].Steps, "sunder merge")
+	for want, shard := range map[string]string{"part 2 of night": leave(t, 1, 2, reports.Passed), "left nothing": ""} {
+		r := newHostedRunner(t)
+		if shard != "" {
+			require.NoError(t, os.CopyFS(r.path("shards"), os.DirFS(shard)))
+		}
+		out, err := r.try(merge)
+		require.EqualError(t, err, "exit status 255", out)
+		require.Contains(t, out, want)
+		require.Contains(t, string(storedBytes(t, r.path("memory/index.html"))), want)
+	}
+}
+
+// The guide's workflow gives a suite and a search their own memories, which are saved whatever the result.
+func TestActionKeepsTheMemory(t *testing.T) {
+	action := readWorkflow(t, "actions/suite/action.yml")
 	r := newHostedRunner(t)
-	night := func(date string, parts ...reports.Status) (out, page string) {
-		out, err := r.night(date, "", parts...)
-		require.NoError(t, err, out)
-		return out, string(storedBytes(t, r.path("nights/index.html")))
+	r.program("sunder", `echo "$@"; exit 1`)
+	r.program("go", "pwd")
+	r.env = []string{"HOME=" + r.dir, "RUNNER_TEMP=" + r.dir}
+	r.values = map[string]string{"github.run_number": "7", "strategy.job-index": "0", "strategy.job-total": "1"}
+	maps.Copy(r.values, githubValues)
+	for name, input := range action.Inputs {
+		r.values["inputs."+name] = input.Default
 	}
-	night("20200101T000000", reports.Passed, reports.Passed)
-	out, page := night("20200102T000000", reports.Passed, reports.Failed)
-	require.Contains(t, out, "the night ended with 1")
-	require.Contains(t, page, "1 of 2 test cases did not pass")
-	require.Contains(t, page, `<a href="20200101T000000/run-2/report.html">last pass</a>`)
-	require.NoFileExists(t, r.path("nights/20200101T000000/run-2/history.jsonl.zst"), "only the newest night is whole")
-	require.FileExists(t, r.path("nights/20200102T000000/run-2/history.jsonl.zst"))
-
-	out, _ = night("20200103T000000", reports.Passed)
-	require.Contains(t, out, "the night ended with 255")
-	require.Contains(t, out, "part 2 of night")
-	require.Contains(t, out, "1 passed", "the only shard is found")
-
-	out, page = night("20200104T000000")
-	require.Contains(t, out, "the night ended with 255")
-	require.Contains(t, page, "the suite left nothing")
-}
-
-// Each night has 2 MiB of reports, and the newest also histories of 1 and 2 MiB.
-func TestSiteStaysBelowItsLimit(t *testing.T) {
-	for name, c := range map[string]struct {
-		limitKiB          int64
-		nights, histories int
-	}{
-		"everything fits":     {7800, 2, 2},
-		"the largest history": {5800, 2, 1},
-		"the oldest night":    {2800, 1, 0},
-		"nothing fits":        {1000, 0, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newHostedRunner(t)
-			out, err := r.night("20200101T000000", "", reports.Passed, reports.Passed)
-			require.NoError(t, err, out)
-			out, err = r.night("20200102T000000", fmt.Sprint(c.limitKiB), reports.Passed, reports.Passed)
-			if c.nights == 0 {
-				require.Error(t, err)
-				require.Contains(t, out, "the reports of this night alone exceed 1000 KiB")
-				return
-			}
-			require.NoError(t, err, out)
-			paths, size := r.files("nights")
-			require.LessOrEqual(t, size, c.limitKiB<<10)
-			require.Equal(t, c.nights, strings.Count(paths, "suite.json"), paths)
-			require.Equal(t, c.histories, strings.Count(paths, "history.jsonl.zst"), paths)
-			require.Contains(t, paths, "20200102T000000/run/report.html")
-			page := string(storedBytes(t, r.path("nights/index.html")))
-			require.Equal(t, c.nights == 2, strings.Contains(page, `href="20200101T000000/`), "the index links to what is there")
-		})
+	guide := readWorkflow(t, "../docs/examples/nightly/sunder.yml").Jobs["sunder"].Steps
+	for name, value := range findStep(t, guide, "actions/suite").With {
+		require.Contains(t, action.Inputs, name)
+		r.values["inputs."+name] = r.expand(fmt.Sprint(value))
 	}
+
+	steps := action.Runs.Steps
+	run := slices.IndexFunc(steps, func(s step) bool { return s.ID == "suite" })
+	save := steps[run+1]
+	require.Contains(t, save.Uses, "cache/save")
+	require.Contains(t, save.If, "always()")
+
+	night := func() (memory string) {
+		r.run(findStep(t, steps, "sunder-memory"))
+		out, err := r.try(steps[run])
+		require.EqualError(t, err, "exit status 1")
+		memory = r.expand(save.With["path"].(string))
+		require.Contains(t, out, "--fleet docker --time-budget 60m --seed 700 --memory "+memory+"\n")
+		return memory
+	}
+	ofSuite := night()
+	require.Equal(t, ofSuite, night())
+	maps.Copy(r.values, map[string]string{"inputs.suite": "", "inputs.search": "etcd"})
+	require.NotEqual(t, ofSuite, night())
 }
 
 func TestNightlySeed(t *testing.T) {
@@ -332,6 +305,7 @@ func TestSuiteAction(t *testing.T) {
 	action := readWorkflow(t, "actions/suite/action.yml")
 	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs/etcd-consul/nightly.md"))
 	require.NotNil(t, suite)
+	require.Equal(t, string(suite[1]), string(storedBytes(t, root, "docs/examples/nightly/nightly.yaml")))
 	r := newHostedRunner(t)
 	require.NoError(t, os.Rename(r.path("bin/sunder"), r.path("bin/real")))
 	r.program("sunder", `mkdir "$4"; exec real "$@" --list`)
@@ -346,7 +320,8 @@ func TestSuiteAction(t *testing.T) {
 		maps.Copy(r.values, values)
 		for _, s := range action.Runs.Steps {
 			requireSafeStep(t, s)
-			if s.Run != "" {
+			optional := strings.Contains(s.If, "== 'true'")
+			if s.Run != "" && !optional {
 				out += r.run(s)
 			}
 		}
@@ -360,7 +335,7 @@ func TestSuiteAction(t *testing.T) {
 
 	out, artifact, key := use(map[string]string{
 		"inputs.suite": writeFile(t, "nightly.yaml", string(suite[1])), "inputs.flags": "--seed 2",
-		"strategy.job-index": "0", "strategy.job-total": "1",
+		"strategy.job-index": "0", "strategy.job-total": "1", "steps.memory.outputs.dir": "",
 	})
 	require.Equal(t, 9, strings.Count(out, "seed "), out)
 	require.Contains(t, out, "go -C /pinned/.github/actions/suite/../../.. install ./cmd/sunder\n")
@@ -390,7 +365,7 @@ func TestSearchAction(t *testing.T) {
 	r.env = []string{"HOME=" + r.dir}
 	r.values = map[string]string{
 		"inputs.suite": "", "inputs.search": "etcd", "inputs.flags": "--time-budget 1h", "inputs.name": "night",
-		"strategy.job-index": "0", "strategy.job-total": "1",
+		"strategy.job-index": "0", "strategy.job-total": "1", "steps.memory.outputs.dir": "",
 	}
 	cached := r.path(".cache", "sunder", "ledger.json")
 	for _, want := range []string{"night --time-budget 1h", "night-2 --time-budget 1h --ledger " + cached} {
@@ -405,50 +380,49 @@ func TestSearchAction(t *testing.T) {
 	require.Contains(t, out, "give either suite or search")
 }
 
-// The nightly job opens one issue per failing test case, or comments on the open one. A target's output is treated as
-// plain text, however long it is.
+// Each open finding has one issue. A target's output is treated as plain text, however long it is.
 func TestNightlyIssues(t *testing.T) {
-	if _, err := exec.LookPath("jq"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("no jq in CI")
-		}
-		t.Skip("there is no jq here")
+	needTools(t, "jq")
+	r := newHostedRunner(t)
+	findings := []map[string]any{
+		{"signature": "new", "state": "new", "sentence": "line 1\n# no heading\r$(touch ran) `touch ran`"},
+		{"signature": "companion", "state": "new", "with": "new"},
+		{"signature": "long\n@all", "state": "ongoing", "sentence": strings.Repeat("x\n", 100_000)},
+		{"signature": "open", "state": "ongoing", "hits_tonight": 1},
+		{"signature": "back", "state": "returned", "hits_tonight": 1},
+		{"signature": "quiet", "state": "ongoing"},
+		{"signature": "ticket", "state": "accepted", "hits_tonight": 1},
+		{"signature": "beside", "state": "new", "with": "ticket"},
+		{"signature": "fixed", "state": "no longer reproduced"},
 	}
-	dir, bin := t.TempDir(), t.TempDir()
-	s := reports.Suite{Name: "nightly"}
-	outcome := func(class string, status reports.Status, why string) {
-		s.Outcomes = append(s.Outcomes, reports.Outcome{Name: fmt.Sprint(class, " seed ", len(s.Outcomes)), Class: class, Status: status, Expect: "valid", Why: why, Command: "sunder run"})
+	for _, f := range findings {
+		f["target"] = "etcd"
 	}
-	outcome("etcd/docker", reports.Failed, "line 1\n# no heading\r$(touch "+bin+"/pwned) `touch "+bin+"/pwned`")
-	outcome("etcd/docker", reports.Broken, "also")
-	outcome("raft/local", reports.Passed, "well")
-	outcome("consul/docker", reports.Unknown, "no time")
-	for range 60 {
-		outcome("big", reports.Failed, strings.Repeat("x", 4000))
-	}
-	outcome("zookeeper", reports.Failed, "the last one")
-	require.NoError(t, index.WriteSuite(dir, s))
-
-	said := filepath.Join(bin, "said")
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "gh"), fmt.Appendf(nil, `#!/bin/bash
-if [ "$2" = list ]; then echo '[{"number":7,"title":"nightly: etcd/docker fails"},{"number":8,"title":"nightly: etcd fails"}]'; exit; fi
-for last; do :; done
-echo "$@" >>%[1]s; cat "$last" >>%[1]s
-`, said), 0o755))
-	cmd := exec.CommandContext(t.Context(), filepath.Join("..", "..", ".github", "issues"), dir, "https://example.invalid/run/1")
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(out))
-	text, err := os.ReadFile(said)
+	suite, err := json.Marshal(map[string]any{"findings": findings, "outcomes": []reports.Outcome{{Status: reports.Broken}}})
 	require.NoError(t, err)
-	require.Equal(t, 2, strings.Count(string(text), "issue create "))
-	require.Contains(t, string(text), "issue comment 7 --body-file")
-	require.Contains(t, string(text), "issue create --title nightly: zookeeper fails --body-file")
-	require.Contains(t, string(text), "\n      # no heading\n      $(touch")
-	require.NotContains(t, string(text), "raft/local")
-	require.NotContains(t, string(text), "consul/docker")
-	require.NoFileExists(t, filepath.Join(bin, "pwned"))
-	require.Less(t, len(text), 2*65_536)
+	require.NoError(t, os.WriteFile(r.path(reports.SuiteFile), suite, 0o644))
+
+	r.program("gh", `case $2 in
+list) echo '[
+	{"number": 6, "title": "sunder: open in etcd", "state": "OPEN"},
+	{"number": 7, "title": "sunder: back in etcd", "state": "CLOSED"},
+	{"number": 8, "title": "sunder: quiet in etcd", "state": "CLOSED"},
+	{"number": 9, "title": "sunder: new in consul", "state": "OPEN"}]' ;;
+create) echo "create $4"; cat "$6" >>bodies ;;
+*) echo "$2 $3" ;;
+esac`)
+	require.Equal(t, `create sunder: new in etcd
+create sunder: long__all in etcd
+reopen 7
+comment 7
+create sunder: beside in etcd
+`, r.run(step{Run: ".github/actions/suite/issues . https://example.invalid/run/1"}))
+
+	bodies := string(storedBytes(t, r.path("bodies")))
+	require.Contains(t, bodies, "\n    # no heading\n    $(touch")
+	require.Contains(t, bodies, "signatures: new, companion")
+	require.NoFileExists(t, r.path("ran"))
+	require.Less(t, len(bodies), 65_536)
 }
 
 // The nightly job runs each fuzz test once, and each of its shards ends well within the job's time limit.

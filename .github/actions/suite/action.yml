@@ -22,6 +22,12 @@ inputs:
   name:
     description: name of the output directory and the artifact; matrix jobs and repeated uses in a job add a suffix
     default: sunder-runs
+  memory:
+    description: if true, remember findings between runs, in the cache; the artifact NAME-memory has the page to read
+    default: "false"
+  issues:
+    description: if true, open one issue for each finding; the job needs the permission to write issues
+    default: "false"
 runs:
   using: composite
   steps:
@@ -60,12 +66,29 @@ runs:
         KEY: sunder-ledger-${{ inputs.name }}-${{ inputs.search }}-${{ strategy.job-index }}-
       run: echo "key=${KEY//[^A-Za-z0-9.-]/_}" >>"$GITHUB_OUTPUT"
     - name: Restore the ledger of the last search
-      if: inputs.search
+      if: inputs.search && inputs.memory != 'true'
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/sunder/ledger.json
         key: ${{ steps.ledger.outputs.key }}
         restore-keys: ${{ steps.ledger.outputs.key }}
+    - name: Derive a cache key for the memory
+      id: memory
+      if: inputs.memory == 'true'
+      shell: bash
+      env:
+        OWNER: ${{ github.workflow }} ${{ github.job }} ${{ strategy.job-index }} ${{ inputs.name }} ${{ inputs.suite }} ${{ inputs.search }}
+      run: |
+        key=sunder-memory-$(cksum <<<"$OWNER" | tr ' ' -)
+        echo "key=$key-" >>"$GITHUB_OUTPUT"
+        echo "dir=$RUNNER_TEMP/$key" >>"$GITHUB_OUTPUT"
+    - name: Restore the memory
+      if: inputs.memory == 'true'
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ${{ steps.memory.outputs.dir }}
+        key: ${{ steps.memory.outputs.key }}
+        restore-keys: ${{ steps.memory.outputs.key }}
     - name: Run the suite
       id: suite
       shell: bash
@@ -74,6 +97,7 @@ runs:
         SEARCH: ${{ inputs.search }}
         FLAGS: ${{ inputs.flags }}
         NAME: ${{ inputs.name }}
+        MEMORY: ${{ steps.memory.outputs.dir }}
         JOB: ${{ strategy.job-index }}
         JOBS: ${{ strategy.job-total }}
       run: |
@@ -87,9 +111,14 @@ runs:
         echo "name=$name" >>"$GITHUB_OUTPUT"
         read -ra flags <<<"${FLAGS//$'\n'/ }"
         sunder=$(go env GOPATH)/bin/sunder
+        if [ -n "$MEMORY" ]; then flags+=(--memory "$MEMORY"); fi
+        # With exec, the signal that cancels the job reaches sunder.
         case "${SUITE:+suite}${SEARCH:+search}" in
-        suite) "$sunder" suite "$SUITE" -o "$name" "${flags[@]}" ;;
+        suite) exec "$sunder" suite "$SUITE" -o "$name" "${flags[@]}" ;;
         search)
+          if [ -n "$MEMORY" ]; then # it has the ledger
+            exec "$sunder" search --target "$SEARCH" -o "$name" "${flags[@]}"
+          fi
           ledger=~/.cache/sunder/ledger.json
           mkdir -p "${ledger%/*}"
           if [ -e "$ledger" ]; then
@@ -100,8 +129,14 @@ runs:
           ;;
         *) echo "::error::give either suite or search" && exit 254 ;;
         esac
+    - name: Keep the memory, also if the night failed or was cancelled
+      if: always() && inputs.memory == 'true' && steps.suite.outputs.name
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ${{ steps.memory.outputs.dir }}
+        key: ${{ steps.memory.outputs.key }}${{ github.run_id }}-${{ github.run_attempt }}-${{ steps.suite.outputs.name }}
     - name: Keep the ledger for the next search
-      if: always() && inputs.search
+      if: always() && inputs.search && inputs.memory != 'true'
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/sunder/ledger.json
@@ -134,3 +169,18 @@ runs:
           !${{ steps.suite.outputs.name }}/*/data
           !${{ steps.suite.outputs.name }}/latest
         retention-days: 14
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      if: always() && inputs.memory == 'true' && steps.suite.outputs.name
+      with:
+        name: ${{ steps.suite.outputs.name }}-memory
+        path: ${{ steps.memory.outputs.dir }}
+        retention-days: 14
+    - name: Open an issue for each finding
+      if: always() && inputs.issues == 'true' && steps.suite.outputs.name
+      shell: bash
+      env:
+        NIGHT: ${{ steps.suite.outputs.name }}
+        GH_TOKEN: ${{ github.token }}
+        GH_REPO: ${{ github.repository }}
+        RUN: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
+      run: bash "$GITHUB_ACTION_PATH/issues" "$NIGHT" "$RUN"

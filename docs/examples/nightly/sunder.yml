@@ -1,0 +1,25 @@
+# Runs a suite in containers every night, and remembers its findings (docs/etcd-consul/nightly.md#run-it-in-ci).
+# Copy it to .github/workflows, in a repository that has nightly.yaml, and sunder's source in tools/sunder.
+name: sunder
+on:
+  schedule: [{cron: "17 2 * * *"}]
+  workflow_dispatch:
+permissions:
+  contents: read
+  issues: write
+concurrency:
+  group: sunder-nightly # of two nights at once, the cache would remember only one
+jobs:
+  sunder:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./tools/sunder/.github/actions/suite
+        with:
+          suite: nightly.yaml
+          flags: --fleet docker --time-budget 60m --seed ${{ github.run_number }}00
+          memory: true
+          issues: true # if you remove this, remove its permission too
