@@ -90,7 +90,8 @@ lists of targets, fleets, workloads, nemeses and seeds; every combination is a
 test. A test that expects a violation fails if it finds none. Failed tests are
 not retried, because a failure that occurs only sometimes is a finding too.
 
-Built-in suites: ` + strings.Join(a.suiteNames(), ", ") + `.
+Built-in suites:
+` + strings.Join(a.suiteNames(), ", ") + `.
 
 The output directory gets a directory per run, index.html, junit.xml, summary.md
 and suite.json. On GitHub Actions, failures also appear as annotations, and

@@ -1,0 +1,2 @@
+findings:
+  - {signature: linear/phantom-value, reason: ticket STORE-12}
