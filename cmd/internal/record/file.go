@@ -38,6 +38,7 @@ type entry struct {
 	Attempt *Attempt      `json:"attempt,omitempty"`
 	Remark  *Remark       `json:"remark,omitempty"`
 	State   State         `json:"state,omitempty"`
+	Failure string        `json:"failure,omitempty"`
 	Took    time.Duration `json:"took_ns,omitempty"`
 }
 
@@ -58,7 +59,7 @@ func (r Record) encode(w io.Writer) error {
 		for _, remark := range j.Remarks {
 			entries = append(entries, entry{Job: i + 1, Remark: &remark})
 		}
-		entries = append(entries, entry{Job: i + 1, State: j.State, Took: j.Took})
+		entries = append(entries, entry{Job: i + 1, State: j.State, Failure: j.Failure, Took: j.Took})
 	}
 	if r.Reported {
 		entries = append(entries, entry{Reported: true})
@@ -139,6 +140,7 @@ func (j *Job) apply(e entry) error {
 	switch {
 	case e.State != "":
 		j.State = e.State
+		j.Failure = e.Failure
 	case e.Remark != nil:
 		j.Remarks = append(j.Remarks, *e.Remark)
 	case e.Attempt != nil:

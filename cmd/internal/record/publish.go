@@ -136,22 +136,23 @@ func (d *Dir) Refresh(ctx context.Context) error {
 func (d *Dir) Finish(ctx context.Context, failure error, show func(Result)) Result {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	state := Finished
+	end := entry{State: Finished}
 	switch {
 	case ctx.Err() != nil:
-		state = Interrupted
+		end.State = Interrupted
 		if errors.Is(failure, ctx.Err()) {
 			failure = nil
 		}
 	case failure != nil:
-		state = Aborted
+		end.State = Aborted
+		end.Failure = failure.Error()
 	}
-	return d.report(errors.Join(failure, d.append(entry{State: state})), show)
+	return d.report(errors.Join(failure, d.append(end)), show)
 }
 
 func (d *Dir) report(failure error, show func(Result)) Result {
 	if failure != nil {
-		d.failures = append(d.failures, Problem("sunder", failure))
+		d.failures = append(d.failures, Problem(failureName, failure))
 	}
 	err := d.publish()
 	if err != nil {

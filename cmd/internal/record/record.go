@@ -49,6 +49,8 @@ type Job struct {
 	Remarks  []Remark
 	State    State
 	Took     time.Duration
+	// Failure is the error that ended it, if its state is [Aborted].
+	Failure string
 }
 
 // Kind is the command of a job.

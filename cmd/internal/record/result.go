@@ -145,10 +145,29 @@ func (r *Result) addGroup(g group, searched *searches) {
 		for _, j := range s {
 			unplanned = append(unplanned, j.unplanned()...)
 			r.Warnings = append(r.Warnings, j.outweighed(cases)...)
+			r.addFailure(j, cases)
 		}
 	}
 	searched.addTo(r)
 	r.Outcomes = append(r.Outcomes, unplanned...)
+}
+
+// failureName is the name of the outcome for the error that ended a job.
+const failureName = "sunder"
+
+// addFailure adds the error that ended a job, unless a retry has run the rest of its test cases.
+func (r *Result) addFailure(j Job, cases []reports.Outcome) {
+	if j.State != Aborted || j.Failure == "" {
+		return
+	}
+
+	unfinished := slices.ContainsFunc(cases, func(o reports.Outcome) bool { return o.Status == reports.NotRun })
+	listed := slices.ContainsFunc(r.Outcomes, func(o reports.Outcome) bool {
+		return o.Part && strings.HasPrefix(o.Why, j.Failure)
+	})
+	if unfinished && !listed {
+		r.Outcomes = append(r.Outcomes, Problem(failureName, errors.New(j.Failure)))
+	}
 }
 
 // precedence orders the statuses of several attempts of a test case. A retry replaces only one that did not run.
