@@ -148,7 +148,8 @@ func failoverTiming(s Summary) string {
 }
 
 func timedLike(model Summary, runs []Summary) []Summary {
-	return slices.DeleteFunc(slices.Clone(runs), func(s Summary) bool { return failoverTiming(s) != failoverTiming(model) })
+	timing := failoverTiming(model)
+	return slices.DeleteFunc(slices.Clone(runs), func(s Summary) bool { return failoverTiming(s) != timing })
 }
 
 func mean(runs []Summary, of func(Summary) float64) float64 {

@@ -398,7 +398,8 @@ func TestNightlyIssues(t *testing.T) {
 	for _, f := range findings {
 		f["target"] = "etcd"
 	}
-	suite, err := json.Marshal(map[string]any{"findings": findings, "outcomes": []reports.Outcome{{Status: reports.Broken}}})
+	outcomes := []reports.Outcome{{Status: reports.Broken}}
+	suite, err := json.Marshal(map[string]any{"findings": findings, "outcomes": outcomes})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(r.path(reports.SuiteFile), suite, 0o644))
 
