@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -227,4 +229,23 @@ func (f *searchFlags) repeater(say io.Writer, args []string) *record.Repeater {
 		return f.repeatOf(t, args)
 	}
 	return &r
+}
+
+// patchVersion matches a version, of which a release series has only the first group.
+var patchVersion = regexp.MustCompile(`(v\d+\.\d+)\.\d+`)
+
+// series returns the name of a search in a memory. It survives a fix, but differs between deployments.
+func (f *searchFlags) series() string {
+	target := localName(f.ofRuns.Lookup("target").Value.String())
+	name := record.SearchPrefix + patchVersion.ReplaceAllString(target, "$1")
+	if f.ofRuns.Changed("server-config") {
+		name += " with " + localName(spec.FlagValue(f.ofRuns.Lookup("server-config")))
+	}
+	return name
+}
+
+// localName returns a path without the working directory, which a CI system may change from night to night.
+func localName(path string) string {
+	here, _ := os.Getwd() // without it, the path stays absolute
+	return strings.TrimPrefix(filepath.Clean(path), here+string(filepath.Separator))
 }

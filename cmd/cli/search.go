@@ -129,6 +129,7 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		return result, err
 	}
 
+	s.Series = f.series()
 	s.Nights = f.nights.open(cmd, f.app, s.Shards > 0)
 	defer f.nights.close()
 	if f.nights.memory != nil {

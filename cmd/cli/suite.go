@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -160,5 +161,6 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
+	plan.Series = strings.TrimSuffix(localName(name), filepath.Ext(name))
 	return f.execute(cmd, plan, s.Cells, all)
 }

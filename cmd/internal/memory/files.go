@@ -36,8 +36,9 @@ func (m *Memory) takeStock() {
 			}
 		}
 	}
-	for _, f := range m.Findings {
+	for i, f := range m.Findings {
 		if dir := evidenceOf(f.Tracked); known[dir] > 0 && !m.has(dir, reports.ResultsFile) {
+			m.Findings[i].RepeatHits = 0 // so that the next hit becomes the example
 			m.warn("the evidence of %s is missing from %s", f.Signature, filepath.Join(m.path, dir))
 		}
 	}

@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
-	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -57,9 +56,9 @@ type state struct {
 
 type finding struct {
 	record.Tracked
-	// Added is the start of the night that last changed it. Before is what it was until then, or nil if it did not
+	// Added is the night that last changed it. Before is what it was until then, or nil if it did not
 	// exist. With them, a night that is added again replaces itself.
-	Added  time.Time       `json:"added"`
+	Added  string          `json:"added"`
 	Before *record.Tracked `json:"before,omitempty"`
 }
 
@@ -130,6 +129,7 @@ func (m *Memory) lock() error {
 		return err
 	}
 	page, _ := os.ReadFile(filepath.Join(m.path, reports.IndexFile)) // there may be none
+	page = bytes.Trim(page, "\x00")                                  // as after a power failure
 	if !bytes.HasPrefix(page, []byte(pageStart)) && !strings.HasPrefix(pageStart, string(page)) {
 		return fmt.Errorf("its %s is not the page of a memory; give --memory a directory of its own", reports.IndexFile)
 	}
@@ -178,8 +178,8 @@ func readState(path string) (s state, err error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return s, err
 	}
-	if s.Version < 1 {
-		return s, errors.New("it has no version")
+	if s.Version < 1 || s.Latest == nil || s.Sizes == nil {
+		return s, errors.New("it lacks the fields of a memory")
 	}
 	for _, f := range s.Findings {
 		for _, t := range []*record.Tracked{&f.Tracked, f.Before} {
@@ -191,40 +191,68 @@ func readState(path string) (s state, err error) {
 	return s, nil
 }
 
-// completeNights adds the last runs of the nights that were killed, if their directories are still there.
+// completeNights adds the last runs of the nights that were killed.
 func (m *Memory) completeNights(ctx context.Context) {
-	for _, n := range slices.Clone(m.Nights) {
-		dir := filepath.Join(m.path, n.Pending)
-		if n.Pending == "" || !record.Exists(dir) {
-			continue
+	var pending []night
+	for i, n := range m.Nights {
+		if n.Pending != "" {
+			pending = append(pending, n)
+			m.Nights[i].Pending = ""
 		}
-		r, err := record.Load(ctx, m.sys, dir)
-		if err == nil && r.Result().Started.Equal(n.Started) {
-			accepted := r.Background.Accepted
-			r.Background = m.Recall(dir, n.Started)
-			r.Background.Accepted = accepted
-			err = m.Keep(dir, r.Result(), true)
-		}
-		if err != nil {
-			m.warn("the unfinished night in %s could not be completed: %v", dir, err)
+	}
+	for _, n := range pending {
+		if err := m.complete(ctx, filepath.Join(m.path, n.Pending), n.Started); err != nil {
+			m.warn("the night of %s did not finish, and its last run could not be checked: %v",
+				n.Started.UTC().Format(time.DateTime), err)
 		}
 	}
 }
 
+func (m *Memory) complete(ctx context.Context, dir string, started time.Time) error {
+	gone := fmt.Errorf("it is no longer in %s", dir)
+	if !record.Exists(dir) {
+		return gone
+	}
+	r, err := record.Load(ctx, m.sys, dir)
+	if err != nil {
+		return err
+	}
+	if !r.Result().Started.Equal(started) {
+		return gone
+	}
+	accepted := r.Background.Accepted
+	r.Background = m.Recall(dir, r.Result().Night)
+	r.Background.Accepted = accepted
+	return m.Keep(dir, r.Result(), true)
+}
+
 // Recall implements [record.Memory].
-func (m *Memory) Recall(dir string, started time.Time) record.Background {
+func (m *Memory) Recall(dir, night string) record.Background {
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
-	for _, f := range m.before(started) {
+	for _, f := range m.before(night) {
+		if !m.isActive(f.Example.Job) {
+			f.Example.Job = ""
+		}
 		b.Findings = append(b.Findings, f.Tracked)
 	}
 	return b
 }
 
+// isActive reports whether a job has run lately, alone or merged with others.
+func (m *Memory) isActive(job string) bool {
+	for name := range m.Latest {
+		if strings.Contains("+"+name+"+", "+"+job+"+") {
+			return true
+		}
+	}
+	return false
+}
+
 // before returns the findings without what a night has added to them.
-func (m *Memory) before(started time.Time) (all []finding) {
+func (m *Memory) before(night string) (all []finding) {
 	for _, f := range m.Findings {
 		switch {
-		case !f.Added.Equal(started):
+		case f.Added != night:
 			all = append(all, f)
 		case f.Before != nil:
 			all = append(all, finding{Tracked: *f.Before})
@@ -253,11 +281,13 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) (err error) {
 		return fmt.Errorf("the night was not added to %s: %w", m.path, m.unusable)
 	}
 
-	n := nightOf(r.Suite)
+	named := r.Suite
+	named.Name = r.Series
+	n := nightOf(named)
 	if !complete {
 		n.Pending = relative(m.path, dir)
 	}
-	m.addNight(n, r.Suite)
+	m.addNight(n, named)
 	m.addFindings(r)
 
 	// The state comes first, because the copies may fill the disk.
@@ -276,7 +306,9 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) (err error) {
 
 func (m *Memory) save(name string) error {
 	m.Version = version
-	return m.sys.Replace(filepath.Join(m.path, name), func(w io.Writer) error { return json.NewEncoder(w).Encode(m.state) })
+	return m.sys.Replace(filepath.Join(m.path, name), func(w io.Writer) error {
+		return json.NewEncoder(w).Encode(m.state)
+	})
 }
 
 func nightOf(s reports.Suite) night {
@@ -327,9 +359,9 @@ func (m *Memory) addNight(n night, s reports.Suite) {
 }
 
 func (m *Memory) addFindings(r record.Result) {
-	m.Findings = m.before(r.Started)
+	m.Findings = m.before(r.Night)
 	for _, t := range r.Tracked {
-		f := finding{Tracked: t, Added: r.Started}
+		f := finding{Tracked: t, Added: r.Night}
 		f.Dir = ""
 		if t.Dir != "" {
 			f.Command = record.Relocate(t.Command, m.path, map[string]string{t.Dir: evidenceOf(t)})
@@ -351,43 +383,4 @@ func (m *Memory) addFindings(r record.Result) {
 		closed++
 		return closed > maxClosed
 	})
-}
-
-func (m *Memory) ledgerPath(target string) string {
-	return filepath.Join(m.path, ledgersDir, unsafe.ReplaceAllString(target, "-")+".json")
-}
-
-// Ledger returns the ledger of a target's searches, which is empty if there is none.
-func (m *Memory) Ledger(target string) *ledger.Ledger {
-	l := ledger.New(target)
-	stored, err := ledger.Read(m.ledgerPath(target))
-	if err == nil {
-		err = l.Merge(stored)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.warn("the search does not know what earlier nights have tried: %v", err)
-	}
-	return l
-}
-
-// storeLedger merges the ledger of a search into that of its target.
-func (m *Memory) storeLedger(dir string) error {
-	own, err := ledger.Read(dir)
-	if err != nil {
-		return nil //nolint:nilerr // a suite has none, and a search reports a damaged one
-	}
-	l := m.Ledger(own.Target)
-	if err := errors.Join(l.Merge(own), os.MkdirAll(filepath.Join(m.path, ledgersDir), 0o755)); err != nil {
-		return err
-	}
-	return m.sys.Replace(m.ledgerPath(own.Target), l.Encode)
-}
-
-// LedgerInput returns the path of the ledger that the example of a finding had, or "" if there is none.
-func (m *Memory) LedgerInput(t record.Tracked) string {
-	path := filepath.Join(m.path, evidenceOf(t), ledger.InputFile)
-	if _, err := ledger.Read(path); err != nil {
-		return ""
-	}
-	return path
 }

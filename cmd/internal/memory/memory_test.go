@@ -30,8 +30,8 @@ var (
 type nightly struct {
 	*testing.T
 	Options
-	path, out string
-	accepted  record.Accepted
+	path, out, series, class string
+	accepted                 record.Accepted
 	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
 	repeat *recordtest.Run
 	killed bool
@@ -59,9 +59,9 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 			sys.BeforeWrite = func(bool) error { return os.ErrProcessDone }
 		}
 	}
-	plan := record.Plan{Kind: record.Suite, Name: "night", Started: time.Now(), Tested: record.Identity{"target": "v1"}}
+	plan := record.Plan{Kind: record.Suite, Name: "night", Series: n.series, Started: time.Now(), Tested: record.Identity{"target": "v1"}}
 	for i := range runs {
-		plan.Cases = append(plan.Cases, reports.Outcome{Name: fmt.Sprint("seed ", i), Class: "store", Expect: "valid"})
+		plan.Cases = append(plan.Cases, reports.Outcome{Name: fmt.Sprint("seed ", i), Class: n.class, Expect: "valid"})
 	}
 
 	m := Open(n.Context(), sys, n.path, n.Options)
@@ -122,6 +122,64 @@ func TestTheLifeOfAFinding(t *testing.T) {
 	require.Equal(t, "failed; ongoing log/a 4/15", morning(n.night(valid)), "a repeat can fail the night")
 }
 
+func (n *nightly) merge(dirs ...string) record.Result {
+	sys := &recordtest.System{}
+	parts, err := record.LoadParts(n.Context(), sys, dirs)
+	require.NoError(n, err)
+	m := Open(n.Context(), sys, n.path, n.Options)
+	defer m.Close()
+	d, err := record.Open(n.Context(), sys, n.TempDir())
+	require.NoError(n, err)
+	defer d.Close()
+	d.Nights.Memory = m
+	return d.Merge(n.Context(), parts, nil, nil)
+}
+
+func TestMergingAgainNeitherErasesNorRepeatsAHit(t *testing.T) {
+	var dirs []string
+	for _, run := range []recordtest.Run{valid, bugA, valid} {
+		part := newNightly(t)
+		part.night(run)
+		dirs = append(dirs, part.out)
+	}
+	n := newNightly(t)
+	require.Equal(t, "failed; new log/a 1/2", morning(n.merge(dirs[0], dirs[1])))
+	require.Equal(t, "passed; new log/a 1/3", morning(n.merge(dirs[0], dirs[2])))
+	require.Equal(t, "failed; new log/a 1/3", morning(n.merge(dirs...)))
+
+	n.repeat = &valid
+	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
+	require.Equal(t, reports.StateClosed, n.merge(dirs[1]).Findings[0].State, "an old hit is no return")
+}
+
+func TestOnlyWhatShowedAFindingCanCloseIt(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = &bugA
+	n.night(bugA)
+
+	n.repeat = &valid
+	n.series = "another deployment"
+	require.Equal(t, "passed", morning(n.night(valid)))
+	require.Contains(t, n.page(), `<header class="invalid"`)
+
+	n.repeat = nil
+	n.series = ""
+	n.class = "another version"
+	found := n.night(bugA, valid).Tracked[0]
+	require.Equal(t, n.class, found.Example.Class)
+	require.Equal(t, []int{1, 2}, []int{found.RateHits, found.RateRuns})
+}
+
+func TestAKilledNightThatIsGoneIsNamedOnce(t *testing.T) {
+	n := newNightly(t)
+	n.killed = true
+	n.night(bugA)
+	require.NoError(t, os.RemoveAll(n.out))
+	n.killed = false
+	require.Contains(t, n.night(valid).Warnings[0], "could not be checked")
+	require.Empty(t, n.night(valid).Warnings)
+}
+
 func TestSignaturesOfTheSameRunsShareARow(t *testing.T) {
 	n := newNightly(t)
 	require.Equal(t, "log/a", n.night(bugAB, bugA).Findings[1].With)
@@ -167,7 +225,7 @@ func TestADamagedMemoryHidesNothing(t *testing.T) {
 	}{
 		"one copy":        {map[string]string{File: "{"}, "ongoing", "is damaged", false},
 		"both copies":     {map[string]string{File: "{", backupFile: ""}, "new", "no memory of earlier nights", false},
-		"a path":          {map[string]string{File: `{"version":1,"findings":[{"example":{"id":"../x"}}]}`}, "ongoing", "is damaged", false},
+		"a path":          {map[string]string{File: `{"version":1,"latest":{},"sizes":{},"findings":[{"example":{"id":"../x"}}]}`}, "ongoing", "is damaged", false},
 		"a later release": {map[string]string{File: `{"version":2}`}, "new", "was not added", true},
 		"a foreign page":  {map[string]string{reports.IndexFile: "<h1>mine</h1>"}, "ongoing", "was not added", true},
 	} {
@@ -258,7 +316,7 @@ func BenchmarkAddANight(b *testing.B) {
 		}
 		m := Open(b.Context(), record.Machine{}, path, Options{Limit: 10 << 20})
 		defer m.Close()
-		r := record.Record{Jobs: []record.Job{j}, Background: m.Recall(out, j.Started)}
+		r := record.Record{Jobs: []record.Job{j}, Background: m.Recall(out, fmt.Sprint(nights))}
 		require.NoError(b, m.Keep(out, r.Result(), true))
 	}
 

@@ -20,7 +20,8 @@ func (reasons Accepted) apply(e End) End {
 
 	rest := *e.Excused
 	e.accepted = true
-	if rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding {
+	missedOnlyThese := rest.Reason == checking.BugMissed // a planted bug
+	if rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding || missedOnlyThese {
 		e.Status = reports.Passed
 		e.Why = "Invalid, but accepted: " + e.Why
 		return e

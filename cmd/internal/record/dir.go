@@ -18,8 +18,8 @@ import (
 
 // A Memory keeps findings from night to night.
 type Memory interface {
-	// Recall returns what was known before the night in dir, which began at started.
-	Recall(dir string, started time.Time) Background
+	// Recall returns what was known before the night in dir; see [Result].Night.
+	Recall(dir, night string) Background
 	// Keep adds a night, or replaces an earlier state of it. complete says that it has ended.
 	Keep(dir string, r Result, complete bool) error
 }
@@ -107,14 +107,14 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 	}
 
 	d.record = next
-	d.record.Background = d.recall(p.Started)
+	d.record.Background = d.recall(next)
 	d.began = time.Now()
 	return errors.Join(err, listErr, d.save())
 }
 
-func (d *Dir) recall(started time.Time) (b Background) {
+func (d *Dir) recall(r Record) (b Background) {
 	if d.Nights.Memory != nil {
-		b = d.Nights.Memory.Recall(d.Path, started)
+		b = d.Nights.Memory.Recall(d.Path, r.night())
 	}
 	b.Accepted = d.Nights.Accepted
 	return b
@@ -147,7 +147,7 @@ func (d *Dir) CheckResume(p Plan) error {
 func (d *Dir) resume(ctx context.Context) error {
 	d.record.Warnings = append(d.record.Warnings, d.tidy(ctx)...)
 	d.record.Reported = false
-	d.record.Background = d.recall(d.job().Started)
+	d.record.Background = d.recall(d.record)
 	d.job().State = Running
 	d.began = time.Now().Add(-d.job().Took)
 	return d.save()

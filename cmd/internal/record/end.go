@@ -251,12 +251,7 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 		results.Trouble = trouble
 		rest := results.judge(reports.ExpectValid)
 		if rest.Status != reports.Failed {
-			rest.Calls = results.Summary.OK + results.Summary.Fail + results.Summary.Info
-			for _, result := range results.Results {
-				if cmp.Or(result.Reason, result.Partial) == checking.StoppedAtFinding {
-					rest.Stopped = append(rest.Stopped, result.Checker)
-				}
-			}
+			rest.noteStops(results)
 			e.Excused = &rest
 			return
 		}
@@ -265,6 +260,21 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 			return
 		}
 		e.Violations = append(e.Violations, more...)
+	}
+}
+
+// noteStops notes the checkers that stopped at an accepted finding. If another one is unknown too, its reason counts,
+// because accepting the finding does not forgive that.
+func (e *End) noteStops(r Results) {
+	e.Calls = r.Summary.OK + r.Summary.Fail + r.Summary.Info
+	for _, result := range r.Results {
+		if cmp.Or(result.Reason, result.Partial) == checking.StoppedAtFinding {
+			e.Stopped = append(e.Stopped, result.Checker)
+		}
+		if e.Reason == checking.StoppedAtFinding && result.Reason == checking.TestedTooLittle {
+			e.Reason = result.Reason
+			e.Why = fmt.Sprintf("%s: %s. Remedy: %s", result.Name(), result.Why, e.Reason.Remedy())
+		}
 	}
 }
 

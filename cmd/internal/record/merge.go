@@ -107,7 +107,7 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 	if merged.Result().Started.IsZero() && len(merged.Jobs) > 0 { // no shard has left anything, but it is a night
 		merged.Jobs[0].Started = time.Now()
 	}
-	merged.Background = d.recall(merged.Result().Started)
+	merged.Background = d.recall(merged)
 
 	// The results come first, because copying takes long and may fill the disk. Only their second write must succeed.
 	d.record = merged

@@ -19,6 +19,7 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -78,6 +79,8 @@ type Plan struct {
 	Kind    Kind      `json:"kind"`
 	Name    string    `json:"name"`
 	Started time.Time `json:"started"`
+	// Series tells apart the jobs of one name that share a memory. The default is the name.
+	Series string `json:"series,omitempty"`
 	// Shard counts from 1. It and Shards are 0 for a whole job.
 	Shard  int `json:"shard,omitempty"`
 	Shards int `json:"shards,omitempty"`
@@ -232,6 +235,8 @@ func (j *Job) nextNumber() int {
 	}
 	return j.Attempts[len(j.Attempts)-1].Number + 1
 }
+
+func (p Plan) series() string { return cmp.Or(p.Series, p.Name) }
 
 func (a Attempt) hasCase() bool { return a.Role == OfCase || a.Role == Repeat }
 

@@ -58,7 +58,7 @@ func (r Repeater) Run(ctx context.Context, d *Dir) error {
 	grace := r.Grace
 	all := map[string]turns{}
 	for ctx.Err() == nil {
-		t, signatures := nextRepeat(d.Result().Tracked, d.Job().Name, all)
+		t, signatures := nextRepeat(d.Result().Tracked, d.Job().series(), all)
 		if signatures == nil {
 			break
 		}

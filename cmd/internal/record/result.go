@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,8 @@ import (
 // A Result is the result of all jobs of a record.
 type Result struct {
 	reports.Suite
+	// Night identifies the set of jobs, and Series names them as a memory does.
+	Night, Series string
 	// Tracked has the findings as a memory keeps them.
 	Tracked []Tracked
 	// Searched has the findings of searches and repeats.
@@ -35,7 +38,7 @@ func (r Record) Result() Result {
 	var jobs []Job
 	for _, j := range r.Jobs {
 		jobs = append(jobs, r.Background.Accepted.applyTo(j))
-		tonight.jobs[j.Name] = true
+		tonight.jobs[j.series()] = true
 	}
 
 	var names []string
@@ -62,6 +65,9 @@ func (r Record) Result() Result {
 		}
 	}
 
+	delete(tonight.jobs, "") // a part that has left nothing
+	result.Night = r.night()
+	result.Series = strings.Join(slices.Sorted(maps.Keys(tonight.jobs)), "+")
 	tonight.started = result.Started
 	tonight.done = result.Done
 	result.Tracked = tonight.track(r.Background)
@@ -75,6 +81,16 @@ func (r Record) Result() Result {
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
 	return result
+}
+
+// night returns a value that only records with the same jobs share.
+func (r Record) night() string {
+	var starts []int64
+	for _, j := range r.Jobs {
+		starts = append(starts, j.Started.UnixMicro())
+	}
+	slices.Sort(starts)
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, starts)))
 }
 
 // A shard has the jobs that are attempts of one shard.

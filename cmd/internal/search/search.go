@@ -27,7 +27,9 @@ type Search struct {
 	Args   []string
 	Tested record.Identity
 	// Pin are further arguments, which select the snapshot of a working tree and are no part of any command.
-	Pin    []string
+	Pin []string
+	// Series is that of [record.Plan].
+	Series string
 	Nights record.Nights
 	// Repeater, if set, repeats the open findings of earlier nights first.
 	Repeater *record.Repeater
