@@ -29,7 +29,7 @@ func TestPlansWithASource(t *testing.T) {
 		"--target etcd@v3.7.5,source --nemesis upgrade":   {child.Valid, "Testing etcd@v3.7.5,v3.8.0-alpha.0+source on"},
 		"--target etcd --pinned-source v3.7.1=/elsewhere": {child.Valid, "Testing etcd@v3.7.1+source on"},
 		"--target etcd@v3.7.5":                            {child.Usage, "--source would not be tested"},
-		"--target etcd --source=":                         {child.Usage, "--source is empty"},
+		"--target etcd --source=":                         {child.Usage, "--source: name a directory"},
 		"--target etcd --program /bin/sh":                 {child.Usage, "--program would replace"},
 		"--target etcd --source testdata":                 {child.Usage, "is not the top directory of etcd"},
 		"--target raft":                                   {child.Usage, "cannot build raft from a working tree"},

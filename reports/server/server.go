@@ -57,7 +57,10 @@ func (s Server) Handler() (http.Handler, error) {
 	// rendered fresh, ignoring the file on disk
 	mux.HandleFunc("GET /index.html", func(w http.ResponseWriter, _ *http.Request) {
 		var page bytes.Buffer
-		if err := index.Draw(s.Dir, &page); err != nil {
+		if stored, ok := memoryPage(root); ok {
+			w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+			page.Write(stored)
+		} else if err := index.Draw(s.Dir, &page); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
@@ -69,6 +72,13 @@ func (s Server) Handler() (http.Handler, error) {
 	mux.HandleFunc("GET /api/runs/{run}/zip", func(w http.ResponseWriter, r *http.Request) { archive(root.FS(), w, r) })
 	mux.Handle("GET /", harmless(http.FileServerFS(root.FS())))
 	return loopbackOnly(mux), nil
+}
+
+// memoryPage returns the page of a directory that remembers nights. It is always current, and lists no runs.
+func memoryPage(root *os.Root) (page []byte, ok bool) {
+	_, stateErr := root.Stat("memory.json")
+	page, err := root.ReadFile(reports.IndexFile)
+	return page, stateErr == nil && err == nil
 }
 
 // harmless stops browsers from running scripts in files that sunder did not write, such as a target's logs and data.
@@ -121,6 +131,7 @@ type progress struct {
 	// Found describes the first violation, if any.
 	Found string `json:"found,omitempty"`
 
+	file   os.FileInfo
 	offset int64
 }
 
@@ -223,6 +234,10 @@ func (p *progress) readOn(path string) error {
 		return err
 	}
 	defer f.Close()
+	if !os.SameFile(info, p.file) { // a run replaces its history once, before the first call
+		p.file = info
+		p.offset = 0
+	}
 	if _, err := f.Seek(p.offset, io.SeekStart); err != nil {
 		return err
 	}

@@ -228,3 +228,15 @@ func TestServerLive(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(run, reports.ResultsFile), []byte("{}"), 0o644))
 	until("[]")
 }
+
+func TestThePageOfAMemoryIsServedAsItIs(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"memory.json", "index.html"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("1 new"), 0o644))
+	}
+	handler, err := Server{Dir: dir}.Handler()
+	require.NoError(t, err)
+	w := httptest.NewRecorder()
+	handler.ServeHTTP(w, httptest.NewRequest("GET", "http://127.0.0.1/index.html", nil))
+	require.Equal(t, "1 new", w.Body.String())
+}
