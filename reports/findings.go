@@ -60,16 +60,18 @@ func (f SuiteFinding) Open() bool { return f.State != StateAccepted && f.State !
 
 // Progress says how often a finding has shown, and how far it is from being closed.
 func (f SuiteFinding) Progress() string {
-	text := fmt.Sprintf("in %d of %d runs", f.Hits, f.Runs)
+	seen := fmt.Sprintf("seen in %d of %d runs and repeats", f.Hits, f.Runs)
+	closing := fmt.Sprintf("Clean repeats: %d. Needed to close it: %d, because it showed in %d of %d tries",
+		f.CleanRepeats, f.NeededRepeats, f.RateHits, f.RateRuns)
 	switch {
-	case f.State == StateClosed:
-		return fmt.Sprintf("%d clean repeats; at its rate of %d in %d, %d make luck unlikely",
-			f.CleanRepeats, f.RateHits, f.RateRuns, f.NeededRepeats)
+	case f.State == StateFound:
+		return fmt.Sprintf("seen in %d of %d runs", f.Hits, f.Runs)
+	case f.State == StateReturned:
+		return seen + " since it returned"
 	case f.HitsTonight == 0:
-		return fmt.Sprintf("%s, but not tonight; %d of the %d clean repeats that its rate of %d in %d needs to close it",
-			text, f.CleanRepeats, f.NeededRepeats, f.RateHits, f.RateRuns)
+		return seen + " so far. " + closing
 	case f.HitsTonight < f.Hits:
-		return fmt.Sprintf("%s, %d of them tonight", text, f.HitsTonight)
+		return fmt.Sprintf("%s, %d of them in the last night", seen, f.HitsTonight)
 	}
-	return text
+	return seen
 }

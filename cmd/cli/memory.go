@@ -155,7 +155,9 @@ func longest(t *harness.Test) time.Duration {
 
 // repeatFindings repeats the open findings of a suite, after its test cases. own are those of this shard, and all those
 // of the file.
-func (f *suiteFlags) repeatFindings(cmd *cobra.Command, d *record.Dir, deadline time.Time, own, all []suite.Cell) error {
+func (f *suiteFlags) repeatFindings(
+	cmd *cobra.Command, d *record.Dir, deadline time.Time, own, all []suite.Cell,
+) error {
 	share := cmp.Or(f.budget/record.RepeatShare, d.Job().Took/(record.RepeatShare-1))
 	left := time.Duration(math.MaxInt64)
 	if !deadline.IsZero() {
@@ -178,8 +180,8 @@ func (f *suiteFlags) repeatFindings(cmd *cobra.Command, d *record.Dir, deadline 
 	return r.Run(cmd.Context(), d)
 }
 
-// classFor returns the class of the test cases that repeat a finding: the one that found it or, if the suite has changed
-// since, the most similar one with the same target.
+// classFor returns the class of the test cases that repeat a finding: the one that found it or, if the suite has
+// changed since, the most similar one with the same target.
 func (f *suiteFlags) classFor(t record.Tracked, all []suite.Cell) (best string, err error) {
 	words := func(class string) []string {
 		return strings.FieldsFunc(class, func(r rune) bool { return strings.ContainsRune("/ @.", r) })

@@ -142,7 +142,7 @@ func checkEngine(ctx context.Context, cells []suite.Cell) error {
 	}
 	engine, err := docker.Connect(ctx)
 	if err != nil {
-		return fmt.Errorf("%w. Start Docker or set DOCKER_HOST; on Linux, --fleet netns needs no containers", err)
+		return fmt.Errorf("%w\nStart Docker or set DOCKER_HOST; on Linux, --fleet netns needs no containers", err)
 	}
 	_ = engine.Close() // an idle connection
 	return nil

@@ -51,13 +51,15 @@ func rows(findings []reports.SuiteFinding) (all []row) {
 func (r row) Advice() string {
 	switch {
 	case r.State == reports.StateClosed:
-		return "It is probably fixed, and is no longer repeated."
+		return "It is probably fixed, and needs no more tests."
 	case r.State == reports.StateAccepted:
 		return "It does not fail the job: " + r.Accepted
 	case r.State == reports.StateReturned:
 		return "It had been closed. Look for a regression."
 	case r.HitsTonight == 0:
-		return "It is not shown to be fixed. Later nights keep repeating it."
+		return "It is not shown to be fixed. Later nights test it again."
+	case r.State == reports.StateOngoing:
+		return "It showed again. Fix it, or list it with a ticket in --pass-despite."
 	}
 	return "Fix it, or list it with a ticket in --pass-despite."
 }

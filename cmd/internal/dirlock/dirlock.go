@@ -62,7 +62,7 @@ func try(dir string, mode int) (unlock func() error, err error) {
 	case errors.Is(err, syscall.EWOULDBLOCK):
 		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrHeld), f.Close())
 	case err != nil: // file systems without locks differ in their errors
-		return f.Close, nil
+		return f.Close, nil //nolint:nilerr // the directory appears to be free
 	}
 
 	// Closing is not enough: a child process has a copy of the descriptor between its fork and its exec.

@@ -113,7 +113,7 @@ func TestTheLifeOfAFinding(t *testing.T) {
 
 	n.repeat = &valid // the one hit lies among the first 2 of 40 runs with a probability of 5 %
 	require.Equal(t, "passed; no longer reproduced log/a 1/45", morning(n.night(valid)))
-	require.Contains(t, n.page(), "38 clean repeats; at its rate of 1 in 2")
+	require.Contains(t, n.page(), "Clean repeats: 38. Needed to close it: 38, because it showed in 1 of 2")
 	require.Contains(t, n.page(), `<header class="valid"`)
 	require.Equal(t, "passed", morning(n.night(valid)))
 

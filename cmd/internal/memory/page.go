@@ -138,6 +138,21 @@ func (p page) Unfinished() bool {
 	return slices.ContainsFunc(p.Jobs, func(j job) bool { return !j.Done })
 }
 
+// Trouble says why the last night proves little. It is empty if that passed or failed.
+func (p page) Trouble() string {
+	switch worst := p.Worst(); {
+	case worst == reports.Passed || worst == reports.Failed:
+		return ""
+	case p.Unfinished():
+		return "The last night did not finish"
+	case worst == reports.Broken:
+		return "The last night had an error"
+	case worst == reports.Unknown:
+		return "The last night is inconclusive"
+	}
+	return "The last night left tests out"
+}
+
 // Colour returns the class of the header. It is green only if the last nights passed and no finding is open.
 func (p page) Colour() string {
 	switch {

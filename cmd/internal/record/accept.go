@@ -11,7 +11,7 @@ import (
 type Accepted map[string]string
 
 // apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
-// without them, except that a checker may have stopped at one. The violations remain, so the run still shows as invalid.
+// without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
 func (reasons Accepted) apply(e End) End {
 	counts := func(v Violation) bool { return reasons[v.Signature] == "" }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {

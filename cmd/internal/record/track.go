@@ -98,8 +98,8 @@ var statesByUrgency = []reports.FindingState{
 	reports.StateClosed,
 }
 
-// Listing returns findings as they are displayed: the most urgent first, each followed by those that occur only with it.
-// evidence is the directory of the remembered runs.
+// Listing returns findings as they are displayed: the most urgent first, each followed by those that occur only with
+// it. evidence is the directory of the remembered runs.
 func Listing(all []Tracked, evidence string) (listed []reports.SuiteFinding) {
 	all = slices.Clone(all)
 	for i, t := range all {
@@ -111,7 +111,8 @@ func Listing(all []Tracked, evidence string) (listed []reports.SuiteFinding) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Tracked) int {
-		return cmp.Or(slices.Index(statesByUrgency, a.State)-slices.Index(statesByUrgency, b.State), b.Hits-a.Hits)
+		urgency := slices.Index(statesByUrgency, a.State) - slices.Index(statesByUrgency, b.State)
+		return cmp.Or(urgency, b.HitsTonight-a.HitsTonight, b.Hits-a.Hits)
 	})
 
 	for i, first := range all {

@@ -266,7 +266,7 @@ func (s *state) isExample(end record.End) bool {
 
 func (s *state) argsOf(seed uint64) []string {
 	args := append(slices.Clone(s.Args), "--seed="+strconv.FormatUint(seed, 10))
-	if s.FailFast && s.Base == nil && len(s.Nights.Accepted) == 0 { // a bug that does not count must not cut the runs short
+	if s.FailFast && s.Base == nil && len(s.Nights.Accepted) == 0 { // an excused bug must not cut the runs short
 		args = append(args, "--fail-fast")
 	}
 	return args

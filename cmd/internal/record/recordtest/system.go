@@ -101,7 +101,7 @@ func (s *System) Run(ctx context.Context, dir string, args []string) (child.Ende
 	default:
 		end.Code = child.Valid
 	}
-	return end, nil
+	return end, nil //nolint:nilerr // a failed write is an exit code
 }
 
 // testNote is the only line of a stand-in's history.
