@@ -22,7 +22,8 @@ SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay 
 	targets/raft targets/raft/sim targets/paxos/core
 # Likewise for long tests of sequential code in the other packages, which test runs too.
 SEQUENTIAL_TESTS = Test(.*AgainstAnOracle|CrowdedTreesAreDecided|Connections|PagesAreBounded|ReadIsBounded|$\
-	InputBeyondTheLimitsIsRefused|ReadAcceptsEveryPrefix|KVKeepsLeasesInUse|KVMixesAll|ConfigBlocksAreMerged|RaceBuild)
+	InputBeyondTheLimitsIsRefused|ReadAcceptsEveryPrefix|KVKeepsLeasesInUse|KVMixesAll|ConfigBlocksAreMerged|RaceBuild|$\
+	Simulation|AFaultAtEveryWrite|EveryExitIsListed)
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 

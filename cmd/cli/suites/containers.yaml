@@ -1,4 +1,4 @@
-about: etcd, Consul and the built-in Raft in containers, under partitions and crashes; five minutes
+about: etcd, Consul and the built-in Raft in containers, under partitions and crashes; four minutes
 defaults: run
 fleet: docker
 runs:
