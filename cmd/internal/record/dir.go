@@ -44,6 +44,8 @@ type Dir struct {
 	record Record
 	// saved says that the file has exactly the record, so that an entry can be appended.
 	saved bool
+	// rewritten says that the file has what [Load] found in other places.
+	rewritten bool
 	// began is when the job would have begun, had it never been stopped. It is zero unless the job runs.
 	began time.Time
 	// failures are the problems that end with this process, such as a full disk.
@@ -196,6 +198,7 @@ func (d *Dir) writeReport(ctx context.Context, a Attempt) {
 func (d *Dir) save() error {
 	err := d.System.Replace(filepath.Join(d.Path, reports.RecordFile), d.record.encode)
 	d.saved = err == nil
+	d.rewritten = d.rewritten || d.saved
 	return err
 }
 
@@ -269,12 +272,16 @@ func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Dura
 		if sweepErr := d.sweep(ctx, a); sweepErr != nil {
 			err = d.add(entry{Warning: sweepErr.Error()})
 		}
-		_ = os.Remove(dir) // only if it is empty
-		if !exists(dir) {
-			a.Dir = ""
-		}
+	}
+
+	// An empty directory goes only once the end is on disk. Until then, a missing one means that evidence was lost.
+	if entries, _ := os.ReadDir(dir); len(entries) == 0 {
+		a.Dir = ""
 	}
 	err = errors.Join(err, d.add(entry{Attempt: &a}))
+	if err == nil && a.Dir == "" {
+		_ = os.Remove(dir) // the run may have removed it
+	}
 	d.writeReport(ctx, a)
 	return a, p.Ended, err
 }

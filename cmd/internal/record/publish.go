@@ -108,7 +108,7 @@ func (d *Dir) publish() error {
 
 // isOnlyCopy reports whether an output may have a failure that the record's file lacks.
 func (d *Dir) isOnlyCopy(o output) bool {
-	if d.saved || o.name != reports.SuiteFile {
+	if d.rewritten || o.name != reports.SuiteFile {
 		return false
 	}
 	shown, err := reports.ReadSuite(d.Path)

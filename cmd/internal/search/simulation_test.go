@@ -426,7 +426,10 @@ func TestAFaultAtEveryWrite(t *testing.T) {
 					dir := filepath.Join(s.root, "job")
 					shown, hitJob := s.job(dir, 0, f)
 					s.retryInPlace(dir, shown)
-					s.job(dir, 0, fault{})
+					shown, _ = s.job(dir, 0, fault{})
+					if faultKind == kill {
+						require.Zero(t, shown.Count(reports.Broken), "a kill alone causes no error")
+					}
 					_, _, hitMerge := s.merge([]string{dir}, f)
 					require.True(t, s.violated)
 					more = hitJob || hitMerge
