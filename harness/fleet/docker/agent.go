@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/testcontainers/testcontainers-go"
 
@@ -47,6 +47,7 @@ func (f *Fleet) startAgent(ctx context.Context, program string, r testcontainers
 	r.Name, r.Labels, r.Entrypoint = f.containerName(r.Name), f.labels(), []string{program, "agent", "container"}
 	config, host := r.ConfigModifier, r.HostConfigModifier
 	r.ConfigModifier = func(c *container.Config) {
+		c.Image = r.Image // testcontainers may have added the prefix of a mirror; see [imagesPresent]
 		c.User, c.OpenStdin, c.StdinOnce = "0:0", true, true
 		// An image's health check would run with the agent's capabilities.
 		c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
@@ -66,7 +67,8 @@ func (f *Fleet) startAgent(ctx context.Context, program string, r testcontainers
 	stream, err := engine.ContainerAttach(ctx, a.id,
 		container.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
 	if err != nil {
-		return nil, fmt.Errorf("attach: %w", err)
+		// Podman sets a container up when it is attached, and only a start says why that fails.
+		return nil, errors.Join(fmt.Errorf("attach: %w", err), engine.ContainerStart(ctx, a.id, container.StartOptions{}))
 	}
 	output, demultiplexed := io.Pipe()
 	go func() {
@@ -138,15 +140,26 @@ func (f *Fleet) confine(h *container.HostConfig) {
 	}
 }
 
-// volume mounts a volume of the run, which the engine creates at its first use.
-func (f *Fleet) volume(name, path string) testcontainers.ContainerMount {
-	// Without NoCopy the volume would get the owner of the image's directory, which in the official images of Redis and
-	// ZooKeeper is the server's user. Root without capabilities cannot write there.
-	options := &mount.VolumeOptions{NoCopy: true, Labels: f.labels()}
-	return testcontainers.ContainerMount{
-		Source: testcontainers.DockerVolumeMountSource{Name: f.containerName(name), VolumeOptions: options},
-		Target: testcontainers.ContainerMountTarget(path),
+// makeVolume creates a volume of the run. An engine would also create it at its first use, but Podman would then drop
+// the labels by which it is found and removed.
+func (f *Fleet) makeVolume(ctx context.Context, name string) error {
+	if err := ctx.Err(); err != nil {
+		return err
 	}
+	ctx, cancel := uncancelled(ctx)
+	defer cancel()
+	options := volume.CreateOptions{Name: f.containerName(name), Labels: f.labels()}
+	if _, err := f.engine.client.VolumeCreate(ctx, options); err != nil {
+		return fmt.Errorf("make a volume: %w", err)
+	}
+	return nil
+}
+
+// bind returns the entry of [container.HostConfig].Binds that mounts a volume of the run. The mode is "ro" or "rw".
+func (f *Fleet) bind(name, path, mode string) string {
+	// Without nocopy the volume would get the content and the owner of the image's directory. Podman ignores that
+	// option in the newer form of a mount.
+	return f.containerName(name) + ":" + path + ":" + mode + ",nocopy"
 }
 
 // uncancelled returns a context for creating a resource, which does not end with ctx. The engine finishes a request
@@ -166,7 +179,6 @@ func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (
 	if err != nil {
 		return "", err
 	}
-	publishOnlyRequested(&r)
 	ctx, cancel := uncancelled(ctx)
 	defer cancel()
 	c, err := provider.CreateContainer(ctx, r)
@@ -174,28 +186,6 @@ func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (
 		return "", err
 	}
 	return c.GetContainerID(), nil
-}
-
-// publishOnlyRequested keeps testcontainers from publishing, on all of the machine's addresses, the ports that an image
-// exposes. It does that for every request that names no ports.
-func publishOnlyRequested(r *testcontainers.ContainerRequest) {
-	if len(r.ExposedPorts) > 0 {
-		return
-	}
-	var host *container.HostConfig
-	modify := r.HostConfigModifier
-	r.HostConfigModifier = func(h *container.HostConfig) {
-		modify(h)
-		host = h
-	}
-	r.LifecycleHooks = append(r.LifecycleHooks, testcontainers.ContainerLifecycleHooks{
-		PreCreates: []testcontainers.ContainerRequestHook{ // they run after the library's own
-			func(context.Context, testcontainers.ContainerRequest) error {
-				host.PortBindings = nil
-				return nil
-			},
-		},
-	})
 }
 
 func (f *Fleet) containerName(node string) string { return "sunder-" + f.id + "-" + node }

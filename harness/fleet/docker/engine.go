@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/system"
 	"github.com/docker/docker/client"
 	"github.com/testcontainers/testcontainers-go"
@@ -103,6 +104,12 @@ func (e *Engine) Arch() string {
 	default:
 		return a
 	}
+}
+
+// isPodman reports whether the engine is known to be Podman.
+func (e *Engine) isPodman(ctx context.Context) bool {
+	v, _ := e.client.ServerVersion(ctx) // without an answer it is not known
+	return slices.ContainsFunc(v.Components, func(c types.ComponentVersion) bool { return c.Name == "Podman Engine" })
 }
 
 // direct reports whether the addresses of containers can be reached from here. If not, ports are forwarded.

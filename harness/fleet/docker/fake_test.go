@@ -145,6 +145,7 @@ func (f *fakeEngine) runAgents(t *testing.T, lacks ...packets.Capability) {
 	id, server := strings.Repeat("a0", 32), rpc.NewServer()
 	require.NoError(t, server.RegisterName("Container", fakeAgent{lacks}))
 	f.on("GET /images/image/json", object{"Config": object{}})
+	f.on("POST /volumes/create", object{})
 	f.on("POST /containers/create", object{"Id": id})
 	f.on("POST /containers/"+id+"/start", "")
 	f.on("GET /containers/"+id+"/json", object{

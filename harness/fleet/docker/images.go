@@ -41,6 +41,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 	var images []Image
 	for _, i := range list {
 		for _, ref := range i.RepoTags {
+			ref = strings.TrimPrefix(strings.TrimPrefix(ref, "docker.io/"), "localhost/") // Podman adds either
 			images = append(images, Image{Ref: ref, Made: time.Unix(i.Created, 0), Bytes: i.Size, Version: i.Labels[labelImage]})
 		}
 	}
@@ -55,19 +56,6 @@ func (e *Engine) HasImage(ctx context.Context, ref string) (id string, ok bool, 
 		return "", false, nil
 	}
 	return i.ID, err == nil, err
-}
-
-// Pull pulls an image from its registry, and calls progress with each status line.
-func (e *Engine) Pull(ctx context.Context, ref string, progress func(string)) error {
-	stream, err := e.client.ImagePull(ctx, ref, image.PullOptions{})
-	if err != nil {
-		return fmt.Errorf("pull %s: %w", ref, err)
-	}
-	defer stream.Close()
-	if err := readProgress(stream, progress); err != nil {
-		return fmt.Errorf("pull %s: %w", ref, err)
-	}
-	return nil
 }
 
 // readProgress reads an engine's stream of status messages, which also carries errors.

@@ -80,10 +80,6 @@ func (f *Fleet) Lost() <-chan struct{} { return f.control.Done() }
 
 // plugged says whether a pod is in the run's network, with its address.
 func (f *Fleet) plugged(c container.InspectResponse, p *pod) bool {
-	for _, e := range c.NetworkSettings.Networks {
-		if e.NetworkID == f.network && e.IPAddress == p.addr.String() {
-			return true
-		}
-	}
-	return false
+	e := c.NetworkSettings.Networks[f.networkName()] // by name, because Podman before 5.4 does not report the ID
+	return e != nil && e.IPAddress == p.addr.String()
 }

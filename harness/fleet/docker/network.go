@@ -28,7 +28,7 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 		making, cancel := uncancelled(ctx)
 		ipam := network.IPAMConfig{Subnet: subnet.String(), Gateway: subnet.Addr().Next().String()}
 		request := testcontainers.NetworkRequest{ //nolint:staticcheck // the successor cannot name a network
-			Name: "sunder-" + f.id, Driver: "bridge", Labels: f.labels(),
+			Name: f.networkName(), Driver: "bridge", Labels: f.labels(),
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{ipam}},
 		}
 		n, err := provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
@@ -37,12 +37,19 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 			f.network = n.(*testcontainers.DockerNetwork).ID
 			return subnet, nil
 		}
-		if ctx.Err() != nil || !strings.Contains(err.Error(), "overlap") {
+		if ctx.Err() != nil || !subnetTaken(err) {
 			return netip.Prefix{}, fmt.Errorf("make a network: %w", err)
 		}
 		refused = err
 	}
 	return netip.Prefix{}, fmt.Errorf("no free subnet in 10.200.0.0-10.249.255.0: %w", refused)
+}
+
+func (f *Fleet) networkName() string { return "sunder-" + f.id }
+
+// subnetTaken recognizes Docker's and Podman's errors for a subnet that is in use. Neither has a code of its own.
+func subnetTaken(err error) bool {
+	return strings.Contains(err.Error(), "overlap") || strings.Contains(err.Error(), "is already used")
 }
 
 // inUse reports whether an interface of this machine has an address in a subnet.

@@ -30,20 +30,28 @@ type pod struct {
 }
 
 // volumes returns the mounts of each container of a node.
-func (f *Fleet) volumes(p *pod) testcontainers.ContainerMounts {
-	program := f.volume(programVolume, nodeagent.ProgramDir)
-	program.ReadOnly = true
-	return testcontainers.ContainerMounts{
-		program, f.volume(p.name, nodeagent.DataDir), f.volume(p.name+".scratch", nodeagent.ScratchDir),
+func (f *Fleet) volumes(p *pod) []string {
+	return []string{
+		f.bind(programVolume, nodeagent.ProgramDir, "ro"),
+		f.bind(p.name, nodeagent.DataDir, "rw"),
+		f.bind(p.scratchVolume(), nodeagent.ScratchDir, "rw"),
 	}
 }
 
+func (p *pod) scratchVolume() string { return p.name + ".scratch" }
+
 // startPod starts the first container of a node, and sets up its packet rules.
 func (f *Fleet) startPod(ctx context.Context, p *pod) (err error) {
+	for _, name := range []string{p.name, p.scratchVolume()} {
+		if err := f.makeVolume(ctx, name); err != nil {
+			return err
+		}
+	}
 	request := testcontainers.ContainerRequest{
-		Name: p.name, Image: cmp.Or(f.Image, f.Agent), Mounts: f.volumes(p), Networks: []string{"sunder-" + f.id},
+		Name: p.name, Image: cmp.Or(f.Image, f.Agent), Networks: []string{f.networkName()},
 		ConfigModifier: func(c *container.Config) { c.Hostname = p.name },
 		HostConfigModifier: func(h *container.HostConfig) {
+			h.Binds = f.volumes(p)
 			h.CapAdd = append(h.CapAdd, networkCapabilities...)
 			h.Sysctls = map[string]string{
 				"net.ipv4.ip_nonlocal_bind":         "1", // so that a node can start while it is unplugged
@@ -84,8 +92,11 @@ func (f *Fleet) agentIn(ctx context.Context, p *pod, image string) (*agent, erro
 	ctx, cancel := uncancelled(ctx) // a second attempt would find the container's name taken
 	defer cancel()
 	a, err := f.startNodeAgent(ctx, testcontainers.ContainerRequest{
-		Name: fmt.Sprintf("%s.%d", p.name, len(p.byImage)+1), Image: image, Mounts: f.volumes(p),
-		HostConfigModifier: func(h *container.HostConfig) { h.NetworkMode = container.NetworkMode("container:" + p.id) },
+		Name: fmt.Sprintf("%s.%d", p.name, len(p.byImage)+1), Image: image,
+		HostConfigModifier: func(h *container.HostConfig) {
+			h.Binds = f.volumes(p)
+			h.NetworkMode = container.NetworkMode("container:" + p.id)
+		},
 	})
 	if err == nil {
 		err = f.addSource(ctx, p.name, a, 0)

@@ -45,11 +45,14 @@ func (f *Fleet) prepare(ctx context.Context) (err error) {
 	if f.lease, err = takeLease(f.id, f.runDir); err != nil {
 		return fmt.Errorf("lease: %w", err)
 	}
+	if err := f.makeVolume(ctx, programVolume); err != nil {
+		return err
+	}
 	f.lacks = map[capability.Name]string{}
 	request := testcontainers.ContainerRequest{
 		Name: "probe.1", Image: f.Agent,
-		Mounts: testcontainers.ContainerMounts{f.volume(programVolume, nodeagent.ProgramDir)},
 		HostConfigModifier: func(h *container.HostConfig) {
+			h.Binds = []string{f.bind(programVolume, nodeagent.ProgramDir, "rw")}
 			h.CapAdd, h.NetworkMode = append(h.CapAdd, networkCapabilities...), "none"
 		},
 	}

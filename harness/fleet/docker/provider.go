@@ -8,6 +8,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/docker/docker/api/types/image"
+	"github.com/docker/docker/client"
+	dockerspec "github.com/moby/docker-image-spec/specs-go/v1"
 	"github.com/testcontainers/testcontainers-go"
 )
 
@@ -70,14 +73,27 @@ func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 		return nil, err
 	}
 	provider, err := caught(func() (*testcontainers.DockerProvider, error) {
-		return testcontainers.NewDockerProvider(testcontainers.WithDefaultBridgeNetwork("bridge"))
+		// With a default network named, the library does not create one of its own, which nothing would remove.
+		return testcontainers.NewDockerProvider(
+			testcontainers.WithDefaultBridgeNetwork("bridge"), testcontainers.DefaultNetwork("bridge"))
 	})
 	if err != nil {
 		return nil, fmt.Errorf("testcontainers: %w", err)
 	}
 	err = provider.Close() // closes the library's own client, which may be for another engine
-	provider.SetClient(e.client)
+	provider.SetClient(imagesPresent{e.client})
 	return provider, err
+}
+
+// imagesPresent tells testcontainers that every image exists and exposes no port. The fleet gets its images itself.
+// Otherwise the library would pull them from the mirror in its settings, even those that sunder built, and would
+// publish their ports on all of the machine's addresses. Neither can be turned off.
+type imagesPresent struct{ client.APIClient }
+
+func (imagesPresent) ImageInspect(
+	context.Context, string, ...client.ImageInspectOption,
+) (image.InspectResponse, error) {
+	return image.InspectResponse{Config: &dockerspec.DockerOCIImageConfig{}}, nil
 }
 
 // caught turns a panic into an error: testcontainers panics if it cannot reach an engine.

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os/exec"
 	"slices"
-	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
 
@@ -201,25 +200,6 @@ func (s server) available(ctx context.Context) error {
 	}
 	if unreachable := s.engine.reachable(ctx, s.official); unreachable != nil {
 		return fmt.Errorf("%w; %w", unreachable, err)
-	}
-	return nil
-}
-
-// registryTimeout limits the check whether a registry has an image.
-const registryTimeout = 5 * time.Second
-
-// reachable returns an error unless the engine has an image or can pull it.
-func (e *Engine) reachable(ctx context.Context, ref string) error {
-	if _, ok, err := e.HasImage(ctx, ref); ok || err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
-	defer cancel()
-	switch _, err := e.client.DistributionInspect(ctx, ref, ""); {
-	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("the registry of %s has not answered: %w", ref, ctx.Err())
-	case err != nil:
-		return fmt.Errorf("the engine has no image %s, and its registry cannot be reached", ref)
 	}
 	return nil
 }
