@@ -13,11 +13,18 @@ import (
 	"fmt"
 	"io"
 	"net/rpc"
+	"regexp"
+	"strings"
 	"sync/atomic"
 )
 
 // greeting is an agent's first line. Its number changes with the methods that agents serve.
-const greeting = "sunder agent 4\n"
+const greeting = greetingPrefix + "4\n"
+
+const greetingPrefix = "sunder agent "
+
+// anyGreeting matches the greetings of all releases.
+var anyGreeting = regexp.MustCompile(`^` + greetingPrefix + `\d{1,9}\n$`)
 
 // None is the argument or the result of a method that has none.
 type None struct{}
@@ -60,7 +67,7 @@ type Conn struct {
 	ids    atomic.Uint64
 }
 
-// ErrNoAgent means that a program ended without the greeting.
+// ErrNoAgent means that a program ended without the greeting, or is an agent of another release.
 var ErrNoAgent = errors.New("no agent of this version started")
 
 // Connect waits for the greeting of an agent, and skips what a login script may print before it.
@@ -72,6 +79,9 @@ func Connect(name string, output io.Reader, input io.WriteCloser) (*Conn, error)
 			return nil, fmt.Errorf("%w on %s", ErrNoAgent, name)
 		case line == greeting:
 			return &Conn{name: name, client: rpc.NewClient(duplex{lines, input})}, nil
+		case anyGreeting.MatchString(line):
+			return nil, fmt.Errorf("%w on %s: it says %q instead of %q; use the same release of sunder there",
+				ErrNoAgent, name, strings.TrimSpace(line), strings.TrimSpace(greeting))
 		}
 	}
 }

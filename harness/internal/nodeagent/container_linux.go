@@ -37,6 +37,7 @@ func ServeContainer(ctx context.Context) error {
 			return err
 		}
 	}
+	service.inImage = true
 	service.newThread = unprivilegedThread
 	service.hooks = nodehost.Hooks{
 		Starting: func(at time.Time) { c.note(func(a *Activity) { a.Starts = append(a.Starts, at.UnixNano()) }) },

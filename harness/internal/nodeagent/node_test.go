@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -88,8 +89,14 @@ func (n *shellNode) run(s node.Spec, script string) string {
 
 const forever = "exec tail -f /dev/null"
 
-func TestAnotherVersionIsRefused(t *testing.T) {
-	_, err := Connect("h1", strings.NewReader("sunder agent 2\n"), nil)
+// An agent stays alive after its greeting, so the refusal must not wait for its end.
+func TestAnotherVersionIsRefusedAtOnce(t *testing.T) {
+	output := io.MultiReader(strings.NewReader("sunder agent 2\n"), iotest.ErrReader(errors.New("read too far")))
+	_, err := Connect("h1", output, nil)
+	require.ErrorIs(t, err, ErrNoAgent)
+	require.ErrorContains(t, err, `on h1: it says "sunder agent 2"`)
+
+	_, err = Connect("h1", strings.NewReader("sunder agent is not installed\n"), nil)
 	require.EqualError(t, err, "no agent of this version started on h1")
 }
 

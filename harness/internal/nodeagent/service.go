@@ -25,6 +25,7 @@ type Service struct {
 	newThread func(node.Spec) (process.Thread, error)
 	hooks     nodehost.Hooks
 	workDir   string // if set, it replaces the agent's as the base of the node's working directory
+	inImage   bool   // the node runs in an image, whose layout its target may not know
 	events    chan Event
 
 	// opened is held for reading while the node is used, and for writing while it is opened or released.
@@ -201,7 +202,10 @@ type StartRequest struct {
 func (s *Service) Start(r StartRequest, pid *int) error {
 	var exited <-chan struct{}
 	err := s.within(r.Context, func(n *nodehost.Node, ctx context.Context) error {
-		err := s.launchAs(r.Spec)
+		spec, err := s.locateProgram(r.Spec)
+		if err == nil {
+			err = s.launchAs(spec)
+		}
 		if err == nil {
 			err = n.Start(ctx)
 		}
