@@ -21,14 +21,19 @@ import (
 // session that acquires a key. As with a local agent, the client talks to one server, and by default it has no timeout.
 func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker, error) {
 	link := &closableTransport{transport: transport{&http.Transport{TLSClientConfig: t.access.TLS}, t.access}}
+	// The library fills empty fields from the variables CONSUL_*, which describe the user's own cluster.
 	c, err := api.NewClient(&api.Config{
-		Address: "http://" + members[0].Addr[portHTTP], HttpClient: &http.Client{Transport: link},
+		Address: members[0].Addr[portHTTP], Scheme: "http", HttpClient: &http.Client{Transport: link},
+		Token: placeholder, Namespace: placeholder, Partition: placeholder,
 	})
 	if err != nil {
 		return nil, err
 	}
 	return &locker{client: c, link: link, ttl: ttl, delay: t.LockDelay}, nil
 }
+
+// placeholder fills the settings of Consul's client that must stay empty. [closableTransport] removes it again.
+const placeholder = "sunder-none"
 
 // DefaultLockDelay is how long a lock stays unavailable after its holder's session is lost, so that the holder finds
 // out first. Consul's own default of 15 s would take up much of a run.
@@ -81,7 +86,7 @@ func (l *locker) Close(context.Context) error {
 	return nil
 }
 
-// closableTransport fails all requests once it is closed.
+// closableTransport removes each [placeholder] from requests, and fails all requests once it is closed.
 type closableTransport struct {
 	transport
 	closed atomic.Bool
@@ -91,5 +96,11 @@ func (t *closableTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.closed.Load() {
 		return nil, net.ErrClosed
 	}
+	r = r.Clone(r.Context())
+	r.Header.Del(tokenHeader)
+	query := r.URL.Query()
+	query.Del("ns")
+	query.Del("partition")
+	r.URL.RawQuery = query.Encode()
 	return t.transport.RoundTrip(r)
 }

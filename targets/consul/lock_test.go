@@ -91,3 +91,30 @@ func TestAClosedLockerSendsNothing(t *testing.T) {
 	_, err = l.Acquire(t.Context(), "lock")
 	require.ErrorContains(t, err, net.ErrClosed.Error())
 }
+
+func TestALockerIgnoresTheOperatorsVariables(t *testing.T) {
+	for name, value := range map[string]string{
+		"CONSUL_HTTP_SSL": "true", "CONSUL_HTTP_TOKEN": "secret", "CONSUL_HTTP_TOKEN_FILE": t.TempDir() + "/missing",
+		"CONSUL_HTTP_AUTH": "user:password", "CONSUL_NAMESPACE": "team", "CONSUL_PARTITION": "east",
+		"CONSUL_CACERT": t.TempDir() + "/missing",
+	} {
+		t.Setenv(name, value)
+	}
+	locks := &lockServer{}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		if extra := r.Header.Get(tokenHeader) + r.Header.Get("Authorization") + query.Get("ns") + query.Get("partition"); extra != "" {
+			t.Errorf("%s carries %q", r.URL.Path, extra)
+		}
+		locks.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	target, err := New(DefaultVersion, "", nil)
+	require.NoError(t, err)
+	l, err := target.Locker([]node.Member{{Addr: map[string]string{portHTTP: server.Listener.Addr().String()}}}, time.Second)
+	require.NoError(t, err)
+	held, err := l.Acquire(t.Context(), "a")
+	require.NoError(t, err)
+	require.NoError(t, held.Release(t.Context()))
+	require.NoError(t, l.Close(t.Context()))
+}

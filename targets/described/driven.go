@@ -46,6 +46,7 @@ func (d *Description) drive(n node.Node) (*driverProcess, error) {
 		return nil, err
 	}
 	cmd := exec.Command(d.Driver.Program, args...)
+	cmd.Env = process.WithoutProxies(cmd.Environ())
 	theirs, input, err := os.Pipe()
 	if err != nil {
 		return nil, err

@@ -118,6 +118,7 @@ func (t *Target) try(ctx context.Context, s Step, n node.Node) error {
 func runCommand(ctx context.Context, program string, args []string) error {
 	var output foreign.Tail
 	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = process.WithoutProxies(cmd.Environ())
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
 	err := process.Run(cmd)
 	if err != nil && cmd.Process != nil {

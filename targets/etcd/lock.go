@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -25,6 +26,7 @@ func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker
 	ctx, cancel := context.WithCancel(context.Background())
 	config := clientv3.Config{
 		Endpoints: endpoints, DialTimeout: ttl, Context: ctx, Logger: zap.NewNop(), TLS: t.access.TLS,
+		DialOptions: []grpc.DialOption{grpc.WithNoProxy()},
 	}
 	if t.access.Secret != "" {
 		config.Username, config.Password = t.access.User, t.access.Secret

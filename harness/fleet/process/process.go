@@ -126,7 +126,7 @@ func (p *Node) Start(ctx context.Context) error {
 func (p *Node) command(args []string) *exec.Cmd {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = p.spec.Dir
-	cmd.Env = slices.Concat(slices.DeleteFunc(cmd.Environ(), p.unsets), p.spec.Env, []string{p.mark})
+	cmd.Env = slices.Concat(slices.DeleteFunc(WithoutProxies(cmd.Environ()), p.unsets), p.spec.Env, []string{p.mark})
 	cmd.Stdout, cmd.Stderr = p.log, p.log
 	// A grandchild that holds the output open must not keep us waiting.
 	cmd.WaitDelay = time.Second
