@@ -101,6 +101,9 @@ func printError(w io.Writer, err error) {
 	for line := range strings.SplitSeq("sunder: "+err.Error(), "\n") {
 		p.Linef("%s", line)
 	}
+	if remedy := cmdline.OwnershipRemedy(err); remedy != "" {
+		fmt.Fprintln(w, console.EscapeLine(remedy)) // not wrapped, so that it can be copied
+	}
 }
 
 // verdictError turns a verdict into an exit code. It is not printed, because the verdict already was.

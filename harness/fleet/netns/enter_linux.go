@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/internal/idmap"
 )
 
 // roleEnv tells a process that it is inside the namespaces, and for which purpose.
@@ -81,22 +82,14 @@ func Arrive() {
 	os.Exit(0)
 }
 
-// enclosed returns an error unless this process is in the kind of user namespace that enter creates: one that maps a
-// single user. This protects the host's network and mounts if a user sets [roleEnv] by hand.
+// enclosed returns an error unless this process is in the kind of user namespace that enter creates. This protects the
+// host's network and mounts if a user sets [roleEnv] by hand: no process in such a namespace may change them.
 func enclosed() error {
-	mapped, err := os.ReadFile("/proc/self/uid_map")
-	if err != nil {
-		return err
+	users, err := idmap.Read("/proc/self/uid_map")
+	if err == nil && !idmap.OfRoot(users) {
+		err = fmt.Errorf("%s is set, but this process is not in a user namespace of sunder; unset it", roleEnv)
 	}
-	return mappedAlone(string(mapped))
-}
-
-// mappedAlone checks that a uid_map has exactly one user.
-func mappedAlone(mapped string) error {
-	if fields := strings.Fields(mapped); len(fields) != 3 || fields[0] != "0" || fields[2] != "1" {
-		return fmt.Errorf("%s is set, but this process is not in a user namespace of sunder; unset it", roleEnv)
-	}
-	return nil
+	return err
 }
 
 // settle sets up a /proc that shows the processes inside, and the loopback interface.
@@ -135,6 +128,10 @@ func enter(
 	if err != nil {
 		return 0, err
 	}
+	users, groups, err := idmap.As(0)
+	if err != nil {
+		return 0, err
+	}
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	if stdin != nil {
@@ -145,8 +142,8 @@ func enter(
 	cmd.WaitDelay = interruptGrace
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWIPC,
-		UidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}},
+		UidMappings: users,
+		GidMappings: groups,
 		Pdeathsig:   syscall.SIGKILL,
 		Setpgid:     true, // so that Ctrl-C reaches only this process, which passes it on
 	}

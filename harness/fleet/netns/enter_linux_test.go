@@ -124,12 +124,7 @@ func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	said, err := cmd.CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(said), "is internal to sunder")
-	mapped, err := os.ReadFile("/proc/self/uid_map")
-	require.NoError(t, err)
-	require.NoError(t, mappedAlone(string(mapped)), "this is inside")
-	for _, outside := range []string{"         0          0 4294967295\n", "0 1000 1\n1 100000 65536\n", ""} {
-		require.ErrorContains(t, mappedAlone(outside), "unset it")
-	}
+	require.NoError(t, enclosed(), "this is inside")
 }
 
 // If /proc cannot be mounted, a run continues without its own PID namespace.

@@ -212,6 +212,10 @@ func (o *options) find(
 			recipe.Version)
 		return program, fromPath, nil
 	}
+	if os.Getenv("SUDO_USER") != "" {
+		return "", "", fmt.Errorf("%s %s is not built yet, and Go is not on the PATH, which sudo replaces; "+
+			`if Go is installed, use: sudo env "PATH=$PATH" sunder ...`, recipe.Name, recipe.Version)
+	}
 	return "", "", fmt.Errorf("%s %s is not installed, and building it needs Go (https://go.dev/dl); "+
 		"'sunder build %s@%s' on a similar machine builds a binary that you can pass with --program",
 		recipe.Name, recipe.Version, recipe.Name, recipe.Version)

@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/sunder-dev/sunder/harness/internal/idmap"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -143,12 +146,16 @@ func limitation(role string) string {
 // advice returns the remedy for a failed step.
 func advice(t trial) string {
 	denied := t.No == syscall.EPERM || t.No == syscall.EACCES
+	restrictable := denied && !idmap.Capable(unix.CAP_SYS_ADMIN)
 	switch {
 	case t.Step == stepClone && t.No == syscall.ENOSPC, setting("user.max_user_namespaces") == "0":
 		return "; no user namespaces are allowed: sudo sysctl -w user.max_user_namespaces=10000"
-	case denied && setting("kernel.unprivileged_userns_clone") == "0":
+	case t.Step == stepClone && t.No == syscall.EACCES && os.Geteuid() == 0 && !idmap.MapsOthers(): // from the exec
+		return "; without CAP_SETUID and CAP_SETGID, root cannot use other users' files inside: " +
+			"copy sunder to a directory of root"
+	case restrictable && setting("kernel.unprivileged_userns_clone") == "0":
 		return "; only root may make user namespaces: sudo sysctl -w kernel.unprivileged_userns_clone=1"
-	case denied && setting("kernel.apparmor_restrict_unprivileged_userns") == "1":
+	case restrictable && setting("kernel.apparmor_restrict_unprivileged_userns") == "1":
 		return "; AppArmor forbids it: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
 	case t.Step == stepClone && denied:
 		return "; in a container, start it with --security-opt seccomp=unconfined --security-opt apparmor=unconfined"

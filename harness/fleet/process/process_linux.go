@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/sunder-dev/sunder/harness/internal/idmap"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -55,13 +58,20 @@ func (t Thread) Do(job func() error) error {
 func (t Thread) Start(cmd *exec.Cmd) error { return t.start(cmd, false) }
 
 // start is [Thread.Start]. With nonRoot, a child of root gets a user namespace in which root has another ID. Changing
-// the user would not work in the netns fleet, which has only one, and would lock the child out of its files.
+// the user would not work in a plain user's netns fleet, which has only one, and would lock the child out of its files.
 func (t Thread) start(cmd *exec.Cmd, nonRoot bool) error {
 	attr := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if nonRoot && os.Geteuid() == 0 {
+		users, groups, err := idmap.As(node.NonRootID)
+		if err != nil {
+			return err
+		}
 		attr.Cloneflags = syscall.CLONE_NEWUSER
-		attr.UidMappings = []syscall.SysProcIDMap{{ContainerID: node.NonRootID, HostID: 0, Size: 1}}
-		attr.GidMappings = []syscall.SysProcIDMap{{ContainerID: node.NonRootID, HostID: os.Getegid(), Size: 1}}
+		attr.UidMappings = users
+		attr.GidMappings = groups
+		if len(users) > 1 { // under sudo, its data directory may be in another user's home
+			attr.AmbientCaps = []uintptr{unix.CAP_DAC_OVERRIDE}
+		}
 	}
 	cmd.SysProcAttr = attr
 	if cmd.Dir == "" {
