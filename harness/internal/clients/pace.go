@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/observe"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
@@ -34,7 +36,8 @@ const (
 // servers still work on them, so a slow system under too much load may never catch up. A nil pacer limits nothing.
 type pacer struct {
 	pool     *Pool
-	measured chan struct{} // closed at the end of the measurement
+	serving  chan struct{} // closed at the start of the measurement
+	measured chan struct{} // closed at its end
 	// connecting counts the clients that are making their first connection.
 	connecting sync.WaitGroup
 	// baseline is the latency under the lightest load.
@@ -60,7 +63,7 @@ func newPacer(pool *Pool) *pacer {
 	if waits || pool.Load == nil || !target.Adapts(pool.Cluster.Target) {
 		return nil
 	}
-	p := &pacer{pool: pool, measured: make(chan struct{}), limit: firstPace}
+	p := &pacer{pool: pool, serving: make(chan struct{}), measured: make(chan struct{}), limit: firstPace}
 	p.connecting.Add(pool.Clients)
 	return p
 }
@@ -77,6 +80,31 @@ func (p *pacer) connect(ctx context.Context, w *worker) {
 	_ = w.connect(ctx) // its first call tries again, and records the error
 }
 
+// findLeader makes one client at each member write, until the measurement begins. Where only the leader serves, the few
+// calls of the lightest load could all be reads, or go to followers.
+func (p *pacer) findLeader(loading, running context.Context, w *worker) {
+	nodes := w.group.nodes
+	system := w.pool.Cluster.Target
+	if p == nil || w.group.accompanied || w.index >= len(nodes) || !features.OnlyLeaderServes(system) {
+		return
+	}
+	writers := min(w.group.clients, len(nodes))
+	for try := 0; !isClosed(p.serving) && loading.Err() == nil; try++ {
+		w.writeAt(running, nodes[(w.index+try*writers)%len(nodes)])
+		wait.Sleep(loading, backOff(try, features.Timing(system)))
+	}
+	w.moveTo(cmp.Or(p.pool.leader(), w.node))
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
 // pace returns the load that clients apply in place of l.
 func (p *pacer) pace(l workload.Load) workload.Load {
 	if p == nil {
@@ -84,9 +112,7 @@ func (p *pacer) pace(l workload.Load) workload.Load {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	select {
-	case <-p.measured:
-	default:
+	if !isClosed(p.measured) {
 		return workload.Load{Rate: p.limit, Clients: p.pool.Clients}
 	}
 	if l.Rate == 0 || l.Rate > p.limit {
@@ -138,8 +164,12 @@ func (p *pacer) run(ctx context.Context) {
 	close(p.measured)
 	for limit := most; ctx.Err() == nil; {
 		w := p.try(ctx, limit, paceInterval)
-		if p.baseline == 0 { // the measurement got no answer
-			p.baseline = w.latency()
+		if throughput == 0 && w.answered > 0 { // the cluster has begun to serve only now
+			throughput = max(float64(w.answered)/paceInterval.Seconds(), p.ramp(ctx))
+			most = max(minPace, throughput/2)
+			p.baseline = cmp.Or(p.baseline, w.latency())
+			limit = most
+			continue
 		}
 		limit = p.correct(limit, most, w)
 	}
@@ -166,14 +196,19 @@ func (p *pacer) correct(limit, measured float64, w callWindow) float64 {
 	return limit
 }
 
-// measure raises the rate until the cluster falls behind, and returns the highest number of answers per second. It
-// takes a third of the run at most.
-func (p *pacer) measure(ctx context.Context) (best float64) {
+// measure waits until the cluster serves, and returns its throughput. It takes a third of the run at most.
+func (p *pacer) measure(ctx context.Context) float64 {
 	ctx, cancel := context.WithTimeout(ctx, p.pool.TimeLimit/3)
 	defer cancel()
 	p.connecting.Wait()
 	// the first election may still be under way
 	p.pool.Events.Await(ctx, nil, fault.Trigger{Event: fault.WriteAcknowledged})
+	close(p.serving)
+	return p.ramp(ctx)
+}
+
+// ramp raises the rate until the cluster falls behind, and returns the highest number of answers per second.
+func (p *pacer) ramp(ctx context.Context) (best float64) {
 	for rate := float64(firstPace); rate <= lastPace && ctx.Err() == nil; rate *= paceFactor {
 		w := p.try(ctx, rate, paceStep)
 		for i := 0; i < maxRepeats && w.dialing > paceStep/4; i++ { // a client that moves may start another driver

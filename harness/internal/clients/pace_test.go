@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
@@ -46,11 +47,57 @@ func TestTheStartOfDriversIsNotMeasured(t *testing.T) {
 			return nil
 		}
 		pool, recorded := s.pool(t)
-		pool.Load = func(time.Duration) workload.Load { return workload.Load{Clients: pool.Clients} }
+		pool.Load = fullLoad(pool)
 		stop := pool.Start(t.Context(), time.Now())
 		pool.AwaitMeasurement(t.Context())
 		stop()
 		require.Zero(t, pool.Fail.Load())
 		require.InEpsilon(t, float64(pool.Clients)/storeLatency.Seconds(), recorded().Notes().Capacity.Throughput, 0.1)
+	})
+}
+
+func fullLoad(pool *Pool) workload.VariableLoad {
+	return func(time.Duration) workload.Load { return workload.Load{Clients: pool.Clients} }
+}
+
+func TestAStoreThatServesAtItsLeaderIsMeasured(t *testing.T) {
+	for seed := range uint64(12) {
+		synctest.Test(t, func(t *testing.T) {
+			s := &store{adapts: true, byLeader: true, reads: 0.9, answer: func(member, _ string) error {
+				if member != "n3" {
+					return target.ErrNotApplied
+				}
+				return nil
+			}}
+			pool, recorded := s.pool(t)
+			pool.Clients, pool.TimeLimit, pool.Seed = []int{35, 2}[seed%2], 15*time.Second, seed
+			pool.groups = newClientGroups(pool.Config)
+			pool.Load = fullLoad(pool)
+			stop := pool.Start(t.Context(), time.Now())
+			pool.AwaitMeasurement(t.Context())
+			stop()
+			capacity := float64(pool.Clients) / storeLatency.Seconds()
+			require.Greater(t, recorded().Notes().Capacity.Throughput, capacity/2, "seed %d", seed)
+		})
+	}
+}
+
+func TestAStoreThatServesLateIsMeasuredAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		serves := time.Now().Add(25 * time.Second)
+		s := &store{adapts: true, answer: func(string, string) error {
+			if time.Now().Before(serves) {
+				return target.ErrNotApplied
+			}
+			return nil
+		}}
+		pool, recorded := s.pool(t)
+		pool.Load = fullLoad(pool)
+		stop := pool.Start(t.Context(), time.Now())
+		time.Sleep(32 * time.Second)
+		limit := pool.pacer.pace(workload.Load{}).Rate
+		stop()
+		require.Zero(t, recorded().Notes().Capacity.Throughput)
+		require.Greater(t, limit, float64(pool.Clients)/storeLatency.Seconds()/3)
 	})
 }

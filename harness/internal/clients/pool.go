@@ -67,6 +67,7 @@ func (p *Pool) Start(ctx context.Context, began time.Time) (stop func()) {
 			w := newWorker(p, g, i, i)
 			p.Guard.Spawn(&wg, "a worker", func() {
 				p.pacer.connect(loading, w)
+				p.pacer.findLeader(loading, ctx, w)
 				w.work(loading, ctx)
 			})
 		}

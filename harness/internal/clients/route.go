@@ -52,6 +52,8 @@ func (w *worker) route(load workload.Load) string {
 // deposed leader. Some clients try another node now and then, which may be a second leader.
 func (w *worker) seek(nodes []string) string {
 	switch leader := w.pool.leader(); {
+	case w.seq == 0 && leader != "":
+		return leader
 	case w.failures == 0 && !w.explores():
 		return w.node
 	case w.failures > 0 && leader != "" && leader != w.node:

@@ -28,6 +28,7 @@ type store struct {
 	adapts, byKey, byLeader bool
 	dial                    func(ctx context.Context, member string) error
 	answer                  func(member, key string) error
+	reads                   float64 // the share of calls that only read
 }
 
 const storeLatency = 10 * time.Millisecond
@@ -37,7 +38,10 @@ func (s *store) ServesByKey() bool      { return s.byKey }
 func (s *store) OnlyLeaderServes() bool { return s.byLeader }
 func (*store) Needs() []capability.Name { return nil }
 
-func (*store) Next(r *rand.Rand, _ workload.Turn) workload.Call {
+func (s *store) Next(r *rand.Rand, _ workload.Turn) workload.Call {
+	if s.reads > 0 && r.Float64() < s.reads {
+		return workload.Call{F: "read", Key: "n1", ReadOnly: true}
+	}
 	return workload.Call{F: "write", Key: node.Names(3)[r.IntN(3)]}
 }
 
