@@ -122,6 +122,9 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	c := control.NewCluster(t.Target, t.Fleet, node.Names(t.Nodes), func(node string) {
 		r.record.Exited(node, lastLines(node))
 	})
+	c.OnEarlyExit = func(node string) {
+		r.record.Observed(node, history.FEarlyExit, observe.Encode(history.Exit{Log: lastLines(node)}))
+	}
 	c.OtherVersions, c.Sites, c.Companions, c.LastWords = t.OtherVersions, t.Sites, t.companions(), lastLines
 	c.OnMembers = func(nodes []string) { r.record.Note(history.FMembers, observe.Encode(history.Members{Nodes: nodes})) }
 	r.cluster = c

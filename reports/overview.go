@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/migrate"
@@ -34,6 +35,9 @@ func (r Run) Overview() []Line {
 		lines = append(lines, Line{"not done", strings.Join(omitted, " ")})
 	}
 	lines = append(lines, Line{"cluster", cluster(t)})
+	if len(notes.EarlyExits) > 0 {
+		lines = append(lines, Line{"launch", earlyExits(notes)})
+	}
 	if brief := r.Brief(); brief != nil {
 		lines = append(lines, brief[1:]...)
 	}
@@ -135,6 +139,31 @@ func leaderFailures(notes *history.Notes) string {
 		return ""
 	}
 	return "; the leader was replaced after " + prose.List(failures)
+}
+
+// earlyExits names the members that the launch started again, and quotes why the first of them had exited.
+func earlyExits(notes *history.Notes) string {
+	var nodes []string
+	for _, e := range notes.EarlyExits {
+		if !slices.Contains(nodes, e.Node) {
+			nodes = append(nodes, e.Node)
+		}
+	}
+	text := fmt.Sprintf("%s exited while joining, and got %s", prose.List(nodes),
+		prose.Count(len(notes.EarlyExits), "more start"))
+
+	first := notes.EarlyExits[0]
+	said := first.What.Log
+	for _, a := range notes.Alarms { // the last lines of a panic are only its stack
+		if a.Node == first.Node && a.Index < first.Index {
+			said = []string{a.What.Line}
+		}
+	}
+	if len(said) == 0 {
+		return text
+	}
+	const maxQuoted = 160
+	return fmt.Sprintf("%s; %s said: %s", text, first.Node, foreign.Printable(said[len(said)-1], maxQuoted))
 }
 
 func cluster(t history.Test) string {

@@ -15,7 +15,7 @@ import (
 )
 
 // logs looks for log lines in which a node reports a serious problem: a panic, a data race, or corrupted data. No
-// fault excuses these, except that servers may panic when their disk fails.
+// fault excuses these, except that servers may panic when their disk fails, or when they join too early.
 type logs struct{}
 
 func (logs) Check(_ context.Context, h *history.History) checking.Result {
@@ -27,7 +27,7 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 			continue
 		}
 		mistake := strings.HasPrefix(a.What.What, dataRace) || a.What.What == "memory error" // no disk fault excuses these
-		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk) {
+		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk, excuse.EarlyJoin) {
 			bad = append(bad, a)
 		}
 	}
@@ -45,6 +45,9 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
 			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "line"))
+			if len(notes.EarlyExits) > 0 {
+				why += " or that joined too early"
+			}
 		}
 		return pass(why)
 	}

@@ -255,6 +255,15 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 			}
 		}
 		r.Exits = append(r.Exits, Said[Exit]{i, rec.at, node, e})
+	case FEarlyExit:
+		e, err := Strictly[Exit](value.Text())
+		switch {
+		case err != nil:
+			return fmt.Errorf("the early exit of %s: %w", quote(node), err)
+		case r.in() != PhaseLaunch:
+			return fmt.Errorf("the early exit of %s is recorded outside of phase %s", quote(node), PhaseLaunch)
+		}
+		r.EarlyExits = append(r.EarlyExits, Said[Exit]{i, rec.at, node, e})
 	default:
 		return fmt.Errorf("unknown note %s of the observer", quote(f))
 	}

@@ -27,6 +27,8 @@ const (
 	FVoters   = "voters"   // Observer: the [Members] that vote from now on, according to the event's node
 	FFinding  = "finding"  // Controller: a [Finding] during the run
 	FHeal     = "heal"     // Nemesis: a fault is healed
+
+	FEarlyExit = "early-exit" // Observer: the launch starts the event's node again after an [Exit] while it joined
 )
 
 // Test is the settings of a run, with everything that is needed to check its history again.

@@ -9,7 +9,8 @@ import (
 )
 
 // OrderedStarter is a target whose members join a running cluster. If StartsInOrder is true, a member is launched once
-// those before it serve, and have a leader if the target has [capability.Leader].
+// those before it serve, and have a leader if the target has [capability.Leader]. A member other than the first
+// that exits during the launch may have asked too early. Unless it has logged a crash, it gets five more tries.
 type OrderedStarter interface{ StartsInOrder() bool }
 
 // Defaults are the settings that suit a target, for runs that do not give them. A field that is 0 has no effect.

@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/workloads"
 )
 
@@ -38,6 +39,7 @@ func picky(command string, args []string) {
 	}
 	flags := flag.NewFlagSet("", flag.ExitOnError)
 	host, port, join := flags.String("host", "", ""), flags.String("port", "", ""), flags.String("join", "", "")
+	refusal := flags.String("refusal", "", "")
 	_ = flags.Parse(args)
 	must(os.Geteuid() != 0, "cannot be run as root")
 	if command == "init" {
@@ -49,6 +51,7 @@ func picky(command string, args []string) {
 	leader, err := os.ReadFile("leader")
 	if *join != "" {
 		must(err != nil, "it has joined already")
+		refuseJoin(*refusal)
 		response, err := http.Get("http://" + *join + "/status")
 		must(err == nil, "the leader does not answer")
 		_ = response.Body.Close()
@@ -81,6 +84,20 @@ func picky(command string, args []string) {
 			fmt.Fprint(w, `{"changed": 1}`)
 		}
 	})) == nil, "it cannot listen")
+}
+
+// refuseJoin ends a picky member's first attempt to join in the named way, or each attempt.
+func refuseJoin(how string) {
+	first := os.Mkdir("tried", 0o700) == nil
+	switch {
+	case how == "always", first && how == "exit":
+		fmt.Println("the leader is not ready")
+		os.Exit(1)
+	case first && how == "panic":
+		panic("the leader is not ready")
+	case first && how == "crash":
+		_ = os.Args[len(os.Args)]
+	}
 }
 
 const pickyFile = `program: PROGRAM
@@ -125,6 +142,46 @@ func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
 	require.NotContains(t, o.Summary.Why, "exited unexpectedly")
 	require.NotContains(t, o.Summary.Why, "never succeeded")
 	t.Log(o.Verdict, o.Summary.Why)
+}
+
+func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
+	for _, c := range []struct {
+		refusal    string
+		earlyExits int
+		failure    string
+	}{
+		{"exit", 1, ""},
+		{"panic", 1, ""},
+		{"crash", 0, "n2 exited unexpectedly"},
+		{"always", 5, "the leader is not ready"},
+	} {
+		t.Run(c.refusal, func(t *testing.T) {
+			t.Parallel()
+			w, err := workloads.NewRegister(workloads.RegisterOptions{
+				Keys: 2, OpsPerKey: 50, Mix: workloads.Mix{"read": 1, "write": 1}, Seed: 1,
+			})
+			require.NoError(t, err)
+			dir := t.TempDir()
+			o, err := sunder.Run(t.Context(), harness.Test{
+				Target: pickyTarget(t, "serve,", "serve, --refusal="+c.refusal+","), Workload: w, Nodes: 2, Clients: 2,
+				TimeLimit: 500 * time.Millisecond, LaunchTimeout: time.Minute, MinRate: 1, Dir: dir,
+			})
+			notes := o.History.Notes()
+			require.NoError(t, notes.Err())
+			require.Len(t, notes.EarlyExits, c.earlyExits)
+			if c.failure != "" {
+				require.ErrorContains(t, err, c.failure)
+				require.Len(t, notes.Exits, 1)
+				return
+			}
+			require.NoError(t, err)
+			require.Empty(t, notes.Exits)
+			require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why)
+			overview := fmt.Sprint(reports.Run{History: o.History, Results: o.Results}.Overview())
+			require.Regexp(t, `n2 exited while joining, and got 1 more start; n2 said: (panic: )?the leader is not ready`, overview)
+			require.Contains(t, fmt.Sprint(o.Summary.Unchecked), "Raft's rules, because the target file")
+		})
+	}
 }
 
 func TestFailuresOfTheStartAreExplained(t *testing.T) {

@@ -50,6 +50,8 @@ func exited(at time.Duration, log ...string) event {
 	return func(l *Ledger) { said(&l.notes.Exits, "n1", at, history.Exit{Log: log}) }
 }
 
+func exitedEarly(l *Ledger) { said(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
+
 func snapshot(at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot}) }
 }
@@ -182,6 +184,7 @@ func TestBoundaries(t *testing.T) {
 		ErasedVoter:   {begins(10*s, erase), needs(erase, power)},
 		PowerFailure:  {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
 		FailedDisk:    {begins(10*s, diskError), ends(12*s, diskError), onlyItsNode(diskError), needs(diskError, slowDisk)},
+		EarlyJoin:     {ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s))},
 		NoSync:        {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
 		UnknownVoters: {
 			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),

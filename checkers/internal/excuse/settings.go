@@ -64,6 +64,14 @@ func PlainEtcd(t *history.Test) bool {
 		t.Options["program"]+t.Options["image"]+t.Options["server-config"] == ""
 }
 
+// earlyJoins needs no test of the alarms: the launch starts no member again that has logged another kind.
+func earlyJoins(l *Ledger) (all []Window) {
+	for _, e := range l.notes.EarlyExits {
+		all = append(all, Window{Node: e.Node, To: e.At})
+	}
+	return all
+}
+
 // exitDelay is how long after a panic its exit may be recorded, which happens once the node's last lines are read.
 const exitDelay = 3 * time.Second
 

@@ -84,6 +84,15 @@ var (
 		Period:   "until the heal",
 		Why:      "Servers stop on purpose when they cannot write.",
 	})
+	EarlyJoin = rule(Rule{
+		Name: "early-join", windows: earlyJoins,
+		Checkers: []string{"log"},
+		Event:    "the launch starts a joining member again",
+		Anomaly:  "the member calls panic",
+		Node:     "that node",
+		Period:   "until that start",
+		Why:      "Programs stop on purpose when the cluster cannot admit them yet.",
+	})
 	NoSync = rule(Rule{
 		Name: "no-sync", windows: noSync,
 		Checkers: []string{"wire"},

@@ -21,6 +21,8 @@ type Cluster struct {
 	Companions    []workload.Companion
 	// OnPlanned, if set, is called before the first node starts.
 	OnPlanned func()
+	// OnEarlyExit is called in place of onExit for a member that the launch starts again.
+	OnEarlyExit func(node string)
 
 	nodeSet
 	onExit   func(node string)
@@ -37,6 +39,7 @@ type Cluster struct {
 // unexpectedly.
 func NewCluster(t target.Target, f node.Fleet, nodes []string, onExit func(node string)) *Cluster {
 	c := &Cluster{onExit: onExit, links: newLinkTable(f), Holders: holderSet{nodes: map[int]string{}}}
+	c.OnEarlyExit = func(string) {}
 	members := newMemberList(nodes, func(members []string) { c.OnMembers(members) })
 	c.nodeSet = nodeSet{Target: t, Fleet: f, names: nodes, members: members, byName: map[string]*supervisor{}}
 	for _, name := range nodes {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/internal/lists"
@@ -16,7 +17,12 @@ import (
 )
 
 // Launch implements cluster.Cluster.Launch.
-func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string) io.Writer) error {
+func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string) io.Writer) (err error) {
+	defer func() {
+		if err != nil {
+			c.endProbation()
+		}
+	}()
 	if err := c.plan(ctx, seed); err != nil {
 		return err
 	}
@@ -110,6 +116,10 @@ func (c *Cluster) launcher(name string, logs func(node string) io.Writer) func(c
 			}
 			return fmt.Errorf("launch %s: %w", name, err)
 		}
+		if c.joins(name) {
+			s.joiner = &joiner{start: startAs(spec, again), started: time.Now()}
+			s.state.update(func(n *nodeState) { n.onProbation = true })
+		}
 		s.watch()
 		if reflect.DeepEqual(spec, again) {
 			return nil
@@ -123,15 +133,27 @@ func (c *Cluster) launcher(name string, logs func(node string) io.Writer) func(c
 	}
 }
 
-// tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves and, if it has no status,
-// that it leads.
+// startAs returns an action that starts a node with one specification, and leaves it another for later starts.
+func startAs(now, later node.Spec) nodeAction {
+	return func(ctx context.Context, n node.Node) error {
+		if r, ok := n.(node.Relauncher); ok { // the launch has refused any other node whose specifications differ
+			r.LaunchAs(now)
+			defer r.LaunchAs(later)
+		}
+		return n.Start(ctx)
+	}
+}
+
+// tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves or has crashed and, if it
+// has no status, that it leads.
 func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	system := c.Target
 	a, announces := system.(target.ReadinessParser)
 	announces = announces && a.Announces()
 	claims := logsLeaderOnly(system)
 	aliases, aliased := system.(target.AliasParser)
-	if !announces && !claims && !aliased {
+	joins := c.joins(s.name)
+	if !announces && !claims && !aliased && !joins {
 		return w
 	}
 	return &nodelog.Tap{Writer: w, OnLine: func(line []byte) {
@@ -139,6 +161,9 @@ func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 			if alias, ok := aliases.Alias(line); ok {
 				s.state.update(func(n *nodeState) { n.alias = alias })
 			}
+		}
+		if joins && showsCrash(line) {
+			s.state.update(func(n *nodeState) { n.crashed = true })
 		}
 		if announces && a.Serves(line) {
 			s.state.update(func(n *nodeState) { n.announced = true })

@@ -24,6 +24,9 @@ type nodeState struct {
 	process   *nodeProcess
 	exited    bool // the process ended unexpectedly
 	announced bool // the process has logged that it serves; see [target.ReadinessParser]
+	// onProbation says that the launch decides what an exit means, and crashed that the node has logged a crash; see
+	// [Cluster.retryJoins].
+	onProbation, crashed bool
 	// claimed is the last term that the node has claimed in its log, and claims says that its current process did. They
 	// are kept only for a [target.ClaimParser] that is not a [target.StatusReporter], and by [nodeSet.Claim].
 	claimed uint64

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,9 @@ import (
 
 // Serving implements cluster.Cluster.Serving.
 func (c *Cluster) Serving(ctx context.Context) error {
+	defer c.endProbation()
 	if i, ok := c.Target.(target.Initializer); ok && !c.setUp {
-		if err := c.await(ctx, func() error { return c.allReady(ctx, c.Members()) }); err != nil {
+		if err := c.await(ctx, func() error { return cmp.Or(c.allReady(ctx, c.Members()), c.joined()) }); err != nil {
 			return err
 		}
 		if err := i.SetUp(ctx, c.nodesOf(c.Members())); err != nil {
@@ -31,10 +33,10 @@ func (c *Cluster) Serving(ctx context.Context) error {
 		}
 		c.setUp = true
 	}
-	return c.await(ctx, func() error { return c.Ready(ctx) })
+	return c.await(ctx, func() error { return cmp.Or(c.Ready(ctx), c.joined()) })
 }
 
-// await repeats a check until it passes. It fails at once if a node has exited unexpectedly.
+// await repeats a check until it passes. It fails at once if a node has exited unexpectedly, and is not started again.
 func (c *Cluster) await(ctx context.Context, check func() error) error {
 	var why error // the last reason other than a timeout
 	for {
@@ -46,7 +48,12 @@ func (c *Cluster) await(ctx context.Context, check func() error) error {
 			!errors.Is(err, context.Canceled) {
 			why = err
 		}
-		if exited := c.Exited(); len(exited) > 0 {
+		exited := c.Exited()
+		retried, failed := c.retryJoins(ctx, exited)
+		switch {
+		case failed != nil:
+			return failed
+		case !retried && len(exited) > 0:
 			return fmt.Errorf("the cluster does not serve: %s exited unexpectedly; %s",
 				strings.Join(exited, ", "), c.lastOutput(exited[0]))
 		}

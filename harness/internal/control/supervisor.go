@@ -34,6 +34,7 @@ type supervisor struct {
 	// beforeStart, if set, is called while the node has no process, just before it is restarted.
 	beforeStart func(ctx context.Context)
 	state       sharedState
+	joiner      *joiner // nil unless the node was launched on probation
 
 	// acting serializes the actions on the node. Callers hold it for all methods; see [nodeSet.each].
 	acting sync.Mutex
@@ -62,12 +63,12 @@ func (s *supervisor) watch() {
 			d.Drain(ctx)
 			cancel()
 		}
-		s.state.update(func(n *nodeState) {
+		before := s.state.update(func(n *nodeState) {
 			if n.process == p {
 				n.exited = unexpected
 			}
 		})
-		if unexpected {
+		if unexpected && !before.onProbation {
 			s.onExit(s.name)
 		}
 	}()
