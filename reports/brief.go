@@ -104,7 +104,16 @@ func (r Run) briefWrites() string {
 	if exceptions {
 		text += "; except as excused below"
 	}
+	if !mayHaveCrashed(r.History.Notes()) {
+		return text + "), but no node crashed, so durability was not tested"
+	}
 	return text + ")"
+}
+
+// mayHaveCrashed reports whether a confirmed fault killed a node without warning, or another tool may have.
+func mayHaveCrashed(notes *history.Notes) bool {
+	crash := func(f history.Fault) bool { return f.Confirmed && len(f.Took.Killed) > len(f.Took.Stopped) }
+	return notes.Test != nil && notes.Test.ExternalFaults || slices.ContainsFunc(notes.Faults, crash)
 }
 
 func (r Run) wrote() bool {

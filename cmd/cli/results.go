@@ -103,12 +103,14 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	const mostNotRun = 3 // with more, their commands would bury the cause
 	var reasons []string
-	page, heading := reports.IndexFile, s.Name
+	page := reports.IndexFile
+	totals := fmt.Sprintf("%d passed, %d failed, %d unknown, %d errors, %d not run", s.Count(reports.Passed),
+		s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken), s.Count(reports.NotRun))
 	for _, o := range s.Outcomes {
 		switch {
 		case o.Class == record.RunsClass: // beside invalid runs, its status "passed" would mislead
 			page = record.SearchPageFile
-			heading = fmt.Sprintf("%s: %s; as JUnit tests", s.Name, prose.Count(len(s.Findings), "finding"))
+			totals = fmt.Sprintf("%s; %s", s.Worst(), prose.Count(len(s.Findings), "finding")) // its outcomes are not runs
 			fmt.Fprintf(w, "%-8s %s\n", o.Name, console.OneLine(o.Why))
 		case o.Status == reports.Passed:
 		case o.Status == reports.NotRun && s.Count(reports.NotRun) > mostNotRun:
@@ -127,9 +129,7 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 		line := fmt.Sprintf("%s: %s in %s: %s. %s", f.State, f.Signature, f.Target, f.Progress(), f.Unchecked)
 		fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line)))
 	}
-	fmt.Fprintf(w, "%s: %d passed, %d failed, %d unknown, %d errors, %d not run, in %s\n",
-		heading, s.Count(reports.Passed), s.Count(reports.Failed), s.Count(reports.Unknown), s.Count(reports.Broken),
-		s.Count(reports.NotRun), s.Took.Round(time.Second))
+	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Took.Round(time.Second))
 	fmt.Fprintln(w, filepath.Join(dir, page))
 }
 

@@ -40,3 +40,14 @@ func (d *Description) checkRaft() (field string, err error) {
 
 // RaftWire implements [target.Tappable]. It is used only if the description has the field raft.
 func (t *Target) RaftWire() target.RaftWire { return t.description.raftWire() }
+
+// Unchecked implements [target.UncheckedReporter]. Members that elect a leader with terms, and without the help of
+// other roles, probably use Raft.
+func (t *Target) Unchecked() []string {
+	d := &t.description
+	hasLeader := d.hasStatus() || d.claim != nil || t.OnlyLeaderServes()
+	if d.Raft != nil || !hasLeader || d.SingleLeader || len(d.Roles) > 0 {
+		return nil
+	}
+	return []string{"Raft's rules, because the target file has no field raft to read the members' messages"}
+}
