@@ -17,7 +17,7 @@ parser.add_argument("user", help="a user without a password")
 parser.add_argument("database")
 options = parser.parse_args()
 
-# Galera reports a failed certification as a deadlock. CHECKREAD comes from MariaDB's innodb_snapshot_isolation.
+# The server has rolled back. CHECKREAD comes from MariaDB's innodb_snapshot_isolation.
 CONFLICTS = {ER.LOCK_DEADLOCK, ER.CHECKREAD}
 # The server is read-only, or a Galera node outside the primary component.
 REFUSALS = {ER.OPTION_PREVENTS_STATEMENT, ER.UNKNOWN_COM_ERROR}
@@ -32,6 +32,7 @@ class MySQL(sqlcalls.Session):
     on_duplicate = "ON DUPLICATE KEY UPDATE"
     keep_duplicate = "ON DUPLICATE KEY UPDATE id = id"
     connection = None
+    galera = False
 
     @contextlib.contextmanager
     def until_deadline(self):
@@ -48,6 +49,7 @@ class MySQL(sqlcalls.Session):
             self.connection = pymysql.connect(
                 host=host, port=int(port), user=options.user, database=options.database, autocommit=True,
                 sql_mode="ANSI_QUOTES,STRICT_ALL_TABLES", client_flag=CLIENT.FOUND_ROWS)
+        self.galera = ("wsrep_on", "ON") in self.execute("SHOW VARIABLES LIKE 'wsrep_on'").fetchall()
 
     def close(self):
         if self.connection and self.connection.open:
@@ -59,6 +61,10 @@ class MySQL(sqlcalls.Session):
             with self.until_deadline():
                 cursor.execute(text, values)
         except pymysql.Error as error:
+            # Galera reports a failed certification as a deadlock. It reports the same if the node loses the cluster
+            # during the certification, when other nodes may have received the transaction.
+            if self.galera and self.may_commit and error.args[0] == ER.LOCK_DEADLOCK:
+                raise
             if error.args[0] in CONFLICTS:
                 raise sqlcalls.Conflict(error) from error
             if error.args[0] in REFUSALS:
