@@ -3,8 +3,9 @@ package cli
 // demos returns the built-in demos. They need nothing but sunder, unless their description says so.
 func demos() []Demo {
 	const paused = "--workload lock --nemesis pause@holder=3s/500ms --rate 400 --ttl 1s"
+	// The partition outlasts a lease of 20 s, which is the least that Patroni 3.2 allows.
 	const failover = "--target example:patroni --nodes 3 --clients 6 --rate 100 " +
-		"--nemesis partition:isolate@leader=15s/4s --time-limit 25s --recover-timeout 20s"
+		"--nemesis partition:isolate@leader=28s/4s --time-limit 38s --recover-timeout 30s"
 	return []Demo{
 		{
 			Name:  "split-brain",

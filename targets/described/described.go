@@ -10,8 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -27,9 +25,9 @@ import (
 type Description struct {
 	// Name is the target's name in reports. The default is the file's name without its extension.
 	Name string `yaml:"name"`
-	// Program is the program of a member: a name on PATH, or a path with a slash, relative to the file. It must stay in
-	// the foreground. Kills and pauses also reach its descendants, and on Linux even daemons that keep the environment
-	// variable "SUNDER_NODE_MARK".
+	// Program is the program of a member: a name on PATH, or a path with a slash, relative to the file. A "*" in a
+	// path selects the highest version, or else the name on PATH. The program must stay in the foreground. Kills and
+	// pauses also reach its descendants, and on Linux even daemons that keep the environment variable "SUNDER_NODE_MARK".
 	Program string `yaml:"program"`
 	// Build is a Go program that sunder builds. It replaces Program and Image.
 	Build *Build `yaml:"build"`
@@ -57,7 +55,8 @@ type Description struct {
 	// Dump says how a member that does not recover shows its stacks. By default, Go programs get SIGQUIT.
 	Dump *Dump `yaml:"dump"`
 	// Start is "together", the default, or "in-order": a member then starts once those before it are ready and, with a
-	// status or a Claim, have a leader. Restarts have no order.
+	// status or a Claim, have a leader. If it exits during the launch without a crash, it gets five more tries.
+	// Restarts have no order.
 	Start string `yaml:"start"`
 	// Prepare lists the commands that run at a member before it starts.
 	Prepare []Preparation `yaml:"prepare"`
@@ -116,6 +115,7 @@ type Description struct {
 	Promise string `yaml:"promise"`
 
 	dir             string // the file's directory
+	flagsSet        bool   // Flags has the values of a run, and not only the defaults
 	claim, readyLog *regexp.Regexp
 }
 
@@ -267,24 +267,6 @@ func (d *Description) nodeProgram(name string) (path string, err error) {
 		return name, nil
 	}
 	return findProgram(d.dir, name)
-}
-
-func findProgram(dir, name string) (path string, err error) {
-	switch {
-	case !strings.Contains(name, "/"):
-		found, err := exec.LookPath(name)
-		if err != nil {
-			return "", err
-		}
-		return filepath.Abs(found)
-	case !filepath.IsAbs(name):
-		name = filepath.Join(dir, name)
-	}
-	info, err := os.Stat(name)
-	if err == nil && (info.IsDir() || info.Mode()&0o111 == 0) {
-		err = fmt.Errorf("%s is not a program", name)
-	}
-	return name, err
 }
 
 // maxMembers exceeds any real cluster, so that a template that indexes the members passes validation.

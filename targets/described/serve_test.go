@@ -39,5 +39,6 @@ func TestCompanionsGetTheDescriptionAsTheTestChangedIt(t *testing.T) {
 	require.Len(t, env, 1)
 	decoded, err := decodeTarget(strings.TrimPrefix(env[0], descriptionEnv+"="))
 	require.NoError(t, err)
-	require.Equal(t, *d, decoded.(*Target).description)
+	require.Contains(t, decoded.(*Target).description.Driver.Operations, opCAS)
+	require.Equal(t, target.(*Target).description, decoded.(*Target).description)
 }

@@ -61,6 +61,7 @@ var _ interface {
 	target.SizeChecker
 	target.StackDumper
 	target.Tappable
+	target.UncheckedReporter
 } = (*Target)(nil)
 
 // New returns the target for a description from [Parse] or [Read]. A flag of the form --NAME=VALUE sets one of
@@ -108,12 +109,15 @@ func (d *Description) setFlags(flags []string) (others []string, err error) {
 			others = append(others, flag)
 		}
 	}
-	if len(others) < len(flags) { // templates may take other branches now
-		if field, err := d.checkTemplates(); err != nil {
-			return nil, fmt.Errorf("with the target flags %s: %s: %w", strings.Join(flags, " "), field, err)
-		}
+	d.flagsSet = true
+	field, err := d.checkTemplates() // they may take other branches now
+	switch {
+	case err == nil:
+		return others, nil
+	case len(others) < len(flags):
+		return nil, fmt.Errorf("with the target flags %s: %s: %w", strings.Join(flags, " "), field, err)
 	}
-	return others, nil
+	return nil, fmt.Errorf("%s: %s: %w", d.Name, field, err)
 }
 
 // Close stops the idle driver processes, and closes the idle connections.

@@ -13,9 +13,9 @@ import (
 	"text/template"
 )
 
-// Member is the data for the templates that start a node. Besides the functions of Go's text/template, there are three
-// more: `{{json .DataDir}}` writes a JSON string, `{{next}}` begins a new argument, and `{{flag "NAME"}}` reads a
-// target flag.
+// Member is the data for the templates that start a node. Besides the functions of Go's text/template, there are four
+// more: `{{json .DataDir}}` writes a JSON string, `{{next}}` begins a new argument, `{{flag "NAME"}}` reads a target
+// flag, and `{{programDir "PROGRAM"}}` finds the directory of a program.
 type Member struct {
 	Node    string // the node's name: "n1", "n2" and so on
 	Number  int    // its position, from 1
@@ -136,7 +136,8 @@ func (d *Description) fill(text string, data any) (string, error) {
 	if !strings.Contains(text, "{{") {
 		return text, nil
 	}
-	t, err := template.New("").Funcs(functions).Funcs(template.FuncMap{"flag": d.flag}).Parse(text)
+	own := template.FuncMap{"flag": d.flag, "programDir": d.programDir}
+	t, err := template.New("").Funcs(functions).Funcs(own).Parse(text)
 	if err != nil {
 		return "", wrongTemplate(err, data)
 	}
@@ -167,6 +168,9 @@ var unknownField = regexp.MustCompile(`can't evaluate field (\w+) in type descri
 
 // wrongTemplate rewrites a template error for readers who do not know Go.
 func wrongTemplate(err error, data any) error {
+	if missing, ok := errors.AsType[missingProgram](err); ok {
+		return missing.error
+	}
 	text := strings.TrimPrefix(err.Error(), "template: ")
 	if strings.HasSuffix(text, "unexpected EOF") {
 		return errors.New("it ends within {{range}}, {{if}} or {{with}}: an {{end}} is missing")

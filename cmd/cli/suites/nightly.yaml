@@ -91,12 +91,13 @@ runs:
     flags: {nodes: 3, profile: fixed}
     expect: invalid
   - target: example:patroni
-    nemesis: partition:isolate@leader=15s/4s
+    nemesis: partition:isolate@leader=28s/4s # longer than a lease, which is 20 s from Patroni 3.2 on
     flags: {nodes: 3, rate: 100, clients: 6, profile: fixed}
     expect: invalid:eventual
   - target: example:patroni
-    nemesis: "partition:isolate@leader,kill@leader,pause@leader,kill@etcd.majority=15s/8s"
-    flags: {nodes: 3, rate: 100, clients: 6, profile: fixed, target-flag: synchronous=true, min-rate: 5}
+    nemesis: "partition:isolate@leader,kill@leader,pause@leader,kill@etcd.majority=28s/8s"
+    flags: {nodes: 3, rate: 100, clients: 6, profile: fixed, target-flag: synchronous=true, min-rate: 5,
+      time-limit: 150s}
   - target: etcd
     fleet: netns
     workload: [kv, append, set, "bank,counter"]

@@ -1,8 +1,8 @@
-# PostgreSQL with automatic failover by Patroni, which elects the primary in etcd. On Debian 12:
+# PostgreSQL with automatic failover by Patroni, which elects the primary in etcd. On Debian or Ubuntu:
 #   apt-get install patroni postgresql etcd-server python3-etcd python3-psycopg2
 flags:
   synchronous: "false" # true: Patroni's strict synchronous mode
-  bin: /usr/lib/postgresql/15/bin # where initdb is
+  bin: /usr/lib/postgresql/*/bin # where initdb is; the newest version, or else the one on PATH
 
 roles:
   etcd: {target: etcd@v3.4.23, program: etcd, nodes: 3}
@@ -24,6 +24,7 @@ files:
     bootstrap:
       dcs:
         # A third of Patroni's default lease or less, so that a minute has several failovers.
+        # Patroni 3.2 and later raise it to 20.
         ttl: 7
         loop_wait: 1
         retry_timeout: 3
@@ -37,7 +38,7 @@ files:
     postgresql:
       listen: {{.Self.Addr "client"}}
       connect_address: {{.Self.Addr "client"}}
-      bin_dir: {{json (flag "bin")}}
+      bin_dir: {{json (programDir (print (flag "bin") "/initdb"))}}
       data_dir: {{json (print .DataDir "/postgres")}}
       pgpass: {{json (print .DataDir "/pgpass")}}
       authentication:

@@ -1,10 +1,10 @@
-# One PostgreSQL server. On Debian 12:
+# One PostgreSQL server. On Debian or Ubuntu:
 #   apt-get install postgresql python3-psycopg2
 flags:
   isolation: serializable # or "repeatable read", or "read committed"
 
 nodes: 1
-program: /usr/lib/postgresql/15/bin/postgres
+program: /usr/lib/postgresql/*/bin/postgres # the newest version, or else the one on PATH
 arguments:
   - -D{{.DataDir}}/postgres
   - --listen_addresses={{.Self.Host}}
@@ -24,7 +24,7 @@ files:
   hba.conf: host all all samenet trust
 
 prepare:
-  - program: /usr/lib/postgresql/15/bin/initdb
+  - program: /usr/lib/postgresql/*/bin/initdb
     arguments: [--username=postgres, --no-locale, --data-checksums, "{{.DataDir}}/postgres"]
 setup:
   - program: psql
