@@ -32,8 +32,8 @@ IMAGE = sunder-suite
 BASE = scratch
 SERVERS = etcd
 
-.PHONY: build images servers test race test-integration test-all nightly-tests examples race-all sim agree mutations bugs soak \
-	fuzz lint api docs release bench bench-process bench-check bench-fleets benchmarks gallery suite-image clean
+.PHONY: build images servers test race test-integration test-all nightly-tests environments examples race-all sim agree \
+	mutations bugs soak fuzz lint api docs release bench bench-process bench-check bench-fleets benchmarks gallery suite-image clean
 
 build: ## the binary, in bin/; static, so that it runs in any container
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
@@ -69,7 +69,10 @@ test-all: ## every test, or only some PARTS; continues an earlier attempt; needs
 	.ci/nightly $(PARTS)
 
 nightly-tests: ## real servers under each kind of fault, and the demos
-	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 90m
+	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 90m -skip '^TestEnvironment'
+
+environments: ## short runs as other users, with other toolchains, engines and settings, and on arm64; needs root
+	$(GO) test ./cmd/cli -count=1 -tags nightly -run '^TestEnvironment' -parallel 2 -timeout 90m
 
 examples: ## the tests of the example modules
 	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done

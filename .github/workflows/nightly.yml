@@ -21,17 +21,16 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [change, servers, race, oracles, bugs]
+        part: [change, servers, environments, race, oracles, bugs]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      - uses: ./.github/actions/setup
         with:
-          go-version: 1.26.x
-          check-latest: true
+          servers: true
       - name: This part of the nightly tier
         env:
           PARTS: ${{ matrix.part }}
@@ -47,10 +46,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
+      - uses: ./.github/actions/setup
       - name: Fuzz this shard of the parsers, ten minutes each
         run: make fuzz SHARD='${{ matrix.shard }}/4'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
@@ -65,21 +61,14 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 140 # the builds, and the suite's budget
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      - uses: ./.github/actions/setup
         with:
-          go-version: 1.26.x
-          check-latest: true
-      - name: Allow unprivileged user namespaces
-        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - name: Install the servers that are not built from the module proxy
-        run: >-
-          sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends redis-server redis-sentinel
-          libzookeeper-java default-jre-headless patroni postgresql etcd-server python3-etcd python3-psycopg2
+          servers: true
       - run: make build images
       - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with: # to repeat open findings; only the merge adds to it
@@ -110,12 +99,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - name: Allow unprivileged user namespaces
-        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: ./.github/actions/setup
       - run: make build
       - name: Produce an example of each kind of violation
         run: bin/sunder suite gallery -o gallery
@@ -135,12 +119,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - name: Allow unprivileged user namespaces
-        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: ./.github/actions/setup
       - run: make build images && bin/sunder build etcd@v3.6.16 consul@v1.20.6
       - name: Run every pair of features
         env:
@@ -189,10 +168,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
+      - uses: ./.github/actions/setup
       - run: make build
       - name: Score this part with tonight's seeds
         env:
@@ -219,10 +195,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
+      - uses: ./.github/actions/setup
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: score-*
@@ -248,19 +221,13 @@ jobs:
     permissions:
       contents: read
       issues: write # one for each finding
-      pages: write
-      id-token: write
-    environment:
-      name: github-pages
-      url: ${{ steps.pages.outputs.page_url }}
+    outputs:
+      site: ${{ steps.upload.outcome }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
+      - uses: ./.github/actions/setup
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: shard-*
@@ -299,9 +266,23 @@ jobs:
           mv memory pages
           if [ -d gallery ]; then mv gallery pages; fi
       - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
+        id: upload
         if: always() && steps.site.outcome == 'success'
         with:
           path: pages
+          retention-days: 14
+  pages:
+    needs: report
+    # A new repository has no Pages. docs/project/contributing.md says how to turn this job on.
+    if: always() && vars.PUBLISH_PAGES == 'true' && needs.report.outputs.site == 'success'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.pages.outputs.page_url }}
+    steps:
       - uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
-        if: always() && steps.site.outcome == 'success'
         id: pages

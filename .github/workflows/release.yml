@@ -18,10 +18,8 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # the version comes from the tag
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      - uses: ./.github/actions/setup
         with:
-          go-version: 1.26.x
-          check-latest: true
           cache: false
       - name: Check that the interfaces of this release are frozen
         working-directory: cmd/internal/compat/testdata

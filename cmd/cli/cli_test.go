@@ -25,7 +25,8 @@ func TestMain(m *testing.M) {
 		Main(Default())
 		return
 	}
-	os.Unsetenv("COLUMNS") // which would wrap the lines that tests look for
+	os.Unsetenv("COLUMNS")        // which would wrap the lines that tests look for
+	os.Unsetenv("GITHUB_ACTIONS") // with which the planted failures would become annotations of the job
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/sunder-dev/sunder/harness/fleet/process.ReapOrphans"))
 }
 

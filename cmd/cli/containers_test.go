@@ -186,17 +186,3 @@ func TestDoctorAndImages(t *testing.T) {
 	}
 	require.Regexp(t, `(?m)^ok   link\.cut`, stdout)
 }
-
-// liveProcess runs a copy of cmd, which starts a cluster, requires the verdict valid, and returns its output.
-func liveProcess(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	code, output := retryStarved(t, func() (int, string) {
-		attempt := exec.CommandContext(t.Context(), cmd.Path, cmd.Args[1:]...)
-		attempt.Env, attempt.SysProcAttr = cmd.Env, cmd.SysProcAttr
-		output, err := attempt.CombinedOutput()
-		require.NotNil(t, attempt.ProcessState, err)
-		return attempt.ProcessState.ExitCode(), string(output)
-	})
-	require.Equal(t, child.Valid, code, output)
-	return output
-}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -140,4 +141,18 @@ func lastPage(stdout string) string {
 		}
 	}
 	return ""
+}
+
+// liveProcess runs a copy of cmd, which starts a cluster, requires the verdict valid, and returns its output.
+func liveProcess(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	code, output := retryStarved(t, func() (int, string) {
+		attempt := exec.CommandContext(t.Context(), cmd.Path, cmd.Args[1:]...)
+		attempt.Env, attempt.SysProcAttr = cmd.Env, cmd.SysProcAttr
+		output, err := attempt.CombinedOutput()
+		require.NotNil(t, attempt.ProcessState, err)
+		return attempt.ProcessState.ExitCode(), string(output)
+	})
+	require.Equal(t, child.Valid, code, output)
+	return output
 }

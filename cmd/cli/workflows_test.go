@@ -32,7 +32,10 @@ type step struct {
 
 // workflow is a workflow file, or a composite action, whose steps are in Runs.
 type workflow struct {
-	Jobs   map[string]struct{ Steps []step }
+	Jobs map[string]struct {
+		If    string
+		Steps []step
+	}
 	Inputs map[string]struct{ Default string }
 	Runs   struct{ Steps []step }
 }
@@ -269,24 +272,33 @@ func TestNightlyScoreParts(t *testing.T) {
 	}
 }
 
-// Every job uses the newest patch of Go and pinned actions. One that runs a suite allows namespaces first, and uploads
-// no node data.
+// Every job uses the newest patch of Go and pinned actions. It allows namespaces before it runs anything, and a suite
+// uploads no node data.
 func TestWorkflowRules(t *testing.T) {
 	minor := regexp.MustCompile(`(?m)^go (1\.\d+)`).FindSubmatch(storedBytes(t, root, "go.mod"))[1]
 	files, err := fs.Glob(os.DirFS(filepath.Join(root, ".github")), "workflows/*.yml")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+	for _, action := range []string{"setup", "suite"} {
+		steps := readWorkflow(t, "actions/"+action+"/action.yml").Runs.Steps
+		require.Equal(t, string(minor)+".x", findStep(t, steps, "setup-go").With["go-version"], "go.mod would pin the first patch")
+		findStep(t, steps, "apparmor_restrict_unprivileged_userns=0")
+		for _, s := range steps {
+			requireSafeStep(t, s)
+		}
+	}
 	for _, file := range files {
 		for name, job := range readWorkflow(t, file).Jobs {
 			t.Run(filepath.Base(file)+"/"+name, func(t *testing.T) {
-				// sunder's own action installs the Go that its users get.
-				if !slices.ContainsFunc(job.Steps, func(s step) bool { return s.Uses == "./.github/actions/suite" }) {
-					require.Equal(t, string(minor)+".x", findStep(t, job.Steps, "setup-go").With["go-version"], "go.mod would pin the first patch")
-				}
 				for i, s := range job.Steps {
 					requireSafeStep(t, s)
+					if s.Run != "" {
+						findStep(t, job.Steps[:i], "./.github/actions/setup")
+					}
+					if strings.Contains(s.Uses, "deploy-pages") {
+						require.Contains(t, job.If, "vars.PUBLISH_PAGES", "a new repository has no Pages")
+					}
 					if strings.Contains(s.Run, "sunder suite") {
-						findStep(t, job.Steps[:i], "apparmor_restrict_unprivileged_userns=0")
 						require.Regexp(t, `!.*/\*/data\n!.*/latest`, findStep(t, job.Steps[i:], "upload-artifact").With["path"])
 					}
 				}

@@ -33,7 +33,8 @@ runs:
   steps:
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: stable
+        go-version: 1.26.x # a later one may not compile the servers
+        check-latest: true
         cache: false
     - name: Install sunder
       shell: bash
@@ -100,6 +101,7 @@ runs:
         MEMORY: ${{ steps.memory.outputs.dir }}
         JOB: ${{ strategy.job-index }}
         JOBS: ${{ strategy.job-total }}
+        GOTOOLCHAIN: auto # setup-go sets local, but the program under test may need another Go
       run: |
         # Artifact names must be unique in a workflow run.
         if [ "${JOBS:-1}" -gt 1 ]; then NAME+=-job$JOB; fi

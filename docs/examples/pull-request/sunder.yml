@@ -9,7 +9,7 @@ concurrency:
   cancel-in-progress: true
 jobs:
   search:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45 # two builds, the search, and the tries of the base
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
