@@ -157,8 +157,8 @@ func (f *Fleet) makeVolume(ctx context.Context, name string) error {
 
 // bind returns the entry of [container.HostConfig].Binds that mounts a volume of the run. The mode is "ro" or "rw".
 func (f *Fleet) bind(name, path, mode string) string {
-	// Without nocopy the volume would get the content and the owner of the image's directory. Podman ignores that
-	// option in the newer form of a mount.
+	// Without nocopy the volume would get the content and the owner of the image's directory, which may be the server's
+	// user. Podman ignores that option in the newer form of a mount.
 	return f.containerName(name) + ":" + path + ":" + mode + ",nocopy"
 }
 

@@ -110,10 +110,14 @@ func (*container) Now(_ None, now *int64) error {
 // probePort is the UDP port for probes.
 const probePort = 7077
 
-// Join sets up the packet rules. The methods for links need it first.
+// Join sets up the first container of a node, with its packet rules. The methods for links need it first.
 func (c *container) Join(n Network, _ *None) (err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// Podman gives a new volume the owner of the image's directory. Root without capabilities could not write there.
+	if err := os.Chown(DataDir, 0, 0); err != nil {
+		return err
+	}
 	c.network = n
 	if err := c.device.Configure(n.Own); err != nil {
 		return fmt.Errorf("configure the interface: %w", err)
