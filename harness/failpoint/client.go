@@ -92,7 +92,7 @@ func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCl
 }
 
 // maxAnswerBytes limits the size of an answer.
-const maxAnswerBytes = 1 << 20
+const maxAnswerBytes = 16 << 20
 
 // read decodes an answer, and closes it.
 func read[T any](answer io.ReadCloser, into *T) error {

@@ -22,6 +22,8 @@ const Env = "SUNDER_FAILPOINTS"
 // Point describes a failpoint of a process.
 type Point struct {
 	Name string `json:"name"`
+	// Source is its file and line, such as "go.etcd.io/bbolt/tx.go:230", if the program knows them.
+	Source string `json:"source,omitempty"`
 	// Rate is how often a second the process has passed it, on average since it started.
 	Rate float64 `json:"rate,omitempty"`
 	// CanFail says that the code at this place can be made to return an error.

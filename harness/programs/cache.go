@@ -11,7 +11,7 @@ import (
 )
 
 // edition must change whenever the code that sunder adds to programs does, so that cached programs are rebuilt.
-const edition = "1"
+const edition = "2"
 
 // cacheDir returns a directory in sunder's part of the user's cache.
 func cacheDir(name string) (string, error) {
@@ -46,12 +46,24 @@ func Cached(r Recipe, arch string) (path string, there bool, err error) {
 	return path, info.Mode().IsRegular(), nil
 }
 
+// notesSuffix names the file beside a cached program that has the notes of its build.
+const notesSuffix = ".notes"
+
 // Program returns the path of a recipe's program. If it is not cached, or anew is set, Program builds it and writes
-// progress messages to log; see [Build]. If another process is building it, Program waits for that one.
+// progress messages to log; see [Build]. If another process is building it, Program waits for that one. The build's
+// warnings and its numbers of failpoints go to log even if the program was cached.
 func Program(ctx context.Context, r Recipe, arch string, anew bool, log io.Writer) (path string, err error) {
 	path, there, err := Cached(r, arch)
-	if err != nil || there && !anew {
-		return path, err
+	if err != nil {
+		return "", err
+	}
+	defer func() {
+		if notes, _ := os.ReadFile(path + notesSuffix); err == nil { // most programs have none
+			fmt.Fprintf(log, "%s", notes)
+		}
+	}()
+	if there && !anew {
+		return path, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
@@ -76,9 +88,12 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, log io.Write
 		fmt.Fprintf(log, "licence: %s\n", r.Licence)
 	}
 	progress := newPulse(log, r.Name)
-	built, err := Build(ctx, r, arch, dir, progress)
+	built, notes, err := r.buildIn(ctx, arch, dir, progress)
 	progress.stop()
 	if err != nil {
+		return "", err
+	}
+	if err := os.WriteFile(path+notesSuffix, []byte(notes), 0o644); err != nil {
 		return "", err
 	}
 	if err := os.Rename(built, path); err != nil {

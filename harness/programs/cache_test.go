@@ -47,7 +47,7 @@ func TestProgramsAreCached(t *testing.T) {
 	require.Contains(t, said.String(), "building tool v1.2.0 from example.com/tool")
 	require.Contains(t, said.String(), "is built")
 
-	r.Package = "example.com/tool/elsewhere"
+	t.Setenv("PATH", "")
 	_, err = Program(t.Context(), r, runtime.GOARCH, true, &said)
 	require.Error(t, err)
 	_, there, err = Cached(r, runtime.GOARCH)
@@ -55,7 +55,7 @@ func TestProgramsAreCached(t *testing.T) {
 	require.True(t, there)
 	left, err := os.ReadDir(filepath.Dir(path))
 	require.NoError(t, err)
-	require.Len(t, left, 1, "nothing half built is left")
+	require.Len(t, left, 2, "besides the program and its notes, nothing half built is left")
 
 	r.Version = "../../v1.0.0" // it becomes part of a path
 	_, _, err = Cached(r, runtime.GOARCH)

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"path/filepath"
+	"path"
 	"slices"
 )
 
@@ -25,44 +25,22 @@ func (r Recipe) ChangedFailpoints(base *Checkout) (names []string, err error) {
 				dir)
 		}
 	}
-	for _, module := range now.Copied {
-		if slices.Contains(before.Modules, module) && !slices.Contains(before.Copied, module) {
+	for _, p := range now.Packages {
+		if slices.Contains(before.Modules, p.Module) && !slices.Contains(before.Copied, p.Module) {
 			continue
 		}
-		err := r.eachPointPackage(module, now.path(copyDir(module)), func(dir, name string) error {
-			in, err := filepath.Rel(now.dir, dir)
-			if err != nil {
-				return err
+		files, _, err := r.rewritten(now.path("."), p)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			old, _ := os.ReadFile(p.copied(before.path("."), path.Base(f.name))) // the file may be new
+			if bytes.Equal(old, f.text) {
+				continue
 			}
-			more, err := r.changedPoints(dir, filepath.Join(before.dir, in), name)
-			names = append(names, more...)
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return names, nil
-}
-
-// changedPoints does that for one package. Failpoints are numbered across its files, so it marks them all.
-func (r Recipe) changedPoints(dir, baseDir, name string) (names []string, err error) {
-	pkg, err := linuxPackage(dir, r.tags()...)
-	if err != nil {
-		return nil, nil //nolint:nilerr // the directory has no package for Linux
-	}
-	p := points{name: name, counts: map[string]int{}}
-	for _, file := range pkg.GoFiles {
-		text, err := os.ReadFile(filepath.Join(dir, file))
-		if err != nil {
-			return nil, err
-		}
-		first := len(p.names)
-		if _, err := p.mark(text); err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		if old, _ := os.ReadFile(filepath.Join(baseDir, file)); !bytes.Equal(old, text) { // the file may be new
-			names = append(names, p.names[first:]...)
+			for _, point := range f.points {
+				names = append(names, point.Name)
+			}
 		}
 	}
 	return names, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,7 +20,7 @@ const SourceEdition = "source"
 type Checkout struct {
 	// Dir is the directory of the package.
 	Dir string
-	// Tags are build tags. Cgo says that the program needs cgo; it is then linked statically.
+	// Tags are build tags, besides those in GOFLAGS. Cgo says that the program needs cgo; it is then linked statically.
 	Tags []string
 	Cgo  bool
 	// Pinned, if set, is a result of [Checkout.Snapshot] to use instead of the tree.
@@ -73,8 +74,22 @@ func (c *Checkout) take(ctx context.Context, progress io.Writer) (dir string, er
 	return storeSnapshot(files)
 }
 
-// consensusLibrary matches the paths of the modules that get failpoints without being named.
-var consensusLibrary = regexp.MustCompile(`(?i)\b(multi)?(raft|paxos|dragonboat)`)
+// consensusLibrary and storageEngine match the paths of the libraries that get failpoints without being named.
+var (
+	consensusLibrary = regexp.MustCompile(`(?i)\b(multi)?(raft|paxos|dragonboat)`)
+	storageEngine    = regexp.MustCompile(`(?i)/(b?bolt|badger|pebble|goleveldb|buntdb|nutsdb|rosedb|bitcask|wal|` +
+		`etcd|etcd/server|etcd/client/pkg)(/v\d+)?$`)
+)
+
+// Libraries returns the versions of the released modules that the program uses, by their paths. A fork or a local
+// replacement is no release of the module that it replaces.
+func (c *Checkout) Libraries() (map[string]string, error) {
+	s, err := c.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	return maps.Clone(s.Releases), nil
+}
 
 // resolved returns the recipe of a checkout with what only its source can tell.
 func (r Recipe) resolved() (Recipe, *snapshot, error) {
@@ -90,7 +105,7 @@ func (r Recipe) resolved() (Recipe, *snapshot, error) {
 	if r.Module == "" {
 		r.Module, r.Points = s.Module, slices.Clone(r.Points)
 		for _, module := range s.Modules {
-			if module == s.Module || consensusLibrary.MatchString(module) {
+			if slices.Contains(s.Local, module) || consensusLibrary.MatchString(module) || storageEngine.MatchString(module) {
 				r.Points = append(r.Points, module)
 			}
 		}

@@ -117,6 +117,7 @@ func TestOnlyAChangeOfTheProgramCounts(t *testing.T) {
 	}{
 		"lib/raft_test.go":  {"package raft", false, nil},
 		"app/cmd/runs/log":  {"text", false, nil},
+		"lib/unused/u.go":   {"package unused\nfunc f() { mu.Lock() }", false, nil},
 		"app/cmd/data/text": {"other", true, nil},
 		"lib/raft.go":       {library + "// changed", true, []string{"raft.Name.1"}},
 		"lib/new.go":        {"package raft\nfunc f() { mu.Lock() }", true, []string{"raft.f.1"}},
@@ -155,7 +156,9 @@ func TestExcludedVersionsStayExcluded(t *testing.T) {
 	ownCache(t)
 	const exclude = "exclude example.com/bad v1.0.0\n"
 	dir := workTreeWith(t, map[string]string{"app/go.mod": "module app\n" + exclude, "app/cmd/main.go": "package main"})
-	_, mod, err := recipeIn(dir).unpack(t.TempDir())
+	s, err := recipeIn(dir).Checkout.snapshot()
+	require.NoError(t, err)
+	mod, err := s.unpack(t.TempDir())
 	require.NoError(t, err)
 	require.Len(t, mod.Exclude, 1)
 }

@@ -1,19 +1,17 @@
 package programs
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"go/ast"
-	"go/build"
-	"go/parser"
 	"go/token"
 	"os"
-	"path/filepath"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/mod/modfile"
+	"unicode"
 )
 
 // A Limit is a number in a server's source, such as the size of a batch or a buffer, that the build makes settable
@@ -103,29 +101,59 @@ func Get(name string, released, unit int64) int64 {
 }
 `
 
-// addLimitsModule writes that module below dir, and lets mod use it.
-func addLimitsModule(dir string, mod *modfile.File, found []string) error {
-	return addModule(dir, mod, limitsModule, fmt.Sprintf(limitsSource, ","+strings.Join(found, ",")+","))
+// packageIn returns the limit's package, if the program has it.
+func (l Limit) packageIn(packages []sourcePackage) (sourcePackage, bool) {
+	i := slices.IndexFunc(packages, func(p sourcePackage) bool {
+		return p.Module == l.Module && p.Dir == path.Clean(l.Dir)
+	})
+	if i < 0 {
+		return sourcePackage{}, false
+	}
+	return packages[i], true
 }
 
-// addLimits makes the limits of a module, which is in dir, settable. It returns the names of those that it found.
-func (r Recipe) addLimits(module, dir string) (found []string, err error) {
-	for _, l := range r.Limits {
-		if l.Module != module {
+// addLimits makes the limits that the source has settable.
+func (b *build) addLimits() error {
+	found := ","
+	for _, l := range b.Limits {
+		p, ok := l.packageIn(b.packages)
+		if !ok {
 			continue
 		}
-		ok, err := l.add(filepath.Join(dir, filepath.FromSlash(l.Dir)))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", l.Name, err)
-		}
-		if ok {
-			found = append(found, l.Name)
+		files, err := l.edits(b.dir, p)
+		switch {
+		case errors.Is(err, errMustBeConstant):
+			b.note("warning: --limits cannot set %s, because %v", l.Name, err)
+		case err != nil:
+			return fmt.Errorf("%s: %w", l.Name, err)
+		case files != nil:
+			if err := files.write(p.copied(b.dir, ".")); err != nil {
+				return err
+			}
+			found += l.Name + ","
 		}
 	}
-	return found, nil
+	if found == "," {
+		return nil
+	}
+	return b.addModule(limitsModule, fileSet{"limits.go": fmt.Appendf(nil, limitsSource, found)})
 }
 
-// HasLimit reports whether the source of a checkout still has a limit of the recipe. A release is taken to have all.
+// dropLimitNamedIn leaves out a limit that a compile error mentions, and reports whether there was one. Code may use an
+// untyped constant as several types, which no variable allows.
+func (b *build) dropLimitNamedIn(failure error) bool {
+	words := strings.FieldsFunc(failure.Error(), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	i := slices.IndexFunc(b.Limits, func(l Limit) bool { return slices.Contains(words, l.Name) })
+	if i < 0 {
+		return false
+	}
+	b.note("warning: --limits cannot set %s, because the source does not compile if it is a variable", b.Limits[i].Name)
+	b.Limits = slices.Delete(slices.Clone(b.Limits), i, i+1)
+	return true
+}
+
+// HasLimit reports whether the source of a checkout still has a limit of the recipe, in a form that can be set. A
+// release is taken to have all.
 func (r Recipe) HasLimit(name string) bool {
 	return slices.ContainsFunc(r.Limits, func(l Limit) bool {
 		if l.Name != name || r.Checkout == nil {
@@ -135,80 +163,98 @@ func (r Recipe) HasLimit(name string) bool {
 		if err != nil || !slices.Contains(s.Copied, l.Module) {
 			return true
 		}
-		files, err := l.edits(s.path(copyDir(l.Module) + "/" + l.Dir))
-		return err != nil || files != nil // the build reports errors
+		p, ok := l.packageIn(s.Packages)
+		if !ok {
+			return false
+		}
+		files, err := l.edits(s.path("."), p)
+		return files != nil || err != nil && !errors.Is(err, errMustBeConstant) // the build reports other errors
 	})
 }
 
-// add declares the limit as a variable in a new file of the package in dir, and reports whether the package has it.
-func (l Limit) add(dir string) (found bool, err error) {
-	files, err := l.edits(dir)
-	for name, text := range files {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), text, 0o644))
-	}
-	return files != nil, err
-}
+var errMustBeConstant = errors.New("it must stay a constant")
 
-// edits returns the files that add must write, or nil if the package lacks the limit.
-func (l Limit) edits(dir string) (fileSet, error) {
-	pkg, err := linuxPackage(dir)
-	if err != nil {
-		return nil, nil //nolint:nilerr // this version has no such package
-	}
-	for _, file := range pkg.GoFiles {
-		text, err := os.ReadFile(filepath.Join(dir, file))
+// edits returns the files that make the limit a variable of a package, whose copy is below root. They are nil if the
+// package lacks the limit.
+func (l Limit) edits(root string, p sourcePackage) (files fileSet, err error) {
+	for _, name := range p.Files {
+		text, err := os.ReadFile(p.copied(root, name))
 		if err != nil {
 			return nil, err
 		}
-		changed, variable, released, err := l.detach(text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
+		if !bytes.Contains(text, []byte(l.Name)) {
+			continue
 		}
-		if changed != nil {
-			return fileSet{file: changed, "sunder_limit_" + l.Name + ".go": l.declare(pkg, variable, released)}, nil
+		f, err := parseSource(p.fullName(name), text, 0)
+		if err != nil {
+			return nil, err
+		}
+		if line, ok := l.constantUse(f); ok {
+			return nil, fmt.Errorf("%w for %s:%d", errMustBeConstant, f.name, line)
+		}
+		if variable, released, ok := l.detach(f); ok && files == nil {
+			declaration := l.declare(f.syntax.Name.Name, variable, released)
+			files = fileSet{name: f.result(), "sunder_limit_" + l.Name + ".go": declaration}
 		}
 	}
-	return nil, nil
+	return files, nil
 }
 
-// detach makes a file use a variable for the limit, and keeps its line numbers. It returns the variable's name and an
-// expression for the released value. The changed text is nil if the file does not have the limit.
-func (l Limit) detach(text []byte) (changed []byte, variable, released string, err error) {
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, "", "", err
+// constantUse returns a line of a file on which the limit defines another constant, or the length of an array.
+func (l Limit) constantUse(f *sourceFile) (line int, found bool) {
+	var constants []ast.Expr
+	for n := range ast.Preorder(f.syntax) {
+		if array, ok := n.(*ast.ArrayType); ok && array.Len != nil {
+			constants = append(constants, array.Len)
+		}
+		if group, ok := n.(*ast.GenDecl); ok && group.Tok == token.CONST {
+			for _, spec := range group.Specs {
+				constants = append(constants, spec.(*ast.ValueSpec).Values...)
+			}
+		}
 	}
+	for _, expression := range constants {
+		for n := range ast.Preorder(expression) {
+			if name, ok := n.(*ast.Ident); ok && name.Name == l.Name {
+				return f.offsets.Line(name.Pos()), true
+			}
+		}
+	}
+	return 0, false
+}
+
+// detach makes a file use a variable for the limit, if it defines the limit. It returns the variable's name and an
+// expression for the released value.
+func (l Limit) detach(f *sourceFile) (variable, released string, found bool) {
 	other := "sunderLimit_" + l.Name
-	replace := func(n ast.Node) []byte {
-		return slices.Concat(text[:files.Position(n.Pos()).Offset], []byte(other), text[files.Position(n.End()).Offset:])
-	}
-	for _, d := range file.Decls {
+	for _, d := range f.syntax.Decls {
 		if group, ok := d.(*ast.GenDecl); ok {
 			for _, spec := range group.Specs {
 				if v, ok := spec.(*ast.ValueSpec); ok && v.Names[0].Name == l.Name {
-					return replace(v.Names[0]), l.Name, other, nil
+					f.replace(v.Names[0], other)
+					return l.Name, other, true
 				}
 			}
 		}
 	}
-	for n := range ast.Preorder(file) {
+	for n := range ast.Preorder(f.syntax) {
 		if field, ok := n.(*ast.KeyValueExpr); ok {
 			key, _ := field.Key.(*ast.Ident)
 			if value, ok := field.Value.(*ast.BasicLit); ok && key != nil && key.Name == l.Name {
-				return replace(value), other, value.Value, nil
+				f.replace(value, other)
+				return other, value.Value, true
 			}
 		}
 	}
-	return nil, "", "", nil
+	return "", "", false
 }
 
 // declare returns the file that declares the limit's variable.
-func (l Limit) declare(pkg *build.Package, variable, released string) []byte {
+func (l Limit) declare(pkg, variable, released string) []byte {
 	kind, unit := l.Type, "1"
 	if kind == durationType {
 		kind, unit = "sunderlimits.Duration", "1e6"
 	}
 	return fmt.Appendf(nil, "// Code generated by sunder. DO NOT EDIT.\n\npackage %s\n\nimport sunderlimits %q\n\n"+
-		"var %s = %s(sunderlimits.Get(%q, int64(%s), %s))\n", pkg.Name, limitsModule, variable, kind, l.Name, released, unit)
+		"var %s = %s(sunderlimits.Get(%q, int64(%s), %s))\n", pkg, limitsModule, variable, kind, l.Name, released, unit)
 }

@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"testing"
 
@@ -80,27 +79,40 @@ func TestCheckLimits(t *testing.T) {
 	require.EqualError(t, r.CheckLimits([]string{"size=1"}), "tool v1.2.0 has no limits that sunder can set")
 }
 
-func TestPointDirs(t *testing.T) {
-	dir := t.TempDir()
-	for _, in := range []string{"agent/server", "agent/server/mock"} {
-		require.NoError(t, os.MkdirAll(filepath.Join(dir, in), 0o755))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, in, "a.go"), []byte("package a\nfunc f() { mu.Lock() }\n"), 0o644))
+// A limit that cannot be a variable is left out with a warning, and the others can still be set.
+func TestLimitsThatMustStayConstant(t *testing.T) {
+	ownCache(t)
+	r := recipeIn(workTreeWith(t, map[string]string{
+		"app/cmd/main.go": "package main\nimport \"example.com/raft/v2\"\nfunc main() { println(raft.Sum()) }",
+		"lib/limit.go":    "package raft\nconst batch = 64\nconst slots = 2\nconst depth = 3\nconst free = 1000",
+		"lib/uses.go":     "package raft\nconst half = batch / 2\nvar a [slots]int\nvar d uint8 = depth\nfunc Sum() int { return half + len(a) + int(d) + free }",
+	}))
+	for _, name := range []string{"batch", "slots", "depth", "free"} {
+		r.Limits = append(r.Limits, Limit{Name: name, Module: "example.com/raft/v2", Type: "int"})
 	}
-	r := Recipe{Module: "example.com/tool", PointDirs: []string{"agent/server", "missing"}}
-	points := filepath.Join(dir, "agent/server/0_sunder_points.go")
-	require.NoError(t, r.addPoints("example.com/library", dir))
-	require.NoFileExists(t, points)
-	require.NoError(t, r.addPoints(r.Module, dir))
-	text, err := os.ReadFile(points)
-	require.NoError(t, err)
-	require.Contains(t, string(text), `"agent.server.f.1"`)
-	require.NoFileExists(t, filepath.Join(dir, "agent/server/mock/0_sunder_points.go"))
+	require.False(t, r.HasLimit("batch"))
+	require.False(t, r.HasLimit("slots"))
+	require.True(t, r.HasLimit("free"))
+
+	program, notes := mustBuild(t, r)
+	require.Contains(t, notes, "cannot set batch, because it must stay a constant for example.com/raft/v2/uses.go:2")
+	require.Contains(t, notes, "cannot set slots")
+	require.Contains(t, notes, "cannot set depth, because the source does not compile")
+	t.Setenv(LimitsEnv, "free=100")
+	require.Equal(t, "137\n", outputOf(t, exec.Command(program)))
 }
 
-func TestFingerprintCoversTheBuild(t *testing.T) {
+// Every field of a recipe that can change the program changes the fingerprint.
+func TestFingerprintCoversTheRecipe(t *testing.T) {
 	seen := map[string]bool{}
-	for _, r := range []Recipe{{}, {Race: true}, {PointDirs: []string{"a"}}, {Limits: []Limit{{Name: "a"}}}} {
-		require.NotContains(t, seen, r.Fingerprint())
+	for _, r := range []Recipe{
+		{}, {Name: "a"}, {Version: "a"}, {Module: "a"}, {Package: "a"}, {Variables: map[string]string{"a": "b"}},
+		{Replace: map[string]string{"a": "v1.0.0"}}, {Replace: map[string]string{"a": "v1.0.1"}}, {Path: "a"}, {Local: true},
+		{Clock: true}, {Points: []string{"a"}}, {PointDirs: []string{"a"}}, {Limits: []Limit{{Name: "a"}}}, {Race: true},
+		{Edits: []Edit{{Old: "a b"}}}, {Edits: []Edit{{Old: "a", New: "b"}}},
+	} {
+		require.NotContains(t, seen, r.Fingerprint(), "%+v", r)
 		seen[r.Fingerprint()] = true
 	}
+	require.Equal(t, Recipe{}.Fingerprint(), Recipe{Licence: "a"}.Fingerprint())
 }

@@ -22,7 +22,7 @@ func TestTheModuleOfARecipe(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, `module sunder.invalid/server
 
-go 1.24
+go 1.24.0
 
 require example.com/server/v3 v3.1.0
 
@@ -75,7 +75,7 @@ func TestBuild(t *testing.T) {
 
 	r.Package = "example.com/tool/elsewhere"
 	_, err = Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
-	require.ErrorContains(t, err, "build tool v1.2.0: go build: ")
+	require.ErrorContains(t, err, "build tool v1.2.0: go list: ")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = Build(ctx, r, runtime.GOARCH, t.TempDir(), io.Discard)

@@ -29,6 +29,17 @@ type manifest struct {
 	Package, Module string
 	// Modules are all that the program uses, and Copied those that are in the snapshot.
 	Modules, Copied []string
+	// Local are the modules that are directories of the user. Releases has the versions of the others, except forks.
+	Local    []string
+	Releases map[string]string
+	// Packages are those of the copied modules.
+	Packages []sourcePackage
+	// LeftOutCgo are the packages that would use cgo if the build allowed it.
+	LeftOutCgo []string
+	// NativeHash is the hash of [nativeFiles], if there are any.
+	NativeHash string
+	// Go is the version that the go command selects in the tree.
+	Go string
 	// Settings are the values of [buildSettings]. They are here so that other values give another snapshot.
 	Settings string
 }
@@ -62,6 +73,17 @@ func (f fileSet) read(name, from string) error {
 	return err
 }
 
+// write writes the files below dir.
+func (f fileSet) write(dir string) error {
+	for name, text := range f {
+		file := filepath.Join(dir, filepath.FromSlash(name))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, text, 0o644)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (f fileSet) hash() string {
 	h := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(f)) {
@@ -88,11 +110,8 @@ func storeSnapshot(files fileSet) (dir string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(partial.dir)) }()
-	for name, text := range files {
-		file := partial.path(name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, text, 0o644)); err != nil {
-			return "", err
-		}
+	if err := files.write(partial.path(".")); err != nil {
+		return "", err
 	}
 	if err := os.Rename(partial.dir, dir); !errors.Is(err, fs.ErrExist) { // another process may have been faster
 		return dir, err

@@ -2,20 +2,15 @@ package programs
 
 import (
 	"bytes"
-	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"go/build"
-	"io"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
-
-	"golang.org/x/mod/modfile"
 )
 
 // Edit is a change of the source that a server is built from.
@@ -70,62 +65,62 @@ func sunderSwitch(name string) bool {
 // changed reports whether the server is built from changed source.
 func (r Recipe) changed() bool { return len(r.Edits) > 0 || r.hasPoints() || len(r.Limits) > 0 }
 
-// change copies the modules to change into dir, changes them, and makes mod use the copies.
-func (r Recipe) change(ctx context.Context, dir string, mod *modfile.File) error {
-	modules := slices.Clone(r.Points)
-	for _, e := range r.Edits {
+// change copies the modules to change into the build's directory, changes them, and makes the build use the copies.
+func (b *build) change() error {
+	modules := slices.Clone(b.Points)
+	for _, e := range b.Edits {
 		modules = append(modules, e.Module)
 	}
-	for _, l := range r.Limits {
-		modules = append(modules, l.Module)
+	for _, l := range b.Limits {
+		if _, ok := l.packageIn(b.packages); ok {
+			modules = append(modules, l.Module)
+		}
 	}
-	if len(r.PointDirs) > 0 {
-		modules = append(modules, r.Module)
+	if b.hasPoints() {
+		modules = append(modules, b.mainPackage().Module)
+	}
+	if len(b.PointDirs) > 0 {
+		modules = append(modules, b.Module)
 	}
 	slices.Sort(modules)
-	var limits []string
 	for _, module := range slices.Compact(modules) {
-		to, err := editableCopy(ctx, dir, module)
+		to, err := b.editableCopy(module)
 		if err != nil {
 			return fmt.Errorf("source of %s: %w", module, err)
 		}
-		if err := r.edit(module, to); err != nil {
+		if err := b.edit(module, to); err != nil {
 			return fmt.Errorf("%s: %w", module, err)
 		}
-		if err := r.addPoints(module, to); err != nil {
-			return fmt.Errorf("failpoints of %s: %w", module, err)
-		}
-		found, err := r.addLimits(module, to)
-		if err != nil {
-			return fmt.Errorf("limits of %s: %w", module, err)
-		}
-		limits = append(limits, found...)
-		if err := mod.AddReplace(module, "", "./"+copyDir(module), ""); err != nil {
-			return err
-		}
 	}
-	if len(limits) > 0 {
-		if err := addLimitsModule(dir, mod, limits); err != nil {
-			return err
-		}
+	if err := b.addLimits(); err != nil {
+		return fmt.Errorf("limits: %w", err)
 	}
-	if !r.hasPoints() {
+	if !b.hasPoints() {
 		return nil
 	}
-	return addPointsModule(dir, mod)
+	if err := b.addPoints(); err != nil {
+		return fmt.Errorf("failpoints: %w", err)
+	}
+	return nil
 }
 
-// editableCopy returns the directory of a module's copy in dir. It makes the copy, unless a snapshot has brought it.
-func editableCopy(ctx context.Context, dir, module string) (string, error) {
-	to := filepath.Join(dir, filepath.FromSlash(copyDir(module)))
+// editableCopy returns the directory of a module's copy. It makes the copy, unless a snapshot has brought it.
+func (b *build) editableCopy(module string) (string, error) {
+	to := filepath.Join(b.dir, filepath.FromSlash(copyDir(module)))
 	if _, err := os.Stat(to); err == nil {
 		return to, nil
 	}
-	source, err := moduleDir(ctx, dir, module)
-	if err != nil {
+	i := slices.IndexFunc(b.listed, func(p listedPackage) bool { return p.Module != nil && p.Module.Path == module })
+	if i < 0 && b.tree != nil && slices.Contains(b.tree.Modules, module) { // only another edition uses it
+		return to, nil
+	}
+	if i < 0 {
+		return "", errors.New("the program does not use that module")
+	}
+	if err := os.CopyFS(to, os.DirFS(b.listed[i].Module.Dir)); err != nil {
 		return "", err
 	}
-	if err := os.CopyFS(to, os.DirFS(source)); err != nil {
+	if err := b.mod.AddReplace(module, "", "./"+copyDir(module), ""); err != nil {
 		return "", err
 	}
 	if _, err := os.Stat(filepath.Join(to, "go.mod")); !errors.Is(err, fs.ErrNotExist) {
@@ -134,46 +129,15 @@ func editableCopy(ctx context.Context, dir, module string) (string, error) {
 	return to, os.WriteFile(filepath.Join(to, "go.mod"), fmt.Appendf(nil, "module %q\n", module), 0o644)
 }
 
-// oldestGo is the version of the language that the code which sunder adds to a program needs.
-const oldestGo = "1.24"
-
-// addModule writes a module with one source file below dir, and lets mod use it.
-func addModule(dir string, mod *modfile.File, module, source string) error {
+// addModule writes a module of one package, and lets the build use it.
+func (b *build) addModule(module string, files fileSet) error {
 	name := path.Base(module)
-	if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
-		return err
-	}
-	goMod := fmt.Sprintf("module %s\n\ngo %s\n", module, oldestGo)
-	for file, text := range map[string]string{"go.mod": goMod, name + ".go": source} {
-		if err := os.WriteFile(filepath.Join(dir, name, file), []byte(text), 0o644); err != nil {
-			return err
-		}
-	}
-	return errors.Join(mod.AddRequire(module, "v0.0.0"), mod.AddReplace(module, "", "./"+name, ""))
-}
-
-// linuxPackage returns the package in dir, as it is built for nodes.
-func linuxPackage(dir string, tags ...string) (*build.Package, error) {
-	linux := build.Default
-	linux.GOOS, linux.CgoEnabled, linux.BuildTags = "linux", false, tags
-	return linux.ImportDir(dir, 0)
-}
-
-// moduleDir downloads the version of a module that the server in dir requires, and returns its directory.
-func moduleDir(ctx context.Context, dir, module string) (string, error) {
-	t, err := findToolchain(ctx, dir, "")
-	if err != nil {
-		return "", err
-	}
-	out, runErr := t.run(ctx, io.Discard, "mod", "download", "-json", module)
-	var got struct{ Dir, Error string }
-	switch err := json.Unmarshal(out, &got); {
-	case err == nil && got.Dir != "":
-		return got.Dir, nil
-	case got.Error != "":
-		return "", errors.New(got.Error + advice(got.Error))
-	}
-	return "", cmp.Or(runErr, fmt.Errorf("go mod download did not name a directory: %.200q", out))
+	files["go.mod"] = fmt.Appendf(nil, "module %s\n\ngo %s\n", module, oldestGo[len("go"):])
+	return errors.Join(
+		files.write(filepath.Join(b.dir, name)),
+		b.mod.AddRequire(module, "v0.0.0"),
+		b.mod.AddReplace(module, "", "./"+name, ""),
+	)
 }
 
 // edit makes the edits of one module, which is in dir.
@@ -197,12 +161,12 @@ func (r Recipe) edit(module, dir string) error {
 		if err := os.WriteFile(file, bytes.Replace(text, []byte(e.Old), []byte(e.New), 1), 0o644); err != nil {
 			return err
 		}
-		pkg, err := build.ImportDir(filepath.Dir(file), 0)
+		clause, err := parser.ParseFile(token.NewFileSet(), file, text, parser.PackageClauseOnly)
 		if err != nil {
 			return err
 		}
 		helper := filepath.Join(filepath.Dir(file), "sunder_switches.go")
-		if err := os.WriteFile(helper, fmt.Appendf(nil, switches, pkg.Name), 0o644); err != nil {
+		if err := os.WriteFile(helper, fmt.Appendf(nil, switches, clause.Name.Name), 0o644); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,9 @@ type toolchain struct {
 	system  string // GOOS, or "" for Linux
 	race    bool   // programs get the race detector
 	cgo     bool
-	tags    []string
+	tags    []string // at first, those of the user's GOFLAGS
+
+	linkFlags, cppFlags string // the user's -ldflags and CGO_CPPFLAGS
 
 	variables map[string]string // see [Recipe].Variables
 
@@ -46,15 +48,22 @@ func findToolchain(ctx context.Context, dir, version string) (toolchain, error) 
 		t = t.with("GOTOOLCHAIN=" + version)
 	}
 	// Only the go command knows the effective GOFLAGS: they may have been set by "go env -w".
-	out, err := t.run(ctx, io.Discard, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS")
+	out, err := t.run(ctx, io.Discard, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS", "CGO_CPPFLAGS")
 	if err != nil {
 		return toolchain{}, err
 	}
-	var settings struct{ GOROOT, GOMODCACHE, GOFLAGS string }
+	var settings struct {
+		GOROOT, GOMODCACHE, GOFLAGS string
+		CPPFlags                    string `json:"CGO_CPPFLAGS"`
+	}
 	if err := json.Unmarshal(out, &settings); err != nil {
 		return toolchain{}, fmt.Errorf("go env: %w", err)
 	}
 	t.root, t.moduleCache = settings.GOROOT, settings.GOMODCACHE
+	t.cppFlags = settings.CPPFlags
+	// A flag on the command line replaces the one in GOFLAGS, so sunder's must repeat the user's values.
+	t.tags = strings.FieldsFunc(flagValue(settings.GOFLAGS, "tags"), func(r rune) bool { return r == ',' || r == ' ' })
+	t.linkFlags = flagValue(settings.GOFLAGS, "ldflags")
 	return t.with("GOFLAGS=" + buildFlags(settings.GOFLAGS)), nil
 }
 
@@ -84,12 +93,31 @@ var conflictingFlags = []string{
 // goFlag matches one word of GOFLAGS. The go command allows quotes around a whole word, and no escapes.
 var goFlag = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
 
+// splitFlag returns the name and the value of such a word.
+func splitFlag(word string) (name, value string) {
+	if strings.ContainsAny(word[:1], `'"`) {
+		word = strings.Trim(word, word[:1])
+	}
+	name, value, _ = strings.Cut(word, "=")
+	return strings.TrimLeft(name, "-"), value
+}
+
+// flagValue returns the last value of a flag in GOFLAGS.
+func flagValue(goFlags, flag string) (last string) {
+	for _, word := range goFlag.FindAllString(goFlags, -1) {
+		if name, value := splitFlag(word); name == flag {
+			last = value
+		}
+	}
+	return last
+}
+
 // buildFlags returns the GOFLAGS of a build, given the user's. The result is never empty, because the go command would
 // then fall back to the value set by "go env -w".
 func buildFlags(users string) string {
 	kept := slices.DeleteFunc(goFlag.FindAllString(users, -1), func(word string) bool {
-		name, _, _ := strings.Cut(strings.Trim(word, `'"`), "=")
-		return slices.Contains(conflictingFlags, strings.TrimLeft(name, "-"))
+		name, _ := splitFlag(word)
+		return slices.Contains(conflictingFlags, name)
 	})
 	return strings.Join(append(kept, "-buildvcs=false"), " ")
 }
@@ -134,14 +162,18 @@ func (t toolchain) selection() (flags []string) {
 
 // build runs go build. Flags in args come before the package.
 func (t toolchain) build(ctx context.Context, arch, out string, progress io.Writer, args ...string) error {
-	link := "-ldflags=-s -w"
+	link := "-s -w"
 	if t.race || t.cgo {
 		link += " -linkmode=external -extldflags=-static"
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.variables)) {
 		link += fmt.Sprintf(" -X '%s=%s'", name, t.variables[name])
 	}
-	args = slices.Concat([]string{"build", "-v", "-trimpath", "-o", out, link}, t.selection(), args)
+	flags := []string{"build", "-v", "-trimpath", "-o", out, "-ldflags=" + link}
+	if t.linkFlags != "" { // they may begin with a pattern of packages; the last flag that matches counts
+		flags = append(flags, "-ldflags="+t.linkFlags+" "+link)
+	}
+	args = slices.Concat(flags, t.selection(), args)
 	_, err := t.forNodes(arch).run(ctx, progress, args...)
 	return err
 }
@@ -169,14 +201,16 @@ func advice(said string) string {
 			"GOMODCACHE GOCACHE TMPDIR' says, or set them to a larger disk",
 		"signal: killed": "the compiler was killed, most likely for lack of memory: Consul needs about 4 GB; " +
 			"GOFLAGS=-p=1 takes less",
-		"toolchain not available": "the server needs another version of Go: install it, or let Go " +
-			"fetch it (GOTOOLCHAIN=auto)",
+		"toolchain not available": "the build needs another version of Go, and the module proxy does not have it: " +
+			"install that version",
 		"unknown revision": "the module proxy does not have this version: see the server's list of " +
 			"releases",
 		"404 Not Found": "the module proxy does not have this version: see the server's list of " +
 			"releases",
 		"GOPROXY=off": "a module is not in the module cache, and GOPROXY=off forbids downloading it: allow a proxy " +
 			"for the first build",
+		"cannot find -l": "sunder copies only the libraries inside the program's own modules, and links statically: " +
+			"give others as .a files, by an absolute path",
 		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' shows its address",
 	} {
 		if strings.Contains(said, what) {
@@ -191,5 +225,5 @@ func tail(said string) string {
 	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
 		return !strings.ContainsAny(line, " :#")
 	})
-	return strings.Join(lines[max(0, len(lines)-10):], "\n")
+	return strings.Join(lines[max(0, len(lines)-15):], "\n") // the compiler prints a heading and up to eleven lines
 }

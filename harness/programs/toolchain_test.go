@@ -3,7 +3,6 @@
 package programs
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -73,14 +72,6 @@ func asDownloaded(t *testing.T, installed string) string {
 	return root
 }
 
-func requireContains(t *testing.T, program, text string) {
-	t.Helper()
-	content, err := os.ReadFile(program)
-	require.NoError(t, err)
-	found := strings.Contains(string(content), text)
-	require.True(t, found, "%s does not contain %q", program, text)
-}
-
 func TestBuildWithAToolchainInTheModuleCache(t *testing.T) {
 	installed := installedRoot(t)
 	aProxy(t)
@@ -90,27 +81,6 @@ func TestBuildWithAToolchainInTheModuleCache(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "jörg's cache")
 	require.NoError(t, os.Mkdir(dir, 0o755))
 	program, err := Build(t.Context(), clockedTool, runtime.GOARCH, dir, io.Discard)
-	require.NoError(t, err)
-	requireContains(t, program, clock.Env)
-}
-
-// The fake go command has a standard library that the overlay does not match, and switches to a toolchain in the module
-// cache when asked for the known version.
-func TestBuildFallsBackToTheKnownGo(t *testing.T) {
-	installed := installedRoot(t)
-	aProxy(t)
-	bin := t.TempDir()
-	script := fmt.Sprintf(`#!/bin/sh
-case "$GOTOOLCHAIN $1" in
-%s*) export GOROOT=%q ;;
-*" env") echo '{"GOROOT": %q}'; exit ;;
-esac
-GOTOOLCHAIN=local exec %q "$@"
-`, clock.KnownGo, asDownloaded(t, installed), t.TempDir(), filepath.Join(installed, "bin", "go"))
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "go"), []byte(script), 0o755))
-	t.Setenv("PATH", bin)
-	t.Setenv("GOTOOLCHAIN", "local")
-	program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	requireContains(t, program, clock.Env)
 }

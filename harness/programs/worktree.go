@@ -10,7 +10,6 @@ import (
 	"go/version"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -22,38 +21,25 @@ import (
 	"golang.org/x/mod/module"
 )
 
-// This file finds what a program in a working tree is made of. The go command decides that, so replace directives,
-// workspaces and vendor directories mean what they mean to "go build".
-
-// A listedPackage is what "go list" says about a package.
-type listedPackage struct {
-	Dir, ImportPath, Name string
-	Module                *listedModule // nil in the standard library
-
-	GoFiles, CgoFiles, IgnoredGoFiles, IgnoredOtherFiles, EmbedFiles []string
-	CFiles, CXXFiles, HFiles, SFiles, SysoFiles                      []string
-}
-
-const listedFields = "Dir,ImportPath,Name,Module,GoFiles,CgoFiles,IgnoredGoFiles,IgnoredOtherFiles,EmbedFiles," +
-	"CFiles,CXXFiles,HFiles,SFiles,SysoFiles"
-
-type listedModule struct {
-	Path, Version, Dir, GoVersion string
-	Main                          bool
-	Replace                       *listedModule
-}
+// This file copies a program out of a working tree.
 
 // A workTree is the packages of a program.
 type workTree struct {
 	main     listedPackage
 	packages []listedPackage
+	// withCgo are the packages of the edition with the race detector, which needs cgo and may have other imports.
+	withCgo []listedPackage
 	// work is the workspace, with absolute paths, or nil.
 	work     *modfile.WorkFile
 	settings string // see [manifest]
+	cgo      bool
 }
 
 // buildSettings are the settings of the go command that make another program of the same files.
-var buildSettings = []string{"GOVERSION", "GOFLAGS", "GOEXPERIMENT", "CGO_CFLAGS", "CGO_LDFLAGS"}
+var buildSettings = []string{
+	"GOVERSION", "GOFLAGS", "GOEXPERIMENT", "GOFIPS140", "GOAMD64", "GOARM64",
+	"CC", "CXX", "CGO_CFLAGS", "CGO_CPPFLAGS", "CGO_CXXFLAGS", "CGO_LDFLAGS",
+}
 
 func (c *Checkout) list(ctx context.Context, progress io.Writer) (w workTree, err error) {
 	if _, err := os.ReadDir(c.Dir); err != nil {
@@ -75,17 +61,59 @@ func (c *Checkout) list(ctx context.Context, progress io.Writer) (w workTree, er
 	if err != nil {
 		return w, err
 	}
-	w.settings, t.tags, t.cgo = string(settings), c.Tags, c.Cgo
-	if w.packages, err = t.listPackages(ctx, progress); err != nil {
+	w.settings = string(settings)
+	w.cgo = c.Cgo
+	t.tags = slices.Concat(t.tags, c.Tags)
+	t.cgo = c.Cgo
+
+	racing := t
+	racing.race = true
+	// The errors of that edition matter only if it is built.
+	if w.withCgo, err = racing.listPackages(ctx, runtime.GOARCH, progress, "-e", "."); err != nil {
+		return w, err
+	}
+	if w.packages, err = t.listPackages(ctx, runtime.GOARCH, progress, "."); err != nil {
+		if leftOut := w.leftOutCgo(); len(leftOut) > 0 {
+			err = errors.Join(err, errors.New(cgoAdvice(leftOut)))
+		}
 		return w, err
 	}
 	if w.main = w.packages[len(w.packages)-1]; w.main.Name != "main" || w.main.Module == nil {
 		return w, fmt.Errorf("%s is not the main package of a module", w.main.ImportPath)
 	}
-	t.race = true // that edition may have other imports; its errors matter only if it is built
-	more, err := t.listPackages(ctx, progress, "-e")
-	w.packages = slices.DeleteFunc(append(w.packages, more...), func(p listedPackage) bool { return p.Module == nil })
-	return w, err
+	standard := func(p listedPackage) bool { return p.Module == nil }
+	w.packages = slices.DeleteFunc(w.packages, standard)
+	w.withCgo = slices.DeleteFunc(w.withCgo, standard)
+	return w, renameUnrequirable(slices.Concat(w.packages, w.withCgo))
+}
+
+// leftOutCgo returns the packages that would use cgo if the build allowed it.
+func (w workTree) leftOutCgo() []string {
+	if w.cgo {
+		return nil
+	}
+	return cgoPackages(w.withCgo)
+}
+
+// renameUnrequirable handles the main modules with paths such as "example.com/kv/v1", which no other module can
+// require. Their packages keep their import paths, as a directory v1 of the module "example.com/kv".
+func renameUnrequirable(packages []listedPackage) error {
+	taken := map[string]bool{}
+	for _, p := range packages {
+		taken[p.Module.Path] = true
+	}
+	for _, p := range packages {
+		if _, _, ok := module.SplitPathVersion(p.Module.Path); ok {
+			continue
+		}
+		parent := path.Dir(p.Module.Path)
+		if taken[parent] {
+			return fmt.Errorf("sunder cannot build a program that has both of the modules %s and %s, because Go allows "+
+				"the second path only for a main module; rename it", parent, p.Module.Path)
+		}
+		p.Module.Path = parent
+	}
+	return nil
 }
 
 // inWorkspace returns the toolchain with the workspace of its directory, if there is one. The go command adds checksums
@@ -132,62 +160,67 @@ func absolute(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// listPackages returns the dependencies of the package in the toolchain's directory, and then that package.
-func (t toolchain) listPackages(ctx context.Context, progress io.Writer, flags ...string) ([]listedPackage, error) {
-	args := slices.Concat([]string{"list", "-deps", "-json=" + listedFields}, t.selection(), flags, []string{"."})
-	out, err := t.forNodes(runtime.GOARCH).run(ctx, progress, args...)
+// files returns the content of the program's snapshot.
+func (w workTree) files() (fileSet, error) {
+	all := slices.Concat(w.packages, w.withCgo)
+	files, err := nativeFiles(all)
 	if err != nil {
 		return nil, err
 	}
-	var all []listedPackage
-	for d := json.NewDecoder(bytes.NewReader(out)); d.More() || len(all) == 0; {
-		var p listedPackage
-		if err := d.Decode(&p); err != nil {
-			return nil, fmt.Errorf("the output of go list: %w", err)
-		}
-		all = append(all, p)
+	about := w.manifest()
+	if len(files) > 0 {
+		about.NativeHash = files.hash()
 	}
-	return all, nil
-}
-
-// vendored reports whether a package is in a vendor directory, and not with the rest of its module.
-func (p listedPackage) vendored() bool {
-	return !p.Module.Main && strings.HasSuffix(filepath.ToSlash(p.Dir), "/vendor/"+p.ImportPath)
-}
-
-// editable reports whether a package can change without a change of its version.
-func (p listedPackage) editable() bool {
-	return p.Module.Main || p.vendored() || p.Module.Replace != nil && p.Module.Replace.Version == ""
-}
-
-// files returns the content of the program's snapshot.
-func (w workTree) files() (fileSet, error) {
-	files, modules := fileSet{}, map[string]*listedModule{}
-	about := manifest{Package: w.main.ImportPath, Module: w.main.Module.Path, Settings: w.settings}
-	for _, p := range w.packages {
-		if modules[p.Module.Path] = p.Module; !p.editable() {
+	modules := map[string]*listedModule{}
+	for _, p := range all {
+		modules[p.Module.Path] = p.Module
+		if !p.editable() {
 			continue
 		}
-		about.Copied = append(about.Copied, p.Module.Path)
-		to := copyDir(p.Module.Path) + strings.TrimPrefix(p.ImportPath, p.Module.Path)
 		for _, name := range slices.Concat(p.GoFiles, p.CgoFiles, p.IgnoredGoFiles, p.IgnoredOtherFiles, p.EmbedFiles,
-			p.CFiles, p.CXXFiles, p.HFiles, p.SFiles, p.SysoFiles) {
+			p.CFiles, p.CXXFiles, p.FFiles, p.HFiles, p.SFiles, p.SysoFiles) {
 			if strings.HasSuffix(name, "_test.go") && !slices.Contains(p.EmbedFiles, name) {
 				continue
 			}
-			if err := files.read(path.Join(to, name), filepath.Join(p.Dir, name)); err != nil {
+			if err := files.read(path.Join(copyDir(p.Module.Path), p.inModule(), name), filepath.Join(p.Dir, name)); err != nil {
 				return nil, err
 			}
 		}
 	}
-	slices.Sort(about.Copied)
-	about.Modules, about.Copied = slices.Sorted(maps.Keys(modules)), slices.Compact(about.Copied)
 	if err := w.addModuleFiles(files, about, modules); err != nil {
 		return nil, err
 	}
-	var err error
 	files[manifestFile], err = json.Marshal(about)
 	return files, err
+}
+
+// manifest describes the program.
+func (w workTree) manifest() manifest {
+	about := manifest{
+		Package: w.main.ImportPath, Module: w.main.Module.Path, Releases: map[string]string{},
+		LeftOutCgo: w.leftOutCgo(), Go: releaseOf(w.settings), Settings: w.settings,
+	}
+	for _, p := range slices.Concat(w.packages, w.withCgo) {
+		m := p.Module
+		about.Modules = append(about.Modules, m.Path)
+		if p.editable() {
+			about.Copied = append(about.Copied, m.Path)
+		}
+		switch used := cmp.Or(m.Replace, m); {
+		case m.local():
+			about.Local = append(about.Local, m.Path)
+		case used.Path == m.Path:
+			about.Releases[m.Path] = used.Version
+		}
+	}
+	for _, list := range []*[]string{&about.Modules, &about.Copied, &about.Local} {
+		slices.Sort(*list)
+		*list = slices.Compact(*list)
+	}
+	about.Packages = slices.DeleteFunc(sourcePackages(w.packages), func(p sourcePackage) bool {
+		return !slices.Contains(about.Copied, p.Module)
+	})
+	return about
 }
 
 // addModuleFiles adds the go.mod of each copied module, and one for the snapshot as a whole. That one is then the main
@@ -240,7 +273,7 @@ func (w workTree) addModuleFiles(files fileSet, about manifest, modules map[stri
 		}
 	}
 	// The code that sunder adds may need a newer language, which must not change the defaults of the runtime.
-	newest := slices.MaxFunc([]string{"go" + language, "go" + oldestGo}, version.Compare)
+	newest := slices.MaxFunc([]string{"go" + language, oldestGo}, version.Compare)
 	errs = append(errs, outer.AddGoStmt(newest[len("go"):]), outer.AddGodebug("default", version.Lang("go"+language)))
 	for _, d := range debug {
 		errs = append(errs, outer.AddGodebug(d.Key, d.Value))

@@ -1,0 +1,255 @@
+package programs
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"regexp"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/failpoint"
+)
+
+// This file inserts failpoints into Go source. The program must otherwise behave as before, so it gains only calls with
+// constant arguments, and one import. A package-level variable would change the order in which the others are
+// initialized, and a new file could be embedded. Every line keeps its number.
+
+// A rewriter adds failpoints to the files of one package: those that its authors marked with gofail comments, one
+// before each statement that waits for a lock or a disk, and one at the head of each case of a select statement. A
+// pause or a crash at these places is most likely to leave an unexpected state.
+type rewriter struct {
+	prefix string         // of the names of the failpoints
+	counts map[string]int // by function, across the files
+}
+
+func newRewriter(prefix string) *rewriter { return &rewriter{prefix: prefix, counts: map[string]int{}} }
+
+// A sourceFile is a parsed file, and the changes to make in it.
+type sourceFile struct {
+	name    string // see [sourcePackage.fullName]
+	text    []byte
+	syntax  *ast.File
+	offsets *token.File
+	splices []splice
+	points  []failpoint.Point
+}
+
+// A splice replaces the bytes from start up to end.
+type splice struct {
+	start, end int
+	text       string
+}
+
+func parseSource(name string, text []byte, mode parser.Mode) (*sourceFile, error) {
+	files := token.NewFileSet()
+	syntax, err := parser.ParseFile(files, name, text, mode|parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	return &sourceFile{name: name, text: text, syntax: syntax, offsets: files.File(syntax.Package)}, nil
+}
+
+func (f *sourceFile) insert(at token.Pos, text string) {
+	offset := f.offsets.Offset(at)
+	f.splices = append(f.splices, splice{offset, offset, text})
+}
+
+func (f *sourceFile) replace(n ast.Node, text string) {
+	f.splices = append(f.splices, splice{f.offsets.Offset(n.Pos()), f.offsets.Offset(n.End()), text})
+}
+
+// addImport imports a package on the line of the package clause.
+func (f *sourceFile) addImport(name, path string) {
+	f.insert(f.syntax.Name.End(), fmt.Sprintf("; import %s %q", name, path))
+}
+
+// addPoint records a failpoint, and returns the call that reaches it.
+func (f *sourceFile) addPoint(at token.Pos, point failpoint.Point) (call string) {
+	point.Source = fmt.Sprintf("%s:%d", f.name, f.offsets.PositionFor(at, false).Line)
+	f.points = append(f.points, point)
+	return fmt.Sprintf("%s.Reach(%q)", hookName, point.Name)
+}
+
+// result returns the text with all changes. Insertions at one place stay in the order in which they were made.
+func (f *sourceFile) result() (text []byte) {
+	slices.SortStableFunc(f.splices, func(a, b splice) int { return cmp.Compare(a.start, b.start) })
+	done := 0
+	for _, s := range f.splices {
+		text = append(text, f.text[done:s.start]...)
+		text = append(text, s.text...)
+		done = s.end
+	}
+	return append(text, f.text[done:]...)
+}
+
+// rewrite adds the failpoints of the package's next file.
+func (w *rewriter) rewrite(f *sourceFile) {
+	w.markWaits(f)
+	f.enableGofail()
+	if len(f.points) > 0 {
+		f.addImport(hookName, hookModule)
+	}
+}
+
+// gofailComment finds the gofail comments that a module's authors wrote. If a failpoint's variable is a string, the
+// comments directly after it are code that returns the string as an error. Other code stays commented out.
+var gofailComment = regexp.MustCompile(
+	`(?m)^[ \t]*(// gofail(?:-go)?: var (\w+) (?:string\r?\n((?:[ \t]*//.*\n)*?[ \t]*// return .*)|.*))$`)
+
+var commentMark = regexp.MustCompile(`(?m)^[ \t]*//`)
+
+// enableGofail turns such comments into failpoints.
+func (f *sourceFile) enableGofail() {
+	for _, match := range gofailComment.FindAllSubmatchIndex(f.text, -1) {
+		start, end := match[2], match[3]
+		at := f.offsets.Pos(start)
+		if !f.commentBeginsAt(at) || !f.allowsStatementAt(at) {
+			continue
+		}
+		name := string(f.text[match[4]:match[5]])
+		canFail := match[6] >= 0
+		text := f.addPoint(at, failpoint.Point{Name: name, CanFail: canFail})
+		if canFail {
+			code := commentMark.ReplaceAll(f.text[match[6]:match[7]], nil)
+			text = fmt.Sprintf("if %s { const %s = %q\n%s }", text, name, "injected by sunder at "+name, code)
+		}
+		f.splices = append(f.splices, splice{start, end, text})
+	}
+}
+
+// commentBeginsAt tells a comment from the same text in a string, or within another comment.
+func (f *sourceFile) commentBeginsAt(at token.Pos) bool {
+	return slices.ContainsFunc(f.syntax.Comments, func(group *ast.CommentGroup) bool {
+		return slices.ContainsFunc(group.List, func(c *ast.Comment) bool { return c.Slash == at })
+	})
+}
+
+// allowsStatementAt reports whether a position is between the statements of a block.
+func (f *sourceFile) allowsStatementAt(at token.Pos) bool {
+	var innermost, parent ast.Node
+	ast.Inspect(f.syntax, func(n ast.Node) bool {
+		if n == nil || at < n.Pos() || at >= n.End() {
+			return false
+		}
+		parent, innermost = innermost, n
+		return true
+	})
+	before := slices.DeleteFunc(slices.Clone(statements(innermost)), func(s ast.Stmt) bool { return s.Pos() > at })
+	switch innermost.(type) {
+	case *ast.CaseClause, *ast.CommClause:
+		return !endsWithJump(before)
+	case *ast.BlockStmt:
+	default:
+		return false
+	}
+	switch parent.(type) {
+	case *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt:
+		// A clause ends with its last statement, so the comments after that are directly in the switch.
+		return len(before) > 0 && !endsWithJump(statements(before[len(before)-1]))
+	}
+	return !endsWithJump(before)
+}
+
+// endsWithJump reports whether the last statement is one after which the compiler may allow no other.
+func endsWithJump(list []ast.Stmt) bool {
+	if len(list) == 0 {
+		return false
+	}
+	switch list[len(list)-1].(type) {
+	case *ast.ReturnStmt, *ast.BranchStmt:
+		return true
+	}
+	return false
+}
+
+// waits are the methods and functions that wait for a lock or a disk.
+var waits = []string{"Lock", "RLock", "Sync", "Fsync", "Fdatasync", "fdatasync"}
+
+// markWaits puts a failpoint before each statement that waits, and after each wait of a select statement. Stored
+// schedules name failpoints, so the two kinds are numbered separately.
+func (w *rewriter) markWaits(f *sourceFile) {
+	mark := func(at token.Pos, prefix string, wakes bool) {
+		w.counts[prefix]++
+		name := fmt.Sprintf("%s.%d", prefix, w.counts[prefix])
+		f.insert(at, f.addPoint(at, failpoint.Point{Name: name, Wakes: wakes})+"; ")
+	}
+	for _, d := range f.syntax.Decls {
+		function, ok := d.(*ast.FuncDecl)
+		if !ok || function.Body == nil {
+			continue
+		}
+		name := w.prefix + "." + nameOf(function)
+		ast.Inspect(function.Body, func(n ast.Node) bool {
+			if c, ok := n.(*ast.CommClause); ok && c.Comm != nil && len(c.Body) > 0 {
+				mark(c.Colon+1, name+".select", true)
+			}
+			for _, s := range statements(n) {
+				if waitsItself(s) {
+					mark(s.Pos(), name, false)
+				}
+			}
+			return true
+		})
+	}
+}
+
+// nameOf names a function, and the type that it is a method of: "store.Write".
+func nameOf(f *ast.FuncDecl) string {
+	if f.Recv == nil {
+		return f.Name.Name
+	}
+	t := f.Recv.List[0].Type
+	for {
+		switch of := t.(type) {
+		case *ast.StarExpr:
+			t = of.X
+		case *ast.IndexExpr:
+			t = of.X
+		case *ast.IndexListExpr:
+			t = of.X
+		case *ast.Ident:
+			return of.Name + "." + f.Name.Name
+		default:
+			return f.Name.Name
+		}
+	}
+}
+
+// statements returns the list of statements that a node holds, if it does.
+func statements(n ast.Node) []ast.Stmt {
+	switch n := n.(type) {
+	case *ast.BlockStmt:
+		return n.List
+	case *ast.CaseClause:
+		return n.Body
+	case *ast.CommClause:
+		return n.Body
+	}
+	return nil
+}
+
+// waitsItself reports whether a statement calls a function that waits before it enters any block that it contains.
+func waitsItself(s ast.Stmt) (found bool) {
+	if _, deferred := s.(*ast.DeferStmt); deferred {
+		return false
+	}
+	ast.Inspect(s, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.BlockStmt, *ast.FuncLit, *ast.CommClause, *ast.CaseClause, *ast.GoStmt:
+			return false
+		case *ast.CallExpr:
+			called := ""
+			switch f := n.Fun.(type) {
+			case *ast.SelectorExpr:
+				called = f.Sel.Name
+			case *ast.Ident:
+				called = f.Name
+			}
+			found = found || slices.Contains(waits, called)
+		}
+		return !found
+	})
+	return found
+}
