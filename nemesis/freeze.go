@@ -92,8 +92,9 @@ func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s fre
 	})
 	catches := make(chan catch, len(nodes)*s.Goroutines)
 	var errs []error
+	var sources pointSources
 	for i, name := range nodes {
-		waits, err := setHolds(ctx, holding, in.Node(name), rand.New(rand.NewPCG(s.Draw, uint64(i))), s)
+		waits, err := setHolds(ctx, holding, in.Node(name), rand.New(rand.NewPCG(s.Draw, uint64(i))), s, &sources)
 		errs = append(errs, err)
 		for _, wait := range waits {
 			traps.Go(func() {
@@ -107,14 +108,23 @@ func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s fre
 		return err
 	}
 	if held := awaitCatches(ctx, catches); len(held) > 0 {
-		in.Saw("held_at", held)
-		pinCaught(in, held)
+		recordHeld(in, held, &sources)
 		return nil
 	}
 	release()
 	err := errors.Join(append(errs, failpoint.ErrNotReached)...)
 	in.DidNot("did_not_stand", err.Error())
 	return err
+}
+
+// recordHeld adds to the evidence and the schedule, by node, the failpoints at which goroutines are held.
+func recordHeld(in *fault.Injection, held map[string][]string, sources *pointSources) {
+	in.Saw("held_at", held)
+	pinCaught(in, held)
+	for name, points := range held {
+		sources.add(name, points...)
+	}
+	sources.record(in)
 }
 
 // A catch is a goroutine that is held at a failpoint.
@@ -139,7 +149,7 @@ func awaitCatches(ctx context.Context, catches <-chan catch) map[string][]string
 // setHolds sets traps that hold goroutines until holding ends. Each has a random half of the failpoints after select
 // statements, so that busy ones are likely but not certain.
 func setHolds(
-	ctx, holding context.Context, n node.Node, r *rand.Rand, s freezeSettings,
+	ctx, holding context.Context, n node.Node, r *rand.Rand, s freezeSettings, sources *pointSources,
 ) (waits []func() (string, error), err error) {
 	node, ok := n.(node.FailpointSetter)
 	if !ok {
@@ -151,6 +161,7 @@ func setHolds(
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", n.Name(), err)
 	}
+	sources.learn(n.Name(), slices.Clone(points))
 	if slices.ContainsFunc(points, func(p failpoint.Point) bool { return p.Wakes }) { // some programs only use locks
 		points = slices.DeleteFunc(points, func(p failpoint.Point) bool { return !p.Wakes })
 	}

@@ -41,7 +41,7 @@ func TestHeldGoroutineOutlastsTheInjection(t *testing.T) {
 	})}
 	injecting, injected := context.WithCancel(t.Context())
 	holding, heal := context.WithCancel(t.Context())
-	waits, err := setHolds(injecting, holding, n, rand.New(rand.NewPCG(1, 1)), freezeSettings{Goroutines: 1})
+	waits, err := setHolds(injecting, holding, n, rand.New(rand.NewPCG(1, 1)), freezeSettings{Goroutines: 1}, &pointSources{})
 	require.NoError(t, err)
 	injected()
 	resumed := make(chan struct{})

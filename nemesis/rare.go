@@ -42,7 +42,7 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	ctx, cancel := context.WithTimeout(ctx, operationWait+time.Duration(s.Delay))
 	defer cancel()
 	defer context.AfterFunc(ctx, release)()
-	point, err := c.catch(ctx, holding, n, s, append(s.Caught[name], "")[0])
+	point, all, err := c.catch(ctx, holding, n, s, append(s.Caught[name], "")[0])
 	c.mu.Lock()
 	c.tried.add(s, point)
 	c.mu.Unlock()
@@ -53,23 +53,24 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	}
 	timer := time.AfterFunc(scheduler.LongestHold, release)
 	context.AfterFunc(holding, func() { timer.Stop() })
-	held := map[string][]string{name: {point}}
-	in.Saw("held_at", held)
-	pinCaught(in, held)
+	var sources pointSources
+	sources.learn(name, all)
+	recordHeld(in, map[string][]string{name: {point}}, &sources)
 	return nil
 }
 
-// catch sets the trap, at the pinned failpoint if there is one, and returns where it has caught a goroutine.
+// catch sets the trap, at the pinned failpoint if there is one. It returns where it has caught a goroutine, and all
+// failpoints of the node.
 func (c *pointChooser) catch(
 	ctx, holding context.Context, n node.FailpointSetter, s freezeSettings, pinned string,
-) (string, error) {
+) (caught string, points []failpoint.Point, err error) {
 	const retryInterval = 2 * time.Millisecond // a process that is starting passes its first failpoints soon
-	points, err := n.Failpoints(ctx)
+	points, err = n.Failpoints(ctx)
 	for err != nil && !errors.Is(err, capability.ErrUnsupported) && wait.Sleep(ctx, retryInterval) {
 		points, err = n.Failpoints(ctx)
 	}
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	names := []string{pinned}
 	if pinned == "" {
@@ -81,9 +82,10 @@ func (c *pointChooser) catch(
 	}
 	awaitHit, err := n.SetTrap(holding, trap)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	return awaitHit()
+	caught, err = awaitHit()
+	return caught, points, err
 }
 
 // choose returns the failpoints to arm. Nothing says in advance which ones an operation passes, so it explores: it arms

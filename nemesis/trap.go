@@ -41,6 +41,8 @@ type trapper struct {
 	pointSettings
 	effect failpoint.Trap // has no failpoints yet: they are chosen per node
 
+	sources pointSources
+
 	mu             sync.Mutex
 	caught, missed map[string]string // by node: the failpoint, or why none was reached
 	errs           []error
@@ -100,6 +102,7 @@ func (t *trapper) catch(ctx context.Context, n node.Node, giveUp context.CancelF
 		return false
 	}
 	t.caught[n.Name()] = at
+	t.sources.add(n.Name(), at)
 	time.AfterFunc(pointWait, giveUp)
 	return true
 }
@@ -113,6 +116,7 @@ func (t *trapper) record() error {
 		return errors.Join(t.errs...)
 	}
 	t.in.Saw("stood_at", t.caught)
+	t.sources.record(t.in)
 	if t.Point == "" {
 		pinCaught(t.in, t.caught)
 	}
@@ -147,6 +151,7 @@ func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	t.sources.learn(n.Name(), points)
 	trap := t.effect
 	r := rand.New(rand.NewPCG(t.Draw, uint64(slices.Index(t.nodes, n.Name()))))
 	if trap.After, err = t.choose(r, points); err != nil {

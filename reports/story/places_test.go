@@ -13,7 +13,8 @@ func TestFailpointsAreNamed(t *testing.T) {
 	for evidence, want := range map[string]string{
 		`{}`:                       `Some goroutines of n1 and n2 were held`,
 		`{"held_at":{"n2":["a"]}}`: `A goroutine of n2 was held at the failpoint "a"`,
-		`{"held_at":{"n1":["b","a"],"n2":["a"]}}`: `Some goroutines of n1 and n2 were held at the failpoints "a" and "b"`,
+		`{"held_at":{"n1":["b","a"],"n2":["a"]}}`:                                     `Some goroutines of n1 and n2 were held at the failpoints "a" and "b"`,
+		`{"held_at_2":{"n2":["a"]},"failpoint_sources_2":{"n2":{"a":"m/raft.go:7"}}}`: `A goroutine of n2 was held at the failpoint "a" in "m/raft.go:7"`,
 	} {
 		f.Evidence = []byte(evidence)
 		require.Equal(t, want, what(f))
