@@ -1,23 +1,20 @@
 package consul
 
-import "github.com/sunder-dev/sunder/harness/target"
+import (
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/internal/libraries"
+)
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	return upstreamBugs, append([]string{t.version}, t.Others...)
+	return slices.Concat(libraries.HashicorpRaftBugs, upstreamBugs), append([]string{t.version}, t.Others...)
 }
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
 // names it in docs/project/findings.md.
 var upstreamBugs = []target.UpstreamBug{
-	{
-		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
-		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
-	},
-	{
-		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
-		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
-	},
 	{
 		Ref: "consul/parent-tombstone", About: "the index of a listing goes back when a shorter prefix is deleted",
 		Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},

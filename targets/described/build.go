@@ -21,15 +21,16 @@ import (
 type Build struct {
 	// Package is the directory of the main package, relative to the file. It is required.
 	Package string `yaml:"package"`
-	// Failpoints lists further modules that get failpoints, such as "go.etcd.io/bbolt". The program's own module always
-	// does, and so does each with a word in its path that begins with "raft", "paxos" or "dragonboat".
+	// Failpoints lists further modules that get failpoints. All local modules do, and so does each with a word in its
+	// path that begins with "raft", "paxos" or "dragonboat". So do bbolt, Bolt, Badger, Pebble, goleveldb, BuntDB, NutsDB,
+	// RoseDB, Bitcask, etcd's server, and modules named "wal".
 	Failpoints []string `yaml:"failpoints"`
 	// Clocks is false to turn off clock faults, for a system that is safe only if clocks agree, such as one that reads
 	// under a leader's lease. The default is true.
 	Clocks *bool `yaml:"clocks"`
 	// Race adds Go's race detector, which needs a C compiler.
 	Race bool `yaml:"race"`
-	// Tags are build tags.
+	// Tags are build tags, besides those in GOFLAGS.
 	Tags []string `yaml:"tags"`
 	// Cgo enables cgo. The program is linked statically.
 	Cgo bool `yaml:"cgo"`
@@ -71,6 +72,7 @@ func (b *Build) capabilities() []capability.Name {
 // recipes returns [target.Entry].Recipe. All its results have the same state of the source.
 func (d *Description) recipes() func(version string) programs.Recipe {
 	r := d.recipe()
+	d.checkout = r.Checkout
 	return func(string) programs.Recipe { return r }
 }
 
@@ -89,6 +91,7 @@ func (t *Target) Build(ctx context.Context, log io.Writer) (can []capability.Nam
 		return nil, nil
 	}
 	r := t.description.recipe()
+	t.description.checkout = r.Checkout
 	can = []capability.Name{capability.NodeFailpoint, capability.NodeClock}
 	if runtime.GOOS != "linux" {
 		r.Local, r.Clock, can = true, false, can[:1]

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
@@ -117,6 +118,7 @@ type Description struct {
 	dir             string // the file's directory
 	flagsSet        bool   // Flags has the values of a run, and not only the defaults
 	claim, readyLog *regexp.Regexp
+	checkout        *programs.Checkout // the source from which the program of Build is made, once that is decided
 }
 
 // Status is an HTTP endpoint at which a member reports the leader in JSON. It needs "path", and "leader" or "role".

@@ -62,6 +62,7 @@ var _ interface {
 	target.StackDumper
 	target.Tappable
 	target.UncheckedReporter
+	target.UpstreamBugLister
 } = (*Target)(nil)
 
 // New returns the target for a description from [Parse] or [Read]. A flag of the form --NAME=VALUE sets one of

@@ -1,0 +1,20 @@
+// Package libraries has the known bugs of Go libraries. Such a bug belongs to every server that contains the library.
+package libraries
+
+import "github.com/sunder-dev/sunder/harness/target"
+
+// HashicorpRaft is the path of that module.
+const HashicorpRaft = "github.com/hashicorp/raft"
+
+// HashicorpRaftBugs are its bugs that sunder can observe, in all releases up to v1.8.0 at least. Their Since and Fixed
+// must stay empty for as long as Consul lists them beside the bugs of its own releases.
+var HashicorpRaftBugs = []target.UpstreamBug{
+	{
+		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
+		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
+	},
+	{
+		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
+		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
+	},
+}
