@@ -124,6 +124,7 @@ func TestFailpointsInNamespaces(t *testing.T) {
 	require.Equal(t, []map[string]string{
 		{"n1": "raftBeforeSave"}, {"n1": "defragBeforeRename"}, {"n2": "walBeforeSync"}, {"n3": "beforeWriteMetaError"},
 	}, caught)
+	require.Regexp(t, `"raftBeforeSave":"go.etcd.io/etcd/server/v3/etcdserver/raft.go:\d+"`, string(h.Notes().Faults[0].Evidence))
 	log, err := os.ReadFile(filepath.Join(filepath.Dir(lastLine(stdout)), "logs", "n3.log"))
 	require.NoError(t, err)
 	require.Contains(t, string(log), "injected by sunder at beforeWriteMetaError", "the server itself saw the error")

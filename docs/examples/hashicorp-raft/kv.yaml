@@ -1,7 +1,7 @@
-# go build -o kv . && sunder run --target kv.yaml
+# sunder run --target kv.yaml
 # To plant a bug, add --target-flag reads=local
 name: kv
-program: ./kv
+build: {package: .}
 arguments:
   - --id={{.Node}}
   - --peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}={{$m.Addr "peer"}}{{end}}

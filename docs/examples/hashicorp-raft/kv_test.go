@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os/exec"
 	"testing"
 	"time"
 
@@ -15,8 +14,6 @@ import (
 
 // testOf returns a test of the store that kv.yaml describes, with extra flags for its nodes.
 func testOf(t *testing.T, flags ...string) harness.Test {
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", "kv", ".").CombinedOutput()
-	require.NoError(t, err, string(out))
 	d, err := described.Read("kv.yaml")
 	require.NoError(t, err)
 	target, err := described.New(*d, flags...)
