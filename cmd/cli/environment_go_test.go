@@ -3,9 +3,9 @@
 package cli
 
 import (
+	"go/version"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,32 +14,44 @@ import (
 	"github.com/sunder-dev/sunder/harness/clock"
 )
 
-// withGo returns an installation that has no built server yet, and a version of Go first on its PATH.
-func withGo(t *testing.T, version string) installation {
-	i := staticInstallation(t)
-	goEnv := func(name string) string {
-		return lastLine(i.with("GOTOOLCHAIN="+version).tool("go", "env", name)) // after the news of the download
-	}
-	return i.with("PATH="+filepath.Join(goEnv("GOROOT"), "bin")+":"+os.Getenv("PATH"), "GOTOOLCHAIN=auto",
-		"GOCACHE="+goEnv("GOCACHE"), "XDG_CACHE_HOME="+t.TempDir())
+// newestGo is the newest release that sunder has been tried with.
+const newestGo = "go1.27.3"
+
+// goEnv returns a setting of a release of Go, which the go command downloads if it is not installed.
+func (i installation) goEnv(release, name string) string {
+	return lastLine(i.with("GOTOOLCHAIN="+release).tool("go", "env", name)) // after the news of the download
+}
+
+// withGo returns the installation without built servers, and with the Go in root first on its PATH.
+func (i installation) withGo(root string) installation {
+	known := i.t.TempDir() // the go command looks for a release on the PATH before it downloads it
+	require.NoError(i.t, os.Symlink(filepath.Join(i.goEnv(clock.KnownGo, "GOROOT"), "bin", "go"), filepath.Join(known, clock.KnownGo)))
+	return i.with("PATH="+filepath.Join(root, "bin")+":"+known+":"+os.Getenv("PATH"), "GOTOOLCHAIN=auto",
+		"GOCACHE="+i.goEnv(clock.KnownGo, "GOCACHE"), "XDG_CACHE_HOME="+i.t.TempDir())
 }
 
 const runWithFailpoints = "--fleet netns --nemesis clock,failpoint:stall=500ms/1s --target "
 
-// Ubuntu 24.04 has this Go.
+// The distribution's Go is too old for etcd: Debian 12 has 1.19, and Ubuntu 24.04 has 1.22.
 func TestEnvironmentOlderGo(t *testing.T) {
-	i := withGo(t, "go1.22.2")
-	refusal := i.with("GOTOOLCHAIN=local").sunder(child.Error, "build", "etcd")
-	require.Contains(t, refusal, "go1.22.2, and GOTOOLCHAIN=local forbids other versions")
+	needTools(t, "/usr/lib/go/bin/go")
+	i := staticInstallation(t).withGo("/usr/lib/go")
+	older := i.goEnv("local", "GOVERSION")
+	if version.Compare(older, "go1.21") < 0 {
+		require.Contains(t, i.sunder(child.Error, "build", "etcd"), older+", which cannot run other versions; install")
+		return
+	}
+	require.Contains(t, i.with("GOTOOLCHAIN=local").sunder(child.Error, "build", "etcd"), older+", and GOTOOLCHAIN=local forbids")
 	output := i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd")...)
-	require.Contains(t, output, "etcd is built with "+clock.KnownGo+", instead of go1.22.2")
+	require.Contains(t, output, "etcd is built with "+clock.KnownGo+", instead of "+older)
 }
 
-// Go 1.27 cannot compile the version of x/net that etcd v3.6.13 requires.
 func TestEnvironmentNewestGo(t *testing.T) {
-	newest := staticInstallation(t).tool("go", "list", "-m", "-f", "go{{.Version}}", "go@latest")
-	i := withGo(t, strings.TrimSpace(newest))
-	for _, server := range []string{"etcd", "etcd@v3.6.13"} {
-		i.sunder(child.Valid, calmRun(runWithFailpoints+server)...)
-	}
+	i := staticInstallation(t)
+	i = i.withGo(i.goEnv(newestGo, "GOROOT"))
+	require.NotContains(t, i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd")...), "etcd is built with")
+
+	// Go 1.27 cannot compile the version of x/net that this release requires.
+	output := i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd@v3.6.13")...)
+	require.Contains(t, output, "etcd is built with "+clock.KnownGo+", instead of "+newestGo)
 }

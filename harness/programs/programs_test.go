@@ -38,14 +38,18 @@ replace example.com/other => example.com/other v0.1.0
 }
 
 // aProxy creates a file-based module proxy with one small program, and makes it the go command's only source.
-func aProxy(t *testing.T) {
+func aProxy(t *testing.T) { aProxyFor(t, "1.24") }
+
+// aProxyFor is aProxy with a program that needs a version of Go.
+func aProxyFor(t *testing.T, goVersion string) {
+	goMod := "module example.com/tool\n\ngo " + goVersion + "\n"
 	src, proxy := t.TempDir(), t.TempDir()
 	at := filepath.Join(proxy, "example.com", "tool", "@v")
 	require.NoError(t, os.MkdirAll(at, 0o755))
 	for path, text := range map[string]string{
-		filepath.Join(src, "go.mod"):     "module example.com/tool\n\ngo 1.24\n",
+		filepath.Join(src, "go.mod"):     goMod,
 		filepath.Join(src, "main.go"):    "package main\n\nimport _ \"net\"\n\nfunc main() { println(\"here\") }\n",
-		filepath.Join(at, "v1.2.0.mod"):  "module example.com/tool\n\ngo 1.24\n",
+		filepath.Join(at, "v1.2.0.mod"):  goMod,
 		filepath.Join(at, "v1.2.0.info"): `{"Version": "v1.2.0"}`,
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
