@@ -44,6 +44,8 @@ func (f *Fleet) noteEvent(e events.Message) {
 		f.disturbed[e.Actor.ID] = wasPaused
 	case e.Actor.ID == f.network:
 		f.disturbed[e.Actor.Attributes["container"]] = wasDisconnected
+	case e.Actor.Attributes["container"] == "": // Podman names the container instead of the network
+		f.disturbed[e.Actor.ID] = wasDisconnected
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/docker/docker/api/types/events"
 	"github.com/stretchr/testify/require"
 )
 
@@ -42,6 +43,9 @@ func TestAFleetWithPodmansAnswers(t *testing.T) {
 		"State": object{"Running": true}, "NetworkSettings": object{"Networks": object{f.networkName(): endpoint}},
 	})
 	require.NoError(t, f.Inspect(t.Context()))
+
+	f.noteEvent(events.Message{Action: events.ActionDisconnect, Actor: events.Actor{ID: f.pods["n1"].id}})
+	require.ErrorContains(t, f.Inspect(t.Context()), wasDisconnected)
 }
 
 func TestPodmansImageNames(t *testing.T) {
