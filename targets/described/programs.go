@@ -77,7 +77,7 @@ type missingProgram struct{ error }
 func (d *Description) programDir(name string) (string, error) {
 	path, err := d.nodeProgram(name)
 	if err != nil && d.flagsSet {
-		return "", missingProgram{err}
+		return "", missingProgram{fmt.Errorf("%w; install it, or add its directory to PATH", err)}
 	}
 	if d.Image == "" {
 		if resolved, err := filepath.EvalSymlinks(path); err == nil { // its siblings may have no links

@@ -118,7 +118,7 @@ func (d *Description) setFlags(flags []string) (others []string, err error) {
 	case len(others) < len(flags):
 		return nil, fmt.Errorf("with the target flags %s: %s: %w", strings.Join(flags, " "), field, err)
 	}
-	return nil, fmt.Errorf("%s: %s: %w", d.Name, field, err)
+	return nil, fmt.Errorf("%s: %w", field, err)
 }
 
 // Close stops the idle driver processes, and closes the idle connections.
