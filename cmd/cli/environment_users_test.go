@@ -147,7 +147,8 @@ func TestEnvironmentARM64(t *testing.T) {
 		if out, err := emulated("version").CombinedOutput(); err != nil {
 			t.Skipf("this kernel has no private binfmt_misc: %v: %s", err, out)
 		}
-		args := append(strings.Fields(briefRun), "--fleet", "local", "-o", t.TempDir())
+		// The speed of an emulator says nothing about sunder.
+		args := append(strings.Fields(briefRun), "--fleet", "local", "--min-rate", "1", "-o", t.TempDir())
 		liveProcess(t, emulated(args...))
 	})
 }
