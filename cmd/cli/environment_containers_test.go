@@ -218,11 +218,15 @@ func vendorLayer(t *testing.T) string {
 func TestEnvironmentOperatorsShell(t *testing.T) {
 	needContainers(t)
 	needNamespaces(t)
-	i := staticInstallation(t)
 	for _, server := range []string{"etcd", "consul"} {
-		i.sunder(child.Valid, "build", server)
-		i.sunder(child.Valid, "images", "build", server)
+		t.Run(server, func(t *testing.T) { runInOperatorsShell(t, server) })
 	}
+}
+
+func runInOperatorsShell(t *testing.T, server string) {
+	i := staticInstallation(t)
+	i.sunder(child.Valid, "build", server)
+	i.sunder(child.Valid, "images", "build", server)
 
 	mock, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -250,11 +254,9 @@ func TestEnvironmentOperatorsShell(t *testing.T) {
 		TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX=MOCK/mirror TESTCONTAINERS_RYUK_DISABLED=false
 		TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1 TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE=MISSING`))...)
 
-	for _, server := range []string{"etcd", "consul"} {
-		for _, flags := range []string{"--fleet netns --workload lock", "--workload lock", "--workload register"} {
-			i.sunder(child.Valid, calmRun("--target "+server+" "+flags)...)
-			require.Zero(t, contacts.Load(), "%s %s contacted the operator's servers", server, flags)
-		}
+	for _, flags := range []string{"--fleet netns --workload lock", "--workload lock", "--workload register"} {
+		i.sunder(child.Valid, calmRun("--target "+server+" "+flags)...)
+		require.Zero(t, contacts.Load(), "the run with %s contacted the operator's servers", flags)
 	}
 }
 
