@@ -1,10 +1,12 @@
 package harness_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -245,4 +247,29 @@ func TestFinalReadsDoNotNeedAStandby(t *testing.T) {
 		require.Positive(t, answered)
 		require.Len(t, h.Notes().Last.Calls, answered)
 	})
+}
+
+// rejecting is a target that refuses its settings in a line that begins with "bad".
+type rejecting struct{ *harnesstest.Fake }
+
+func (rejecting) ParseRejection(line []byte) (string, bool) {
+	return string(line), bytes.HasPrefix(line, []byte("bad"))
+}
+
+func TestARejectionOfSettingsIsQuoted(t *testing.T) {
+	for line, rejected := range map[string]bool{"bad flag": true, "out of memory": false} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			c := cluster.New(rejecting{fake}, fake, node.Names(3), func(string) {})
+			require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+			fake.Print("n2", line)
+			require.NoError(t, c.Node("n2").Kill(t.Context()))
+			synctest.Wait()
+			err := c.Serving(t.Context())
+			require.Error(t, err)
+			require.Equal(t, rejected, errors.Is(err, target.ErrRejected), err)
+			require.Equal(t, rejected, strings.HasSuffix(err.Error(), "n2 said\n  | bad flag"), err)
+			require.NoError(t, c.Close())
+		})
+	}
 }

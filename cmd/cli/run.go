@@ -163,6 +163,7 @@ func describePlan(w io.Writer, p *spec.Plan) error {
 		return p.Mode.Describe(w, p.Test)
 	}
 	introducePlan(console.New(w), p, true)
+	console.New(w).UnverifiedSettings(p.Test.About.Settings)
 	_, err := fmt.Fprintln(w, "This was a dry run: nothing was built or started.")
 	return err
 }
@@ -265,6 +266,8 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 			printError(cmd.ErrOrStderr(), err)
 		}
 		return verdictError(o.Verdict)
+	case errors.Is(err, target.ErrRejected):
+		return cmdline.Usage(cmd, err)
 	case err != nil:
 		return err
 	case o.Verdict != checking.Valid:

@@ -12,6 +12,10 @@ type Setting struct {
 	Value string `json:"value,omitempty"`
 	// Source is "file" for the user's file, "sunder" if sunder added or replaced the setting, or "removed".
 	Source string `json:"source"`
+	// Reason says why a setting of the user's file was replaced or removed.
+	Reason string `json:"reason,omitempty"`
+	// Unverified says that sunder could not tell before the run whether the servers accept it.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
 // The sources of a [Setting].

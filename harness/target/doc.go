@@ -139,6 +139,7 @@
 //	CaveatReporter       stating what the system does not promise
 //	UncheckedReporter    stating what the verdict does not cover
 //	SettingsReporter     listing the effective settings
+//	RejectionParser      telling rejected settings from a failure of the harness
 //	HazardReporter       naming dangerous settings
 //	Warner               warning of a set-up that the vendor does not support
 //	Namer                a name in the reports of Go tests

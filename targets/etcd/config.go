@@ -1,18 +1,22 @@
 package etcd
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
+
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/targets/etcd/internal/forms"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
+	"github.com/sunder-dev/sunder/targets/internal/forms"
 )
+
+// This file decides what becomes of each setting of a deployment. Members get a setting in the form that the user wrote,
+// so that etcd itself judges it. sunder keeps back only what would leave the test cluster, and what etcd would ignore.
 
 // The sections of a configuration file about TLS.
 const (
@@ -20,208 +24,356 @@ const (
 	peerSecurity   = "peer-transport-security"
 )
 
-// The files that members get from sunder, besides certificates.
-const (
-	configFile = "etcd.yaml"
-	jwtKeyFile = "jwt.pem"
-)
-
-// A config is a user's configuration, in the form of etcd's YAML file.
+// A config is a user's deployment.
 type config struct {
-	given  deploy.Tree
-	auth   bool
-	jwtKey string // replaces the user's, if tokens are signed
-	// ignored names the parts of the files that are not in given.
-	ignored, warnings []string
+	settings []setting
+	releases []release
+	// hasFile says that etcd has a YAML file, and therefore ignores flags and variables.
+	hasFile bool
+	// incomplete says that the deployment has settings which sunder was not given.
+	incomplete bool
+	auth       bool
+	jwtKey     string // replaces the user's, if tokens are signed
+	leftOut    []forms.Omission
+	warnings   []string
 }
 
-// readConfig reads configuration files, and refuses the settings that one of the versions would ignore or reject.
+// A release is a version that members run.
+type release struct {
+	version
+	name string
+}
+
+// allFlagsKnown reports whether a flag that sunder does not know is certain to be rejected. A series gains flags in
+// patch releases, but loses none.
+func (r release) allFlagsKnown() bool {
+	return r.patch <= lastRead[r.minor] && r.minor > oldest && !strings.Contains(r.name, "+source")
+}
+
+// wasRead reports whether sunder's checks are those of this very release.
+func (r release) wasRead() bool {
+	return r.allFlagsKnown() && r.patch == lastRead[r.minor] && !strings.Contains(r.name, "-")
+}
+
+// A fate says what becomes of a setting. The fields are those of [history.Setting].
+type fate struct {
+	source, reason string
+	unverified     bool
+	// read says that etcd would act on the setting, whether or not members get it.
+	read bool
+}
+
+func leftOut(reason string) fate { return fate{source: history.Removed, reason: reason} }
+
+// readConfig reads the files of a deployment, and refuses it if one of the versions would.
 func readConfig(paths, versions []string, auth bool) (*config, error) {
-	read, problems := forms.Read(paths)
-	c := &config{given: deploy.Tree{}, auth: auth, ignored: read.Ignored, warnings: read.Warnings}
-	sources := map[string]forms.Setting{} // by path, and by section
-	for _, s := range read.Settings {
-		if s.IsFlag {
-			s.Name = keyOf(s.Name)
-		}
-		section, _, _ := strings.Cut(s.Name, ".")
-		sources[s.Name], sources[section] = s, s
-		if err := c.add(s, versions); err != nil {
-			problems = append(problems, s.Wrap(err))
-		}
+	launch, problems := forms.Read(paths, forms.Server{Program: "etcd", Prefix: envPrefix})
+	c := &config{auth: auth, incomplete: launch.Incomplete, leftOut: launch.LeftOut, warnings: launch.Warnings}
+	for _, name := range versions {
+		v, _ := parse(name) // New has validated it
+		c.releases = append(c.releases, release{v, name})
 	}
-	for _, pair := range [][2]string{{clientSecurity, "listen-client-urls"}, {peerSecurity, "listen-peer-urls"}} {
-		if path, err := c.checkTLS(pair[0], pair[1]); err != nil {
-			problems = append(problems, sources[path].Wrap(err))
+	problems = append(problems, c.collect(launch)...)
+	for i := range c.settings {
+		s := &c.settings[i]
+		var err error
+		if s.fate, err = c.decide(i); err != nil {
+			problems = append(problems, s.wrap(err))
 		}
 	}
-	if sources["auto-compaction-retention"].IsFlag && c.given["auto-compaction-mode"] == nil {
-		c.given["auto-compaction-mode"] = "periodic" // the default of the flag, but not of the key in all versions
+	if len(problems) == 0 { // the rules about several settings assume that each has its type
+		problems = c.validate()
 	}
-	if strings.HasPrefix(c.given.Text("auth-token"), "jwt") {
+	ofEtcd := func(s setting) bool { return s.form != asVariable || strings.HasPrefix(s.name, envPrefix) }
+	if len(problems) == 0 && !slices.ContainsFunc(c.settings, ofEtcd) {
+		problems = append(problems, errors.New("found no settings of etcd"))
+	}
+	if strings.HasPrefix(c.text("auth-token"), "jwt") {
 		c.jwtKey = deploy.NewKey()
 	}
 	return c, deploy.Join(problems)
 }
 
-// add checks a setting whose name is a path, and stores it with the type that etcd expects.
-func (c *config) add(s forms.Setting, versions []string) (err error) {
-	path, value := s.Name, s.Value
+// collect reads the flags and variables of a launch, and its YAML file.
+func (c *config) collect(launch forms.Launch) (problems []error) {
+	flags, problems := readArgs(launch.Args)
+	c.settings = slices.Concat(readVariables(launch.Env), flags)
+
+	var named *setting // a flag takes precedence
+	for i, s := range c.settings {
+		if s.flag == "config-file" && (s.Text != "" || s.form == asFlag && named != nil && named.form == asFlag) {
+			named = &c.settings[i]
+		}
+	}
+	if named != nil && named.Text == "" {
+		named = nil
+	}
+	files := launch.Own
+	if named != nil && len(files) == 0 {
+		file, mounted := launch.Mounted[named.Text]
+		if !mounted {
+			return append(problems, named.wrap(errors.New("etcd would read only that file; give it to --server-config")))
+		}
+		files = append(files, file)
+	}
 	switch {
-	case value == nil || value == "":
-		return nil
-	case path == "proxy" && value != "off":
-		return errAlone
-	case dropped.Has(path):
-		c.given.Add(path, value)
-		return nil
-	case s.IsFlag:
-		value, err = fromFlag(path, fmt.Sprint(value))
-	default:
-		value, err = fromYAML(path, value)
+	case len(files) == 0:
+		return problems
+	case len(files) > 1:
+		return append(problems, fmt.Errorf("etcd reads only one YAML file, but %d were given", len(files)))
+	case named == nil && slices.ContainsFunc(c.settings, func(s setting) bool { return s.flag != "" && s.Text != "" }):
+		return append(problems,
+			errors.New("etcd ignores flags and variables beside its YAML file; give only the files that it uses"))
 	}
-	lacks := slices.IndexFunc(versions, func(name string) bool {
-		v, _ := parse(name) // New has validated it
-		return !v.reads(path)
-	})
+	keys, more := readKeys(files[0])
+	c.settings = append(c.settings, keys...)
+	c.hasFile = true
+	return append(problems, more...)
+}
+
+// decide returns the fate of the setting at an index, or why the deployment cannot be tested with it.
+func (c *config) decide(i int) (fate, error) {
+	s := c.settings[i]
+	var decided fate
+	var err error
+	switch s.form {
+	case asFlag:
+		decided, err = c.decideFlag(i)
+	case asVariable:
+		decided, err = c.decideVariable(s)
+	case asKey:
+		decided, err = c.decideKey(s)
+	}
+	if err != nil || decided.source != "" {
+		return decided, err
+	}
+
+	decided, err = c.place(s)
+	decided.read = true
+	if s.Unknown == "" {
+		return decided, errors.Join(err, c.checkValue(s))
+	}
+	if decided.source == history.FromFile {
+		return decided, fmt.Errorf("its value comes from %s; write it out", s.Unknown)
+	}
+	return decided, err
+}
+
+// decideFlag handles a flag that etcd would not act on. It returns the zero fate for any other, as do decideVariable
+// and decideKey.
+func (c *config) decideFlag(i int) (fate, error) {
+	s := c.settings[i]
+	lacking := c.lacking(s)
+	if j := slices.IndexFunc(lacking, release.allFlagsKnown); j >= 0 {
+		return fate{}, fmt.Errorf("etcd %s has no such flag, and does not start with it%s", lacking[j].name, hint(s))
+	}
 	switch {
-	case lacks >= 0 && (s.Referenced || leftovers.Has(path)):
-		c.ignored = append(c.ignored, path)
-		return nil
-	case lacks >= 0:
-		return fmt.Errorf("etcd %s has no such setting; check its spelling, and the version in --target", versions[lacks])
-	case err != nil:
-		return err
-	case !c.auth && slices.Contains(authSettings, path):
-		return errNeedsAuth
+	case s.flag == "" && (mayNamePlace(s) || s.Unknown != ""):
+		return fate{}, errors.New("sunder does not know this flag, and it may name an address or a file; remove it")
+	case s.flag == "":
+		return fate{source: history.FromFile, unverified: true}, nil
+	case len(lacking) > 0 && dropped.Has(s.flag): // members would not get it, so they could not judge it
+		return fate{}, fmt.Errorf("etcd %s has no such flag, as far as sunder knows", lacking[0].name)
+	case s.kind() == obsoleteKind:
+		return leftOut("etcd ignores it"), nil
+	case s.flag == "config-file":
+		return fate{source: history.FromSunder, reason: deploy.ReasonPlace}, nil
 	}
-	if _, err := json.Marshal(value); err != nil {
-		return errors.New("the value is not a finite number")
+
+	reason := ""
+	if c.hasFile {
+		reason = besideFile
+	} else if slices.ContainsFunc(c.settings[i+1:], func(later setting) bool { return later.flag == s.flag }) {
+		reason = "a later flag overrides it"
 	}
-	c.given.Add(path, value)
-	if path == "force-new-cluster" && c.given.Text(path) == "true" {
-		return errAlone
+	if reason == "" {
+		return fate{}, nil
 	}
-	return nil
+	if s.Unknown != "" {
+		return leftOut(reason), nil
+	}
+	return leftOut(reason), errors.Join(s.checkType(), c.checkParsed(s)) // etcd parses it all the same
+}
+
+const besideFile = "etcd ignores flags and variables beside its YAML file"
+
+// runtimeVariables configure the Go runtime of a member.
+var runtimeVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT"}
+
+func (c *config) decideVariable(s setting) (fate, error) {
+	isFlag := func(other setting) bool { return other.form == asFlag && other.flag == s.flag }
+	switch {
+	case slices.Contains(runtimeVariables, s.name) && s.Unknown == "" && s.Text != "":
+		return fate{source: history.FromFile, unverified: s.name == "GOMEMLIMIT"}, nil
+	case s.flag == "" && s.referenced:
+		return leftOut("only the command or another variable uses it"), nil
+	case s.flag == "" && misspelt(s.name) != "" && s.Text != "":
+		return fate{}, fmt.Errorf("etcd would ignore it, because it has no such setting%s", hint(s))
+	case s.flag == "":
+		return leftOut("it is no setting of etcd"), nil
+	case s.flag == "config-file":
+		return fate{source: history.FromSunder, reason: deploy.ReasonPlace}, nil
+	case c.hasFile:
+		return leftOut(besideFile), nil
+	case slices.ContainsFunc(c.settings, isFlag):
+		return fate{}, fmt.Errorf("the command has --%s too, and etcd does not start with both; remove one", s.flag)
+	case s.Text == "" && s.Unknown == "":
+		return leftOut("it is empty"), nil
+	case s.kind() == obsoleteKind:
+		return leftOut("etcd ignores it"), nil
+	}
+	if ignored, ok := c.ignoredByAll(s); ok {
+		return ignored, nil
+	}
+	if placed, _ := c.place(s); s.external && placed.source == history.FromFile {
+		c.warn("%s is not tested, because its value comes from %s", s.name, s.Unknown)
+		c.incomplete = true
+		return leftOut("the files do not have its value"), nil
+	}
+	return fate{}, nil
+}
+
+func (c *config) decideKey(s setting) (fate, error) {
+	isSection := slices.Contains([]string{clientSecurity, peerSecurity, "socket-options"}, s.name)
+	ofSomeVersion := false
+	for minor := oldest; minor <= newest; minor++ {
+		ofSomeVersion = ofSomeVersion || s.knownTo(version{minor: minor})
+	}
+	switch {
+	case isSection && s.typed != nil:
+		return fate{}, errors.New("expected a section with keys")
+	case s.name == peerSecurity && slices.ContainsFunc(c.releases, func(r release) bool { return r.minor >= 6 }):
+		return fate{}, errors.New("etcd 3.6 and later do not start if this section is empty; remove it")
+	case s.typed == nil, s.typed == "" && !ofSomeVersion:
+		return leftOut("it is empty"), nil
+	case !ofSomeVersion && dropped.Has(s.name):
+		return leftOut("etcd's file has no such key"), nil
+	case !ofSomeVersion:
+		return fate{}, fmt.Errorf("etcd %s has no such setting, and would ignore it%s", c.releases[0].name, hint(s))
+	}
+	ignored, _ := c.ignoredByAll(s)
+	return ignored, nil
+}
+
+// lacking returns the releases that do not have a setting.
+func (c *config) lacking(s setting) []release {
+	return slices.DeleteFunc(slices.Clone(c.releases), func(r release) bool { return s.knownTo(r.version) })
+}
+
+// ignoredByAll returns the fate of a key or variable if only other versions than the tested ones have it. It warns
+// if any tested version ignores it, as after an upgrade that silently loses a setting.
+func (c *config) ignoredByAll(s setting) (_ fate, ok bool) {
+	lacking := c.lacking(s)
+	for _, r := range lacking {
+		if !leftovers.Has(s.flag) && !dropped.Has(s.flag) {
+			c.warn("etcd %s ignores %s, because it has no such setting%s", r.name, s.name, successor(s))
+		}
+	}
+	if len(lacking) < len(c.releases) {
+		return fate{}, false
+	}
+	return leftOut("this version of etcd ignores it"), true
 }
 
 // leftovers are in the sample files of old versions, and concern nothing that sunder tests.
 var leftovers = deploy.Filter{"enable-v2", "debug", "log-package-levels"}
 
-var errAlone = errors.New("a member with this setting does not join the others")
-
-// checkTLS returns an error if a section about TLS does not fit its URLs.
-func (c *config) checkTLS(section, urls string) (path string, err error) {
-	switch secure := strings.Contains(c.given.Text(urls), "https://"); {
-	case c.secures(section) && !secure:
-		return section, fmt.Errorf("etcd would ignore it and serve plain HTTP, because %s has no https URL", urls)
-	case secure && !c.secures(section):
-		return urls, fmt.Errorf("an https URL needs cert-file or auto-tls in %s", section)
-	case !secure && c.given.Text(section+".client-cert-auth") == "true":
-		return section + ".client-cert-auth", errors.New("etcd would ignore it, because it has no certificate")
-	case secure && section == clientSecurity && c.given.Text(section+".cert-file") == "":
-		return section + ".auto-tls", errors.New("clients cannot verify the certificates of auto-tls; name a cert-file")
+// place returns the fate of a setting that etcd acts on.
+func (c *config) place(s setting) (fate, error) {
+	isOn := s.kind() == boolKind && isTrue(s.Text)
+	replaced := func(reason string) (fate, error) { return fate{source: history.FromSunder, reason: reason}, nil }
+	switch _, isCertificate := certificateFiles[strings.TrimPrefix(s.flag, "peer-")]; {
+	case s.flag == "proxy" && s.Text != "off", s.flag == "force-new-cluster" && isOn:
+		return fate{}, errors.New("a member with this setting does not join the others")
+	case s.flag == "version" && isOn:
+		return fate{}, errors.New("etcd would print its version and exit")
+	case !c.auth && slices.Contains(authSettings, s.flag) && s.Text != "":
+		return fate{}, errNeedsAuth
+	case isCertificate && s.Text == "":
+		return leftOut("it is empty"), nil
+	case isCertificate, s.flag == "auth-token" && (s.external || strings.HasPrefix(s.Text, "jwt")):
+		return replaced(deploy.ReasonSecret)
+	case s.flag == "logger", s.flag == "log-outputs", s.flag == "log-level" && s.Text != "debug" && s.Text != "info":
+		return replaced(deploy.ReasonLogs) // elections are logged at the level info
+	case placedSettings.Has(s.flag):
+		return replaced(deploy.ReasonPlace)
+	case logFormats.Has(s.flag):
+		return leftOut(deploy.ReasonLogs), nil
+	case dropped.Has(s.flag):
+		return leftOut(deploy.ReasonOutside), nil
 	}
-	return "", nil
+	unread := slices.ContainsFunc(c.releases, func(r release) bool { return !r.wasRead() })
+	return fate{source: history.FromFile, unverified: unread || isOn && strings.HasSuffix(s.flag, "memory-mlock")}, nil
 }
 
-// secures reports whether a section turns TLS on.
-func (c *config) secures(section string) bool {
-	return c.given.Text(section+".cert-file") != "" || c.given.Text(section+".auto-tls") == "true"
+// A flag that sunder does not know reaches the members only if neither its name nor its value can stand for a place.
+var (
+	placeInName = regexp.MustCompile(`(?i)addr|cluster|config|dir|discover|endpoint|file|host|join|listen|log|path|` +
+		`port|proxy|socket|trac(e|ing)|ur[il]|(^|-)(fd|ip|pid)(-|$)`)
+	plainValue = regexp.MustCompile(`^(?i:true|false|-?\d{1,19}|(\d+(\.\d+)?(ns|us|ms|s|m|h))+)$`)
+)
+
+func mayNamePlace(s setting) bool {
+	return placeInName.MatchString(s.name) || !plainValue.MatchString(s.Text)
 }
 
-// names returns the values of a setting of both sections about TLS, which may be a text or a list.
-func (c *config) names(key string) (names []string) {
-	for _, section := range []string{peerSecurity, clientSecurity} {
-		if list, ok := c.given.Get(section + "." + key).([]any); ok {
-			for _, name := range list {
-				names = append(names, fmt.Sprint(name))
-			}
-		} else if name := c.given.Text(section + "." + key); name != "" {
-			names = append(names, name)
+// misspelt returns the flag whose name, or whose variable's or key's name, is nearly the given one, or "".
+func misspelt(name string) string {
+	const shortest = 8 // a short name is near many others
+	name = strings.TrimPrefix(strings.ReplaceAll(deploy.Fold(name), "_", "-"), "etcd-")
+	for _, flag := range slices.Sorted(maps.Keys(knownFlags)) {
+		distance := levenshtein.ComputeDistance(name, flag)
+		if knownFlags[flag].kind != obsoleteKind && flag != "version" && len(flag) >= shortest && distance <= 2 {
+			return flag
 		}
 	}
-	return names
+	return ""
 }
 
-// forMember returns the file that a member gets. own has the settings that follow from its placement.
-func (c *config) forMember(own [][2]string, dataDir string) deploy.Tree {
-	used := deploy.Tree{}
-	for _, path := range c.given.Paths() {
-		key := path[strings.LastIndex(path, ".")+1:]
-		switch file, ok := certificateFiles[key]; {
-		case dropped.Has(path), outside.Has(path):
-		case !ok:
-			used.Add(path, c.given.Get(path))
-		case c.given.Text(path) != "":
-			used.Add(path, dataDir+"/"+file)
-		}
+// hint continues an error about a setting that a version does not have.
+func hint(s setting) string {
+	if next := successor(s); next != "" {
+		return next
 	}
-	for _, pair := range own {
-		used = used.With(pair[0], pair[1])
+	switch near := misspelt(s.name); {
+	case s.flag != "" || near == "":
+		return "; check its spelling, and the version in --target"
+	case s.form == asVariable:
+		return "; did you mean " + variableOf(near) + "?"
+	case s.form == asKey:
+		return "; did you mean " + keyOf(near) + "?"
+	default:
+		return "; did you mean --" + near + "?"
 	}
-	used = used.With("log-outputs", []string{"stderr"})
-	if cmp.Or(c.given.Text("log-level"), "info") != "debug" { // elections are logged at this level
-		used = used.With("log-level", "info")
-	}
-	if c.auth && used.Get("bcrypt-cost") == nil {
-		used = used.With("bcrypt-cost", leastBcryptCost)
-	}
-	if c.jwtKey != "" {
-		token := "jwt,sign-method=ES256,priv-key=" + dataDir + "/" + jwtKeyFile
-		for option := range strings.SplitSeq(c.given.Text("auth-token"), ",") {
-			if strings.HasPrefix(option, "ttl=") {
-				token += "," + option
-			}
-		}
-		used = used.With("auth-token", token)
-	}
-	return used
 }
 
-// certificateFiles maps the settings that name certificates and keys to the files that replace them.
-var certificateFiles = map[string]string{
-	"cert-file": deploy.CertFile, "key-file": deploy.KeyFile, "trusted-ca-file": deploy.CAFile,
-	"client-cert-file": deploy.CertFile, "client-key-file": deploy.KeyFile,
+// successor continues a sentence with what has replaced an experimental setting, or returns "".
+func successor(s setting) string {
+	if gate := gatesByFlag[s.flag]; gate != "" {
+		return "; from 3.6 on, use the feature gate " + gate
+	}
+	stable, isExperimental := strings.CutPrefix(s.flag, "experimental-")
+	if _, ok := knownFlags[stable]; ok && isExperimental {
+		return "; newer versions call it " + stable
+	}
+	return ""
 }
 
-// files returns the files of a member, other than certificates.
-func (c *config) files(own [][2]string, dataDir string) map[string]string {
-	text, _ := json.MarshalIndent(c.forMember(own, dataDir), "", "  ") // it was read from YAML, which includes JSON
-	files := map[string]string{configFile: string(text)}
-	if c.jwtKey != "" {
-		files[jwtKeyFile] = c.jwtKey
-	}
-	return files
+func (c *config) warn(format string, args ...any) {
+	c.warnings = append(c.warnings, fmt.Sprintf(format, args...))
 }
 
-// Settings implements [target.SettingsReporter].
-func (t *Target) Settings() []history.Setting {
-	if t.config == nil {
-		return nil
+// find returns the setting that etcd would act on for a flag.
+func (c *config) find(flag string) (setting, bool) {
+	i := slices.IndexFunc(c.settings, func(s setting) bool { return s.read && s.flag == flag })
+	if i < 0 {
+		return setting{}, false
 	}
-	own := t.placed(anyPlacement)
-	settings := deploy.Compare(t.config.given, t.config.forMember(own, anyPlacement.DataDir), func(path string) bool {
-		return slices.ContainsFunc(own, func(pair [2]string) bool { return pair[0] == path })
-	})
-	for _, name := range t.config.ignored {
-		settings = append(settings, history.Setting{Name: name, Source: history.Removed})
-	}
-	return settings
+	return c.settings[i], true
 }
 
-// anyPlacement serves to find the settings that all members share.
-var anyPlacement = node.Placement{Node: "n1", DataDir: "DATA", Members: []node.Member{{Name: "n1"}}}
-
-// setting returns the value that the user gave a setting, in a file, a flag or the environment, or "".
-func (t *Target) setting(name string) string {
-	if t.config != nil {
-		return t.config.given.Text(name)
-	}
-	for _, f := range slices.Backward(deploy.ParseFlags(t.Flags)) {
-		if f.Name == name {
-			return f.Value
-		}
-	}
-	return t.inherited(name)
+// text returns the text of that setting, or "".
+func (c *config) text(flag string) string {
+	s, _ := c.find(flag)
+	return s.Text
 }

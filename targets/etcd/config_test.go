@@ -32,8 +32,8 @@ func TestAConfigurationKeepsAllButAddressesPathsAndSecrets(t *testing.T) {
 data-dir: /var/lib/etcd
 wal-dir: /mnt/wal
 election-timeout: 2500
-listen-client-urls: https://a.example:2379
-listen-peer-urls: https://a.example:2380
+listen-client-urls: https://192.0.2.1:2379
+listen-peer-urls: https://192.0.2.1:2380
 discovery-srv: etcd.example
 auth-token: jwt,priv-key=/etc/etcd/jwt.pem,sign-method=RS256,ttl=5m
 client-transport-security: {cert-file: /etc/etcd/a.pem, key-file: /etc/etcd/a.key}
@@ -44,7 +44,7 @@ peer-transport-security: {cert-file: /etc/etcd/a.pem, key-file: /etc/etcd/a.key,
 		require.NoError(t, err)
 		spec := target.Spec(placement())
 		require.Equal(t, []string{"--config-file=" + spec.DataDir + "/" + configFile}, spec.Command[1:])
-		require.NotRegexp(t, `example|/etc/|/var/|/mnt/|prod-1`, spec.Files[configFile])
+		require.NotRegexp(t, `example|192\.0|/etc/|/var/|/mnt/|prod-1`, spec.Files[configFile])
 		var used deploy.Tree
 		require.NoError(t, yaml.Unmarshal([]byte(spec.Files[configFile]), (*map[string]any)(&used)))
 		require.Equal(t, "2500", used.Text("election-timeout"))
@@ -54,8 +54,8 @@ peer-transport-security: {cert-file: /etc/etcd/a.pem, key-file: /etc/etcd/a.key,
 		require.NoError(t, err)
 		require.Subset(t, target.Settings(), []history.Setting{
 			{Name: "election-timeout", Value: "2500", Source: history.FromFile},
-			{Name: "wal-dir", Source: history.Removed},
-			{Name: "name", Source: history.FromSunder},
+			{Name: "wal-dir", Source: history.Removed, Reason: deploy.ReasonOutside},
+			{Name: "name", Source: history.FromSunder, Reason: deploy.ReasonPlace},
 		})
 		require.Contains(t, target.Can(), capability.AccessControl)
 		require.NotContains(t, target.Can(), capability.RaftMessages)
@@ -70,7 +70,7 @@ func TestIgnoredSettingsAreErrors(t *testing.T) {
 		{config: "name: a\nelection-timeot: 1", want: "etcd.yaml:2:"},
 		{config: "cert-file: a.pem", want: "cert-file: etcd v3.7.5 has no such setting"},
 		{config: "client-transport-security: {cert-file: a.pem}", want: "would ignore it and serve plain HTTP"},
-		{config: "listen-peer-urls: https://a.example:2380", want: "an https URL needs cert-file"},
+		{config: "listen-peer-urls: https://192.0.2.1:2380", want: "an https URL needs peer-cert-file"},
 		{config: "peer-transport-security: {client-cert-auth: true}", want: "has no certificate"},
 		{config: "auth-token: simple", want: "add --auth"},
 		{config: "force-new-cluster: true", want: "force-new-cluster"},
@@ -83,5 +83,90 @@ func TestIgnoredSettingsAreErrors(t *testing.T) {
 	} {
 		_, err := deployedWith(t, c.options, c.config, strings.Fields(c.flag)...)
 		require.ErrorContains(t, err, c.want)
+	}
+}
+
+// upgradeWith returns a target that upgrades between two versions, with a deployment.
+func upgradeWith(t *testing.T, from, to, text string) (*Target, error) {
+	path := filepath.Join(t.TempDir(), "deployment")
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	target, err := New(from, false, nil)
+	require.NoError(t, err)
+	if to != "" {
+		target.Others = []string{to}
+	}
+	return target, target.deploy(deploy.Options{Files: []string{path}})
+}
+
+const unit = "[Service]\nExecStart=/usr/bin/etcd "
+
+func TestSettingsReachMembersInTheirOwnForm(t *testing.T) {
+	target, err := upgradeWith(t, "v3.6.16", "v3.7.5", unit+"--unsafe-no-fsync -max-wals 0x10 --raft-read-timeout=9s --wal-dir /mnt/wal\n"+
+		"Environment=ETCD_SNAPSHOT_COUNT=5000 ETCD_NAME=prod GOGC=50 ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true ETCD_ON_K8S=yes\n")
+	require.NoError(t, err)
+	for _, version := range []string{"v3.6.16", "v3.7.5"} {
+		p := placement()
+		p.Version = version
+		spec := target.Spec(p)
+		require.Equal(t, []string{"--unsafe-no-fsync", "-max-wals", "0x10", "--raft-read-timeout=9s", "--name=n2"}, spec.Command[1:6])
+		require.Equal(t, []string{"ETCD_VERIFY=assert", "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true", "ETCD_SNAPSHOT_COUNT=5000", "GOGC=50"}, spec.Env)
+		require.Equal(t, []string{"ETCD_*"}, spec.Unset)
+		require.NotContains(t, strings.Join(spec.Command, " "), "/mnt")
+	}
+	require.Contains(t, target.Warnings(), "etcd v3.7.5 ignores ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK, because it has no such setting; "+
+		"from 3.6 on, use the feature gate InitialCorruptCheck")
+	require.Contains(t, target.Settings(), history.Setting{Name: "ETCD_ON_K8S", Source: history.Removed, Reason: "it is no setting of etcd"})
+	require.Equal(t, "16", target.setting("max-wals"))
+	require.Equal(t, hazards[:1], target.Hazards(3))
+}
+
+func TestWhatEtcdWouldRejectIsRefused(t *testing.T) {
+	for _, c := range []struct{ from, to, text, want string }{
+		{"v3.5.35", "v3.6.16", unit + "--enable-v2=true", "--enable-v2: etcd v3.6.16 has no such flag"},
+		{"v3.6.16", "v3.7.5", unit + "--experimental-compaction-batch-limit=5", "newer versions call it compaction-batch-limit"},
+		{"v3.7.5", "v3.6.16", unit + "--feature-gates=PriorityRequest=true", "no feature gate PriorityRequest; etcd v3.6.16"},
+		{"v3.6.16", "", unit + "--experimental-memory-mlock --memory-mlock", "does not start with both"},
+		{"v3.7.5", "", unit + "--name=a\nEnvironment=ETCD_NAME=a", "ETCD_NAME: the command has --name too"},
+		{"v3.7.5", "", unit + "--pre-vote true", "--pre-vote: etcd takes the next word for a stray argument"},
+		{"v3.7.5", "", unit + "--listen-peer-urls=http://a.example:2380", "each URL needs an IP address"},
+		{"v3.7.5", "", unit + "--log-level=verbose", "--log-level: expected one of debug, info"},
+		{"v3.7.5", "", "ETCD_SNAPSHOT_CONUT=5", "did you mean ETCD_SNAPSHOT_COUNT?"},
+		{"v3.7.5", "", "watch-progress-notify-interval: 5s", "nanoseconds"},
+		{"v3.7.5", "", `pre-vote: "yes"`, "without quotes"},
+		{"v3.7.5", "", "auto-compaction-retention: 1", "in quotes"},
+	} {
+		_, err := upgradeWith(t, c.from, c.to, c.text)
+		require.ErrorContains(t, err, c.want, c.text)
+	}
+}
+
+// A newer release may have more flags. It gets those that cannot lead out of the run.
+func TestUnknownFlagsOfANewerRelease(t *testing.T) {
+	target, err := upgradeWith(t, "v3.7.99", "", unit+"--new-limit 5 --new-mode")
+	require.NoError(t, err)
+	require.Equal(t, []string{"--new-limit", "5", "--new-mode"}, target.Spec(placement()).Command[1:4])
+	require.Contains(t, target.Settings(), history.Setting{Name: "new-limit", Value: "5", Source: history.FromFile, Unverified: true})
+	for _, flag := range []string{"--new-store=/var/lib/a", "--new-store backup", "--new-peer=127.0.0.1", "--admin-port=80", "--enable-new-discovery"} {
+		_, err := upgradeWith(t, "v3.7.99", "", unit+flag)
+		require.ErrorContains(t, err, "may name an address or a file", flag)
+	}
+}
+
+func TestRejectionsAreRecognized(t *testing.T) {
+	configured, err := upgradeWith(t, DefaultVersion, "", "name: a")
+	require.NoError(t, err)
+	for line, want := range map[string]string{
+		"flag provided but not defined: -a":                                                 "flag provided but not defined: -a",
+		`{"level":"warn","msg":"failed to verify flags","error":"too long"}`:                "too long",
+		`{"level":"fatal","msg":"discovery failed","error":"invalid auth options"}`:         "invalid auth options",
+		`{"level":"fatal","msg":"discovery failed","error":"bind: address already in use"}`: "",
+		`{"level":"fatal","msg":"failed to save Raft hard state","error":"a"}`:              "",
+		"panic: runtime error": "",
+	} {
+		reason, ok := configured.ParseRejection([]byte(line))
+		require.Equal(t, want != "", ok, line)
+		require.True(t, !ok || reason == want, line)
+		_, ok = new(Target).ParseRejection([]byte(line))
+		require.False(t, ok, "sunder's own settings are not the user's mistake")
 	}
 }

@@ -61,8 +61,9 @@ func (t *Target) secure(o deploy.Options) (err error) {
 		if t.config, err = readConfig(o.Files, append([]string{t.Version}, t.Others...), o.Auth); err != nil {
 			return fmt.Errorf("--server-config: %w", err)
 		}
-		t.clientTLS, t.peerTLS = t.config.secures(clientSecurity), t.config.secures(peerSecurity)
-		commonNames, hostNames = t.config.names("allowed-cn"), t.config.names("allowed-hostname")
+		t.clientTLS, t.peerTLS = t.config.secures(""), t.config.secures("peer-")
+		commonNames = t.config.names("peer-cert-allowed-cn", clientSecurity+".allowed-cn")
+		hostNames = t.config.names("peer-cert-allowed-hostname", "client-cert-allowed-hostname")
 	}
 	if t.clientTLS || t.peerTLS {
 		suites := t.setting("cipher-suites")
@@ -87,7 +88,8 @@ func (t *Target) checkFlags(o deploy.Options) error {
 		var err error
 		switch {
 		case len(o.Files) > 0:
-			err = errors.New("etcd ignores flags beside a configuration file; add the setting to that")
+			err = errors.New("--server-config decides all settings, and etcd ignores flags beside a configuration file; " +
+				"add the setting to your files")
 		case certificate:
 			err = errors.New("your certificates do not fit the addresses of the run; use --tls, which makes its own")
 		case !o.TLS && slices.Contains(tlsSettings, strings.TrimPrefix(name, "peer-")):
@@ -119,20 +121,19 @@ func (t *Target) peerURL(m node.Member) string { return scheme(t.peerTLS) + m.Ad
 
 // deployed completes the specification of a member whose command has only the program so far.
 func (t *Target) deployed(spec node.Spec, p node.Placement) node.Spec {
-	files := map[string]string{}
+	spec.Files = map[string]string{}
 	if t.authority != nil {
 		host, _, _ := net.SplitHostPort(self(p).Addr[portPeer]) // a fleet's addresses are well-formed
-		maps.Copy(files, t.authority.Files(host))
+		maps.Copy(spec.Files, t.authority.Files(host))
 	}
 	if t.config != nil {
-		maps.Copy(files, t.config.files(t.placed(p), p.DataDir))
-		spec.Command = append(spec.Command, "--config-file="+p.DataDir+"/"+configFile)
+		t.config.apply(&spec, t.placed(p))
 	} else {
 		spec.Command = slices.Concat(spec.Command, t.flags(p), t.securityFlags(p.DataDir), t.Flags)
+		spec.Unset = notInherited(spec.Command).Variables(envPrefix)
 	}
-	spec.Unset = notInherited(spec.Command).Variables(envPrefix)
-	if len(files) > 0 {
-		spec.Files = files
+	if len(spec.Files) == 0 {
+		spec.Files = nil
 	}
 	return spec
 }

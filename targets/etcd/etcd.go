@@ -171,6 +171,7 @@ var _ interface {
 	target.PartHasher
 	target.PastHasher
 	target.QuotaAlarmer
+	target.RejectionParser
 	target.Restorable
 	target.SettingsReporter
 	target.StatusReporter

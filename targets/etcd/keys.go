@@ -58,3 +58,34 @@ func (v version) reads(path string) bool {
 	}
 	return false
 }
+
+// renamed maps flags to keys with another name, except for those that [keyOf] derives.
+var renamed = map[string]string{
+	"client-cert-allowed-hostname":          clientSecurity + ".allowed-hostname",
+	"peer-cert-allowed-hostname":            peerSecurity + ".allowed-hostname",
+	"peer-cert-allowed-cn":                  peerSecurity + ".allowed-cn",
+	"peer-skip-client-san-verification":     peerSecurity + ".skip-client-san-verification",
+	"socket-reuse-address":                  "socket-options.reuse-address",
+	"socket-reuse-port":                     "socket-options.reuse-port",
+	"experimental-snapshot-catchup-entries": "experimental-snapshot-catch-up-entries",
+}
+
+// keyOf returns the path in a configuration file that stands for a flag.
+func keyOf(flag string) string {
+	key, ofPeers := strings.CutPrefix(flag, "peer-")
+	switch {
+	case renamed[flag] != "":
+		return renamed[flag]
+	case certificateFiles[key] == "" && key != "auto-tls" && key != "client-cert-auth":
+		return flag
+	case ofPeers:
+		return peerSecurity + "." + key
+	}
+	return clientSecurity + "." + key
+}
+
+// keysWithoutFlags are the settings that only a configuration file has.
+var keysWithoutFlags = map[string]kind{
+	clientSecurity + ".allowed-cn":                   listKind,
+	clientSecurity + ".skip-client-san-verification": boolKind,
+}

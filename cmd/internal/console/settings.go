@@ -1,28 +1,57 @@
 package console
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Settings prints the effective settings of the servers. Unless verbose, it names sunder's own without their values.
+// Settings prints what became of the settings in a user's configuration file. The values that sunder chose are printed
+// only if verbose is set.
 func (p Printer) Settings(settings []history.Setting, verbose bool) {
 	for _, group := range []struct{ source, title string }{
 		{history.FromFile, "From your file: "}, {history.FromSunder, "Set by sunder: "}, {history.Removed, "Left out: "},
 	} {
-		var words []string
+		var reasons []string
+		words := map[string][]string{} // by reason
 		for _, s := range settings {
-			switch {
-			case s.Source != group.source:
-			case s.Value != "" && (verbose || s.Source == history.FromFile):
-				words = append(words, s.Name+"="+s.Value)
-			default:
-				words = append(words, s.Name)
+			if s.Source != group.source {
+				continue
 			}
+			word := s.Name
+			if s.Value != "" && (verbose || s.Source == history.FromFile) {
+				word += "=" + s.Value
+			}
+			if !slices.Contains(reasons, s.Reason) {
+				reasons = append(reasons, s.Reason)
+			}
+			words[s.Reason] = append(words[s.Reason], word)
 		}
-		if words != nil {
-			p.Item(group.title, OneLine(strings.Join(words, ", ")))
+
+		var parts []string
+		for _, reason := range reasons {
+			part := strings.Join(words[reason], ", ")
+			if reason != "" {
+				part += " (" + reason + ")"
+			}
+			parts = append(parts, part)
 		}
+		if parts != nil {
+			p.Item(group.title, OneLine(strings.Join(parts, "; ")))
+		}
+	}
+}
+
+// UnverifiedSettings names the settings that only the servers can judge.
+func (p Printer) UnverifiedSettings(settings []history.Setting) {
+	var names []string
+	for _, s := range settings {
+		if s.Unverified {
+			names = append(names, s.Name)
+		}
+	}
+	if names != nil {
+		p.Item("Only a run can tell whether the servers accept: ", OneLine(strings.Join(names, ", ")))
 	}
 }

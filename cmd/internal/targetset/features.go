@@ -44,6 +44,7 @@ type optional struct {
 	target.QuotaAlarmer
 	target.Builder
 	target.ReadinessParser
+	target.RejectionParser
 	target.Restorable
 	target.RoleProvider
 	target.SettingsReporter

@@ -144,8 +144,8 @@ func startAs(now, later node.Spec) nodeAction {
 	}
 }
 
-// tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves or has crashed and, if it
-// has no status, that it leads.
+// tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves, has crashed or rejects
+// its settings and, if it has no status, that it leads.
 func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	system := c.Target
 	a, announces := system.(target.ReadinessParser)
@@ -153,7 +153,8 @@ func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	claims := logsLeaderOnly(system)
 	aliases, aliased := system.(target.AliasParser)
 	joins := c.joins(s.name)
-	if !announces && !claims && !aliased && !joins {
+	rejections, mayReject := system.(target.RejectionParser)
+	if !announces && !claims && !aliased && !joins && !mayReject {
 		return w
 	}
 	return &nodelog.Tap{Writer: w, OnLine: func(line []byte) {
@@ -164,6 +165,11 @@ func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 		}
 		if joins && showsCrash(line) {
 			s.state.update(func(n *nodeState) { n.crashed = true })
+		}
+		if mayReject {
+			if reason, ok := rejections.ParseRejection(line); ok {
+				s.state.update(func(n *nodeState) { n.noteRejection(reason) })
+			}
 		}
 		if announces && a.Serves(line) {
 			s.state.update(func(n *nodeState) { n.announced = true })

@@ -27,6 +27,8 @@ type nodeState struct {
 	// onProbation says that the launch decides what an exit means, and crashed that the node has logged a crash; see
 	// [Cluster.retryJoins].
 	onProbation, crashed bool
+	// rejections are the first reasons that the node has given for refusing its settings.
+	rejections []string
 	// claimed is the last term that the node has claimed in its log, and claims says that its current process did. They
 	// are kept only for a [target.ClaimParser] that is not a [target.StatusReporter], and by [nodeSet.Claim].
 	claimed uint64
@@ -44,6 +46,13 @@ type nodeState struct {
 
 // nodeProcess is one process of a node. Its exit may be noticed only after the node's next process has started.
 type nodeProcess struct{ exitExpected atomic.Bool }
+
+func (n *nodeState) noteRejection(reason string) {
+	const most = 10
+	if len(n.rejections) < most {
+		n.rejections = append(slices.Clip(n.rejections), reason)
+	}
+}
 
 func (n nodeState) heldIn(name string) bool {
 	return slices.ContainsFunc(n.holds, func(s node.State) bool { return s.Name == name })

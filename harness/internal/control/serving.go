@@ -54,8 +54,7 @@ func (c *Cluster) await(ctx context.Context, check func() error) error {
 		case failed != nil:
 			return failed
 		case !retried && len(exited) > 0:
-			return fmt.Errorf("the cluster does not serve: %s exited unexpectedly; %s",
-				strings.Join(exited, ", "), c.lastOutput(exited[0]))
+			return c.exitError(exited)
 		}
 		if errors.Is(err, target.ErrPermanent) {
 			return fmt.Errorf("the cluster does not serve: %w", err)
@@ -64,6 +63,17 @@ func (c *Cluster) await(ctx context.Context, check func() error) error {
 			return fmt.Errorf("the cluster does not serve: %w (%w)", why, ctx.Err())
 		}
 	}
+}
+
+// exitError explains why nodes have exited before the cluster served.
+func (c *Cluster) exitError(exited []string) error {
+	for _, name := range exited {
+		if reasons := c.state(name).rejections; len(reasons) > 0 {
+			return fmt.Errorf("%w; %s said%s", target.ErrRejected, name, quoteLines(reasons))
+		}
+	}
+	return fmt.Errorf("the cluster does not serve: %s exited unexpectedly; %s",
+		strings.Join(exited, ", "), c.lastOutput(exited[0]))
 }
 
 // Ready says why the cluster does not serve yet.
@@ -149,12 +159,17 @@ func checkOneLeader(statuses map[string]history.Status) error {
 
 // lastOutput quotes the end of a node's output, for an error.
 func (c *Cluster) lastOutput(node string) string {
-	var quoted string
-	for _, line := range c.LastWords(node) {
-		quoted += "\n  | " + foreign.Printable(foreign.LogMessage(line), nodelog.MaxQuoted)
-	}
+	quoted := quoteLines(c.LastWords(node))
 	if quoted == "" {
 		return node + " wrote nothing"
 	}
 	return "the last output of " + node + " was" + quoted
+}
+
+// quoteLines continues an error with lines of a node's output.
+func quoteLines(lines []string) (quoted string) {
+	for _, line := range lines {
+		quoted += "\n  | " + foreign.Printable(foreign.LogMessage(line), nodelog.MaxQuoted)
+	}
+	return quoted
 }

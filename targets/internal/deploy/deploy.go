@@ -128,8 +128,16 @@ func (t Tree) Paths() (paths []string) {
 	return paths
 }
 
-// maxValue limits the text of a reported setting.
-const maxValue = 200
+// The common reasons why a server does not get a setting as the user wrote it.
+const (
+	ReasonPlace   = "the test cluster has its own members, addresses and paths"
+	ReasonSecret  = "each run makes its own certificates and secrets"
+	ReasonLogs    = "sunder reads the servers' logs"
+	ReasonOutside = "it concerns hosts, files or programs outside the run"
+)
+
+// MaxValue limits the text of a reported setting.
+const MaxValue = 200
 
 // secretName matches the paths of secrets that are misplaced, or that only a newer server knows.
 var secretName = regexp.MustCompile(
@@ -152,7 +160,7 @@ func Compare(given, used Tree, hidden func(path string) bool) (settings []histor
 			s.Source = history.FromFile
 			fallthrough
 		default:
-			s.Value = foreign.Clip(value, maxValue)
+			s.Value = foreign.Clip(value, MaxValue)
 		}
 		settings = append(settings, s)
 	}

@@ -62,27 +62,15 @@ func (r *reader) expand(text string) string {
 	})
 }
 
-// notSettings begin like settings, but are for etcd's runtime or for the scripts that start it.
-var notSettings = strings.Fields(`ETCD_UNSUPPORTED_ARCH ETCD_VERIFY ETCD_CLIENT_DEBUG ETCD_VERSION ETCD_IMAGE
-	ETCD_IMAGE_TAG ETCD_USER ETCD_SSL_DIR`)
-
-// fromVariables returns the settings among the variables.
-func (r *reader) fromVariables() (settings []Setting) {
-	var flags []Setting
+// fromVariables fills in the environment. Without a command, a variable may have the arguments.
+func (r *reader) fromVariables() {
 	for _, name := range slices.Sorted(maps.Keys(r.variables)) {
 		v := r.variables[name]
-		rest, ofEtcd := strings.CutPrefix(name, "ETCD_")
-		switch hasFlags := strings.HasPrefix(v.value, "--"); {
-		case v.value == "", r.expanded[name] && (hasFlags || !ofEtcd):
-		case hasFlags && r.args == nil && (ofEtcd || name == "DAEMON_ARGS"): // the latter is Debian's
-			flags = append(flags, r.parseFlags(v.place, r.split(v.place, v.value))...)
-		case hasFlags || !ofEtcd || slices.Contains(notSettings, name):
-			r.Ignored = append(r.Ignored, name)
-		default:
-			s := flag(strings.ReplaceAll(strings.ToLower(rest), "_", "-"), v.value, v.place, name)
-			s.Referenced = r.expanded[name]
-			settings = append(settings, s)
+		ofServer := strings.HasPrefix(name, r.server.Prefix) || name == "DAEMON_ARGS" // the latter is Debian's
+		if strings.HasPrefix(v.value, "--") && r.args == nil && ofServer {
+			r.addArgs(v.place, r.split(v.place, v.value))
+			r.expanded[name] = true
 		}
+		r.Env = append(r.Env, Variable{Name: name, Value: valueAt(v.place, v.value), Referenced: r.expanded[name]})
 	}
-	return append(settings, flags...)
 }

@@ -25,7 +25,7 @@ func (r *reader) manifest(path string, tree deploy.Tree) error {
 		if name := v.Text("name"); v["valueFrom"] == nil {
 			r.variables[name] = variable{r.expand(v.Text("value")), path}
 		} else if strings.HasPrefix(name, "ETCD_") {
-			r.Ignored = append(r.Ignored, name)
+			r.LeftOut = append(r.LeftOut, Omission{name, "its value comes from the cluster"})
 		}
 	}
 	command, _ := c["command"].([]any)

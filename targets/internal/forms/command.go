@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/kballard/go-shellquote"
-
-	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
 var (
@@ -15,7 +13,6 @@ var (
 	wordList = regexp.MustCompile(`^\$\w+$`)
 	// shellOption is the one that precedes a script, such as -c or -ec.
 	shellOption = regexp.MustCompile(`^-[elux]*c[elux]*$`)
-	flagName    = regexp.MustCompile(`^[a-z0-9_-]{1,80}$`)
 )
 
 func (r *reader) split(place, text string) []string {
@@ -34,10 +31,10 @@ func (r *reader) setCommand(file string, args []string) {
 }
 
 // flags returns the flags that the command gives to etcd, which may run through a shell or a container engine.
-func (r *reader) flags() []Setting {
+func (r *reader) flags() {
 	words, splits := r.args, !r.isPod
 	if len(words) == 0 {
-		return nil
+		return
 	}
 	if len(words) > 2 && shellOption.MatchString(words[len(words)-2]) {
 		r.wrapperVariables(words[:len(words)-2])
@@ -51,18 +48,18 @@ func (r *reader) flags() []Setting {
 		case value != word:
 			args = append(args, r.split(r.commandFile, value)...)
 		default:
-			r.Ignored = append(r.Ignored, word)
+			r.LeftOut = append(r.LeftOut, Omission{word, "the files do not set it"})
 		}
 	}
 	for i, arg := range args {
 		isValue := i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=")
 		if path.Base(arg) == "etcd" && !isValue && !strings.ContainsAny(arg, "=:") {
 			r.wrapperVariables(args[:i])
-			return r.parseFlags(r.commandFile, args[i+1:])
+			r.addArgs(r.commandFile, args[i+1:])
+			return
 		}
 	}
 	r.problem("%s: the command does not run a program named etcd", r.commandFile)
-	return nil
 }
 
 // wrapperVariable matches a variable of etcd among the arguments of env, a shell or a container engine.
@@ -99,13 +96,8 @@ func (r *reader) script(text string) []string {
 	return r.split(r.commandFile, calls[0][1])
 }
 
-func (r *reader) parseFlags(place string, args []string) (settings []Setting) {
-	for i, f := range deploy.ParseFlags(args) {
-		if !flagName.MatchString(f.Name) {
-			r.problem("%s: argument %d of etcd is not a flag", place, i+1)
-			continue
-		}
-		settings = append(settings, flag(f.Name, f.Value, place, "--"+f.Name))
+func (r *reader) addArgs(place string, args []string) {
+	for _, arg := range args {
+		r.Args = append(r.Args, valueAt(place, arg))
 	}
-	return settings
 }

@@ -1,0 +1,68 @@
+package forms
+
+import "fmt"
+
+// A Server says which program the files start.
+type Server struct {
+	// Program is the name of its binary, such as "etcd".
+	Program string
+	// Prefix begins the names of its variables, such as "ETCD_".
+	Prefix string
+}
+
+// A Launch is how the files start one server.
+type Launch struct {
+	// Args follow the program's name.
+	Args []Value
+	// Env is the server's environment, sorted by name. It includes variables with empty values.
+	Env []Variable
+	// Mounted has the files that the deployment puts into the server's container, such as those of a ConfigMap, by
+	// their absolute paths there.
+	Mounted map[string]File
+	// Own are the given files that are in none of this package's forms. They may be the server's own configuration.
+	Own []File
+	// LeftOut is what the files have, but the server would not get, such as a variable that another one overrides.
+	LeftOut []Omission
+	// Incomplete says that the files refer to variables or arguments that they do not have. A warning names those.
+	Incomplete bool
+	Warnings   []string
+}
+
+// A Value is an argument, or the value of a variable, as the server would get it.
+type Value struct {
+	// Text has [Placeholder] for each part that the files do not determine.
+	Text string
+	// Unknown names the first such part, such as "a command substitution" or "the variable HOST". It is empty if there is
+	// none.
+	Unknown string
+	// Place is the file, and the line if that is known.
+	Place string
+}
+
+// Placeholder stands for an unknown part of a value.
+const Placeholder = "\ufffc"
+
+// Wrap adds the value's place, and the name of its setting, to an error.
+func (v Value) Wrap(name string, err error) error {
+	return fmt.Errorf("%s: %s: %w", v.Place, name, err)
+}
+
+// A Variable is an environment variable.
+type Variable struct {
+	Name string
+	Value
+	// Referenced says that the command or another variable uses it, so it has a purpose even if the server ignores it.
+	Referenced bool
+	// External says that the deployment takes the whole value from elsewhere, such as a Secret. It is then also unknown.
+	External bool
+}
+
+// A File is a text, and a name for it in messages.
+type File struct{ Name, Text string }
+
+// An Omission is a part of the files that does not reach the server.
+type Omission struct {
+	Name string
+	// Reason is a clause in lower case, such as "systemd skips a line that begins with export".
+	Reason string
+}
