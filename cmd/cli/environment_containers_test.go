@@ -261,6 +261,7 @@ func runInOperatorsShell(t *testing.T, server string) {
 }
 
 // installFromClone runs 'go install' in a new clone of this repository, with the given value of CGO_ENABLED.
+// The program records its commit, as by default, even if GOFLAGS turns that off.
 func installFromClone(t *testing.T, cgo string) (i installation, clone string) {
 	source, err := filepath.Abs(root)
 	require.NoError(t, err)
@@ -268,7 +269,7 @@ func installFromClone(t *testing.T, cgo string) (i installation, clone string) {
 	clone = t.TempDir()
 	i = installation{t: t, program: filepath.Join(bin, "sunder")}
 	i.tool("git", "clone", "--quiet", "file://"+source, clone)
-	i.with("CGO_ENABLED="+cgo, "GOBIN="+bin).tool("go", "-C", clone, "install", "./cmd/sunder")
+	i.with("CGO_ENABLED="+cgo, "GOBIN="+bin).tool("go", "-C", clone, "install", "-buildvcs=true", "./cmd/sunder")
 	return i, clone
 }
 
