@@ -9,6 +9,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
+// MaxDepth is the limit on nesting, for readers of what a document embeds, such as scripts.
+const MaxDepth = limits.YAMLDepth
+
 // nodeSize is the number of bytes that each node of an expanded document counts for, beside its text.
 const nodeSize = 16
 
@@ -52,6 +55,9 @@ func checkKeys(tokens token.Tokens) error {
 		case token.SequenceEndType, token.MappingEndType:
 			brackets = max(brackets-1, 0)
 		}
+		if t.Type == token.DocumentHeaderType {
+			open = nil
+		}
 		if brackets > 0 || t.Type != token.MappingValueType && t.Type != token.SequenceEntryType {
 			continue
 		}
@@ -74,9 +80,13 @@ func checkKeys(tokens token.Tokens) error {
 }
 
 // resolveAliases returns the value of each alias, unless replacing them would make the document too large.
-func resolveAliases(document ast.Node) (map[*ast.AliasNode]ast.Node, error) {
+// The limit applies to all documents together.
+func resolveAliases(documents ...ast.Node) (map[*ast.AliasNode]ast.Node, error) {
 	e := &expansion{anchors: map[string]anchor{}, aliases: map[*ast.AliasNode]ast.Node{}}
-	ast.Walk(e, document)
+	for _, document := range documents {
+		clear(e.anchors)
+		ast.Walk(e, document)
+	}
 	return e.aliases, e.err
 }
 

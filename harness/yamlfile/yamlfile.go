@@ -11,13 +11,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/internal/limits"
@@ -46,8 +49,14 @@ func ReadText(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if text, err = normalize(text); err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
+	return Text(path, text)
+}
+
+// Text is [ReadText] for the content of a file.
+func Text(name string, content []byte) (string, error) {
+	text, err := normalize(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
 	}
 	return strings.ReplaceAll(string(text), "\r", "\n"), nil
 }
@@ -75,7 +84,16 @@ func Load(path string, v any) (*Document, error) {
 // Parse parses a text that has at most one YAML document. Errors begin with name, unless that is empty.
 func Parse(name string, text []byte) (*Document, error) {
 	d := &Document{name: name}
-	if err := d.parse(text); err != nil {
+	bodies, err := parseBodies(text)
+	switch {
+	case err != nil:
+	case len(bodies) > 1:
+		err = errorAt(bodies[1], "the file has a second YAML document, but only one is allowed")
+	case len(bodies) == 1:
+		d.body = bodies[0]
+		d.aliases, err = resolveAliases(d.body)
+	}
+	if err != nil {
 		return nil, d.named(err)
 	}
 	return d, nil
@@ -120,32 +138,74 @@ func normalize(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(bytes.TrimPrefix(text, []byte(string(mark))), []byte("\r\n"), []byte("\n")), nil
 }
 
-func (d *Document) parse(text []byte) error {
-	text, err := normalize(text)
-	if err != nil {
-		return err
+// parseBodies returns the documents of a text that are not empty.
+func parseBodies(text []byte) (bodies []ast.Node, err error) {
+	if text, err = normalize(text); err != nil {
+		return nil, err
 	}
 	tokens := lexer.Tokenize(string(text))
-	if err := cmp.Or(checkDepth(tokens), checkKeys(tokens)); err != nil {
-		return err
+	if err := cmp.Or(checkDepth(tokens), checkKeys(tokens), checkSpaces(tokens)); err != nil {
+		return nil, err
 	}
-	file, err := parser.Parse(tokens, 0)
-	if err != nil {
-		// After a colon, the parser quotes the rest of a line that begins like a block of text.
-		message, _, _ := strings.Cut(yaml.FormatError(err, false, false), `: "`)
-		return errors.New(foreign.Clip(strings.TrimSpace(message), 1000))
+	for _, part := range splitDocuments(tokens) {
+		file, err := parser.Parse(part, 0)
+		if err != nil {
+			// After a colon, the parser quotes the rest of a line that begins like a block of text.
+			message, _, _ := strings.Cut(yaml.FormatError(err, false, false), `: "`)
+			return nil, cmp.Or(findNoBreakSpace(string(text), 1), errors.New(foreign.Clip(strings.TrimSpace(message), 1000)))
+		}
+		for _, doc := range file.Docs {
+			if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
+				bodies = append(bodies, doc.Body)
+			}
+		}
 	}
-	for _, doc := range file.Docs {
-		if doc.Body == nil || doc.Body.Type() == ast.DirectiveType {
+	return bodies, nil
+}
+
+// splitDocuments separates the tokens of the documents, because the parser drops all that follows an empty one.
+func splitDocuments(tokens token.Tokens) (parts []token.Tokens) {
+	start, afterDirective := 0, false
+	for i, t := range tokens {
+		isHeader := t.Type == token.DocumentHeaderType
+		if !afterDirective && (isHeader || t.Type == token.DirectiveType) {
+			parts = append(parts, tokens[start:i])
+			start = i
+		}
+		afterDirective = t.Type == token.DirectiveType || afterDirective && !isHeader
+	}
+	return append(parts, tokens[start:])
+}
+
+// noBreakSpace matches a line up to a no-break space in its indentation or after its key. Web pages put them there.
+var noBreakSpace = regexp.MustCompile(`^[ -]*([\w./"'-]+:)?\x{a0}`)
+
+// findNoBreakSpace returns an error for the first such line of a text that begins at a line.
+func findNoBreakSpace(text string, line int) error {
+	for content := range strings.Lines(text) {
+		if found := noBreakSpace.FindString(content); found != "" {
+			return placedError{fmt.Errorf("%d:%d: YAML does not take a no-break space (U+00A0) for a space; replace it",
+				line, utf8.RuneCountInString(found))}
+		}
+		line++
+	}
+	return nil
+}
+
+// checkSpaces refuses a key and value that a no-break space has made into one text.
+func checkSpaces(tokens token.Tokens) error {
+	for _, t := range tokens {
+		inBlock := t.Prev != nil && (t.Prev.Type == token.LiteralType || t.Prev.Type == token.FoldedType)
+		beginsLine := t.Prev == nil || t.Prev.Position.Line < t.Position.Line
+		if t.Type != token.StringType || inBlock || !beginsLine || !strings.Contains(t.Value, ":\u00a0") {
 			continue
 		}
-		if d.body != nil {
-			return errorAt(doc.Body, "the file has a second YAML document, but only one is allowed")
+		indent := strings.Repeat(" ", max(0, t.Position.Column-1))
+		if err := findNoBreakSpace(indent+t.Value, t.Position.Line); err != nil {
+			return err
 		}
-		d.body = doc.Body
 	}
-	d.aliases, err = resolveAliases(d.body)
-	return err
+	return nil
 }
 
 // Locate returns the line and column of the value at a path such as "runs[2].seed". The line is 0 if there is no such

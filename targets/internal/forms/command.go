@@ -1,103 +1,305 @@
 package forms
 
 import (
+	"maps"
 	"path"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-
-	"github.com/kballard/go-shellquote"
 )
+
+// This file follows a command through the programs that start other programs, up to the server.
 
 var (
-	// wordList matches a reference that systemd and shells replace with any number of words.
-	wordList = regexp.MustCompile(`^\$\w+$`)
-	// shellOption is the one that precedes a script, such as -c or -ec.
-	shellOption = regexp.MustCompile(`^-[elux]*c[elux]*$`)
+	shells  = strings.Fields(`sh bash ash dash ksh zsh`)
+	engines = strings.Fields(`docker podman nerdctl`)
+	// wrappers run a command that is among their arguments.
+	wrappers = strings.Fields(`busybox chpst chroot chrt daemonize dumb-init flock gosu ionice ip nice nohup nsenter
+		numactl prlimit runuser s6-setuidgid setpriv setsid setuidgid stdbuf su su-exec sudo systemd-cat taskset timeout tini`)
+	// informational are the arguments with which a server prints something and exits.
+	informational = strings.Fields(`--version -version --help -help -h`)
+	// assignmentWord matches an argument that sets a variable.
+	assignmentWord = regexp.MustCompile(`(?s)^(?:-e=?|--env=|--set-env=|--setenv=)?([A-Za-z_]\w*)=(.*)`)
 )
 
-func (r *reader) split(place, text string) []string {
-	words, err := shellquote.Split(strings.ReplaceAll(text, "\\\n", " "))
-	if err != nil {
-		r.problem("%s: a quote or an escape is not closed", place)
-	}
-	return words
-}
-
-func (r *reader) setCommand(file string, args []string) {
-	if len(r.args) > 0 && len(args) > 0 {
-		r.problem("%s: %s already has a command; give the files of one member", file, r.commandFile)
-	}
-	r.commandFile, r.args = file, args
-}
-
-// flags returns the flags that the command gives to etcd, which may run through a shell or a container engine.
-func (r *reader) flags() {
-	words, splits := r.args, !r.isPod
-	if len(words) == 0 {
+// run follows a command, and may change env. A command that is alone in its unit or container is there to start the
+// server, so an unknown program is taken for a wrapper. In a script, most commands do something else.
+func (m *member) run(argv []Value, env environment, alone bool) {
+	if len(argv) == 0 || !m.enter(argv[0].Place) {
 		return
 	}
-	if len(words) > 2 && shellOption.MatchString(words[len(words)-2]) {
-		r.wrapperVariables(words[:len(words)-2])
-		words, splits = r.script(words[len(words)-1]), true
+	defer m.leave()
+	m.spend(len(argv), argv[0].Place)
+
+	name, args := path.Base(argv[0].Text), argv[1:]
+	script, hasScript := m.findScript(argv[0].Text)
+	switch {
+	case hasScript:
+		m.runScriptFile(script, args, env)
+	case name == m.server.Program:
+		m.call(args, env, argv[0].Place)
+	case slices.Contains(shells, name):
+		m.runShell(args, env)
+	case name == "env":
+		m.runEnv(args, env, alone)
+	case slices.Contains(engines, name):
+		m.runEngine(args, env, alone)
+	case isEntryPoint(name) && len(args) > 0 && args[0].Text == m.server.Subcommand:
+		m.call(args, env, argv[0].Place)
+	case alone, isEntryPoint(name), slices.Contains(wrappers, name):
+		m.runWrapper(name, args, env, alone)
 	}
-	var args []string
-	for _, word := range words {
-		switch value := r.expand(word); {
-		case !splits || !wordList.MatchString(word):
-			args = append(args, value)
-		case value != word:
-			args = append(args, r.split(r.commandFile, value)...)
-		default:
-			r.LeftOut = append(r.LeftOut, Omission{word, "the files do not set it"})
-		}
+}
+
+func isEntryPoint(name string) bool { return strings.Contains(name, "entrypoint") }
+
+func (m *member) call(args []Value, env environment, place string) {
+	c := call{slices.Clone(args), m.clone(env), m.gaps, place}
+	first := ""
+	if len(args) > 0 {
+		first = args[0].Text
+	}
+	isServer := first == m.server.Subcommand
+	if m.server.Subcommand == "" {
+		isServer = isServer || strings.HasPrefix(first, "-") || strings.HasPrefix(first, Placeholder)
+	}
+	if isServer && !slices.ContainsFunc(args, func(v Value) bool { return slices.Contains(informational, v.Text) }) {
+		m.calls = append(m.calls, c)
+	} else {
+		m.otherCalls = append(m.otherCalls, c)
+	}
+}
+
+// runWrapper finds the command among the arguments of a program whose options are not known.
+func (m *member) runWrapper(wrapper string, args []Value, env environment, alone bool) {
+	if slices.Contains([]string{"gosu", "su-exec", "setuidgid", "s6-setuidgid"}, wrapper) && len(args) > 0 {
+		args = args[1:] // the user often has the server's name
+	}
+	isCommand := func(word string) bool {
+		name := path.Base(word)
+		_, hasScript := m.findScript(word)
+		isKnown := name == m.server.Program || name == "env" || slices.Contains(slices.Concat(shells, engines, wrappers), name)
+		return (hasScript || isKnown) && !strings.ContainsAny(word, "=:")
+	}
+	if i := slices.IndexFunc(args, func(v Value) bool { return v.Text == "-c" }); i >= 0 && wrapper == "su" {
+		m.runShell(args[i:], env)
+		return
 	}
 	for i, arg := range args {
-		isValue := i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=")
-		if path.Base(arg) == "etcd" && !isValue && !strings.ContainsAny(arg, "=:") {
-			r.wrapperVariables(args[:i])
-			r.addArgs(r.commandFile, args[i+1:])
+		if match := assignmentWord.FindStringSubmatch(arg.Text); match != nil {
+			m.set(env, match[1], variable{Value: arg.with(match[2])})
+			continue
+		}
+		// A user, a lock or a log may have the server's name, too.
+		followsOption := i > 0 && args[i-1].Text != "--" && m.awaitsValue(args[i-1].Text)
+		if !isCommand(arg.Text) {
+			continue
+		}
+		if !followsOption || !slices.ContainsFunc(args[i+1:], func(v Value) bool { return isCommand(v.Text) }) {
+			m.run(args[i:], env, alone)
+			return
+		}
+		if !m.spend(len(args), arg.Place) {
 			return
 		}
 	}
-	r.problem("%s: the command does not run a program named etcd", r.commandFile)
 }
 
-// wrapperVariable matches a variable of etcd among the arguments of env, a shell or a container engine.
-var wrapperVariable = regexp.MustCompile(`(?s)^(?:-e=?|--env=)?(ETCD_\w+)=(.*)`)
-
-// wrapperVariables reads the variables that a command sets before it names etcd.
-func (r *reader) wrapperVariables(args []string) {
-	for _, arg := range args {
-		if m := wrapperVariable.FindStringSubmatch(arg); m != nil {
-			r.variables[m[1]] = variable{r.expand(m[2]), r.commandFile}
-		} else if strings.HasPrefix(arg, "--env-file") {
-			r.warn("%s: the command's --env-file is read only if you add it with --server-config", r.commandFile)
+// runEnv follows the program env.
+func (m *member) runEnv(args []Value, env environment, alone bool) {
+	for ; len(args) > 0; args = args[1:] {
+		word := args[0].Text
+		name, value, isAssignment := strings.Cut(word, "=")
+		switch {
+		case word == "-i", word == "-", word == "--ignore-environment":
+			m.drop(env, "env clears the environment")
+		case (word == "-u" || word == "--unset") && len(args) > 1:
+			args = args[1:]
+			m.unset(env, args[0].Text, "env removes it")
+		case name == "--unset":
+			m.unset(env, value, "env removes it")
+		case (word == "-C" || word == "--chdir") && len(args) > 1:
+			args = args[1:]
+		case word == "--", name == "--chdir":
+		case strings.HasPrefix(word, "-"):
+			m.problem("%s: sunder does not know an option of env in the command", args[0].Place)
+			return
+		case word == Placeholder:
+			m.lack("%s: env gets variables from %s, which are not tested", args[0].Place, args[0].Unknown)
+		case isAssignment:
+			m.set(env, name, variable{Value: args[0].with(value)})
+		default:
+			m.run(args, env, alone)
+			return
 		}
 	}
 }
 
-// etcdCall matches a command of a shell script that runs etcd, up to any redirection, pipe or comment.
-var etcdCall = regexp.MustCompile(
-	`(?m)(?:^|[;&])[ \t]*((?:(?:exec|\w+=\S*)[ \t]+)*(?:\S*/)?etcd(?:[ \t].*?)?)(?:;|[ \t]+(?:\d?>|[|&#])|$)`)
-
-// script returns the words of the one command in a shell script that runs etcd.
-func (r *reader) script(text string) []string {
-	text = strings.ReplaceAll(commentLine.ReplaceAllString(text, ""), "\\\n", " ")
-	calls := etcdCall.FindAllStringSubmatch(text, -1)
-	if len(calls) == 0 {
-		return nil
+func (m *member) unset(env environment, name, reason string) {
+	if _, ok := env[name]; ok {
+		m.lost[name] = reason
+		delete(env, name)
 	}
-	if len(calls) > 1 {
-		r.problem("%s: the script starts etcd in %d places; keep one", r.commandFile, len(calls))
-	}
-	if strings.TrimSpace(text) != strings.TrimSpace(calls[0][1]) || strings.Contains(text, "ETCD_") {
-		r.warn("%s: only etcd's command is read from the script, which is not run", r.commandFile)
-	}
-	return r.split(r.commandFile, calls[0][1])
 }
 
-func (r *reader) addArgs(place string, args []string) {
-	for _, arg := range args {
-		r.Args = append(r.Args, valueAt(place, arg))
+// runShell follows a shell with its arguments.
+func (m *member) runShell(args []Value, env environment) {
+	hasCommand, exportsAll := false, false
+	for len(args) > 0 && (strings.HasPrefix(args[0].Text, "-") || strings.HasPrefix(args[0].Text, "+")) {
+		option := args[0].Text
+		args = args[1:]
+		if strings.HasPrefix(option, "--") {
+			continue
+		}
+		hasCommand = hasCommand || strings.Contains(option, "c")
+		exportsAll = exportsAll || option[0] == '-' && strings.Contains(option, "a")
+		if strings.ContainsAny(option, "oO") && len(args) > 0 {
+			args = args[1:]
+		}
+	}
+	if len(args) == 0 {
+		return
+	}
+	if hasCommand { // the next argument is the name of the script
+		m.newShell(args[min(2, len(args)):], env, exportsAll).runText(args[0], false)
+	} else if script, ok := m.findScript(args[0].Text); ok {
+		m.runScriptFile(script, args[1:], env)
+	} else if isEntryPoint(path.Base(args[0].Text)) {
+		m.run(args, env, false)
+	}
+}
+
+// findScript returns the file at a path: a mounted one, or a given script of the same name.
+func (m *member) findScript(name string) (File, bool) {
+	if file, ok := m.Mounted[path.Clean(name)]; ok {
+		return file, true
+	}
+	for _, script := range m.scripts {
+		// A script that has the server's name stands in front of the real program.
+		if filepath.Base(script.Name) == path.Base(name) && !m.running[script.Name] {
+			return script, true
+		}
+	}
+	return File{}, false
+}
+
+var shebang = regexp.MustCompile(`^#![ \t]*(?:\S*/)?(?:env[ \t]+(?:-S[ \t]+)?)?(\S+)`)
+
+func (m *member) runScriptFile(script File, args []Value, env environment) {
+	m.used[script.Name] = true
+	if match := shebang.FindStringSubmatch(script.Text); match != nil && !slices.Contains(shells, match[1]) {
+		m.lack("%s is not a shell script, so it is not read", script.Name)
+		return
+	}
+	m.running[script.Name] = true
+	defer delete(m.running, script.Name)
+	m.newShell(args, env, false).runText(Value{Text: script.Text, Place: script.Name}, true)
+}
+
+// startContainer follows the command of a container. It reports whether that names a program. If not, the entry point
+// of the image is taken to be the server.
+func (m *member) startContainer(entryPoint, args []Value, env environment, mayBeServer bool) (explicit bool) {
+	argv := slices.Concat(entryPoint, args)
+	switch {
+	case len(argv) > 0 && !strings.HasPrefix(argv[0].Text, "-") && argv[0].Text != m.server.Subcommand:
+		m.run(argv, env, mayBeServer)
+		return true
+	case !mayBeServer:
+	case len(argv) == 0:
+		m.startWithoutCommand(env)
+	default:
+		m.call(argv, env, argv[0].Place)
+	}
+	return false
+}
+
+// startWithoutCommand starts the server by a command that the files do not show. That is taken to pass on a variable
+// of the server that has flags.
+func (m *member) startWithoutCommand(env environment) {
+	var args []Value
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		v := env[name]
+		ofServer := strings.HasPrefix(name, m.server.Prefix) || name == "DAEMON_ARGS" // the latter is Debian's
+		if ofServer && strings.HasPrefix(v.Text, "--") {
+			args = append(args, m.splitWords(v.Value)...)
+			m.referenced[name] = true
+		}
+	}
+	m.calls = append(m.calls, call{args, env, m.gaps, m.place})
+}
+
+// engineSwitches are the options of docker run and podman run that take no value.
+var engineSwitches = regexp.MustCompile(`^(-[ditPq]+|--(detach|disable-content-trust|env-host|http-proxy|init|` +
+	`interactive|no-healthcheck|no-hosts|oom-kill-disable|privileged|publish-all|quiet|read-only|read-only-tmpfs|replace|` +
+	`rm|rmi|sig-proxy|tls-verify|tty|use-api-socket))$`)
+
+// runEngine follows docker run and its like. The container gets only the variables that the options name.
+func (m *member) runEngine(args []Value, host environment, alone bool) {
+	start := slices.IndexFunc(args, func(v Value) bool { return v.Text == "run" })
+	if start < 0 {
+		return
+	}
+	args = args[start+1:]
+	env := environment{}
+	var entryPoint, assignments []Value
+	for ; len(args) > 0; args = args[1:] {
+		word := args[0]
+		if word.Text == Placeholder && slices.ContainsFunc(args[1:], m.isImageWord) && m.spend(len(args), word.Place) {
+			m.lack("%s: the container gets options from %s, which are not tested", word.Place, word.Unknown)
+			continue
+		}
+		if !strings.HasPrefix(word.Text, "-") {
+			break
+		}
+		option, text, hasValue := strings.Cut(word.Text, "=")
+		value := word.with(text)
+		switch {
+		case word.Text == "--env-host":
+			maps.Copy(env, m.clone(host))
+		case strings.HasPrefix(option, "-e") && option != "-e":
+			option, value = "-e", word.with(word.Text[2:])
+		case hasValue, engineSwitches.MatchString(option), len(args) == 1, len(option) > 2 && option[1] != '-':
+		default:
+			args = args[1:]
+			value = args[0]
+		}
+		switch option {
+		case "-e", "--env":
+			assignments = append(assignments, value)
+		case "--entrypoint":
+			entryPoint = slices.DeleteFunc([]Value{value}, func(v Value) bool { return v.Text == "" })
+		case "--env-file":
+			if !m.readEnvFileAt(value.Text, func(file File) { m.readDockerEnvFile(env, file, host) }) {
+				m.lack("%s: the command's --env-file is read only if you add it with --server-config", word.Place)
+			}
+		}
+	}
+	if len(args) == 0 {
+		return
+	}
+	for _, assignment := range assignments { // they override the files, in any order
+		m.assignOrInherit(env, assignment, host)
+	}
+	m.drop(m.clone(host), "the container does not get it")
+	m.startContainer(entryPoint, args[1:], env, alone || m.isImageWord(args[0]) || args[0].Unknown != "")
+}
+
+func (m *member) isImageWord(v Value) bool { return m.isServerImage(v.Text) }
+
+// assignOrInherit sets a variable from NAME=VALUE, or from NAME and the environment of a container's host.
+func (m *member) assignOrInherit(env environment, word Value, host environment) {
+	name, value, hasValue := strings.Cut(word.Text, "=")
+	switch inherited, ok := host[name]; {
+	case strings.Contains(name, Placeholder):
+		m.lack("%s: the name of a variable comes from %s, so it is not tested", word.Place, word.Unknown)
+	case hasValue:
+		m.set(env, name, variable{Value: word.with(value)})
+	case ok:
+		m.set(env, name, inherited)
+	case !variableName.MatchString(name):
+		m.problem("%s: expected NAME=VALUE or NAME", word.Place)
+	default:
+		m.set(env, name, variable{Value: unknown("the environment of the host", word.Place), external: true})
 	}
 }

@@ -2,7 +2,8 @@ package forms
 
 import (
 	"fmt"
-	"maps"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,30 +11,83 @@ import (
 	"github.com/kballard/go-shellquote"
 )
 
-// A variable is a value, and the place where it was set.
-type variable struct{ value, place string }
+// This file reads environment files. Each owner has its own rules, and those of systemd and Compose are with them.
 
 var (
-	// assignment matches a line of an environment file. Quotes and backslashes continue it on the next line.
-	assignment = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=` +
+	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	// looseAssignment matches a line that a shell or systemd would take. Quotes and backslashes continue it.
+	looseAssignment = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=` +
 		`((?s:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^"'\\\n])*?)(?:[ \t]+#.*)?(?:\n|$)`)
-	// reference matches $NAME, ${NAME} and Kubernetes's $(NAME).
-	reference = regexp.MustCompile(`\$(\w+|\{\w+\}|\(\w+\))`)
+	// looseReference matches $NAME, ${NAME}, ${NAME:-default}, Kubernetes's $(NAME), and what only a shell can expand.
+	looseReference = regexp.MustCompile("\\$(\\w+|\\{[^{}]*\\}|\\([^()]*\\)+)|`[^`]*`")
+	heading        = regexp.MustCompile(`^\[[^\]]*\]$`)
 )
 
-// environment reads a file of assignments, as systemd and shells do.
-func (r *reader) environment(path, text string) {
-	for line := 1; text != ""; {
+// readGivenEnvFiles reads all environment files that the user gave, by some rules.
+func (m *member) readGivenEnvFiles(env environment, read func(environment, File)) {
+	for _, file := range m.envFiles {
+		m.readEnvFile(file, func(file File) { read(env, file) })
+	}
+}
+
+func (m *member) readEnvFile(file File, read func(File)) {
+	m.used[file.Name] = true
+	if m.spend(len(file.Text), file.Name) {
+		read(file)
+	}
+}
+
+// readEnvFileAt reads the given files that stand for one at a path: those of the same name, or else those that stand
+// for no other yet. It reports whether there were any.
+func (m *member) readEnvFileAt(name string, read func(File)) bool {
+	hasName := func(file File) bool { return filepath.Base(file.Name) == path.Base(name) }
+	byName := slices.ContainsFunc(m.envFiles, hasName)
+	found := false
+	for _, file := range m.envFiles {
+		key := "stands for: " + file.Name + " " + name
+		if hasName(file) || m.said[key] || !byName && !m.used[file.Name] {
+			m.said[key] = true
+			found = true
+			m.readEnvFile(file, read)
+		}
+	}
+	return found
+}
+
+// onlyAssignments reports whether a text is an environment file, although it may look like a script.
+func onlyAssignments(text string) bool {
+	for text != "" {
 		first, rest, _ := strings.Cut(text, "\n")
-		first = strings.TrimSpace(first)
-		if m := assignment.FindStringSubmatch(text); m != nil {
-			words, _ := shellquote.Split(m[2]) // the pattern admits only closed quotes
-			r.variables[m[1]] = variable{r.expand(strings.Join(words, " ")), fmt.Sprintf("%s:%d", path, line)}
-			line, text = line+strings.Count(m[0], "\n"), text[len(m[0]):]
+		if match := looseAssignment.FindString(text); match != "" {
+			rest = text[len(match):]
+		} else if !isBlankOrComment(first) {
+			return false
+		}
+		text = rest
+	}
+	return true
+}
+
+func isBlankOrComment(line string) bool {
+	line = strings.TrimSpace(line)
+	return line == "" || line[0] == '#' || line[0] == ';'
+}
+
+// readLooseEnvFile reads a file whose owner is not known. It accepts what either systemd or a shell would.
+func (m *member) readLooseEnvFile(env environment, file File) {
+	for line, text := 1, file.Text; text != ""; {
+		place := fmt.Sprintf("%s:%d", file.Name, line)
+		if match := looseAssignment.FindStringSubmatch(text); match != nil {
+			words, _ := shellquote.Split(strings.ReplaceAll(match[2], "\\\n", "")) // the pattern admits only closed quotes
+			value := Value{Text: strings.Join(words, " "), Place: place}
+			m.set(env, match[1], variable{Value: m.expandLoosely(value, env)})
+			line += strings.Count(match[0], "\n")
+			text = text[len(match[0]):]
 			continue
 		}
-		if first != "" && first[0] != '#' && first[0] != ';' {
-			r.problem("%s:%d: expected NAME=VALUE, with all quotes closed", path, line)
+		first, rest, _ := strings.Cut(text, "\n")
+		if !isBlankOrComment(first) && !heading.MatchString(strings.TrimSpace(first)) {
+			m.problem("%s: expected NAME=VALUE, with all quotes closed", place)
 			if strings.ContainsAny(first, `"'`) { // the next lines may be a part of the value
 				return
 			}
@@ -42,35 +96,57 @@ func (r *reader) environment(path, text string) {
 	}
 }
 
-// maxExpansion limits the text that references produce, because each line can double it.
-const maxExpansion = 1 << 20
-
-// expand replaces the references to variables that the files have set. It never reads sunder's own environment.
-func (r *reader) expand(text string) string {
-	return reference.ReplaceAllStringFunc(text, func(ref string) string {
-		name := strings.Trim(ref, "${}()")
-		v, ok := r.variables[name]
-		if !ok || r.expansion > maxExpansion {
-			return ref
+func (m *member) expandLoosely(v Value, env environment) Value {
+	return replace(v, looseReference, func(reference string) Value {
+		name, fallback, hasDefault := strings.Cut(strings.Trim(reference, "${}()"), ":-")
+		_, isSet := env[name]
+		isCommand := reference[0] == '`' || reference[1] == '(' && !isSet
+		if isCommand || !variableName.MatchString(name) {
+			return unknown("an expression of the shell", v.Place)
 		}
-		r.expanded[name] = true
-		r.expansion += len(v.value)
-		if r.expansion > maxExpansion {
-			r.problem("%s: variables expand to more than the limit of %d MiB", v.place, maxExpansion>>20)
+		value, _ := m.lookup(env, name, v.Place)
+		if hasDefault && (!isSet || value.Text == "") && !strings.Contains(fallback, "$") {
+			return Value{Text: fallback}
 		}
-		return v.value
+		return value
 	})
 }
 
-// fromVariables fills in the environment. Without a command, a variable may have the arguments.
-func (r *reader) fromVariables() {
-	for _, name := range slices.Sorted(maps.Keys(r.variables)) {
-		v := r.variables[name]
-		ofServer := strings.HasPrefix(name, r.server.Prefix) || name == "DAEMON_ARGS" // the latter is Debian's
-		if strings.HasPrefix(v.value, "--") && r.args == nil && ofServer {
-			r.addArgs(v.place, r.split(v.place, v.value))
-			r.expanded[name] = true
+// replace returns a value with each match of a pattern replaced.
+func replace(v Value, pattern *regexp.Regexp, with func(match string) Value) Value {
+	var b builder
+	end := 0
+	for _, at := range pattern.FindAllStringIndex(v.Text, -1) {
+		b.add(v.with(v.Text[end:at[0]]))
+		b.add(with(v.Text[at[0]:at[1]]))
+		end = at[1]
+	}
+	b.add(v.with(v.Text[end:]))
+	return b.value(v.Place)
+}
+
+// splitWords splits a text at blanks outside quotes, and expands nothing.
+func (m *member) splitWords(v Value) (words []Value) {
+	texts, err := shellquote.Split(v.Text)
+	if err != nil {
+		m.problem("%s: a quote or an escape is not closed", v.Place)
+	}
+	for _, text := range texts {
+		words = append(words, v.with(text))
+	}
+	return words
+}
+
+// readDockerEnvFile reads a file as docker run does, for which quotes and comments are parts of a value.
+func (m *member) readDockerEnvFile(env environment, file File, host environment) {
+	for i, line := range strings.Split(file.Text, "\n") {
+		word := Value{Text: strings.TrimLeft(line, " \t"), Place: fmt.Sprintf("%s:%d", file.Name, i+1)}
+		switch name, _, _ := strings.Cut(word.Text, "="); {
+		case word.Text == "", word.Text[0] == '#':
+		case name == "", strings.ContainsAny(name, " \t"):
+			m.problem("%s: Docker refuses a variable without a name, or with blanks in it", word.Place)
+		default:
+			m.assignOrInherit(env, word, host)
 		}
-		r.Env = append(r.Env, Variable{Name: name, Value: valueAt(v.place, v.value), Referenced: r.expanded[name]})
 	}
 }

@@ -1,6 +1,12 @@
 package forms
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/sunder-dev/sunder/targets/internal/deploy"
+)
 
 // A Server says which program the files start.
 type Server struct {
@@ -8,6 +14,15 @@ type Server struct {
 	Program string
 	// Prefix begins the names of its variables, such as "ETCD_".
 	Prefix string
+	// Subcommand is the first argument of a server, such as "agent", if it needs one.
+	Subcommand string
+	// PerMember are the settings that normally differ between members, or between a member's starts, such as names and
+	// addresses. Identity are those that differ only between clusters. Both are spelled as flags without dashes.
+	PerMember, Identity deploy.Filter
+	// IsSwitch, if set, reports whether a flag takes no value.
+	IsSwitch func(flag string) bool
+	// IsMember, if set, tells members from other users of the program, such as client agents, when the files have several.
+	IsMember func(Launch) bool
 }
 
 // A Launch is how the files start one server.
@@ -41,6 +56,42 @@ type Value struct {
 
 // Placeholder stands for an unknown part of a value.
 const Placeholder = "\ufffc"
+
+// unknown returns a value that comes from a source which the files do not determine.
+func unknown(source, place string) Value { return Value{Placeholder, source, place} }
+
+// with returns a value from the same place with a part of the text.
+func (v Value) with(text string) Value {
+	v.Text = text
+	if !strings.Contains(text, Placeholder) {
+		v.Unknown = ""
+	}
+	return v
+}
+
+// A builder joins the parts of a value.
+type builder struct {
+	strings.Builder
+	unknown string
+}
+
+func (b *builder) add(part Value) {
+	b.WriteString(part.Text)
+	b.unknown = cmp.Or(b.unknown, part.Unknown)
+}
+
+func (b *builder) value(place string) Value { return Value{b.String(), b.unknown, place} }
+
+func join(values []Value, separator, place string) Value {
+	var b builder
+	for i, v := range values {
+		if i > 0 {
+			b.WriteString(separator)
+		}
+		b.add(v)
+	}
+	return b.value(place)
+}
 
 // Wrap adds the value's place, and the name of its setting, to an error.
 func (v Value) Wrap(name string, err error) error {

@@ -1,0 +1,368 @@
+package forms
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/yamlfile"
+)
+
+// This file reads Compose files by the rules of the Compose Specification.
+
+// A project is a set of Compose files, of which each overrides those before it.
+type project struct {
+	files []*yamlfile.Node
+	// dir is that of the first file, to which all paths are relative.
+	dir string
+	// vars are those of .env, for interpolation. dotEnv has what reading it has found.
+	vars   environment
+	dotEnv *member
+}
+
+func (r *reader) readCompose() *member {
+	p := project{files: r.composeFiles, dir: filepath.Dir(r.composeFiles[0].File), vars: environment{}}
+	p.dotEnv = r.newMember()
+	p.dotEnv.readProjectVariables(p)
+
+	defined := map[string]*yamlfile.Node{}
+	for _, file := range p.files {
+		services := file.Get("services")
+		if file.Get("include") != nil {
+			return r.failure("%s: sunder does not follow include; give the output of docker compose config", file.File)
+		}
+		if !services.Is(yamlfile.Mapping) {
+			return r.failure("%s: expected services, as in the other Compose documents", placeOf(file))
+		}
+		maps.Copy(defined, services.Map)
+	}
+
+	var candidates []candidate
+	for _, name := range slices.Sorted(maps.Keys(defined)) {
+		c := candidate{member: r.newMember(), container: name}
+		c.name = "service " + printable(name)
+		c.explicit = c.startService(p, name)
+		c.finish()
+		candidates = append(candidates, c)
+		if !r.spend(100+len(p.files), c.place) {
+			break
+		}
+	}
+	m := r.choose(candidates)
+	m.problems = append(p.dotEnv.problems, m.problems...)
+	m.Warnings = append(p.dotEnv.Warnings, m.Warnings...)
+	for _, name := range slices.Sorted(maps.Keys(p.vars)) {
+		isUsed := slices.ContainsFunc(candidates, func(c candidate) bool { return c.referenced[name] })
+		arrives := slices.ContainsFunc(m.Env, func(v Variable) bool { return v.Name == name })
+		if !isUsed && !arrives && (strings.HasPrefix(name, r.server.Prefix) || len(r.envFiles) > 0) {
+			m.omit(name, "Compose uses it only for interpolation, and the service does not refer to it")
+		}
+	}
+	return m
+}
+
+// readProjectVariables reads the variables for interpolation: those of .env, and then those of the given environment
+// files that no service names.
+func (m *member) readProjectVariables(p project) {
+	read := func(file File) { m.readDotEnv(p.vars, file, nil) }
+	name := filepath.Join(p.dir, ".env")
+	if !slices.ContainsFunc(m.envFiles, func(file File) bool { return filepath.Base(file.Name) == ".env" }) {
+		switch text, err := readNamedFile(name); {
+		case err == nil:
+			m.warn("%s was read from this machine, as Compose would", name)
+			m.readEnvFile(File{name, text}, read)
+		case !errors.Is(err, fs.ErrNotExist):
+			m.problem("%w", err)
+		}
+	}
+	named := map[string]bool{}
+	for _, file := range p.files {
+		if services := file.Get("services"); services != nil {
+			for _, service := range services.Map {
+				for _, entry := range oneOrMany(service.Get("env_file")) {
+					named[path.Base(cmp.Or(entry.Text, entry.TextAt("path")))] = true
+				}
+			}
+		}
+	}
+	for _, file := range m.envFiles {
+		if base := filepath.Base(file.Name); base == ".env" || !named[base] {
+			m.readEnvFile(file, read)
+		}
+	}
+}
+
+func oneOrMany(n *yamlfile.Node) []*yamlfile.Node {
+	switch {
+	case n.Is(yamlfile.Null):
+		return nil
+	case n.Is(yamlfile.List):
+		return n.List
+	}
+	return []*yamlfile.Node{n}
+}
+
+// layers returns the definitions of a service in some files, each after those that it extends.
+func (m *member) layers(files []*yamlfile.Node, name string) (layers []*yamlfile.Node) {
+	for _, file := range files {
+		service := file.Get("services", name)
+		if service == nil {
+			continue
+		}
+		if service.Tag == "!reset" || service.Tag == "!override" {
+			layers = nil
+		}
+		extends := service.Get("extends")
+		base := cmp.Or(extends.TextAt(), extends.TextAt("service"))
+		switch {
+		case extends == nil:
+		case extends.Get("file") != nil, file.Get("services", base) == nil:
+			m.problem("%s: sunder follows extends only within a file; give the output of docker compose config",
+				placeOf(extends))
+		case m.enter(placeOf(extends)):
+			layers = append(layers, m.layers([]*yamlfile.Node{file}, base)...)
+			m.leave()
+		}
+		layers = append(layers, service)
+	}
+	return layers
+}
+
+// valuesOf returns the values of a key in the layers, since the last one that discards those before it.
+func valuesOf(layers []*yamlfile.Node, key string) (values []*yamlfile.Node) {
+	for _, layer := range layers {
+		switch value := layer.Get(key); {
+		case value == nil:
+		case value.Tag == "!reset":
+			values = nil
+		case value.Tag == "!override":
+			values = []*yamlfile.Node{value}
+		default:
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// lastOf returns the value of a key that is replaced, and not merged, or nil.
+func lastOf(layers []*yamlfile.Node, key string) *yamlfile.Node {
+	values := valuesOf(layers, key)
+	if len(values) == 0 {
+		return nil
+	}
+	return values[len(values)-1]
+}
+
+// startService follows a service's command, and reports whether that names a program.
+func (m *member) startService(p project, name string) (explicit bool) {
+	layers := m.layers(p.files, name)
+	m.place = placeOf(layers[0])
+	if image := lastOf(layers, "image"); image != nil {
+		m.image = m.interpolate(valueOf(image), p.vars).Text
+	}
+	env := environment{}
+	for _, list := range valuesOf(layers, "env_file") {
+		for _, entry := range oneOrMany(list) {
+			m.readServiceEnvFile(p, entry, env)
+		}
+	}
+	for _, n := range valuesOf(layers, "environment") {
+		m.readServiceEnvironment(p, n, env)
+	}
+	for _, list := range valuesOf(layers, "configs") {
+		for _, entry := range oneOrMany(list) {
+			m.mountConfig(p, entry)
+		}
+	}
+	words := func(key string) (words []Value) {
+		n := lastOf(layers, key)
+		if n.Is(yamlfile.Scalar) {
+			return m.splitWords(m.interpolate(valueOf(n), p.vars))
+		}
+		for _, word := range m.list(&yamlfile.Node{Map: map[string]*yamlfile.Node{key: n}}, key, yamlfile.Scalar) {
+			words = append(words, m.interpolate(valueOf(word), p.vars))
+		}
+		return words
+	}
+	return m.startContainer(words("entrypoint"), words("command"), env, true)
+}
+
+func (m *member) readServiceEnvironment(p project, n *yamlfile.Node, env environment) {
+	const expected = "%s: environment: expected a mapping of names to texts, or a list of NAME=VALUE"
+	if n.Is(yamlfile.Scalar) {
+		m.problem(expected, placeOf(n))
+	}
+	for _, entry := range n.List {
+		if !entry.Is(yamlfile.Scalar) {
+			m.problem(expected, placeOf(entry))
+			continue
+		}
+		m.assignOrInherit(env, m.interpolate(valueOf(entry), p.vars), p.vars)
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.Map)) {
+		switch value := n.Map[name]; {
+		case value.Tag == "!reset":
+			m.unset(env, name, "a later file resets it")
+		case value.Is(yamlfile.Null):
+			m.assignOrInherit(env, Value{Text: name, Place: placeOf(value)}, p.vars)
+		case value.Is(yamlfile.Scalar):
+			m.set(env, name, variable{Value: m.interpolate(valueOf(value), p.vars)})
+		default:
+			m.problem(expected, placeOf(value))
+		}
+	}
+}
+
+func (m *member) readServiceEnvFile(p project, entry *yamlfile.Node, env environment) {
+	name := m.interpolate(Value{Text: cmp.Or(entry.Text, entry.TextAt("path")), Place: placeOf(entry)}, p.vars).Text
+	read := func(file File) { m.readDotEnv(env, file, p.vars) }
+	if entry.TextAt("format") == "raw" {
+		read = func(file File) { m.readDockerEnvFile(env, file, p.vars) }
+	}
+	if i := slices.IndexFunc(m.envFiles, func(f File) bool { return filepath.Base(f.Name) == path.Base(name) }); i >= 0 {
+		m.readEnvFile(m.envFiles[i], read)
+		return
+	}
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(p.dir, name)
+	}
+	if !m.spend(1000, m.place) {
+		return
+	}
+	switch text, err := readNamedFile(name); {
+	case err == nil:
+		m.warn("the service's env_file %s was read from this machine", printable(name))
+		m.readEnvFile(File{name, text}, read)
+	case errors.Is(err, fs.ErrNotExist) && entry.TextAt("required") == "false":
+		m.lack("the service's env_file %s is not on this machine; add a copy with --server-config", printable(name))
+	default:
+		m.problem("%s: env_file: %w; add a copy of the same name with --server-config", placeOf(entry), err)
+	}
+}
+
+func (m *member) mountConfig(p project, entry *yamlfile.Node) {
+	name := cmp.Or(entry.Text, entry.TextAt("source"))
+	target := path.Join("/", cmp.Or(entry.TextAt("target"), name))
+	m.spend(len(p.files), m.place)
+	for _, file := range p.files {
+		content := file.Get("configs", name, "content")
+		if content == nil {
+			continue
+		}
+		if text := m.interpolate(valueOf(content), p.vars); text.Unknown == "" {
+			m.Mounted[target] = File{fmt.Sprintf("%s (%s)", text.Place, printable(name)), text.Text}
+		} else {
+			m.problem("%s: a part of the config %s comes from %s; set it in .env", text.Place, printable(name), text.Unknown)
+		}
+	}
+}
+
+// composeReference matches what follows a dollar sign: a name, or a brace, a name and an operator or the closing brace.
+var composeReference = regexp.MustCompile(`^(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?]))`)
+
+// interpolate replaces $NAME, ${NAME}, their forms with defaults, and $$. The shell that runs Compose may set a variable
+// that the files lack, so one without a default is unknown.
+func (m *member) interpolate(v Value, vars environment) Value {
+	if !m.spend(len(v.Text), v.Place) || !m.enter(v.Place) {
+		return Value{}
+	}
+	defer m.leave()
+	var b builder
+	for text := v.Text; text != ""; {
+		before, rest, found := strings.Cut(text, "$")
+		b.WriteString(before)
+		match := composeReference.FindStringSubmatch(rest)
+		switch {
+		case !found:
+		case match == nil && strings.HasPrefix(rest, "{"):
+			m.problem("%s: Compose cannot interpolate an expression here; write $$ for a dollar sign", v.Place)
+		case match == nil:
+			b.WriteByte('$')
+			rest = strings.TrimPrefix(rest, "$")
+		default:
+			rest = rest[len(match[0]):]
+			value, isSet := m.lookup(vars, match[1]+match[2], v.Place)
+			if op := match[3]; op != "" && op != "}" {
+				var operand string
+				var closed bool
+				if operand, rest, closed = cutAtBrace(rest); !closed {
+					m.problem("%s: a brace after a dollar sign is not closed", v.Place)
+				}
+				isAbsent := !isSet || op[0] == ':' && value.Text == ""
+				switch op = strings.TrimPrefix(op, ":"); {
+				case op == "-" && isAbsent, op == "+" && !isAbsent:
+					value = m.interpolate(v.with(operand), vars)
+				case op == "+":
+					value = Value{}
+				}
+			}
+			b.add(value)
+		}
+		text = rest
+	}
+	return b.value(v.Place)
+}
+
+// cutAtBrace cuts a text at the brace that closes one before it.
+func cutAtBrace(text string) (inside, rest string, found bool) {
+	depth := 0
+	for i := range len(text) {
+		switch {
+		case text[i] == '{':
+			depth++
+		case text[i] == '}' && depth == 0:
+			return text[:i], text[i+1:], true
+		case text[i] == '}':
+			depth--
+		}
+	}
+	return "", "", false
+}
+
+var (
+	// dotEnvLine has the groups name, separator, and a value in double quotes, in single quotes or bare.
+	dotEnvLine = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*(?:([=:])[ \t]*` +
+		`(?:"((?s:\\.|[^"\\])*)"|'((?s:\\.|[^'\\])*)'|([^"'\s].*?)?))??[ \t]*(?:[ \t]#.*)?(?:\n|$)`)
+	dotEnvEscapes = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\\`, `\`, `\"`, `"`, `\$`, `$$`)
+)
+
+// readDotEnv reads an environment file as Compose does. References see the project's variables, and then its own.
+func (m *member) readDotEnv(env environment, file File, project environment) {
+	visible := m.clone(env)
+	maps.Copy(visible, m.clone(project))
+	for line, text := 1, file.Text; text != ""; {
+		place := fmt.Sprintf("%s:%d", file.Name, line)
+		first, rest, _ := strings.Cut(text, "\n")
+		if first = strings.TrimSpace(first); first == "" || first[0] == '#' {
+			line, text = line+1, rest
+			continue
+		}
+		match := dotEnvLine.FindStringSubmatch(text)
+		if match == nil {
+			m.problem("%s: expected NAME=VALUE, with all quotes closed", place)
+			return
+		}
+		name := match[1]
+		switch value := (Value{Place: place}); {
+		case match[2] == "":
+			m.assignOrInherit(env, value.with(name), project)
+		case match[4] != "":
+			m.set(env, name, variable{Value: value.with(strings.ReplaceAll(match[4], `\'`, `'`))})
+		default:
+			value = m.interpolate(value.with(dotEnvEscapes.Replace(match[3])+match[5]), visible)
+			m.set(env, name, variable{Value: value})
+		}
+		if _, ok := project[name]; !ok {
+			visible[name] = env[name]
+		}
+		line += strings.Count(match[0], "\n")
+		text = text[len(match[0]):]
+	}
+}
