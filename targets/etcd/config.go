@@ -67,7 +67,13 @@ func leftOut(reason string) fate { return fate{source: history.Removed, reason: 
 
 // readConfig reads the files of a deployment, and refuses it if one of the versions would.
 func readConfig(paths, versions []string, auth bool) (*config, error) {
-	launch, problems := forms.Read(paths, forms.Server{Program: "etcd", Prefix: envPrefix})
+	launch, problems := forms.Read(paths, forms.Server{
+		Program:   "etcd",
+		Prefix:    envPrefix,
+		PerMember: slices.Concat(placedSettings, deploy.Filter{"*-urls", "*-file", "wal-dir"}),
+		Identity:  deploy.Filter{"initial-cluster", "initial-cluster-token", "discovery*"},
+		IsSwitch:  func(flag string) bool { return knownFlags[flag].kind == boolKind },
+	})
 	c := &config{auth: auth, incomplete: launch.Incomplete, leftOut: launch.LeftOut, warnings: launch.Warnings}
 	for _, name := range versions {
 		v, _ := parse(name) // New has validated it
