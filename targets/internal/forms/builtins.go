@@ -213,7 +213,7 @@ func (s *shell) redirect(statement *syntax.Stmt) {
 		switch {
 		case isKnown && r.Op == syntax.RdrOut && (!existed || old.Text == text) && !strings.HasPrefix(name, "/dev/"):
 			s.Mounted[name] = File{s.at(statement) + " (" + printable(name) + ")", text}
-		case existed:
+		case existed, isConfiguration(name):
 			delete(s.Mounted, name)
 			s.lack("%s: the script writes %s, so its content is not known", s.at(statement), printable(name))
 		}

@@ -14,8 +14,10 @@ import (
 type candidate struct {
 	*member
 	// container is its own name. isSet says that it has several replicas, and so is a whole cluster.
-	container       string
-	isSet, stateful bool
+	container string
+	isSet     bool
+	// isPreferred marks a StatefulSet, and a service that starts without a profile.
+	isPreferred bool
 	// explicit says that its command names the program. Otherwise the image's entry point is taken to be the server.
 	explicit bool
 }
@@ -74,10 +76,10 @@ func (r *reader) choose(all []candidate) *member {
 	if r.server.IsMember != nil {
 		servers = prefer(servers, func(c candidate) bool { return r.server.IsMember(c.Launch) })
 	}
-	members := prefer(servers, func(c candidate) bool { return c.stateful })
+	members := prefer(servers, func(c candidate) bool { return c.isPreferred })
 	tested := members[0]
 	if len(members) < len(servers) {
-		others := slices.DeleteFunc(servers, func(c candidate) bool { return c.stateful })
+		others := slices.DeleteFunc(servers, func(c candidate) bool { return c.isPreferred })
 		tested.warn("%s is tested, and not %s", tested.name, namesOf(others))
 	}
 	for _, other := range members[1:] {

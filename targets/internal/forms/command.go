@@ -16,9 +16,12 @@ var (
 	engines = strings.Fields(`docker podman nerdctl`)
 	// wrappers run a command that is among their arguments.
 	wrappers = strings.Fields(`busybox chpst chroot chrt daemonize dumb-init flock gosu ionice ip nice nohup nsenter
-		numactl prlimit runuser s6-setuidgid setpriv setsid setuidgid stdbuf su su-exec sudo systemd-cat taskset timeout tini`)
+		numactl prlimit runuser s6-setuidgid setpriv setsid setuidgid stdbuf su su-exec sudo systemd-cat
+		taskset timeout tini`)
+	starters = slices.Concat(shells, engines, wrappers, []string{"env"})
 	// informational are the arguments with which a server prints something and exits.
 	informational = strings.Fields(`--version -version --help -help -h`)
+	programName   = regexp.MustCompile(`^(/\S*bin/)?[a-z][\w-]*$`)
 	// assignmentWord matches an argument that sets a variable.
 	assignmentWord = regexp.MustCompile(`(?s)^(?:-e=?|--env=|--set-env=|--setenv=)?([A-Za-z_]\w*)=(.*)`)
 )
@@ -47,7 +50,10 @@ func (m *member) run(argv []Value, env environment, alone bool) {
 		m.runEngine(args, env, alone)
 	case isEntryPoint(name) && len(args) > 0 && args[0].Text == m.server.Subcommand:
 		m.call(args, env, argv[0].Place)
-	case alone, isEntryPoint(name), slices.Contains(wrappers, name):
+	case isEntryPoint(name), slices.Contains(wrappers, name):
+		m.runWrapper(name, args, env, alone)
+	case alone:
+		m.guessed = true
 		m.runWrapper(name, args, env, alone)
 	}
 }
@@ -79,7 +85,7 @@ func (m *member) runWrapper(wrapper string, args []Value, env environment, alone
 	isCommand := func(word string) bool {
 		name := path.Base(word)
 		_, hasScript := m.findScript(word)
-		isKnown := name == m.server.Program || name == "env" || slices.Contains(slices.Concat(shells, engines, wrappers), name)
+		isKnown := name == m.server.Program || slices.Contains(starters, name)
 		return (hasScript || isKnown) && !strings.ContainsAny(word, "=:")
 	}
 	if i := slices.IndexFunc(args, func(v Value) bool { return v.Text == "-c" }); i >= 0 && wrapper == "su" {
@@ -94,6 +100,9 @@ func (m *member) runWrapper(wrapper string, args []Value, env environment, alone
 		// A user, a lock or a log may have the server's name, too.
 		followsOption := i > 0 && args[i-1].Text != "--" && m.awaitsValue(args[i-1].Text)
 		if !isCommand(arg.Text) {
+			if !alone && !followsOption && programName.MatchString(arg.Text) && wrapper != "ip" {
+				return // it runs another program, as in timeout 5 ping etcd
+			}
 			continue
 		}
 		if !followsOption || !slices.ContainsFunc(args[i+1:], func(v Value) bool { return isCommand(v.Text) }) {
@@ -204,7 +213,7 @@ func (m *member) startContainer(entryPoint, args []Value, env environment, mayBe
 	switch {
 	case len(argv) > 0 && !strings.HasPrefix(argv[0].Text, "-") && argv[0].Text != m.server.Subcommand:
 		m.run(argv, env, mayBeServer)
-		return true
+		return !m.guessed
 	case !mayBeServer:
 	case len(argv) == 0:
 		m.startWithoutCommand(env)
@@ -231,8 +240,8 @@ func (m *member) startWithoutCommand(env environment) {
 
 // engineSwitches are the options of docker run and podman run that take no value.
 var engineSwitches = regexp.MustCompile(`^(-[ditPq]+|--(detach|disable-content-trust|env-host|http-proxy|init|` +
-	`interactive|no-healthcheck|no-hosts|oom-kill-disable|privileged|publish-all|quiet|read-only|read-only-tmpfs|replace|` +
-	`rm|rmi|sig-proxy|tls-verify|tty|use-api-socket))$`)
+	`interactive|no-healthcheck|no-hosts|oom-kill-disable|privileged|publish-all|quiet|read-only|read-only-tmpfs|` +
+	`replace|rm|rmi|sig-proxy|tls-verify|tty|use-api-socket))$`)
 
 // runEngine follows docker run and its like. The container gets only the variables that the options name.
 func (m *member) runEngine(args []Value, host environment, alone bool) {

@@ -49,6 +49,7 @@ func (r *reader) readCompose() *member {
 		c := candidate{member: r.newMember(), container: name}
 		c.name = "service " + printable(name)
 		c.explicit = c.startService(p, name)
+		c.isPreferred = defined[name].Get("profiles") == nil
 		c.finish()
 		candidates = append(candidates, c)
 		if !r.spend(100+len(p.files), c.place) {
@@ -73,7 +74,7 @@ func (r *reader) readCompose() *member {
 func (m *member) readProjectVariables(p project) {
 	read := func(file File) { m.readDotEnv(p.vars, file, nil) }
 	name := filepath.Join(p.dir, ".env")
-	if !slices.ContainsFunc(m.envFiles, func(file File) bool { return filepath.Base(file.Name) == ".env" }) {
+	if len(m.envFilesNamed(name)) == 0 {
 		switch text, err := readNamedFile(name); {
 		case err == nil:
 			m.warn("%s was read from this machine, as Compose would", name)
@@ -181,6 +182,11 @@ func (m *member) startService(p project, name string) (explicit bool) {
 			m.mountConfig(p, entry)
 		}
 	}
+	for _, list := range valuesOf(layers, "volumes") {
+		for _, entry := range oneOrMany(list) {
+			m.mountScript(entry)
+		}
+	}
 	words := func(key string) (words []Value) {
 		n := lastOf(layers, key)
 		if n.Is(yamlfile.Scalar) {
@@ -226,12 +232,13 @@ func (m *member) readServiceEnvFile(p project, entry *yamlfile.Node, env environ
 	if entry.TextAt("format") == "raw" {
 		read = func(file File) { m.readDockerEnvFile(env, file, p.vars) }
 	}
-	if i := slices.IndexFunc(m.envFiles, func(f File) bool { return filepath.Base(f.Name) == path.Base(name) }); i >= 0 {
-		m.readEnvFile(m.envFiles[i], read)
-		return
-	}
 	if !filepath.IsAbs(name) {
 		name = filepath.Join(p.dir, name)
+	}
+	if given := m.envFilesNamed(name); len(given) > 0 {
+		exact := slices.IndexFunc(given, func(f File) bool { return filepath.Clean(f.Name) == name })
+		m.readEnvFile(given[max(exact, 0)], read)
+		return
 	}
 	if !m.spend(1000, m.place) {
 		return
@@ -244,6 +251,15 @@ func (m *member) readServiceEnvFile(p project, entry *yamlfile.Node, env environ
 		m.lack("the service's env_file %s is not on this machine; add a copy with --server-config", printable(name))
 	default:
 		m.problem("%s: env_file: %w; add a copy of the same name with --server-config", placeOf(entry), err)
+	}
+}
+
+// mountScript puts a given script where a volume has a file of its name.
+func (m *member) mountScript(volume *yamlfile.Node) {
+	source, target, _ := strings.Cut(volume.Text, ":")
+	target, _, _ = strings.Cut(target, ":")
+	if script, ok := m.findScript(cmp.Or(source, volume.TextAt("source"))); ok {
+		m.Mounted[path.Join("/", cmp.Or(target, volume.TextAt("target")))] = script
 	}
 }
 
@@ -267,8 +283,8 @@ func (m *member) mountConfig(p project, entry *yamlfile.Node) {
 // composeReference matches what follows a dollar sign: a name, or a brace, a name and an operator or the closing brace.
 var composeReference = regexp.MustCompile(`^(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?]))`)
 
-// interpolate replaces $NAME, ${NAME}, their forms with defaults, and $$. The shell that runs Compose may set a variable
-// that the files lack, so one without a default is unknown.
+// interpolate replaces $NAME, ${NAME}, their forms with defaults, and $$. The shell that runs Compose may set a
+// variable that the files lack, so one without a default is unknown.
 func (m *member) interpolate(v Value, vars environment) Value {
 	if !m.spend(len(v.Text), v.Place) || !m.enter(v.Place) {
 		return Value{}

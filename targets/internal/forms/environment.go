@@ -23,10 +23,10 @@ var (
 	heading        = regexp.MustCompile(`^\[[^\]]*\]$`)
 )
 
-// readGivenEnvFiles reads all environment files that the user gave, by some rules.
-func (m *member) readGivenEnvFiles(env environment, read func(environment, File)) {
-	for _, file := range m.envFiles {
-		m.readEnvFile(file, func(file File) { read(env, file) })
+// inherit begins an environment with some files that nothing refers to.
+func (m *member) inherit(env environment, files []File) {
+	for _, file := range files {
+		m.readEnvFile(file, func(file File) { m.readLooseEnvFile(env, file) })
 	}
 }
 
@@ -40,32 +40,28 @@ func (m *member) readEnvFile(file File, read func(File)) {
 // readEnvFileAt reads the given files that stand for one at a path: those of the same name, or else those that stand
 // for no other yet. It reports whether there were any.
 func (m *member) readEnvFileAt(name string, read func(File)) bool {
-	hasName := func(file File) bool { return filepath.Base(file.Name) == path.Base(name) }
-	byName := slices.ContainsFunc(m.envFiles, hasName)
-	found := false
-	for _, file := range m.envFiles {
-		key := "stands for: " + file.Name + " " + name
-		if hasName(file) || m.said[key] || !byName && !m.used[file.Name] {
-			m.said[key] = true
-			found = true
-			m.readEnvFile(file, read)
-		}
+	files := m.standIns[name]
+	if len(files) == 0 {
+		files = m.envFilesNamed(name)
 	}
-	return found
+	if len(files) == 0 {
+		files = m.unusedEnvFiles()
+	}
+	m.standIns[name] = files
+	for _, file := range files {
+		m.readEnvFile(file, read)
+	}
+	return len(files) > 0
 }
 
-// onlyAssignments reports whether a text is an environment file, although it may look like a script.
-func onlyAssignments(text string) bool {
-	for text != "" {
-		first, rest, _ := strings.Cut(text, "\n")
-		if match := looseAssignment.FindString(text); match != "" {
-			rest = text[len(match):]
-		} else if !isBlankOrComment(first) {
-			return false
-		}
-		text = rest
-	}
-	return true
+func (m *member) envFilesNamed(name string) []File {
+	return slices.DeleteFunc(slices.Clone(m.envFiles), func(f File) bool {
+		return filepath.Base(f.Name) != path.Base(name)
+	})
+}
+
+func (m *member) unusedEnvFiles() []File {
+	return slices.DeleteFunc(slices.Clone(m.envFiles), func(f File) bool { return m.used[f.Name] })
 }
 
 func isBlankOrComment(line string) bool {
@@ -79,8 +75,15 @@ func (m *member) readLooseEnvFile(env environment, file File) {
 		place := fmt.Sprintf("%s:%d", file.Name, line)
 		if match := looseAssignment.FindStringSubmatch(text); match != nil {
 			words, _ := shellquote.Split(strings.ReplaceAll(match[2], "\\\n", "")) // the pattern admits only closed quotes
-			value := Value{Text: strings.Join(words, " "), Place: place}
-			m.set(env, match[1], variable{Value: m.expandLoosely(value, env)})
+			assignments := []string{match[1] + "=" + strings.Join(words, " ")}
+			isExport := strings.Fields(match[0])[0] == "export"
+			if isExport && len(words) > 1 && !slices.ContainsFunc(words[1:], isNoAssignment) {
+				assignments = append([]string{match[1] + "=" + words[0]}, words[1:]...)
+			}
+			for _, assignment := range assignments {
+				name, value, _ := strings.Cut(assignment, "=")
+				m.set(env, name, variable{Value: m.expandLoosely(Value{Text: value, Place: place}, env)})
+			}
 			line += strings.Count(match[0], "\n")
 			text = text[len(match[0]):]
 			continue
@@ -94,6 +97,11 @@ func (m *member) readLooseEnvFile(env environment, file File) {
 		}
 		line, text = line+1, rest
 	}
+}
+
+func isNoAssignment(word string) bool {
+	name, _, hasValue := strings.Cut(word, "=")
+	return !hasValue || !variableName.MatchString(name)
 }
 
 func (m *member) expandLoosely(v Value, env environment) Value {

@@ -128,8 +128,7 @@ func (r *reader) claimEnvFiles() {
 			if first != nil {
 				return strings.Contains(unit.Text, "$"+first[1]) || strings.Contains(unit.Text, "${"+first[1]+"}")
 			}
-			isOwn := slices.Contains([]string{".hcl", ".json", ".yaml", ".yml"}, filepath.Ext(file.Name))
-			return text == "" && !isOwn && strings.Contains(unit.Text, "EnvironmentFile")
+			return text == "" && !isConfiguration(file.Name) && strings.Contains(unit.Text, "EnvironmentFile")
 		})
 		if isClaimed {
 			r.envFiles = append(r.envFiles, file)
@@ -138,17 +137,20 @@ func (r *reader) claimEnvFiles() {
 	})
 }
 
+// isConfiguration reports whether a file is named like a server's own.
+func isConfiguration(name string) bool {
+	return slices.Contains([]string{".hcl", ".json", ".yaml", ".yml"}, filepath.Ext(name))
+}
+
 // readHost reads a deployment without an orchestrator: a unit, a start script or only environment files.
 func (r *reader) readHost() *member {
-	m := r.withEnvFiles(func(m *member, inherit bool) {
+	m := r.withEnvFiles(func(m *member, inherited []File) {
 		env := environment{}
 		if len(r.units) > 0 {
-			m.startUnit(env, inherit)
+			m.startUnit(env, inherited)
 			return
 		}
-		if inherit {
-			m.readGivenEnvFiles(env, m.readLooseEnvFile)
-		}
+		m.inherit(env, inherited)
 		if len(r.scripts) == 0 {
 			m.startWithoutCommand(env)
 			return
@@ -159,14 +161,14 @@ func (r *reader) readHost() *member {
 	return m.requireCall()
 }
 
-// withEnvFiles reads a member. The given environment files stand for those that its files refer to. If they refer to
-// none, it is read again with inherit set, to begin with their variables.
-func (r *reader) withEnvFiles(start func(m *member, inherit bool)) *member {
+// withEnvFiles reads a member. The given environment files stand for those that its files refer to. If some are left
+// over, it is read again, and inherits their variables.
+func (r *reader) withEnvFiles(start func(m *member, inherited []File)) *member {
 	m := r.newMember()
-	start(m, false)
-	if len(r.envFiles) > 0 && !slices.ContainsFunc(r.envFiles, func(f File) bool { return m.used[f.Name] }) {
+	start(m, nil)
+	if unused := m.unusedEnvFiles(); len(unused) > 0 {
 		m = r.newMember()
-		start(m, true)
+		start(m, unused)
 	}
 	m.finish()
 	return m

@@ -68,10 +68,10 @@ func (r *reader) readManifests() *member {
 		}
 		for _, container := range containers {
 			replicas := resource.TextAt("spec", "replicas")
-			c := candidate{container: container.TextAt("name"), stateful: kind == "StatefulSet"}
+			c := candidate{container: container.TextAt("name"), isPreferred: kind == "StatefulSet"}
 			c.isSet = replicas != "" && replicas != "0" && replicas != "1"
-			c.member = r.withEnvFiles(func(m *member, inherit bool) {
-				c.explicit = m.startPod(p, container, inherit)
+			c.member = r.withEnvFiles(func(m *member, inherited []File) {
+				c.explicit = m.startPod(p, container, inherited)
 			})
 			c.name = describe(resource)
 			if len(containers) > 1 {
@@ -110,13 +110,11 @@ func (r *reader) isCustomResource(resource *yamlfile.Node) bool {
 }
 
 // startPod follows a container's command, and reports whether that names a program.
-func (m *member) startPod(p pod, container *yamlfile.Node, inherit bool) (explicit bool) {
+func (m *member) startPod(p pod, container *yamlfile.Node, inherited []File) (explicit bool) {
 	m.place = placeOf(container)
 	m.image = container.TextAt("image")
 	env := environment{}
-	if inherit {
-		m.readGivenEnvFiles(env, m.readLooseEnvFile)
-	}
+	m.inherit(env, inherited)
 	for _, source := range m.list(container, "envFrom", yamlfile.Mapping) {
 		m.readEnvFrom(p, source, env)
 	}
@@ -174,7 +172,8 @@ func (m *member) data(p pod, kind, name string) (_ map[string]Value, ok bool) {
 	stores := p.stores[[2]string{kind, name}]
 	m.spend(len(stores), m.place)
 	for _, store := range slices.Backward(stores) { // a later one is applied over an earlier one
-		if namespace := store.TextAt("metadata", "namespace"); namespace != "" && p.namespace != "" && namespace != p.namespace {
+		namespace := store.TextAt("metadata", "namespace")
+		if namespace != "" && p.namespace != "" && namespace != p.namespace {
 			continue
 		}
 		data := map[string]Value{}
@@ -278,7 +277,8 @@ func (m *member) mountVolumes(p pod, container *yamlfile.Node) {
 	for _, mount := range m.list(container, "volumeMounts", yamlfile.Mapping) {
 		volume := volumes[mount.TextAt("name")]
 		files := map[string]File{}
-		for _, source := range append([]*yamlfile.Node{volume}, m.list(volume.Get("projected"), "sources", yamlfile.Mapping)...) {
+		projected := m.list(volume.Get("projected"), "sources", yamlfile.Mapping)
+		for _, source := range append([]*yamlfile.Node{volume}, projected...) {
 			m.project(p, "ConfigMap", source.Get("configMap"), files)
 			m.project(p, "Secret", source.Get("secret"), files)
 		}

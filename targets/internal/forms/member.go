@@ -25,6 +25,10 @@ type member struct {
 	referenced map[string]bool
 	// used has the names of the given files that were read, and running those of the scripts that are being read.
 	used, running map[string]bool
+	// standIns has the files that were read for an environment file, by its path in the deployment.
+	standIns map[string][]File
+	// guessed says that an unknown program was taken for a wrapper.
+	guessed bool
 	// gaps are warnings about what the files lack. They matter only if the server starts after them.
 	gaps  []string
 	said  map[string]bool
@@ -59,6 +63,7 @@ func (r *reader) newMember() *member {
 		referenced: map[string]bool{},
 		used:       map[string]bool{},
 		running:    map[string]bool{},
+		standIns:   map[string][]File{},
 		said:       map[string]bool{},
 	}
 }

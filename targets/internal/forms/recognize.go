@@ -48,7 +48,8 @@ var (
 		`([a-z]{1,2}|[a-z]{4,})\s+\}\})`)
 	dockerfile = regexp.MustCompile(`^\s*(ARG .*\s+)*FROM\s+[^\s=]`)
 	nomadJob   = regexp.MustCompile(`(?m)^job\s+"[^"\n]*"\s*\{`)
-	terraform  = regexp.MustCompile(`(?m)^((resource|data)\s+"\w+"\s+"[\w-]+"|(module|provider|variable)\s+"[\w-]+"|terraform)\s*\{`)
+	terraform  = regexp.MustCompile(`(?m)^((resource|data)\s+"\w+"\s+"[\w-]+"|` +
+		`(module|provider|variable)\s+"[\w-]+"|terraform)\s*\{`)
 )
 
 func unsupported(file File, what, advice string) recognition {
@@ -127,7 +128,8 @@ func isEnvironment(text string, server Server) bool {
 	case opensBlock.MatchString(text):
 		return false
 	}
-	ofServer := regexp.MustCompile(`(?m)^[ \t]*(export\s+)?(` + regexp.QuoteMeta(server.Prefix) + `\w+|DAEMON_ARGS)[ \t]*=`)
+	prefix := regexp.QuoteMeta(server.Prefix)
+	ofServer := regexp.MustCompile(`(?m)^[ \t]*(export\s+)?(` + prefix + `\w+|DAEMON_ARGS)[ \t]*=`)
 	return first[2] == strings.ToUpper(first[2]) && first[3] == "" || ofServer.MatchString(text)
 }
 

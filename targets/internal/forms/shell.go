@@ -73,11 +73,29 @@ func (r shallowReader) Read(p []byte) (int, error) {
 	return r.Reader.Read(p)
 }
 
+func parseScript(text string) (*syntax.File, error) {
+	return syntax.NewParser().Parse(shallowReader{strings.NewReader(text)}, "")
+}
+
+// onlyAssignments reports whether a script is an environment file.
+func onlyAssignments(text string) bool {
+	file, err := parseScript(text)
+	return err == nil && !slices.ContainsFunc(file.Stmts, func(statement *syntax.Stmt) bool {
+		switch c := statement.Cmd.(type) {
+		case *syntax.CallExpr:
+			return len(c.Args) > 0
+		case *syntax.DeclClause:
+			return false
+		}
+		return true
+	})
+}
+
 func (s *shell) runText(text Value, isFile bool) {
 	if !s.spend(len(text.Text), text.Place) {
 		return
 	}
-	file, err := syntax.NewParser().Parse(shallowReader{strings.NewReader(text.Text)}, "")
+	file, err := parseScript(text.Text)
 	var syntaxError syntax.ParseError
 	switch { // the parser's messages quote the script
 	case errors.Is(err, errParserDepth):
@@ -334,6 +352,11 @@ func (s *shell) external(argv []Value) {
 	s.changeFiles(argv)
 	env := s.clone(s.vars)
 	maps.DeleteFunc(env, func(_ string, v variable) bool { return v.local || v.unset || v.list != nil })
+	for name, v := range env {
+		if _, ofScript := s.lost[name]; ofScript && v.Text == Placeholder {
+			env[name] = variable{Value: v.Value, external: true}
+		}
+	}
 	s.run(argv, env, false)
 }
 

@@ -26,7 +26,7 @@ type service struct {
 }
 
 // startUnit follows the command of the given unit.
-func (m *member) startUnit(env environment, inherit bool) {
+func (m *member) startUnit(env environment, inherited []File) {
 	// systemd reads the unit first, and then its drop-ins by name.
 	order := func(file File) string {
 		if filepath.Ext(file.Name) != ".conf" {
@@ -45,9 +45,7 @@ func (m *member) startUnit(env environment, inherit bool) {
 			m.assignOrInherit(env, name, nil)
 		}
 	}
-	if inherit {
-		m.readGivenEnvFiles(env, m.readLooseEnvFile)
-	}
+	m.inherit(env, inherited)
 	m.readUnitEnvFiles(s.envFiles, env)
 	for _, word := range s.unset {
 		if name, value, hasValue := strings.Cut(word.Text, "="); !hasValue || env[name].Text == value {
@@ -244,6 +242,9 @@ func (m *member) readUnitEnvFiles(names []string, env environment) {
 		if given < len(names) {
 			m.lack("the unit names %d environment files, but only the %d that you gave are read", len(names), given)
 		}
+		if len(names) == 1 {
+			m.standIns[strings.TrimPrefix(names[0], "-")] = m.envFiles
+		}
 		for _, file := range inOrderOf(names, m.envFiles) {
 			m.readEnvFile(file, func(file File) { m.readSystemdEnvFile(env, file) })
 		}
@@ -257,6 +258,7 @@ func (m *member) readUnitEnvFiles(names []string, env environment) {
 		switch text, err := readNamedFile(path); {
 		case err == nil:
 			m.warn("the unit's EnvironmentFile %s was read from this machine", printable(path))
+			m.standIns[path] = []File{{path, text}}
 			m.readEnvFile(File{path, text}, func(file File) { m.readSystemdEnvFile(env, file) })
 		case optional && errors.Is(err, fs.ErrNotExist):
 			m.lack("the unit's EnvironmentFile %s is not on this machine; add a copy with --server-config", printable(path))
