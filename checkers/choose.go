@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
@@ -10,8 +11,8 @@ import (
 
 // ForHistory returns the names of the checkers that a history's test description lists. For a history of client
 // operations alone, it returns cycles if any operation is a transaction, bank if any is a transfer, set or counter if
-// any is an add, kv and watch for the requests of a store with revisions, and otherwise linear. If the notes of a run
-// are malformed or lack the description, it returns linear, leader and state.
+// any is an add, kv and watch for the requests of a store with revisions, bank if all are reads of balances, and
+// otherwise linear. If the notes of a run are malformed or lack the description, it returns linear, leader and state.
 func ForHistory(h *history.History) []string {
 	notes := h.Notes()
 	switch {
@@ -38,7 +39,30 @@ func ForHistory(h *history.History) []string {
 	if name == "set" && readsNumbers(h) {
 		name = "counter"
 	}
+	if name == "linear" && onlyReadsBalances(h) {
+		name = "bank"
+	}
 	return []string{name}
+}
+
+// onlyReadsBalances reports whether all calls are reads, and the first that returned something returned a map of
+// numbers, or a list of several. A register that was never written cannot have such a value.
+func onlyReadsBalances(h *history.History) bool {
+	var first []byte
+	for c := range h.Calls() {
+		if c.F() != "read" {
+			return false
+		}
+		if text := c.Answer().Text(); len(first) == 0 && c.Kind() == history.OK && string(text) != "null" {
+			first = text
+		}
+	}
+	var byAccount map[string]float64
+	if json.Unmarshal(first, &byAccount) == nil {
+		return len(byAccount) > 0
+	}
+	var list []float64
+	return json.Unmarshal(first, &list) == nil && len(list) > 1
 }
 
 // readsNumbers reports whether the first read that returned something returned a number.

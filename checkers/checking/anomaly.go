@@ -58,7 +58,7 @@ const (
 const (
 	WrongTotal      = "wrong total"      // the balances of a read do not add up to the bank's total
 	NegativeBalance = "negative balance" // an account is overdrawn
-	WrongAccounts   = "wrong accounts"   // a read has too few or too many accounts, or one without a balance
+	WrongAccounts   = "wrong accounts"   // an account is missing, extra, without a balance, or changed by no transfer
 	WrongBalance    = "wrong balance"    // the total is right, but a final balance does not follow from the transfers
 )
 

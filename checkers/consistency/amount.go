@@ -88,7 +88,7 @@ func (b *balances) add(amount int64) {
 
 // balancesOf reads a map from accounts to balances, or a list of balances, as Jepsen's older tests have it.
 func balancesOf(text []byte) (balances, error) {
-	if b, ok := plainBalances(text); ok {
+	if b, ok := plainBalances(text, nil); ok {
 		return b, nil
 	}
 	var byAccount map[string]json.RawMessage
@@ -110,18 +110,21 @@ func balancesOf(text []byte) (balances, error) {
 	return b, nil
 }
 
-// plainBalances is the fast path of balancesOf, for valid JSON of the form {"0":7,"1":-2}.
-func plainBalances(text []byte) (b balances, ok bool) {
+// plainBalances is the fast path of balancesOf, for valid JSON of the form {"0":7,"1":-2}. It passes each account to
+// visit, unless that is nil.
+func plainBalances(text []byte, visit func(account []byte, balance int64)) (b balances, ok bool) {
 	if len(text) < 2 || text[0] != '{' || text[len(text)-1] != '}' { // the brace ends every loop below
 		return b, false
 	}
 	for i := 1; text[i] == '"'; i++ {
+		name := i + 1
 		for i++; text[i]-'0' <= 9; {
 			i++
 		}
 		if text[i] != '"' || text[i+1] != ':' {
 			break
 		}
+		account := text[name:i]
 		i += 2
 		sign, amount, digits := int64(1), int64(0), 0
 		if text[i] == '-' {
@@ -131,6 +134,9 @@ func plainBalances(text []byte) (b balances, ok bool) {
 			amount = amount*10 + int64(text[i]-'0')
 		}
 		b.add(sign * amount)
+		if visit != nil {
+			visit(account, sign*amount)
+		}
 		if text[i] != ',' {
 			return b, i == len(text)-1
 		}

@@ -8,17 +8,19 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // bank checks Jepsen's invariant of a bank: every read has the same total, and no negative balance. That holds under
-// snapshot isolation, however stale the reads are. If the history says how a bank was opened, a read must also have all
-// accounts, and the balances of a final read must follow from the transfers.
+// snapshot isolation, however stale the reads are, and so does the rule of [idleAccounts]. If the history says how a
+// bank was opened, a read must also have all accounts, and the balances of a final read must follow from the transfers.
 type bank struct {
 	checking.Options
 	model string
@@ -30,10 +32,11 @@ const modelOverdraft = "overdraft"
 const (
 	// votingReads is how many of a bank's first reads decide its total, if the history does not state it. The choice
 	// affects only which read is blamed: the first may be skewed, and most may come after a lost update.
-	votingReads = 15
-	maxAccounts = 1 << 16
-	bankBytes   = 512
-	flowBytes   = 32
+	votingReads  = 15
+	maxAccounts  = 1 << 16
+	bankBytes    = 512
+	flowBytes    = 32
+	accountBytes = 64
 )
 
 type bankState struct {
@@ -44,18 +47,20 @@ type bankState struct {
 	witness int            // a read with the right total, if possible the latest
 	last    []byte         // the answer of the latest read that had accounts
 	flows   []flow         // by account; nil unless the bank has terms and a final read
+	settled time.Duration  // the start of the first final read, if there are flows
 }
 
-// flow is what transfers have done to an account by the final phase.
+// flow is what transfers have done to an account by the first final read.
 type flow struct{ certain, possible change }
 
 type bankCheck struct {
 	audit
 	budget    *budget.Budget
-	fresh     freshness
+	fresh     *freshness
 	overdraft bool
 	initial   *int64
-	banks     []*bankState // by key; nil for one without a read
+	banks     []*bankState   // by key; nil for one without a read
+	idle      []idleAccounts // by key
 
 	reads, transfers, reconciled int
 	// moved says that two reads of some bank differ, and inferred that some total is not stated.
@@ -74,6 +79,7 @@ func (k bank) check(b *budget.Budget, h *history.History) checking.Result {
 	c := &bankCheck{
 		audit: newAudit(h, "bank", "Total of all accounts"), budget: b, fresh: freshnessOf(h, ""),
 		overdraft: k.model == modelOverdraft, initial: initial, banks: make([]*bankState, h.KeyIDs()),
+		idle: make([]idleAccounts, h.KeyIDs()),
 	}
 	for _, pass := range []func(history.Call) error{c.survey, c.checkCall} {
 		for call := range checkutil.Budgeted(b, 0, h.Calls()) {
@@ -87,8 +93,13 @@ func (k bank) check(b *budget.Budget, h *history.History) checking.Result {
 			prose.Count(c.reads, "read"), prose.Count(c.transfers, "acknowledged transfer")).
 			Because(checking.TestedTooLittle))
 	}
-	r := checking.NewTally(c.reads, "read", nil).Passf("the total is constant in %s, over %s",
-		prose.Count(c.reads, "read"), prose.Count(c.transfers, "acknowledged transfer"))
+	tally, unknown := c.fresh.tally(h, "transfer", "bank")
+	if unknown != nil {
+		return c.result(*unknown)
+	}
+	covered := c.transfers - tally.Excused[excuse.UnreadWrite.Name]
+	r := tally.Passf("the total is constant in %s, over %s",
+		prose.Count(c.reads, "read"), prose.Count(covered, "acknowledged transfer"))
 	if c.reconciled > 0 {
 		r.Why += fmt.Sprintf("; the final balances of %s follow from the transfers", prose.Count(c.reconciled, "bank"))
 	}
@@ -98,10 +109,11 @@ func (k bank) check(b *budget.Budget, h *history.History) checking.Result {
 	return c.result(r)
 }
 
-// survey learns from a successful read what to expect of its bank.
+// survey learns from a transfer or a successful read what to expect of its bank.
 func (c *bankCheck) survey(call history.Call) (err error) {
 	switch {
 	case call.F() == "transfer":
+		c.budget.Reserve(accountBytes * c.idle[call.KeyID()].note(call))
 		return nil
 	case call.F() != "read":
 		return fmt.Errorf("the checker bank has no operation %s, only transfer and read", prose.Quote(call.F()))
@@ -118,9 +130,10 @@ func (c *bankCheck) survey(call history.Call) (err error) {
 	switch {
 	case s.terms == nil && c.initial == nil && len(s.votes) < votingReads:
 		s.votes, c.inferred = append(s.votes, call), true
-	case s.terms != nil && s.flows == nil && call.Begin() >= c.fresh.final:
+	case s.terms != nil && s.flows == nil && c.fresh.isFinal(call):
 		c.budget.Reserve(flowBytes * s.terms.Accounts)
 		s.flows = make([]flow, s.terms.Accounts)
+		s.settled = call.Begin()
 		c.reconciled++
 	}
 	return nil
@@ -186,7 +199,7 @@ func (c *bankCheck) book(s *bankState, call history.Call) error {
 	}
 	s.flows[t.From].possible.down -= t.Amount
 	s.flows[t.To].possible.up += t.Amount
-	if call.End() < c.fresh.final {
+	if call.End() < s.settled {
 		s.flows[t.From].certain.down -= t.Amount
 		s.flows[t.To].certain.up += t.Amount
 	}
@@ -207,7 +220,7 @@ func (c *bankCheck) checkRead(s *bankState, read history.Call) error {
 	}
 	c.reads++
 	c.budget.Step(b.accounts)
-	if b == (balances{}) && s.terms != nil && !c.fresh.required(read, false) {
+	if b == (balances{}) && s.terms != nil && !c.fresh.required(read) {
 		return nil // a snapshot from before the bank was opened
 	}
 	c.moved = c.moved || s.last != nil && !bytes.Equal(s.last, text)
@@ -240,8 +253,13 @@ func (c *bankCheck) judge(s *bankState, read history.Call, b balances) (anomaly,
 			fmt.Sprintf("found a balance of %d; if the test allows that, use --checker bank:%s", b.lowest, modelOverdraft)
 	case b.lowest < 0 && !c.overdraft && !s.terms.Overdraft:
 		return checking.NegativeBalance, fmt.Sprintf("found a balance of %d", b.lowest)
-	case s.flows != nil && read.Begin() >= c.fresh.final:
-		return s.reconcile(read)
+	case s.flows != nil && c.fresh.isFinal(read):
+		if anomaly, how := s.reconcile(read); anomaly != "" {
+			return anomaly, how
+		}
+	}
+	if how := c.idle[read.KeyID()].check(read); how != "" {
+		return checking.WrongAccounts, how
 	}
 	return "", ""
 }

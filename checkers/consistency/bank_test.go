@@ -96,6 +96,19 @@ func TestBankOfARun(t *testing.T) {
 	}
 }
 
+func TestEveryFinalReadOfABankCounts(t *testing.T) {
+	read := func(text string, at int) checktest.Call {
+		return checktest.Call{F: "read", Input: `{"accounts":2,"balance":5}`, Output: text, Start: at, End: at + 1, Kind: history.OK}
+	}
+	move := checktest.Call{F: "transfer", Input: `{"from":0,"to":1,"amount":2}`, End: 1, Kind: history.OK}
+	h := runOf(t, history.Test{}, move, read(`{"0":5,"1":5}`, finalAt), read(`{"0":3,"1":7}`, finalAt+2))
+	for _, h := range []*history.History{h, exported(t, h)} {
+		r := checktest.Check(t, "bank", h)
+		require.Equal(t, checking.Invalid, r.Verdict)
+		require.Contains(t, r.Why, "the transfers leave 3 there")
+	}
+}
+
 // bankStep is a transfer or, without an amount, a read.
 type bankStep struct {
 	history.Transfer
@@ -123,10 +136,24 @@ func bankViolated(steps []bankStep) bool {
 		wrong := s.got[0]+s.got[1]+s.got[2] != 12 || slices.Min(s.got[:]) < 0
 		for a, got := range s.got {
 			reached := slices.ContainsFunc(ends, func(e [3]int64) bool { return e[a] <= got }) && slices.ContainsFunc(ends, func(e [3]int64) bool { return e[a] >= got })
-			wrong = wrong || s.final && !reached
+			wrong = wrong || s.final && !reached || changesByItself(steps, a, got)
 		}
 		return s.Amount == 0 && s.kind == history.OK && wrong
 	})
+}
+
+// changesByItself reports whether a read has another balance in an account, although all its transfers failed.
+func changesByItself(steps []bankStep, account int, balance int64) bool {
+	transfers, moved, differs := false, false, false
+	for _, s := range steps {
+		if s.Amount == 0 {
+			differs = differs || s.kind == history.OK && s.got[account] != balance
+			continue
+		}
+		transfers = true
+		moved = moved || s.kind != history.Fail && (s.From == account || s.To == account)
+	}
+	return transfers && differs && !moved
 }
 
 func TestBankMutations(t *testing.T) {

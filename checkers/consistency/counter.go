@@ -31,7 +31,7 @@ type amountCall struct {
 type counterCheck struct {
 	audit
 	budget  *budget.Budget
-	fresh   freshness
+	fresh   *freshness
 	initial int64
 
 	reads, stale int
@@ -60,7 +60,7 @@ func (k counter) check(b *budget.Budget, h *history.History) checking.Result {
 			c.checkCounter(calls)
 		}
 	}
-	tally, unknown := c.fresh.tallyAdds(h, "counter")
+	tally, unknown := c.fresh.tally(h, "add", "counter")
 	switch {
 	case !c.moved:
 		return c.result(checking.Unknownf("no read saw an add: use a longer run").Because(checking.TestedTooLittle))
@@ -107,12 +107,7 @@ func (c *counterCheck) load() ([][]amountCall, error) {
 
 // checkCounter reports the phantom reads of a counter, and the first read that lacks an add.
 func (c *counterCheck) checkCounter(calls []amountCall) {
-	last := noCall
-	for _, call := range calls {
-		if call.read {
-			last = call.Index()
-		}
-	}
+	last := c.fresh.keys[calls[0].KeyID()].last
 	var first *boundedRead
 	lost := false
 	for r := range boundedReads(calls, c.initial, c.h.HasTies()) {
@@ -125,7 +120,7 @@ func (c *counterCheck) checkCounter(calls []amountCall) {
 		case !r.ever.has(r.amount):
 			c.report(checking.PhantomCount, r.Call, r.witness,
 				fmt.Sprintf("found %d, but the adds so far that did not fail allow only %v", r.amount, r.ever))
-		case !c.fresh.required(r.Call, r.Index() == last):
+		case !c.fresh.required(r.Call) || c.fresh.doubt(r.Call):
 			c.stale++
 			wrong = false
 		default:

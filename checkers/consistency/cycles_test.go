@@ -85,13 +85,15 @@ func TestConsistencyModel(t *testing.T) {
 
 func TestCyclesAndSetKeepTheirLimits(t *testing.T) {
 	var txns, adds []checktest.Call
+	var elements []int
 	for i := range 3000 {
 		write := fmt.Sprintf(`[["w",1,%d]]`, i)
 		txns, adds = append(txns, checktest.Txn(write, write, i, i+5)), append(adds, checktest.AddToSet(fmt.Sprint(i), i, 4000))
+		elements = append(elements, i)
 	}
 	for name, h := range map[string]*history.History{
 		"cycles": checktest.HistoryOf(t, append(txns, checktest.Txn(`[["r",1,null]]`, `[["r",1,2998]]`, 4000, 4001))...),
-		"set":    checktest.HistoryOf(t, append(adds, checktest.ReadSet("[7]", 3000, 3001))...),
+		"set":    checktest.HistoryOf(t, append(adds, checktest.ReadSet("[7]", 3000, 3001), checktest.ReadSet(string(checktest.JSON(elements)), 4001, 4002))...),
 	} {
 		for why, o := range map[string]checking.Options{"--check-memory": {Memory: 100 << 10}, "--check-timeout": {Time: -time.Second}} {
 			r := checkWith(t, name, h, o)

@@ -45,7 +45,6 @@ type setState struct {
 	members  map[canonical.ID]*member
 	pending  sightings
 	required []*member
-	lastRead int
 	// own has the elements that a process learned of at one instant, if the history has ties. They are required in its
 	// later reads of that instant, but not yet in those of other processes.
 	own map[instant][]ownSighting
@@ -97,7 +96,7 @@ type setCheck struct {
 	values canonical.Table
 	sets   map[int]*setState // by key
 
-	fresh freshness
+	fresh *freshness
 
 	elements, seen, stale int
 	// ambiguous is set if a read has an element twice that was also added twice.
@@ -135,7 +134,7 @@ func (s set) Check(ctx context.Context, h *history.History) checking.Result {
 	if c.fresh.stale {
 		holds = fmt.Sprintf("none was lost (%s allowed)", prose.Count(c.stale, "stale read"))
 	}
-	tally, unknown := c.fresh.tallyAdds(h, "set")
+	tally, unknown := c.fresh.tally(h, "add", "set")
 	if unknown != nil {
 		return *unknown
 	}
@@ -158,9 +157,6 @@ func (c *setCheck) loadAdds() error {
 	for call := range c.h.Calls() {
 		switch call.F() {
 		case "read":
-			if call.Kind() == history.OK {
-				c.setOf(call).lastRead = call.Index()
-			}
 		case "add":
 			if err := c.loadAdd(call); err != nil {
 				return fmt.Errorf("event %d: %w", call.Index(), err)
@@ -272,7 +268,7 @@ func (c *setCheck) checkRead(read history.Call) (found *setViolation, err error)
 	if found != nil || err != nil {
 		return found, err
 	}
-	if !c.fresh.required(read, read.Index() == s.lastRead) {
+	if !c.fresh.required(read) {
 		if required < len(s.required) {
 			c.stale++
 		}

@@ -117,7 +117,7 @@ func setOracle(all []setOp) checking.Verdict {
 		switch {
 		case add.element == 0 || add.kind != history.OK:
 		case slices.ContainsFunc(all, func(r setOp) bool {
-			return r.element == 0 && r.kind == history.OK && r.key == add.key && r.end >= add.start
+			return r.element == 0 && r.kind == history.OK && r.key == add.key && r.start > add.end
 		}):
 			surplus--
 		default:

@@ -23,8 +23,12 @@ type setViolation struct {
 func (c *setCheck) text(value canonical.ID) string { return prose.Quote(c.values.Text(value)) }
 
 // missing classifies an element that a read lacks. The element is lost if the last read lacks it too. The violation
-// then names the first read of the final run of reads that lack it.
+// then names the first read of the final run of reads that lack it. There is none if the read may have been allowed
+// to be stale.
 func (c *setCheck) missing(m *member, read history.Call) (*setViolation, error) {
+	if c.fresh.doubt(read) {
+		return nil, nil
+	}
 	gone := read.Index()
 	for later := range c.h.Calls() {
 		if later.Index() <= read.Index() || later.KeyID() != read.KeyID() || later.F() != "read" ||

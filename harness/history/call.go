@@ -86,6 +86,9 @@ func (c Call) Stamp() Stamp {
 	return c.h.extra(c.reply).stamp
 }
 
+// Final reports whether either event of the call is marked as [Event].Final.
+func (c Call) Final() bool { return c.call.final || c.reply != nil && c.reply.final }
+
 // Begin is the time of the invocation.
 func (c Call) Begin() time.Duration { return c.call.at }
 

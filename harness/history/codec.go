@@ -25,6 +25,7 @@ const (
 	fieldVersion
 	fieldRevision
 	fieldTerm
+	fieldFinal
 
 	fieldsRequired = fieldAt | fieldProcess | fieldKind | fieldF
 )
@@ -35,7 +36,7 @@ var fieldNames = [...]struct {
 }{
 	{"index", fieldIndex}, {"at", fieldAt}, {"process", fieldProcess}, {"kind", fieldKind}, {"f", fieldF},
 	{"node", fieldNode}, {"key", fieldKey}, {"value", fieldValue}, {"err", fieldErr},
-	{"version", fieldVersion}, {"revision", fieldRevision}, {"term", fieldTerm},
+	{"version", fieldVersion}, {"revision", fieldRevision}, {"term", fieldTerm}, {"final", fieldFinal},
 }
 
 func fieldOf(name []byte) int {
@@ -56,6 +57,7 @@ type raw struct {
 	number             uint64 // the packed value; see pack
 	form               form
 	stamp              Stamp
+	final              bool
 	has, null          int // the fields that the line has, and those of them that are null
 }
 
@@ -152,6 +154,8 @@ func (d *decoder) field(bit int, r *raw) (err error) {
 		r.stamp.Revision, err = d.natural()
 	case fieldTerm:
 		r.stamp.Term, err = d.natural()
+	case fieldFinal:
+		r.final, err = d.boolean()
 	}
 	return err
 }

@@ -40,6 +40,9 @@ func appendEvent(b []byte, e *Event) []byte {
 	b = appendNumber(b, `,"version":`, e.Stamp.Version)
 	b = appendNumber(b, `,"revision":`, e.Stamp.Revision)
 	b = appendNumber(b, `,"term":`, e.Stamp.Term)
+	if e.Final {
+		b = append(b, `,"final":true`...)
+	}
 	return append(b, '}', '\n')
 }
 

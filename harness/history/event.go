@@ -85,6 +85,9 @@ type Event struct {
 	Err string
 	// Stamp is the position of an answer in the target's own order, as far as the answer reports it.
 	Stamp Stamp
+	// Final marks a read that was made once the system had settled, so that it must be up to date. It may be on either
+	// event of the call. A run does not set it: its final reads are those of the phase "final".
+	Final bool
 	// ProcessName is the name that an imported history gives the process, if it is not a number. A history file does
 	// not store it.
 	ProcessName string

@@ -50,6 +50,7 @@ type record struct {
 	f, node uint16
 	kind    Kind
 	form    form
+	final   bool
 }
 
 // extra has the fields that most events lack.
@@ -90,6 +91,7 @@ func (b *builder) build(r *raw) (rec record, err error) {
 		node:    uint16(node),
 		value:   r.number,
 		form:    r.form,
+		final:   r.final,
 	}
 	if r.form == literal {
 		rec.value = b.texts.add(r.value)
@@ -172,6 +174,7 @@ func (h *History) Append(e Event) error {
 	r := raw{
 		at: int64(e.At), process: int64(e.Process), kind: e.Kind,
 		f: []byte(e.F), node: []byte(e.Node), key: []byte(e.Key), err: []byte(e.Err), value: e.Value, stamp: e.Stamp,
+		final: e.Final,
 	}
 	r.number, r.form = pack(e.Value)
 	rec, err := h.build(&r)
@@ -266,7 +269,7 @@ func (h *History) Event(i int) Event {
 		Index: i, At: r.at, Process: int(r.process), Kind: r.kind,
 		F: h.names.text(uint32(r.f)), Node: h.names.text(uint32(r.node)), Key: h.symbols.text(r.key),
 		Value: h.valueOf(r).Text(), Err: h.symbols.text(more.err), Stamp: more.stamp,
-		ProcessName: h.processNames[r.process],
+		Final: r.final, ProcessName: h.processNames[r.process],
 	}
 }
 

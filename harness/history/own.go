@@ -75,6 +75,10 @@ func ownRest(b []byte, i int, r *raw) int {
 	if hasAt(b, i, `,"term":`) {
 		r.stamp.Term, i = ownNumber(b, i+len(`,"term":`))
 	}
+	if hasAt(b, i, `,"final":true`) {
+		r.final = true
+		i += len(`,"final":true`)
+	}
 	return i
 }
 

@@ -99,6 +99,18 @@ func (d *decoder) integer(low, high int64) (int64, error) {
 	return n, nil
 }
 
+func (d *decoder) boolean() (bool, error) {
+	switch {
+	case hasAt(d.buf, d.pos, "true"):
+		d.pos += len("true")
+		return true, nil
+	case hasAt(d.buf, d.pos, "false"):
+		d.pos += len("false")
+		return false, nil
+	}
+	return false, fmt.Errorf("expected true or false, found %s", d.here())
+}
+
 // str returns the string at the current position, unescaped.
 func (d *decoder) str() ([]byte, error) {
 	if !d.eat('"') {

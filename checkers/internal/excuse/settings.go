@@ -89,7 +89,7 @@ func FewIdleFaults(acted, idle, requested int) bool {
 // IsRare decides [RareOperation] for an operation with some of a run's calls.
 func IsRare(calls, all int, firstWorkload bool) bool { return !firstWorkload || 100*calls < all }
 
-// FewUnread decides [UnreadWrite] for some of the acknowledged adds.
+// FewUnread decides [UnreadWrite] for some of the acknowledged writes.
 func FewUnread(unread, all int) bool { return 2*unread <= all }
 
 // Tolerates decides [KnownBug]. With failOnUpstream, only findings that the user accepted are tolerated.

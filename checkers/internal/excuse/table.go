@@ -319,12 +319,12 @@ var (
 	})
 	UnreadWrite = rule(Rule{
 		Name:     "unread-write",
-		Checkers: []string{"set", "counter"},
-		Event:    "an acknowledged add comes after the last read of its key that must be up to date",
+		Checkers: []string{"set", "counter", "bank"},
+		Event:    "no read that must be up to date begins after an acknowledged write of its key",
 		Anomaly:  "it may be lost",
 		Node:     "any",
-		Period:   "at most half of the adds or, in a run with stale reads, all but one",
-		Why:      "Clients add until a key is retired, and the final reads are a sample.",
+		Period:   "at most half of the writes or, in a run with stale reads, all but one",
+		Why:      "Clients write until a key is retired, and the final reads are a sample.",
 	})
 	KnownBug = rule(Rule{
 		Name:    "known-bug",

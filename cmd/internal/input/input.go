@@ -2,16 +2,12 @@
 package input
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -74,49 +70,6 @@ func (f *Format) Set(name string) error {
 	return nil
 }
 
-// detect guesses the format of a file from its first bytes.
-func detect(start []byte) Format {
-	start = bytes.TrimLeft(start, " \t\r\n")
-	switch {
-	case jsonArray.Match(start) || isJepsenObject(start):
-		return JSON
-	case operationLine.Match(start):
-		return Text
-	case len(start) == 0 || start[0] == '{' && bytes.HasPrefix(bytes.TrimLeft(start[1:], " \t"), []byte(`"`)):
-		return Sunder
-	case bytes.ContainsAny(start[:1], "{[(#;"):
-		return Jepsen
-	case bytes.Contains(start, []byte("jepsen.")):
-		return Log
-	default:
-		return Sunder // its reader reports the error
-	}
-}
-
-// isJepsenObject reports whether a text begins with a JSON object that has Jepsen's field type, and not sunder's
-// fields at and kind. The text may end within the object.
-func isJepsenObject(start []byte) bool {
-	d := json.NewDecoder(bytes.NewReader(start))
-	if token, err := d.Token(); err != nil || token != json.Delim('{') {
-		return false
-	}
-	has := map[json.Token]bool{}
-	for d.More() {
-		name, err := d.Token()
-		if err != nil || d.Decode(new(json.RawMessage)) != nil {
-			break
-		}
-		has[name] = true
-	}
-	return has["type"] && (!has["at"] || !has["kind"])
-}
-
-// The first bytes of a JSON array of objects, and of a line of history.txt.
-var (
-	jsonArray     = regexp.MustCompile(`^\[\s*(\{\s*"|\])`)
-	operationLine = regexp.MustCompile(`^\S+\s+:(invoke|ok|fail|info)\s+:`)
-)
-
 // stdin is the file name that stands for standard input.
 const stdin = "-"
 
@@ -172,12 +125,10 @@ func Read(f io.Reader, name string, from Format, warnings io.Writer) (*history.H
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	r := bufio.NewReader(text)
 	if from == Auto {
-		start, _ := r.Peek(r.Size()) // the format's reader will report the error
-		from = detect(start)
+		from, text = detect(text)
 	}
-	h, warning, err := formats[from].read(r, name)
+	h, warning, err := formats[from].read(text, name)
 	if warning != "" {
 		fmt.Fprintln(warnings, "warning:", warning)
 	}

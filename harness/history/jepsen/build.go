@@ -18,8 +18,9 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 		}
 		return fmt.Sprintf("%s:%d", name, o.pos)
 	}
-	for _, fill := range []func([]operation) (*operation, error){assignProcesses, assignFunctions, assignKeys} {
-		if o, err := fill(ops); err != nil {
+	steps := []func([]operation) (*operation, error){assignProcesses, assignFunctions, assignKeys, requireLists}
+	for _, step := range steps {
+		if o, err := step(ops); err != nil {
 			return nil, fmt.Errorf("%s: %w", where(o), err)
 		}
 	}
@@ -63,7 +64,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 		if o.kind == history.Fail && o.err == history.Mismatch && o.found == nil {
 			o.err = "mismatch with an unknown value" // without :found, it is not an observation
 		}
-		e := history.Event{At: last, Process: o.process, Kind: o.kind, F: o.f, Err: o.err, Value: o.value}
+		e := history.Event{At: last, Process: o.process, Kind: o.kind, F: o.f, Err: o.err, Value: o.value, Final: o.final}
 		e.ProcessName = names[o.process]
 		if !keyed && !isNil(o.key) {
 			e.Key = keyName(o.key)

@@ -25,6 +25,11 @@ type scanner struct {
 	values []byte            // storage for values that are kept
 	names  map[string]string // interned keywords
 
+	// JSON has no sets, so the scanner notes where one stands for a list. setEnd is the position after the last set of
+	// several elements, and readsSet says that such a set was the result of a micro-operation :r.
+	setEnd   int
+	readsSet bool
+
 	processes processes
 }
 
@@ -108,7 +113,7 @@ func (s *scanner) value(dst []byte) ([]byte, error) {
 	case '#':
 		s.pos++
 		if set, _ := s.eat('{'); set {
-			return s.sorted(dst, '[', ']', s.value)
+			return s.set(dst)
 		}
 		if s.pos < len(s.buf) && s.buf[s.pos] == '#' { // ##Inf, ##NaN
 			s.pos++
@@ -168,8 +173,9 @@ func ends(c byte) bool {
 
 // list appends the forms up to end.
 func (s *scanner) list(dst []byte, end byte) ([]byte, error) {
+	start := len(dst)
 	dst = append(dst, '[')
-	for first := true; ; first = false {
+	for i := 0; ; i++ {
 		done, err := s.eat(end)
 		if err != nil {
 			return nil, err
@@ -177,13 +183,30 @@ func (s *scanner) list(dst []byte, end byte) ([]byte, error) {
 		if done {
 			return append(dst, ']'), nil
 		}
-		if !first {
+		if i > 0 {
 			dst = append(dst, ',')
 		}
 		if dst, err = s.value(dst); err != nil {
 			return nil, err
 		}
+		isResult := s.depth == microOpDepth && i == resultIndex
+		if isResult && s.setEnd == s.pos && isRead(dst[start:]) {
+			s.readsSet = true
+		}
 	}
+}
+
+// set appends the elements of a set as a list.
+func (s *scanner) set(dst []byte) ([]byte, error) {
+	elements := 0
+	dst, err := s.sorted(dst, '[', ']', func(dst []byte) ([]byte, error) {
+		elements++
+		return s.value(dst)
+	})
+	if elements > 1 {
+		s.setEnd = s.pos
+	}
+	return dst, err
 }
 
 // sorted appends the items of a set or a map up to the closing brace. They are sorted, so that equal collections have

@@ -16,7 +16,7 @@ import (
 
 // Tests add fields of their own to operations. Those that only describe a call are ignored. Those that may select the
 // object of a call, or give its time, are refused if that would change the history. A remark names all others.
-var describing = []string{"index", "node", "exception", "debug", "latency", "final?"}
+var describing = []string{"index", "node", "exception", "debug", "latency"}
 
 // role is the likely purpose of a test's own field, judged by its name.
 type role uint8

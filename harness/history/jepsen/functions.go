@@ -33,6 +33,29 @@ func microOps(value []byte) (ops [][]json.RawMessage) {
 
 func microName(op []json.RawMessage) string { return strings.Trim(string(op[0]), `":`) }
 
+// The place of a read's result in a value such as [[:r 1 [2 3]]].
+const microOpDepth, resultIndex = 2, 2
+
+// isRead reports whether a text begins like the micro-operation :r.
+func isRead(op []byte) bool {
+	return bytes.HasPrefix(op, []byte(`[":r",`)) || bytes.HasPrefix(op, []byte(`["r",`))
+}
+
+// requireLists refuses a transaction that reads a set, if the history has appends. Their order is inferred from the
+// order of the elements, which a set lacks. An error comes with the operation at fault.
+func requireLists(ops []operation) (*operation, error) {
+	i := slices.IndexFunc(ops, func(o operation) bool { return o.readsSet && o.kind == history.OK && o.f == transaction })
+	if i < 0 || !slices.ContainsFunc(ops, appends) {
+		return nil, nil
+	}
+	return &ops[i], errors.New("a transaction reads a set, which has no order, but appends need a list: " +
+		"record the elements as a vector, in the order in which the store has them")
+}
+
+func appends(o operation) bool {
+	return slices.ContainsFunc(microOps(o.value), func(op []json.RawMessage) bool { return microName(op) == "append" })
+}
+
 // isTransaction reports whether a value consists of Elle's micro-operations.
 func isTransaction(value []byte) bool {
 	ops := microOps(value)

@@ -91,6 +91,7 @@ type operationJSON struct {
 	Time    json.RawMessage `json:"time"`
 	Error   json.RawMessage `json:"error"`
 	Found   json.RawMessage `json:"found"`
+	Final   json.RawMessage `json:"final?"`
 }
 
 // decodeOperation reads one object. It reports false if it is not a client's.
@@ -119,6 +120,7 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 	o.f, o.err = s.name([]byte(strings.TrimPrefix(e.F, ":"))), s.note(compact(e.Error))
 	o.value, o.found = compact(e.Value), compact(e.Found)
 	o.key, o.time = compact(e.Key), -1
+	o.final = isTrue(e.Final)
 	if !o.setTime(e.Time) {
 		others = append(others, otherField{"time", e.Time})
 	}
@@ -127,7 +129,7 @@ func (s *scanner) decodeOperation(d *json.Decoder) (o operation, client bool, er
 }
 
 // fieldsJSON are the fields that have a meaning.
-var fieldsJSON = []string{"process", "type", "f", "key", "value", "time", "error", "found"}
+var fieldsJSON = []string{"process", "type", "f", "key", "value", "time", "error", "found", "final?"}
 
 // checkFields refuses an object with a duplicate field, or with a known field in the wrong case. Both mistakes would
 // change the history unnoticed. It returns the fields that have no meaning.

@@ -18,16 +18,19 @@ var logger = regexp.MustCompile(`jepsen\.(util|print)`)
 // ReadLog reads the lines that Jepsen logs for each operation, such as `INFO  jepsen.util - 0  :invoke  :write  3`.
 // Since Jepsen 0.3.12 the logger is jepsen.print. Other lines are skipped. The order of the lines is the only clock.
 func ReadLog(r io.Reader, name string) (*history.History, error) {
-	return readLines(r, name, "INFO  jepsen.util - 0  :invoke  :write  3", func(line []byte) ([]byte, bool) {
-		at := logger.FindIndex(line)
-		if at == nil {
-			return nil, false
-		}
-		rest := line[at[1]:]
-		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte(":")), " \t") // the format of Jepsen 0.2
-		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte("-")), " \t")
-		return rest, begins(rest)
-	})
+	return readLines(r, name, "INFO  jepsen.util - 0  :invoke  :write  3", logged)
+}
+
+// logged returns the operation in a line of a log, if there is one.
+func logged(line []byte) ([]byte, bool) {
+	at := logger.FindIndex(line)
+	if at == nil {
+		return nil, false
+	}
+	rest := line[at[1]:]
+	rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte(":")), " \t") // the format of Jepsen 0.2
+	rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte("-")), " \t")
+	return rest, begins(rest)
 }
 
 // ReadText reads a history.txt, which Jepsen writes beside each history.edn, with lines such as `0  :invoke  :write
@@ -125,6 +128,7 @@ func (o *operation) fromLine(s *scanner) (note string, err error) {
 	if o.value, err = s.value(nil); err != nil {
 		return "", err
 	}
+	o.readsSet = s.readsSet
 	rest := bytes.TrimSpace(s.buf[s.pos:])
 	switch {
 	case kind == history.Fail || kind == history.Info:

@@ -32,6 +32,8 @@ type operation struct {
 	found      []byte // the value that a failed compare-and-set found; an extension of sunder
 	pos        int    // the line on which it ends; or, below 0, -1 minus its index among JSON operations
 	suspects   []suspectField
+	final      bool // the field :final?
+	readsSet   bool // the value is a transaction with a read that returned a set
 }
 
 var kinds = map[string]history.Kind{
@@ -143,6 +145,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 			return o, false, limits.ErrEventFields
 		}
 		start := len(s.fields)
+		s.setEnd, s.readsSet = 0, false
 		if s.fields, err = s.value(s.fields); err != nil {
 			return o, false, err
 		}
@@ -156,6 +159,7 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 			f = v
 		case ":value":
 			o.value = s.keep(v)
+			o.readsSet = s.readsSet
 		case ":time":
 			if !o.setTime(v) {
 				others = append(others, otherField{"time", v})
@@ -166,6 +170,8 @@ func (s *scanner) operation() (o operation, client bool, err error) {
 			o.err = s.note(v)
 		case ":found":
 			o.found = s.keep(v)
+		case ":final?":
+			o.final = isTrue(v)
 		default:
 			others = append(others, otherField{strings.Trim(field, `:"`), v})
 		}
@@ -201,6 +207,9 @@ func (s *scanner) field() (string, error) {
 
 // isNil reports whether a value is missing or nil.
 func isNil(value []byte) bool { return len(value) == 0 || string(value) == "null" }
+
+// isTrue reports whether Clojure takes a value as true.
+func isTrue(value []byte) bool { return !isNil(value) && string(value) != "false" }
 
 // keep returns a copy of a value that outlives its operation's text.
 func (s *scanner) keep(value []byte) []byte {

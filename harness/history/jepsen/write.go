@@ -13,7 +13,7 @@ import (
 
 // WriteEDN writes the clients' operations of a history as Jepsen would have recorded them, one map on each line. Given
 // a key, it writes only the operations on that key, for a model of a single register. Otherwise, if there are several
-// keys, the values are pairs [key value] as in jepsen.independent.
+// keys, the values are pairs [key value] as in jepsen.independent. Final reads are marked with :final?.
 func WriteEDN(w io.Writer, h *history.History, key *string) error {
 	keys := make(map[string]bool)
 	for e := range h.Events() {
@@ -25,6 +25,7 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 		return fmt.Errorf("no client touched the key %q", *key)
 	}
 	notes := h.Notes()
+	final, hasFinal := notes.Phase(history.PhaseFinal)
 	b := bufio.NewWriter(w)
 	index := 0
 	var line []byte
@@ -72,6 +73,10 @@ func WriteEDN(w io.Writer, h *history.History, key *string) error {
 			} else {
 				line = append(line, ":another"...)
 			}
+		}
+		inFinalPhase := hasFinal && call.At >= final.From
+		if e.Final || call.Final || inFinalPhase && f == "read" {
+			line = append(line, ", :final? true"...)
 		}
 		line = append(line, '}', '\n')
 		if _, err := b.Write(line); err != nil {
