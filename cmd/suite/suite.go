@@ -117,8 +117,8 @@ type file struct {
 	// Fleet is the fleet of the entries that neither name nor imply one.
 	Fleet many `yaml:"fleet"`
 	// Flags are flags of "sunder run" for all entries, without their dashes. They cannot be "out", "format", or a field
-	// of an entry.
-	Flags map[string]string `yaml:"flags"`
+	// of an entry. A list repeats a flag.
+	Flags map[string]many `yaml:"flags"`
 	// Runs lists the entries. At least one is required.
 	Runs []entry `yaml:"runs"`
 }
@@ -139,7 +139,7 @@ type entry struct {
 	// Seed is the seed of the run. The default is 1.
 	Seed many `yaml:"seed"`
 	// Flags are further flags for this entry. They override those of the suite.
-	Flags map[string]string `yaml:"flags"`
+	Flags map[string]many `yaml:"flags"`
 	// Expect is the result with which a run passes. The default is "valid". "invalid" requires any violation.
 	// "invalid:CHECKER,..." requires violations from exactly these checkers, and ignores "wire" and "stored" unless
 	// they are named. "finds:SIGNATURE,..." requires a finding with one of these signatures, and "lacks:SIGNATURE,..."
@@ -176,15 +176,25 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 		return fmt.Errorf("%s: %s: %w", name, path, err)
 	}
-	flags := func(path string, flags map[string]string) error {
-		for _, flag := range slices.Sorted(maps.Keys(flags)) {
-			if err := rules.Flag(flag, flags[flag]); err != nil {
-				return wrong(path+"."+flag, err)
-			}
+	flags := func(path string, given map[string]many) (map[string]string, error) {
+		if given == nil {
+			return nil, nil
 		}
-		return nil
+		values := map[string]string{}
+		for _, flag := range slices.Sorted(maps.Keys(given)) {
+			value, err := flagValue(flag, given[flag])
+			if err == nil {
+				err = rules.Flag(flag, value)
+			}
+			if err != nil {
+				return nil, wrong(path+"."+flag, err)
+			}
+			values[flag] = value
+		}
+		return values, nil
 	}
-	if err := flags("flags", f.Flags); err != nil {
+	common, err := flags("flags", f.Flags)
+	if err != nil {
 		return nil, err
 	}
 	if f.Defaults != "" && f.Defaults != "run" {
@@ -197,7 +207,8 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 	entryOf := make(map[string]string) // by class
 	for i, e := range f.Runs {
 		path := fmt.Sprintf("runs[%d]", i)
-		if err := flags(path+".flags", e.Flags); err != nil {
+		own, err := flags(path+".flags", e.Flags)
+		if err != nil {
 			return nil, err
 		}
 		if err := e.checkName(f.Runs[:i]); err != nil {
@@ -209,7 +220,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		if f.Defaults != "" && e.Nemesis == nil {
 			e.Nemesis = many{asRun}
 		}
-		cells, field, err := e.cells(f.Flags, f.Fleet, rules.Expect)
+		cells, field, err := e.cells(common, own, f.Fleet, rules.Expect)
 		if err != nil {
 			return nil, wrong(path+field, err)
 		}
@@ -254,7 +265,7 @@ func (e entry) checkName(earlier []entry) error {
 
 // cells returns all combinations of the values of an entry. If there is an error, field says where it is.
 func (e entry) cells(
-	common map[string]string, fleets many, expect func(reports.Expectation) error,
+	common, own map[string]string, fleets many, expect func(reports.Expectation) error,
 ) (cells []Cell, field string, err error) {
 	or := func(m many, otherwise string) many {
 		if m == nil {
@@ -262,7 +273,7 @@ func (e entry) cells(
 		}
 		return m
 	}
-	if e.Fleet == nil && impliedFleet(common) == "auto" && impliedFleet(e.Flags) == "auto" {
+	if e.Fleet == nil && impliedFleet(common) == "auto" && impliedFleet(own) == "auto" {
 		e.Fleet = fleets
 	}
 	product := 1
@@ -287,7 +298,7 @@ func (e entry) cells(
 	if flags == nil {
 		flags = make(map[string]string)
 	}
-	maps.Copy(flags, e.Flags)
+	maps.Copy(flags, own)
 	maps.DeleteFunc(flags, func(name, value string) bool { // an entry may cancel a flag of the suite
 		return value == "" && common[name] != "" && cmdline.NeedsValue(name)
 	})
@@ -317,7 +328,7 @@ func (e entry) cells(
 						if err != nil {
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
-						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, e.Flags, e.Expect, e.Name, varies})
+						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, varies})
 					}
 				}
 			}

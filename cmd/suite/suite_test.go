@@ -68,6 +68,26 @@ func TestDefaultsOfARun(t *testing.T) {
 	require.ErrorContains(t, err, `s.yaml:1:11: the only value of defaults is "run"`)
 }
 
+func TestAListRepeatsAFlag(t *testing.T) {
+	s, err := Parse("s.yaml", []byte(`
+flags: {server-config: [a.hcl, b.hcl], nodes: [3]}
+runs:
+  - flags: {target-flag: ["a=1,2", "b=3,c=4"], threshold: ""}
+`), anything)
+	require.NoError(t, err)
+	want := map[string]string{"server-config": "a.hcl,b.hcl", "nodes": "3", "target-flag": `"a=1,2",b=3,c=4`, "threshold": ""}
+	require.Equal(t, want, s.Cells[0].Flags)
+
+	for list, want := range map[string]string{
+		"nodes: [3, 5]":          "s.yaml:1:23: --nodes cannot be repeated",
+		"server-config: []":      "the list is empty",
+		`server-config: [a, ""]`: "a value in the list is empty",
+	} {
+		_, err := Parse("s.yaml", []byte("runs: [flags: {"+list+"}]"), anything)
+		require.ErrorContains(t, err, want)
+	}
+}
+
 // Errors are reported with line and column.
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{

@@ -138,7 +138,11 @@ func Read(path string) (*Ledger, error) {
 	}
 	defer f.Close()
 	var stored Ledger
-	if err := json.NewDecoder(io.LimitReader(f, maxBytes)).Decode(&stored); err != nil {
+	limited := &io.LimitedReader{R: f, N: maxBytes}
+	switch err := json.NewDecoder(limited).Decode(&stored); {
+	case err != nil && limited.N == 0:
+		return nil, fmt.Errorf("%s exceeds the limit of %d MiB for a ledger", path, maxBytes>>20)
+	case err != nil:
 		return nil, fmt.Errorf("%s is not a ledger: %w", path, err)
 	}
 	if err := stored.check(); err != nil {

@@ -141,3 +141,10 @@ func TestSizeIsBounded(t *testing.T) {
 	require.NoError(t, err)
 	require.Less(t, info.Size(), int64(10<<20))
 }
+
+func TestTheSizeLimitIsNamed(t *testing.T) {
+	path := filepath.Join(t.TempDir(), File)
+	require.NoError(t, os.WriteFile(path, []byte(`{"version":1,"target":"`+strings.Repeat("x", maxBytes)+`"}`), 0o644))
+	_, err := Read(path)
+	require.ErrorContains(t, err, "exceeds the limit of 64 MiB")
+}

@@ -49,17 +49,24 @@ func (s Set) describeExample(example string) (name string, entry target.Entry, e
 // flagExamples is the directory of the built-in files that are not target files.
 const flagExamples = "deployment"
 
-// ResolveExample returns the value of a suite's flag, with the path of a built-in file in place of "example:FILE".
+// ResolveExample returns the value of a suite's flag, with the path of a built-in file in place of each "example:FILE".
 func ResolveExample(flag, value string) (string, error) {
-	file, ok := strings.CutPrefix(value, ExamplePrefix)
-	if !ok || flag != "server-config" && flag != "accept" {
+	if flag != "server-config" && flag != "accept" {
 		return value, nil
 	}
-	dir, err := unpack(examples.Files)
-	if err != nil {
-		return "", fmt.Errorf("unpack the examples: %w", err)
+	paths := strings.Split(value, ",")
+	for i, name := range paths {
+		file, ok := strings.CutPrefix(name, ExamplePrefix)
+		if !ok {
+			continue
+		}
+		dir, err := unpack(examples.Files)
+		if err != nil {
+			return "", fmt.Errorf("unpack the examples: %w", err)
+		}
+		paths[i] = filepath.Join(dir, flagExamples, file)
 	}
-	return filepath.Join(dir, flagExamples, file), nil
+	return strings.Join(paths, ","), nil
 }
 
 // unpack returns a directory with a copy of files in the user's cache. Its name depends on their contents, so that
