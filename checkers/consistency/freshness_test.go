@@ -95,6 +95,17 @@ func TestAddsThatOverlapTheLastRead(t *testing.T) {
 	}
 }
 
+func TestAClientCoversItsOwnAddsAtEqualTimes(t *testing.T) {
+	for reader, want := range []checking.Verdict{checking.Valid, checking.Unknown} {
+		h := &history.History{}
+		events := append(checktest.CallEvents(0, checktest.AddToSet("1", 0, 0)), checktest.CallEvents(reader, checktest.ReadSet("[1]", 0, 0))...)
+		for _, e := range events {
+			require.NoError(t, h.Append(e))
+		}
+		require.Equal(t, want, checktest.Check(t, "set", h).Verdict)
+	}
+}
+
 func TestTransfersOfAnotherTool(t *testing.T) {
 	spell := strings.NewReplacer("read", "ok read", "timeout", "info read nil", "move", "ok transfer {:from 0 :to 1 :amount 1}")
 	for _, c := range []struct {

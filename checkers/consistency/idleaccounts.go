@@ -86,8 +86,8 @@ func (a *idleAccounts) check(read history.Call) (how string) {
 	return ""
 }
 
-// balances returns the idle accounts with money in a read, or nil for a list, whose order may mean nothing. related says
-// that some transfer names an account of the read. Otherwise, reads and transfers may spell accounts differently.
+// balances returns the idle accounts with money in a read, or nil for a list, whose order may mean nothing. related
+// says that some transfer names an account of the read. Otherwise, reads and transfers may spell accounts differently.
 func (a *idleAccounts) balances(text []byte) (idle map[string]int64, related bool) {
 	idle = map[string]int64{}
 	visit := func(account []byte, balance int64) {

@@ -58,7 +58,11 @@ func TestEqualTimes(t *testing.T) {
 		"kv":           {{"put", `{"put":{"key":"a","value":"1"}}`, `{},"revision":2`}, {"put", `{"put":{"key":"a","value":"2"}}`, `{},"revision":3`}, {"range", `{"range":{"key":"a"}}`, `{"kvs":[["a","1",2,2,1,0]],"count":1},"revision":2`}},
 		"tree":         {{"tree-write", fmt.Sprintf(treeSet, 1), "{}"}, {"tree-write", fmt.Sprintf(treeSet, 2), "{}"}, {"tree-read", treeGet, `{"entries":[{"key":"a","value":"1","create":2,"modify":2}],"index":2}`}},
 	} {
-		for reader, want := range []int{child.Invalid, child.Valid} {
+		concurrent := child.Valid
+		if calls[0][0] == "add" {
+			concurrent = child.Unknown // the read did not have to show an add
+		}
+		for reader, want := range []int{child.Invalid, concurrent} {
 			var text strings.Builder
 			for i, c := range calls {
 				for j, kind := range []string{"invoke", "ok"} {

@@ -37,7 +37,7 @@ func (e ended) Read([]byte) (int, error) { return 0, e.err }
 // recognize returns the format in which the beginning of a text can be parsed, or else [Auto].
 func recognize(start []byte) Format {
 	switch object, err := firstObject(start); {
-	case err == nil:
+	case err == nil && len(object.has) > 0:
 		return object.format()
 	case jepsen.IsEDN(start):
 		return Jepsen

@@ -50,3 +50,16 @@ func TestDetectKeepsAReadError(t *testing.T) {
 	_, err := io.ReadAll(r)
 	require.ErrorIs(t, err, iotest.ErrTimeout)
 }
+
+func FuzzDetect(f *testing.F) {
+	for _, seed := range []string{`[#a{:type :ok :f :read}]`, "0 :ok :read 1\n", `[{"type":"ok"}]`, "jepsen.util - 0 :ok :read"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		format, r := detect(strings.NewReader(text))
+		require.Contains(t, formats, format)
+		all, err := io.ReadAll(r)
+		require.NoError(t, err)
+		require.Equal(t, text, string(all))
+	})
+}
