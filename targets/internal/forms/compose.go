@@ -59,10 +59,12 @@ func (r *reader) readCompose() *member {
 	m := r.choose(candidates)
 	m.problems = append(p.dotEnv.problems, m.problems...)
 	m.Warnings = append(p.dotEnv.Warnings, m.Warnings...)
-	for _, name := range slices.Sorted(maps.Keys(p.vars)) {
-		isUsed := slices.ContainsFunc(candidates, func(c candidate) bool { return c.referenced[name] })
-		arrives := slices.ContainsFunc(m.Env, func(v Variable) bool { return v.Name == name })
-		if !isUsed && !arrives && (strings.HasPrefix(name, r.server.Prefix) || len(r.envFiles) > 0) {
+	unused := maps.Clone(p.vars)
+	for _, v := range m.Env {
+		delete(unused, v.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		if !m.referenced[name] && !p.dotEnv.referenced[name] {
 			m.omit(name, "Compose uses it only for interpolation, and the service does not refer to it")
 		}
 	}

@@ -59,7 +59,8 @@ func Read(paths []string, server Server) (Launch, []error) {
 func Recognizes(name string, content []byte, server Server) bool {
 	text, err := yamlfile.Text(name, content)
 	if err != nil {
-		text = string(content)
+		const enough = 1 << 20 // it is too large to parse, and its beginning shows its form
+		text = string(content[:min(len(content), enough)])
 	}
 	return recognize(File{name, text}, server).form != ownForm
 }

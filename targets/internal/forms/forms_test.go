@@ -341,6 +341,7 @@ func TestOwnFilesAreUntouched(t *testing.T) {
 	for _, text := range []string{
 		"server = true\nnode_meta {\n  CONSUL_RACK = \"a\"\n}", "server=true", "SERVER = true", "",
 		`bind_addr = "{{ GetPrivateInterfaces | include \"network\" \"10.0.0.0/8\" | attr \"address\" }}"`,
+		`bind_addr = "{{ include \"name\" \"eth0\" GetAllInterfaces | attr \"address\" }}"`,
 		"services {\n  name = \"a\"\n  kind = \"b\"\n}", `{"services": [{"name": "a"}], "server": true}`, `{"services": {"name": "a"}}`,
 		"{\n\"encrypt\": a}", "name: a\nclient-transport-security: {auto-tls: true}", "name: [", "# {{ a_b }}\nname: a",
 		"server = true\n" + strings.Repeat("# filler\n", 400_000),

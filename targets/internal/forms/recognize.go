@@ -41,7 +41,8 @@ var (
 	startsWithAssignment = regexp.MustCompile(`^(?:\s*\[[^\n\]]*\][ \t]*\n)*\s*(export\s+)?(\w+)([ \t]*)=`)
 	opensBlock           = regexp.MustCompile(`(?m)^[\w "=]+\{\s*$`)
 
-	helmAction = regexp.MustCompile(`\{\{([^{}\n]*\.(Values|Release|Chart)\b|-?\s*(include|template|define) ")`)
+	helmAction = regexp.MustCompile(`\{\{([^{}\n]*\.(Values|Release|Chart)\b|` +
+		`-?\s*(include|template|define) "[^"]*" +[.$(])`)
 	jinjaBlock = regexp.MustCompile(`\{%[-+]?\s*(if|for|set|include|macro)\b`)
 	// jinjaValue does not match the templates of addresses, whose functions begin with capitals.
 	jinjaValue = regexp.MustCompile(`\{\{-?\s*([a-z]\w*[_.][\w.]+\s*(\}\}|[|\[(])|[a-z]\w*\s*[|\[(]|` +
