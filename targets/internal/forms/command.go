@@ -34,6 +34,9 @@ func (m *member) run(argv []Value, env environment, alone bool) {
 	}
 	defer m.leave()
 	m.spend(len(argv), argv[0].Place)
+	if slices.ContainsFunc(argv, func(v Value) bool { return strings.Contains(v.Text, "\u00a0") }) {
+		m.hasPastedSpace = true
+	}
 
 	name, args := path.Base(argv[0].Text), argv[1:]
 	script, hasScript := m.findScript(argv[0].Text)

@@ -153,6 +153,8 @@ var unitExamples = map[string]example{
 	"an unused script":  {text: start + "etcd\n== a.sh\netcd --a", problem: "a.sh: no command"},
 	"two commands":      {text: start + "etcd\nExecStart=etcd", problem: "already has a command"},
 	"a lost flag":       {text: start + "etcd\n --a=hush", problem: "backslash"},
+	"a pasted flag":     {text: start + "etcd --a=hush\u00a0--b", problem: "no-break space"},
+	"a pasted command":  {text: start + "etcd\u00a0--a", problem: "no-break space"},
 	"an open quote":     {text: start + "etcd 'hush", problem: "not closed"},
 }
 

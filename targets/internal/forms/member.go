@@ -29,6 +29,8 @@ type member struct {
 	standIns map[string][]File
 	// guessed says that an unknown program was taken for a wrapper.
 	guessed bool
+	// hasPastedSpace says that a word of some command has a no-break space, which may have hidden the server.
+	hasPastedSpace bool
 	// gaps are warnings about what the files lack. They matter only if the server starts after them.
 	gaps  []string
 	said  map[string]bool
@@ -186,6 +188,11 @@ func (m *member) list(parent *yamlfile.Node, key string, of yamlfile.Kind) []*ya
 	return n.List
 }
 
+const noBreakSpace = "%s: a no-break space (U+00A0) does not separate the words of a command; replace it"
+
+// pastedSpace matches an argument that a no-break space has joined to a flag.
+var pastedSpace = regexp.MustCompile(`^-[\w-]+\x{a0}|\x{a0}--\w`)
+
 // finish fills in the launch from the calls.
 func (m *member) finish() {
 	if len(m.calls) == 0 && len(m.otherCalls) != 1 {
@@ -193,6 +200,11 @@ func (m *member) finish() {
 	}
 	c := m.mergeCalls()
 	m.Args = c.args
+	for _, arg := range c.args {
+		if pastedSpace.MatchString(arg.Text) {
+			m.problem(noBreakSpace, arg.Place)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.env)) {
 		v := c.env[name]
 		m.Env = append(m.Env, Variable{name, v.Value, m.referenced[name], v.external})
@@ -210,7 +222,11 @@ func (m *member) finish() {
 
 // requireCall refuses a member whose command does not run the program.
 func (m *member) requireCall() *member {
-	if len(m.calls) == 0 && len(m.otherCalls) != 1 && len(m.problems) == 0 {
+	switch {
+	case len(m.calls) > 0, len(m.otherCalls) == 1, len(m.problems) > 0:
+	case m.hasPastedSpace:
+		m.problem(noBreakSpace, m.place)
+	default:
 		m.problem("%s: the command does not run a program named %s; if a script does, add it with --server-config",
 			m.place, strings.TrimSpace(m.server.Program+" "+m.server.Subcommand))
 	}
